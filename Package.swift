@@ -65,7 +65,7 @@ let package = Package(
     .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
     .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
     .target(name: "Raft", dependencies: ["Coding", deque], swiftSettings: strict),
-    .target(name: "Shell", dependencies: ["PostgresClient", "CEditLine"], swiftSettings: strict),
+    .target(name: "SQLShell", dependencies: ["PostgresClient", "CEditLine"], swiftSettings: strict),
 
     // Floor 3
     .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
@@ -80,77 +80,72 @@ let package = Package(
 
     // Floor 4
     .target(
-      name: "Schema", dependencies: ["Coding", "Values", "Keys", "Expressions", "PlacementRules"],
+      name: "Schema", dependencies: ["Coding", "Values", "Batches", "Keys", "Expressions", "PlacementRules"],
       swiftSettings: strict),
 
     .target(name: "Executor", dependencies: ["Values", "Batches", "Expressions"], swiftSettings: strict),
 
     // Floor 5
     .target(
-      name: "Operations", dependencies: ["Coding", "Values", "Batches", "Keys", "Expressions", "Schema"],
+      name: "MVCC",
+      dependencies: ["Coding", "Values", "Batches", "Keys", "Storage", "Expressions", "Schema", deque],
       swiftSettings: strict),
 
     // Floor 6
-    .target(
-      name: "DocStore",
-      dependencies: ["Coding", "Values", "Batches", "Keys", "Storage", "Expressions", "Schema", "Operations", deque],
-      swiftSettings: strict),
-
-    // Floor 7
     .target(
       name: "Tablet",
       dependencies: [
         "Coding", "Values", "Batches", "Keys", "PlacementRules", "Runtime", "Raft", "WriteAheadLog", "Storage",
         "Expressions",
-        "Schema", "Operations", "DocStore", "Transport", nio, deque, logging,
+        "Schema", "MVCC", "Transport", nio, deque, logging,
+      ],
+      swiftSettings: strict),
+
+    // Floor 7
+    .target(
+      name: "Catalog",
+      dependencies: [
+        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Storage", "WriteAheadLog", "Schema",
+        "MVCC", "Tablet", "Transport", nio, logging,
       ],
       swiftSettings: strict),
 
     // Floor 8
     .target(
-      name: "Placement",
-      dependencies: [
-        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Storage", "WriteAheadLog", "Schema", "Operations",
-        "DocStore", "Tablet", "Transport", nio, logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 9
-    .target(
       name: "Transactions",
       dependencies: [
-        "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Operations", "Tablet",
-        "Placement", "Transport", nio, deque, logging,
+        "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Tablet",
+        "Catalog", "Transport", nio, deque, logging,
       ],
       swiftSettings: strict),
 
     .target(
       name: "SQL",
       dependencies: [
-        "Coding", "Values", "Batches", "Keys", "PlacementRules", "Expressions", "Executor", "Schema", "Operations",
+        "Coding", "Values", "Batches", "Keys", "PlacementRules", "Expressions", "Executor", "Schema",
         "Runtime", "CPGQuery", deque, logging,
+      ],
+      swiftSettings: strict),
+
+    // Floor 9
+    .target(
+      name: "PostgresWire",
+      dependencies: ["Values", "Schema", "SQL", "Runtime", nio, nioPosix, logging], swiftSettings: strict),
+
+    .target(
+      name: "Node",
+      dependencies: [
+        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Raft", "Schema", "Storage",
+        "WriteAheadLog", "Transport", "Tablet", "Catalog", "Transactions", logging,
       ],
       swiftSettings: strict),
 
     // Floor 10
     .target(
-      name: "PostgresWire",
-      dependencies: ["Values", "Operations", "SQL", "Runtime", nio, nioPosix, logging], swiftSettings: strict),
-
-    .target(
-      name: "NodeCore",
+      name: "Server",
       dependencies: [
-        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Raft", "Schema", "Operations", "Storage",
-        "WriteAheadLog", "Transport", "Tablet", "Placement", "Transactions", logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 11
-    .target(
-      name: "Node",
-      dependencies: [
-        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Operations", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Placement", "Transactions", "NodeCore", "SQL", "PostgresWire", nio, nioPosix,
+        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
+        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SQL", "PostgresWire", nio, nioPosix,
         nioHTTP,
         logging, .product(name: "Yams", package: "Yams"),
       ],
@@ -158,19 +153,19 @@ let package = Package(
     .target(
       name: "Simulation",
       dependencies: [
-        "Checkers", "Coding", "Values", "Keys", "Runtime", "Raft", "Schema", "Operations", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Placement", "Transactions", "NodeCore", "SQL", deque, heap, logging,
+        "Checkers", "Coding", "Values", "Keys", "Runtime", "Raft", "Schema", "Storage", "WriteAheadLog",
+        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SQL", deque, heap, logging,
       ],
       swiftSettings: strict),
 
-    // Floor 12
-    .target(name: "Workload", dependencies: ["Checkers", "PostgresClient"], swiftSettings: strict),
+    // Floor 11
+    .target(name: "LiveWorkloads", dependencies: ["Checkers", "PostgresClient"], swiftSettings: strict),
 
-    // Floor 13
+    // Floor 12
     .executableTarget(
       name: "apus",
       dependencies: [
-        "Node", "NodeCore", "Simulation", "PostgresClient", "Shell", "Workload", logging,
+        "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads", logging,
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ],
       swiftSettings: strict,
@@ -201,55 +196,51 @@ let package = Package(
       name: "SchemaTests", dependencies: ["Schema", "Coding", "Expressions", "Keys", "Values", "TestSupport"],
       swiftSettings: tests),
     .testTarget(
-      name: "OperationsTests",
-      dependencies: ["Operations", "Coding", "Expressions", "Schema", "Keys", "Values", "TestSupport"],
-      swiftSettings: tests),
-    .testTarget(
-      name: "DocStoreTests",
+      name: "MVCCTests",
       dependencies: [
-        "DocStore", "Batches", "Coding", "Expressions", "Operations", "Schema", "Storage", "Keys", "Values",
+        "MVCC", "Batches", "Coding", "Expressions", "Schema", "Storage", "Keys", "Values",
         "TestSupport",
       ],
       swiftSettings: strict),
     .testTarget(
       name: "TabletTests",
       dependencies: [
-        "Tablet", "Coding", "DocStore", "Operations", "Raft", "Schema", "Storage", "Keys", "Values", "Runtime",
+        "Tablet", "Coding", "MVCC", "Raft", "Schema", "Storage", "Keys", "Values", "Runtime",
         "WriteAheadLog",
       ],
       swiftSettings: tests),
     .testTarget(
-      name: "PlacementTests",
+      name: "CatalogTests",
       dependencies: [
-        "Placement", "PlacementRules", "Tablet", "Operations", "Schema", "Expressions", "Keys", "Values", "TestSupport",
+        "Catalog", "PlacementRules", "Tablet", "Schema", "Expressions", "Keys", "Values", "TestSupport",
       ],
       swiftSettings: tests),
     .testTarget(
       name: "TransactionsTests",
-      dependencies: ["Transactions", "Tablet", "Coding", "Operations", "Schema", "Keys", "Values"],
+      dependencies: ["Transactions", "Tablet", "Coding", "Schema", "Keys", "Values"],
       swiftSettings: tests),
     .testTarget(
       name: "SQLTests",
       dependencies: [
-        "SQL", "Transactions", "Placement", "Operations", "Schema", "Expressions", "Keys", "Values", "Runtime",
+        "SQL", "Transactions", "Catalog", "Schema", "Expressions", "Keys", "Values", "Runtime",
         "Coding",
       ],
       exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
       name: "PostgresWireTests", dependencies: ["PostgresWire", "SQL", "Values", "Runtime", nio, nioPosix],
       swiftSettings: tests),
-    .testTarget(name: "NodeTests", dependencies: ["Node", "PlacementRules"], swiftSettings: tests),
+    .testTarget(name: "ServerTests", dependencies: ["Server", "PlacementRules"], swiftSettings: tests),
     .testTarget(
       name: "SimulationTests",
       dependencies: [
-        "Simulation", "NodeCore", "Tablet", "Operations", "Schema", "Expressions", "Keys", "Values", "Runtime",
+        "Simulation", "Node", "Tablet", "Schema", "Expressions", "Keys", "Values", "Runtime",
         "TestSupport",
       ],
       swiftSettings: tests),
-    .testTarget(name: "ShellTests", dependencies: ["Shell", "PostgresClient"], swiftSettings: tests),
-    .testTarget(name: "WorkloadTests", dependencies: ["Workload", "Checkers"], swiftSettings: tests),
+    .testTarget(name: "SQLShellTests", dependencies: ["SQLShell", "PostgresClient"], swiftSettings: tests),
+    .testTarget(name: "LiveWorkloadsTests", dependencies: ["LiveWorkloads", "Checkers"], swiftSettings: tests),
     .testTarget(
-      name: "ClusterTests", dependencies: ["PostgresClient", "Workload", "TestSupport"],
+      name: "ClusterTests", dependencies: ["PostgresClient", "LiveWorkloads", "TestSupport"],
       exclude: ["terminal.py", "Clients/Statements", "Isolation/Scripts"],
       swiftSettings: tests),
     .testTarget(name: "RepositoryTests", swiftSettings: tests),

@@ -1,6 +1,6 @@
 import NIOCore
-import Operations
 import SQL
+import Schema
 import Values
 
 /// A message to the client, but for DataRow and CopyData, which are written straight from values

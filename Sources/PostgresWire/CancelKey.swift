@@ -1,5 +1,5 @@
-import Operations
 import SQL
+import Schema
 import Synchronization
 
 /// What a client must show to cancel another connection's statement (message BackendKeyData).

@@ -1,7 +1,7 @@
 import NIOCore
-import Operations
 import Runtime
 import SQL
+import Schema
 import Values
 
 /// One client's connection: the shell around `ConnectionMachine`.

@@ -1,7 +1,7 @@
 import Keys
-import NodeCore
-import Operations
+import Node
 import Runtime
+import Schema
 import Synchronization
 import Values
 

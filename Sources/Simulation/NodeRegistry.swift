@@ -1,4 +1,4 @@
-import NodeCore
+import Node
 import Synchronization
 
 /// Which nodes run, and which clients wait for an answer of each: what clients and the driver of a world share.

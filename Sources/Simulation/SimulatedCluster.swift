@@ -1,9 +1,9 @@
 import Glibc
 import Keys
 import Logging
-import NodeCore
-import Operations
+import Node
 import Runtime
+import Schema
 import Storage
 import Synchronization
 import Tablet

@@ -1,6 +1,5 @@
 import Logging
-import NodeCore
-import Operations
+import Node
 import Runtime
 import Schema
 import Synchronization

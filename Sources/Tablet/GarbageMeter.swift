@@ -1,6 +1,6 @@
 import DequeModule
-import DocStore
 import Keys
+import MVCC
 import Storage
 
 /// How much of a store a compaction could collect, at most: superseded versions, tombstones, and the rows behind them.

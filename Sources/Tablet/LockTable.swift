@@ -1,6 +1,6 @@
 import DequeModule
 import Keys
-import Operations
+import Schema
 
 /// The row locks of one tablet, in its leader's memory.
 ///

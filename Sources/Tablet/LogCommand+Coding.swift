@@ -1,7 +1,7 @@
 import Coding
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 extension ByteWriter {
   mutating func write(_ effect: LoggedEffect) {

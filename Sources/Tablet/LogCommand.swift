@@ -1,7 +1,7 @@
 import Coding
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// What one Raft entry of a tablet says: the writes and the steps of transactions that waited together at the leader,
 /// already evaluated, so that every replica applies the same (no clock, no randomness, no expression at apply time).

@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// A transaction as the leader of one of its tablets has it in memory: its locks, what it has written and not committed,
 /// and the answers that its gateway may have lost.

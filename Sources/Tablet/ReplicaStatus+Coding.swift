@@ -1,6 +1,6 @@
 import Coding
 import Keys
-import Operations
+import Schema
 
 extension ReplicaStatus {
   package func write(to writer: inout ByteWriter) {

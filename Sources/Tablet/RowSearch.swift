@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// The rows that a request changes or locks, as they were found.
 struct FoundRows: Sendable {
@@ -27,7 +27,7 @@ struct RowSearch: Sendable {
     return false
   }
 
-  func run() throws(DocStoreError) -> FoundRows {
+  func run() throws(MVCCError) -> FoundRows {
     let found: FoundKeys =
       switch request.payload {
       case .documents, .entries: FoundKeys(keys: [])

@@ -1,6 +1,6 @@
 import Coding
-import DocStore
 import Keys
+import MVCC
 import Storage
 
 /// The newest version of a relation that a tablet's own log has heard of, kept as a document of the tablet.

@@ -1,8 +1,8 @@
 import Coding
 import Keys
 import Logging
-import Operations
 import Runtime
+import Schema
 import Transport
 
 /// The tablet hosts of a node, one for each loop, and how requests from other nodes reach them.

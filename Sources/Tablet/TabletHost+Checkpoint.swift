@@ -1,9 +1,9 @@
 import Coding
 import Keys
 import Logging
-import Operations
 import Raft
 import Runtime
+import Schema
 import Storage
 import WriteAheadLog
 

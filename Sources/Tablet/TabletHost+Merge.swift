@@ -1,7 +1,6 @@
-import DocStore
 import Keys
 import Logging
-import Operations
+import MVCC
 import Schema
 import Storage
 import Values

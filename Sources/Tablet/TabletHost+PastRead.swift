@@ -1,6 +1,6 @@
 import Coding
 import Keys
-import Operations
+import Schema
 
 // Reads of the past, which need no leader. Why this is safe stands on the module's page.
 

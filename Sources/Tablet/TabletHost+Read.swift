@@ -1,6 +1,5 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
 import Runtime
 import Schema
 import Storage
@@ -122,7 +121,7 @@ extension TabletHost {
 
   private func run(
     _ slice: ReadSlice, on worker: any BlockingWorker
-  ) async throws -> Result<ReadBatch, DocStoreError> {
+  ) async throws -> Result<ReadBatch, MVCCError> {
     let mark = CancellationMark()
     return try await withTaskCancellationHandler {
       try await work(on: worker) { slice.run { mark.isSet } }
@@ -138,7 +137,7 @@ extension TabletHost {
   private static var inlineVersionsMax: Int { 2_000 }
 
   private func finish(
-    _ result: Result<ReadBatch, DocStoreError>, of slice: ReadSlice, at replica: TabletReplica
+    _ result: Result<ReadBatch, MVCCError>, of slice: ReadSlice, at replica: TabletReplica
   ) -> TabletAnswer<ReadAnswer> {
     switch result {
     case .success(let batch):
@@ -161,13 +160,13 @@ struct ReadSlice: Sendable {
   /// - Parameter versionsMax: after so many stored versions a scan fails.
   func run(
     versionsMax: Int = .max, isCanceled: @escaping @Sendable () -> Bool = { false }
-  ) -> Result<ReadBatch, DocStoreError> {
+  ) -> Result<ReadBatch, MVCCError> {
     var limits = BatchLimits()
     limits.isCanceled = isCanceled
     limits.versionsInAllMax = versionsMax
     limits.rowsMax = max(1, request.maxRows)
     limits.bytesMax = max(1, request.maxBytes)
-    do throws(DocStoreError) {
+    do throws(MVCCError) {
       let outcome = try executor.execute(request.read, at: time, resume: request.resume, limits: limits)
       try executor.reader.requireUncollected(at: time)
       return .success(outcome)

@@ -1,8 +1,7 @@
 import Coding
-import DocStore
 import Keys
 import Logging
-import Operations
+import MVCC
 import Raft
 import Runtime
 import Schema

@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 
 extension TabletHost {
   /// Carries out a step of a transaction at this node's replica, if it leads.

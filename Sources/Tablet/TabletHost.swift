@@ -1,7 +1,6 @@
-import DocStore
 import Keys
 import Logging
-import Operations
+import MVCC
 import Raft
 import Runtime
 import Schema
@@ -214,7 +213,7 @@ package actor TabletHost {
     case .success(let search):
       do {
         found = try await search.isShort ? search.run() : work(on: nextWorker()) { try search.run() }
-      } catch let error as DocStoreError {
+      } catch let error as MVCCError {
         return replica.answer(for: error)
       } catch {
         return .failed(SQLError(.internalError, "a search for rows could not run: \(error)"))

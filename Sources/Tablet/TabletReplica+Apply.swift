@@ -1,7 +1,7 @@
 import Coding
-import DocStore
 import Keys
 import Logging
+import MVCC
 import Raft
 import Storage
 

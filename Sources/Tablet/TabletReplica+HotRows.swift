@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// Row locks are handed on as soon as their holder's commit is proposed (see "Hot rows" on the module's page).
 extension TabletReplica {

@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 import Storage
 
 /// What the intents in the store mean: locks for those who want to write their rows, something to wait for for those who

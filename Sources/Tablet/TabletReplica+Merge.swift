@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Storage
 
 /// How a tablet takes over the rows of two others; the whole of it stands on the module's page, "A merge".

@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// Whom a statement waits for.
 extension TabletReplica {

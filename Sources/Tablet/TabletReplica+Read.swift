@@ -1,6 +1,6 @@
 import Keys
-import Operations
 import Raft
+import Schema
 import Values
 
 extension TabletReplica {

@@ -1,5 +1,5 @@
-import DocStore
 import Keys
+import MVCC
 import Schema
 import Storage
 

@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Values
 
 /// What became of requests whose answers were lost. The rule is on the module's page ("A request runs once").

@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// Large transactions bring what they have written to the store while they are open (`OpenTransaction.overlay` keeps the
 /// newest of it), so that their size is bounded by the disk alone.

@@ -1,6 +1,5 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
 import Raft
 import Schema
 import Values

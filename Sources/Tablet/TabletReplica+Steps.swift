@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 import Values
 
 /// The steps by which a transaction as a whole ends: prepare, commit, resolve, abort.
@@ -346,7 +346,7 @@ extension TabletReplica {
     guard environment.runtime.faults.holds(.validatesReads) else { return nil }
     guard after >= historyCutoff else { return .failed(.snapshotTooOld) }
     let catalog = environment.catalog.current
-    do throws(DocStoreError) {
+    do throws(MVCCError) {
       for selection in selections {
         // Where the relation was emptied, moved or dropped since, or the tablet cut in two, others write elsewhere.
         if let key = selection.firstKey, catalog.isLeft(key) || hasGivenAway(selection) {

@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 import Values
 
 /// Statements of transactions: they lock and evaluate as other writes do, and leave what they write in memory.

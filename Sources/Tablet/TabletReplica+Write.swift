@@ -1,7 +1,6 @@
 import Coding
-import DocStore
 import Keys
-import Operations
+import MVCC
 import Raft
 import Schema
 import Storage
@@ -118,7 +117,7 @@ extension TabletReplica {
   }
 
   private func wishedLocks(of operation: WriteOperation, found: [[UInt8]]?) -> Result<LockTable.Wish, Refused> {
-    do throws(DocStoreError) {
+    do throws(MVCCError) {
       switch operation.request.payload {
       case .documents(let documents):
         let keys = documents.map(\.documentKey).sorted { KeyRange.isLess($0, $1) }
@@ -191,7 +190,7 @@ extension TabletReplica {
 
   /// How a failure of the document store looks from outside. A broken store ends the node: what it would answer from
   /// now on cannot be trusted.
-  func answer<Value>(for error: DocStoreError) -> TabletAnswer<Value> {
+  func answer<Value>(for error: MVCCError) -> TabletAnswer<Value> {
     switch error {
     case .statement(let error): return .failed(error)
     case .schemaChanged(let version): return .schemaMismatch(version: version)
@@ -215,7 +214,7 @@ extension TabletReplica {
     }
     guard let store else { return complete(operation, .notReady) }
     operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: operation.keys))
-    do throws(DocStoreError) {
+    do throws(MVCCError) {
       if case .documents(let documents) = operation.request.payload {
         for document in documents {
           if let fence = SchemaFence(document) { raise(fence) }
@@ -249,7 +248,7 @@ extension TabletReplica {
 
   private func evaluate(
     _ operation: WriteOperation, keys: [[UInt8]], _ evaluator: MutationEvaluator, _ store: any Store
-  ) throws(DocStoreError) {
+  ) throws(MVCCError) {
     let overlay = overlay(over: keys, of: operation.transaction)
     operation.evaluatedKeys = keys
     operation.storage = evaluator.codec.table.storage
@@ -283,7 +282,7 @@ extension TabletReplica {
   private func requireUnmoved(
     _ keys: [[UInt8]], after time: HybridTime?, _ evaluator: MutationEvaluator, _ store: any Store,
     _ overlay: OverlayView?
-  ) throws(DocStoreError) {
+  ) throws(MVCCError) {
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
     for key in keys where try reader.hasMoved(key, after: time) {
       probe("a row that a statement found has moved")
@@ -335,7 +334,7 @@ extension TabletReplica {
         continue
       }
       let end = min(operation.evaluatedCount + environment.settings.slicedKeysMax, operation.keys.count)
-      do throws(DocStoreError) {
+      do throws(MVCCError) {
         let slice = Array(operation.keys[operation.evaluatedCount..<end])
         try evaluate(operation, keys: slice, evaluator, store)
       } catch {
@@ -355,7 +354,7 @@ extension TabletReplica {
   /// `REPEATABLE READ` and above: what is changed or locked must not have changed since the snapshot.
   private func requireSnapshot(
     _ operation: WriteOperation, _ evaluator: MutationEvaluator, _ store: any Store
-  ) throws(DocStoreError) {
+  ) throws(MVCCError) {
     guard let context = operation.request.transaction, context.isolation > .readCommitted,
       let snapshot = context.readTime
     else { return }

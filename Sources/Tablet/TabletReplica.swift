@@ -1,9 +1,8 @@
 import DequeModule
-import DocStore
 import Expressions
 import Keys
 import Logging
-import Operations
+import MVCC
 import Raft
 import Runtime
 import Schema

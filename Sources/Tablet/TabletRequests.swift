@@ -1,8 +1,8 @@
 import Batches
 import Coding
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 import Values
 
 /// A mutation for one tablet, as its leader gets it.

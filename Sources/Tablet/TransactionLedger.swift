@@ -1,7 +1,7 @@
 import Coding
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 
 /// What a tablet's log says of transactions that are not over: a pure function of the log, the same on every replica.
 ///

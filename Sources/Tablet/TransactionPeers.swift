@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Synchronization
 
 /// How the tablets of a node reach what lies above them: the leaders of other tablets, and the gateways of transactions.

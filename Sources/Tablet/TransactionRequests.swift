@@ -1,7 +1,7 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
 import Runtime
+import Schema
 import Values
 
 /// What a request within a transaction says of it.

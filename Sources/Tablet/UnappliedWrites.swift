@@ -1,6 +1,6 @@
 import DequeModule
-import DocStore
 import Keys
+import MVCC
 
 /// Rows whose locks a leader handed on when the last holder's commit was proposed, until that entry is applied: the next
 /// holder finds here what the last one wrote, over the stored rows (see "Hot rows" on the module's page).

@@ -1,6 +1,6 @@
-import DocStore
 import Keys
-import Operations
+import MVCC
+import Schema
 import Values
 
 /// One write on its way through a leader: waits for locks, is evaluated, waits for consensus (outside of transactions),

@@ -1,7 +1,7 @@
+import Catalog
 import Keys
-import Operations
-import Placement
 import Runtime
+import Schema
 import Values
 
 extension Gateway {

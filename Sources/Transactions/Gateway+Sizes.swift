@@ -1,6 +1,5 @@
 import Coding
 import Keys
-import Operations
 import Schema
 import Tablet
 

@@ -1,7 +1,7 @@
 import Coding
 import Keys
-import Operations
 import Runtime
+import Schema
 import Tablet
 import Transport
 import Values

@@ -1,7 +1,6 @@
+import Catalog
 import Keys
 import Logging
-import Operations
-import Placement
 import Runtime
 import Schema
 import Synchronization

@@ -1,11 +1,10 @@
+import Catalog
 import Keys
-import Operations
-import Placement
 import Schema
 import Tablet
 import Values
 
-/// Changes of the catalog as part of a transaction (the page of `Placement` has the design).
+/// Changes of the catalog as part of a transaction (the page of `Catalog` has the design).
 extension GatewayTransaction {
   package var catalog: CatalogSnapshot {
     let newest = gateway.catalog

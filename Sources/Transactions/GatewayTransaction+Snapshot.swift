@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Values
 
 /// The time that a transaction, or a statement of it, reads at.

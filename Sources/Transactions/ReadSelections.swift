@@ -1,5 +1,4 @@
 import Keys
-import Operations
 import Schema
 
 /// What a serializable transaction has read of one tablet. Many small reads of a relation are kept as a few large ones: that

@@ -1,7 +1,6 @@
 import Coding
 import Expressions
 import Keys
-import Operations
 import Schema
 import Values
 

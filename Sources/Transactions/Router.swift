@@ -1,7 +1,6 @@
 import Coding
 import Keys
 import Logging
-import Operations
 import Runtime
 import Schema
 import Synchronization

@@ -1,6 +1,6 @@
+import Catalog
 import DequeModule
 import Keys
-import Placement
 import Synchronization
 
 /// The sequence values that this node has taken from the catalog and not used yet. A restart loses them: gaps are normal.

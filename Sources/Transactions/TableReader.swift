@@ -1,6 +1,5 @@
 import Batches
 import Keys
-import Operations
 import Schema
 import Tablet
 import Values

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Node
+import Server
 
 @main
 struct Apus: AsyncParsableCommand {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Foundation
-import Workload
+import LiveWorkloads
 
 /// `apus chaos`: a local cluster under load while faults come over its nodes, links, disks and clocks.
 struct ChaosCommand: ParsableCommand {

@@ -2,9 +2,9 @@ import Foundation
 import Keys
 import Logging
 import Node
-import NodeCore
 import PostgresClient
 import Runtime
+import Server
 
 /// A node that joins a running cluster learns from it which number it has, and who the members are. Its data directory keeps
 /// that, so the cluster is asked once.

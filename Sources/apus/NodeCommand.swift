@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
 import PostgresClient
-import Shell
+import SQLShell
 
 /// `apus node`: which nodes there are, and which of them hold data.
 struct NodeCommand: ParsableCommand {

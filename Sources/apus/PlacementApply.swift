@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
-import Node
 import PostgresClient
+import Server
 
 extension PlacementCommand {
   struct Apply: AsyncParsableCommand {

@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
-import Node
 import PostgresClient
+import Server
 
 /// `apus placement`: where the data of a cluster is, and where it is to be.
 struct PlacementCommand: ParsableCommand {

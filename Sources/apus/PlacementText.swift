@@ -1,4 +1,4 @@
-import Node
+import Server
 
 /// Placement for a person.
 struct PlacementText {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import PostgresClient
-import Shell
+import SQLShell
 
 /// `apus sql`: the shell.
 struct SQLCommand: ParsableCommand {

@@ -1,6 +1,6 @@
 import Foundation
+import LiveWorkloads
 import Simulation
-import Workload
 
 /// What came of one seed: a line of JSON that the process which ran it writes.
 struct SeedOutcome: Codable {

@@ -2,7 +2,7 @@ import ArgumentParser
 import Foundation
 import Logging
 import Node
-import NodeCore
+import Server
 
 /// `apus start`: runs one node in the foreground until SIGTERM or SIGINT.
 struct StartCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Foundation
-import Node
+import Server
 
 #if canImport(FoundationNetworking)
   import FoundationNetworking

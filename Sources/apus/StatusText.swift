@@ -1,4 +1,4 @@
-import Node
+import Server
 
 /// The cluster's status for a person.
 struct StatusText {

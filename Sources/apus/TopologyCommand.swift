@@ -1,6 +1,6 @@
 import ArgumentParser
 import Foundation
-import Node
+import Server
 
 /// `apus topology FILE`: what `cluster/start` needs to know of it.
 struct TopologyCommand: ParsableCommand {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Foundation
-import Node
+import Server
 
 /// `apus transactions`: who holds, who waits, and for whom.
 struct TransactionsCommand: AsyncParsableCommand {

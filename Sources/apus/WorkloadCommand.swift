@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
+import LiveWorkloads
 import PostgresClient
-import Workload
 
 /// `apus workload`: clients that keep a record, and checkers that read it.
 struct WorkloadCommand: ParsableCommand {

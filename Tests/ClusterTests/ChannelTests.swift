@@ -1,6 +1,6 @@
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 extension ClusterTests {
   @Test("NOTIFY is heard on every node, after its commit and between the listener's transactions")

@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// Real processes, real sockets, real clients: what an operator does, and what happens to them.
 ///

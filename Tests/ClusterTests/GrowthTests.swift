@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 @Suite("A table that grows, on real processes", .serialized)
 struct GrowthTests {

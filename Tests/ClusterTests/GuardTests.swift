@@ -1,8 +1,8 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Synchronization
 import Testing
-import Workload
 
 extension ClusterTests {
   @Test("A row lock guards rows of other tables: eight clients on three nodes lose no increment")

@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 extension ClusterTests {
   /// Bytes that no good client sends.

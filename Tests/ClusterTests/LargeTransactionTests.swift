@@ -1,6 +1,6 @@
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// Transactions that write more than their leaders keep in memory, which is 1 MiB in each tablet here (`SharedCluster`).
 @Suite("Transactions that are larger than their leaders' memory", .serialized)

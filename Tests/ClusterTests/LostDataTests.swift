@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// A node loses its data folder, or a part of it. Until it is rebuilt by nodes that have theirs, it must decide nothing.
 extension ClusterTests {

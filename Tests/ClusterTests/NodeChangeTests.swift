@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// Machines that are gone for good, and new ones, while clients write.
 @Suite("Nodes that come and go, on real processes", .serialized)

@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// What an operator gets wrong is said in a sentence, with an exit status that scripts see.
 extension ClusterTests {

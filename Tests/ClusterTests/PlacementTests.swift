@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// Operators say where data lies, and see that it does.
 extension ClusterTests {

@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// What one node's client sees of other nodes' transactions and sessions, and does to them.
 extension ClusterTests {

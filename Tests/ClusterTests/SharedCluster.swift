@@ -1,8 +1,8 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Synchronization
 import Testing
-import Workload
 
 /// The cluster that the tests share: starting one for each would take longer than the tests.
 enum SharedCluster {

@@ -1,7 +1,7 @@
 import Foundation
+import LiveWorkloads
 import PostgresClient
 import Testing
-import Workload
 
 /// What transactions cost in consensus, which is steadier than what they cost in time.
 extension ClusterTests {

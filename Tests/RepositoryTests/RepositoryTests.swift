@@ -76,7 +76,7 @@ struct RepositoryTests {
   /// Shells at the rim, which no simulation runs: the executable, the client programs that talk to real clusters, and the
   /// real half of `Runtime`.
   static func isRim(_ path: String) -> Bool {
-    ["apus", "PostgresClient", "Shell", "Workload", "Runtime/Real"].contains { path.hasPrefix("Sources/\($0)/") }
+    ["apus", "PostgresClient", "SQLShell", "LiveWorkloads", "Runtime/Real"].contains { path.hasPrefix("Sources/\($0)/") }
   }
 
   @Test("time, chance and tasks come from Runtime")
@@ -117,7 +117,7 @@ struct RepositoryTests {
 
   @Test("every module has a page")
   func pages() throws {
-    for (name, _) in try Self.floors() where !name.hasPrefix("C") || name == "Coding" {
+    for (name, _) in try Self.floors() where !name.hasPrefix("C") || name.dropFirst().first?.isLowercase == true {
       if name == "apus" { continue }
       let page = Self.root.appendingPathComponent("Sources/\(name)/\(name).docc/\(name).md")
       #expect(FileManager.default.fileExists(atPath: page.path), "\(name) has no page")

@@ -1,5 +1,5 @@
-import Operations
 import SQL
+import Schema
 import Synchronization
 import Testing
 import Values

@@ -1,5 +1,5 @@
-import Operations
 import SQL
+import Schema
 import Testing
 
 /// A planned selection of keys must never change what a condition yields.

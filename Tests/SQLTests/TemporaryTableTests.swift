@@ -1,4 +1,3 @@
-import Operations
 import SQL
 import Schema
 import Testing

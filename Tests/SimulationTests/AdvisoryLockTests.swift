@@ -1,4 +1,4 @@
-import NodeCore
+import Node
 import SQL
 import Simulation
 import Testing

@@ -1,7 +1,7 @@
+import Catalog
 import Keys
 import Logging
-import NodeCore
-import Placement
+import Node
 import PlacementRules
 import Runtime
 import Schema

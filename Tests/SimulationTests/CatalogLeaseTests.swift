@@ -1,6 +1,6 @@
-import NodeCore
-import Operations
+import Node
 import Runtime
+import Schema
 import Simulation
 import Testing
 import Values

@@ -1,6 +1,6 @@
 import Keys
-import NodeCore
-import Operations
+import Node
+import Schema
 import Simulation
 import Testing
 import Values

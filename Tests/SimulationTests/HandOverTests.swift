@@ -1,4 +1,4 @@
-import NodeCore
+import Node
 import Simulation
 import Synchronization
 import Testing

@@ -1,5 +1,5 @@
-import NodeCore
-import Operations
+import Node
+import Schema
 import Simulation
 import Testing
 import Values

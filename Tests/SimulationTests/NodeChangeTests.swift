@@ -1,5 +1,5 @@
 import Keys
-import NodeCore
+import Node
 import Runtime
 import Simulation
 import Tablet

@@ -1,5 +1,5 @@
 import Keys
-import NodeCore
+import Node
 import Simulation
 import Testing
 import Values

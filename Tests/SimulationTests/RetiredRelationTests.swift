@@ -1,7 +1,6 @@
 import Expressions
 import Keys
-import NodeCore
-import Operations
+import Node
 import Schema
 import Simulation
 import Storage

@@ -1,8 +1,7 @@
-import DocStore
 import Expressions
 import Keys
-import NodeCore
-import Operations
+import MVCC
+import Node
 import Schema
 import Simulation
 import Tablet

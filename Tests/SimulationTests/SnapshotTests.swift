@@ -1,6 +1,6 @@
 import Keys
-import NodeCore
-import Operations
+import Node
+import Schema
 import Simulation
 import Testing
 import Values
@@ -46,7 +46,7 @@ struct SnapshotTests {
       }
       defer { for writer in writers { writer.cancel() } }
       for round in 0..<30 {
-        let isolation: Operations.IsolationLevel = round % 2 == 0 ? .readCommitted : .repeatableRead
+        let isolation: Schema.IsolationLevel = round % 2 == 0 ? .readCommitted : .repeatableRead
         let transaction = core.gateway.beginTransaction(TransactionOptions(isolation: isolation))
         for _ in 0..<3 {
           transaction.beginStatement()

@@ -1,8 +1,8 @@
 import Coding
-import DocStore
 import Keys
-import Operations
+import MVCC
 import Runtime
+import Schema
 import Tablet
 import Testing
 import Values

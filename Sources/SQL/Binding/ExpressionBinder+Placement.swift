@@ -1,6 +1,5 @@
 import Expressions
 import Keys
-import Operations
 import PlacementRules
 import Schema
 import Values

@@ -1,6 +1,5 @@
 import Executor
 import Expressions
-import Operations
 import Schema
 import Values
 

@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 /// `FOR UPDATE` and its kin, by the rules of `CheckSelectLocking` and `transformLockingClause` in PostgreSQL's

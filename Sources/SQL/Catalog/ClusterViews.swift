@@ -1,5 +1,4 @@
 import Keys
-import Operations
 import Schema
 import Values
 

@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Values
 
 /// The nodes that clients can connect to, as drivers that spread their connections ask for them: `yb_servers()`.

@@ -1,5 +1,4 @@
 import Expressions
-import Operations
 import Schema
 import Values
 

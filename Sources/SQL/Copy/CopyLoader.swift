@@ -1,6 +1,5 @@
 import Executor
 import Expressions
-import Operations
 import Runtime
 import Schema
 import Values

@@ -1,5 +1,5 @@
 import Expressions
-import Operations
+import Schema
 import Values
 
 extension Executor {

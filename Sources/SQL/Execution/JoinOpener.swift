@@ -1,7 +1,6 @@
 import Batches
 import Executor
 import Expressions
-import Operations
 import Runtime
 import Schema
 import Values

@@ -1,7 +1,7 @@
 import Executor
 import Expressions
-import Operations
 import Runtime
+import Schema
 import Values
 
 /// Rows of one execution, pulled batch by batch; dropping it ends the execution. Lives on its session's loop.

@@ -1,7 +1,7 @@
 import Batches
 import Executor
 import Expressions
-import Operations
+import Schema
 import Values
 
 /// Rows of a table as batches of the wide row. Most tablets send them column by column.

@@ -1,4 +1,3 @@
-import Operations
 import Schema
 
 /// One statement as the user wrote it.

@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 extension TreeReader {

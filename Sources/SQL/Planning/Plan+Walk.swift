@@ -1,5 +1,5 @@
 import Expressions
-import Operations
+import Schema
 
 extension SelectPlan {
   /// Whether any expression of the query, or of a query below it, satisfies a condition.

@@ -1,5 +1,4 @@
 import Expressions
-import Operations
 import Schema
 
 /// What can be decided about a query from its plan alone.

@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 // What needs no waiting: the messages around a query, and the query itself if it reads a few rows whose tablet is led here. No

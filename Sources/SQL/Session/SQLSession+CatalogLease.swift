@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 // A node that is cut off from the catalog must not say what is there and what is not. Every statement whose names mean

@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 /// The LISTEN, UNLISTEN and NOTIFY of a transaction. They take effect when it commits (PostgreSQL manual, LISTEN and NOTIFY).

@@ -1,6 +1,6 @@
 import Expressions
-import Operations
 import Runtime
+import Schema
 import Values
 
 // The extended query protocol. An error in any of its messages fails the transaction, as one of a statement does.

@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 /// Functions without arguments about the session, its client and its node (PostgreSQL manual, 9.26.1).

@@ -1,4 +1,4 @@
-import Operations
+import Schema
 import Values
 
 /// How often, and after what pause, a statement runs again that lost against another transaction.

@@ -1,6 +1,5 @@
 import Expressions
 import Keys
-import Operations
 import Runtime
 import Schema
 import Values

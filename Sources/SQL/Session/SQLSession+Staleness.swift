@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 
 /// Queries that may miss what is newest, so that the nearest replica can answer them (`apus.read_staleness`).
 extension SQLSession {

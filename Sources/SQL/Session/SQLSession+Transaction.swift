@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Values
 
 // Beginning and ending transactions; the messages are those of PostgreSQL's `xact.c`.

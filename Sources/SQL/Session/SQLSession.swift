@@ -1,7 +1,7 @@
 import Expressions
 import Keys
-import Operations
 import Runtime
+import Schema
 import Values
 
 /// One client's session: prepared statements, portals, settings, and the running of statements one after the other.

@@ -1,5 +1,5 @@
-import Operations
 import Runtime
+import Schema
 import Values
 
 /// Bounds of one session.

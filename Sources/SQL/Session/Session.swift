@@ -1,5 +1,5 @@
-import Operations
 import Runtime
+import Schema
 import Values
 
 /// One client's session, as the wire protocol drives it. Calls never overlap, but for `cancel`, which may come at any

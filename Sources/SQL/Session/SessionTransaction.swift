@@ -1,5 +1,5 @@
 import Keys
-import Operations
+import Schema
 import Values
 
 /// A transaction as its session knows it (PostgreSQL manual, 55.2.2.1 and 55.2.4).

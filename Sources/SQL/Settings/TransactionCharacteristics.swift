@@ -1,4 +1,4 @@
-import Operations
+import Schema
 
 /// What `BEGIN` and `SET TRANSACTION` say of a transaction (PostgreSQL manual, SET TRANSACTION).
 struct TransactionCharacteristics: Hashable, Sendable {

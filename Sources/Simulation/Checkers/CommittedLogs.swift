@@ -1,6 +1,6 @@
 import Coding
-import DocStore
 import Keys
+import MVCC
 import Raft
 import Storage
 import Tablet

@@ -1,6 +1,6 @@
 import Checkers
-import NodeCore
-import Operations
+import Node
+import Schema
 import Synchronization
 import Transactions
 import Values
@@ -17,13 +17,13 @@ final class History: Sendable {
   }
   private let state = Mutex(State())
 
-  static let isolations: [Operations.IsolationLevel] = [.readCommitted, .repeatableRead, .serializable]
+  static let isolations: [Schema.IsolationLevel] = [.readCommitted, .repeatableRead, .serializable]
 
   /// Runs statements on a node in a transaction and commits it.
   /// - Returns: whether it committed, as far as the client knows.
   @discardableResult
   func transact(
-    _ client: SimulatedClient, _ isolation: Operations.IsolationLevel,
+    _ client: SimulatedClient, _ isolation: Schema.IsolationLevel,
     _ body: @escaping @Sendable (RecordedTransaction) async throws(SQLError) -> Void
   ) async -> Bool {
     await record(client, isolation) { core, record throws(SQLError) in
@@ -55,7 +55,7 @@ final class History: Sendable {
   }
 
   private func record(
-    _ client: SimulatedClient, _ isolation: Operations.IsolationLevel,
+    _ client: SimulatedClient, _ isolation: Schema.IsolationLevel,
     _ body: @escaping @Sendable (NodeCore, TransactionRecord) async throws(SQLError) -> Void
   ) async -> Bool {
     let record = begin(client, isolation)
@@ -81,7 +81,7 @@ final class History: Sendable {
     if case .answer = reply { return true } else { return false }
   }
 
-  private func begin(_ client: SimulatedClient, _ isolation: Operations.IsolationLevel) -> TransactionRecord {
+  private func begin(_ client: SimulatedClient, _ isolation: Schema.IsolationLevel) -> TransactionRecord {
     state.withLock { state in
       if state.session[client.number] == nil {
         state.nextSession += 1

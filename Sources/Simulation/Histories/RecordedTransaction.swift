@@ -1,8 +1,7 @@
 import Checkers
 import Expressions
 import Keys
-import NodeCore
-import Operations
+import Node
 import Runtime
 import Schema
 import Synchronization

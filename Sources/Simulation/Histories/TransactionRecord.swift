@@ -1,5 +1,5 @@
 import Checkers
-import Operations
+import Schema
 import Synchronization
 
 /// What one transaction did and what became of it, written down while it runs: by the node's side, which goes on when the
@@ -31,11 +31,11 @@ final class TransactionRecord: Sendable {
   }
 
   private let session: Int
-  private let isolation: Operations.IsolationLevel
+  private let isolation: Schema.IsolationLevel
   private let start: UInt64
   private let state = Mutex(State())
 
-  init(session: Int, _ isolation: Operations.IsolationLevel, start: UInt64) {
+  init(session: Int, _ isolation: Schema.IsolationLevel, start: UInt64) {
     self.session = session
     self.isolation = isolation
     self.start = start
@@ -124,7 +124,7 @@ final class TransactionRecord: Sendable {
     }
   }
 
-  private static func level(_ isolation: Operations.IsolationLevel) -> Checkers.IsolationLevel {
+  private static func level(_ isolation: Schema.IsolationLevel) -> Checkers.IsolationLevel {
     switch isolation {
     case .readCommitted: .readCommitted
     case .repeatableRead: .repeatableRead

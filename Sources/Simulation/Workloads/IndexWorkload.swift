@@ -1,6 +1,5 @@
 import Keys
-import NodeCore
-import Operations
+import Node
 import Runtime
 import Schema
 import Synchronization

@@ -1,5 +1,4 @@
 import Checkers
-import Operations
 import Runtime
 import Schema
 import Values

@@ -1,7 +1,7 @@
-import NodeCore
-import Operations
+import Node
 import Runtime
 import SQL
+import Schema
 import Synchronization
 import Values
 

@@ -1,5 +1,4 @@
 import Checkers
-import Operations
 import Schema
 import Values
 
@@ -31,7 +30,7 @@ extension NumbersWorkload {
 }
 
 extension SimulatedClient {
-  func drawIsolation(from weakest: Operations.IsolationLevel = .readCommitted) -> Operations.IsolationLevel {
+  func drawIsolation(from weakest: Schema.IsolationLevel = .readCommitted) -> Schema.IsolationLevel {
     let levels = History.isolations.filter { $0 >= weakest }
     return levels[Int(random(below: UInt64(levels.count)))]
   }

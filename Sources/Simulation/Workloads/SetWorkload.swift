@@ -1,4 +1,3 @@
-import Operations
 import Runtime
 import Schema
 import Synchronization

@@ -1,5 +1,4 @@
-import NodeCore
-import Operations
+import Node
 import Runtime
 import Schema
 import Synchronization

@@ -1,6 +1,6 @@
 import Keys
-import NodeCore
-import Operations
+import Node
+import Schema
 import Values
 
 /// Statements of one transaction on a table of pairs.

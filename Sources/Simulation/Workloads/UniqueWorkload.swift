@@ -1,5 +1,4 @@
 import Checkers
-import Operations
 import Runtime
 import Schema
 import Values
@@ -23,7 +22,7 @@ package final class UniqueWorkload: NumbersWorkload {
       let value = Int64(client.random(below: 8))
       let pause = client.drawPause()
       let deletes = client.oneIn(4)
-      let isolation: Operations.IsolationLevel = client.oneIn(4) ? client.drawIsolation() : .serializable
+      let isolation: Schema.IsolationLevel = client.oneIn(4) ? client.drawIsolation() : .serializable
       await history.transact(client, isolation) { transaction throws(SQLError) in
         let rows = try await transaction.scan(table, 0...100)
         if pause > 0 { await transaction.pause(maxNanoseconds: pause) }

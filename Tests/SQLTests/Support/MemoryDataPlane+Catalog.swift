@@ -1,6 +1,5 @@
+import Catalog
 import Keys
-import Operations
-import Placement
 import Schema
 import Values
 

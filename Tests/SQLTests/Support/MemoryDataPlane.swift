@@ -1,7 +1,6 @@
+import Catalog
 import Expressions
 import Keys
-import Operations
-import Placement
 import Schema
 import Synchronization
 import Values

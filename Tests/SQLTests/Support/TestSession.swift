@@ -1,6 +1,6 @@
-import Operations
 import Runtime
 import SQL
+import Schema
 import Synchronization
 import Values
 

@@ -1,0 +1,243 @@
+import Keys
+import Schema
+import Values
+
+/// Objects without rows, and changes that are made by giving an object another descriptor.
+extension CatalogPlanner {
+  /// - Throws: 3F000 unless there is a schema of this name.
+  func requireSchema(_ name: String) throws(SQLError) {
+    // The system keeps tables of its own in `sys`, which has no record.
+    guard catalog.schema(named: name) == nil, name != "sys" else { return }
+    throw SQLError(SQLState(code: "3F000"), "schema \"\(name)\" does not exist")
+  }
+
+  private func requireFree(_ name: String, in schema: String) throws(SQLError) {
+    guard catalog.relation(schema: schema, name: name) != nil else { return }
+    if schema.isEmpty { throw SQLError(SQLState(code: "42P06"), "schema \"\(name)\" already exists") }
+    throw Self.duplicate(name)
+  }
+
+  func create(_ object: TableDescriptor, counters: inout CatalogCounters) throws(SQLError) -> Plan {
+    try requireFree(object.name, in: object.schema)
+    if !object.isSchema { try requireSchema(object.schema) }
+    var object = object
+    if object.isSchema, object.name == TableDescriptor.publicSchema.name,
+      catalog.tables[TableDescriptor.publicSchema.id]?.name.isEmpty ?? false
+    {
+      object.id = TableDescriptor.publicSchema.id
+      object.version = (catalog.tables[object.id]?.version ?? 0) + 1
+    } else {
+      counters.table += 1
+      object.id = TableID(counters.table)
+    }
+    var plan = Plan()
+    if object.partition != nil { try add(&object, to: &plan, counters: &counters) }
+    plan.put(object)
+    if let sequence = object.sequence {
+      plan.puts.append(.sequence(object.id, next: sequence.start))
+    }
+    return plan
+  }
+
+  /// Makes the sequence of a column, and has the column take values of it.
+  func add(
+    _ new: NewSequence, to table: inout TableDescriptor, plan: inout Plan, counters: inout CatalogCounters
+  ) throws(SQLError) {
+    guard let position = table.position(ofColumn: new.column), let value = table.columns[position].defaultValue else {
+      throw SQLError(.internalError, "sequence \"\(new.name)\" is for a column that does not take its values")
+    }
+    try requireFree(new.name, in: table.schema)
+    counters.table += 1
+    let id = TableID(counters.table)
+    plan.put(new.descriptor(id, of: table.id, schema: table.schema, isIdentity: value.isIdentity))
+    plan.puts.append(.sequence(id, next: new.sequence.start))
+    table.columns[position].defaultValue = value.taking(from: id)
+  }
+
+  func restart(_ id: TableID, at next: Int64) throws(SQLError) -> Plan {
+    guard var sequence = catalog.tables[id], sequence.sequence != nil else {
+      throw SQLError(.undefinedTable, "the sequence was dropped by another statement")
+    }
+    // Nodes keep the values that they have taken with the version that they were taken under.
+    sequence.version += 1
+    var plan = Plan()
+    plan.put(sequence)
+    plan.puts.append(.sequence(id, next: next))
+    return plan
+  }
+
+  /// Keeps what ANALYZE found. A table that is gone meanwhile, or that a transaction alone sees, needs it from nobody.
+  func describe(_ id: TableID, _ statistics: TableStatistics) -> Plan {
+    var plan = Plan()
+    if catalog.tables[id]?.storage == statistics.storage { plan.puts.append(.statistics(id, statistics)) }
+    return plan
+  }
+
+  // MARK: Another descriptor
+
+  func redefine(_ object: TableDescriptor) throws(SQLError) -> Plan {
+    guard let old = catalog.tables[object.id] else {
+      throw SQLError(.undefinedTable, "\"\(object.name)\" was dropped by another statement")
+    }
+    guard !old.isFrozen else { throw .beingRewritten(old.name) }
+    guard old.version == object.version else { throw .changedMeanwhile(old.name) }
+    var (new, plan) = (object, Plan())
+    let isMoved = old.schema != new.schema || old.name != new.name
+    if isMoved {
+      if old.schema != new.schema, catalog.relation(schema: new.schema, name: new.name) != nil {
+        throw SQLError(.duplicateTable, "relation \"\(new.name)\" already exists in schema \"\(new.schema)\"")
+      }
+      try requireFree(new.name, in: new.schema)
+      if !new.isSchema { try requireSchema(new.schema) }
+    }
+    new.version += 1
+    plan.put(new)
+    if let next = nextValue(new.id), let sequence = new.sequence, let former = old.sequence {
+      if sequence != former, let used = former.used(before: next) { try sequence.requireInside(used) }
+      let moved = sequence.next(after: former, next: next)
+      if moved != next { plan.puts.append(.sequence(new.id, next: moved)) }
+    }
+    if new.isSchema, isMoved {
+      for var member in catalog.objects(in: old.name) {
+        member.schema = new.name
+        plan.put(member)
+      }
+    }
+    if old.isTable { try follow(new, from: old, plan: &plan) }
+    return plan
+  }
+
+  /// What belongs to a table follows it.
+  private func follow(_ new: TableDescriptor, from old: TableDescriptor, plan: inout Plan) throws(SQLError) {
+    for index in old.indexes {
+      guard var relation = catalog.tables[index.relation] else { continue }
+      guard let kept = new.index(relation: index.relation) else {
+        if let (user, key) = catalog.foreignKey(on: index, of: old), user.id != new.id || new.hasForeignKey(key.name) {
+          throw SQLError.hasDependents(
+            "index \(index.name)", dependents: ["constraint \(key.name) on table \(user.name)"])
+        }
+        remove(relation, from: &plan)
+        retire(relation, in: &plan)
+        continue
+      }
+      let columns = kept.layout(of: new).columns
+      let isSameShape = relation.columns.elementsEqual(columns) { $0.type == $1.type && $0.name == $1.name }
+      if relation.name == kept.name, relation.schema == new.schema, isSameShape { continue }
+      if relation.name != kept.name || relation.schema != new.schema { try requireFree(kept.name, in: new.schema) }
+      (relation.name, relation.schema, relation.columns) = (kept.name, new.schema, columns)
+      relation.primaryKey.constraintName = kept.name
+      relation.version += 1
+      plan.put(relation)
+    }
+    for var sequence in catalog.sequences(of: old.id) {
+      guard let owner = sequence.sequenceOwner else { continue }
+      guard let column = new.column(id: owner.column), !column.isHidden, column.defaultValue?.sequence == sequence.id
+      else {
+        // That of a dropped column, or of one that is an identity no more. A serial's stays with its column.
+        if owner.isIdentity || new.column(id: owner.column)?.isHidden ?? true { remove(sequence, from: &plan) }
+        continue
+      }
+      if sequence.schema == new.schema { continue }
+      sequence.schema = new.schema
+      plan.put(sequence)
+    }
+    // Writers of a table that is not referred to any more need not look for its users.
+    let before = Set(old.foreignKeys.map(\.referencedTable))
+    for id in before.subtracting(new.foreignKeys.map(\.referencedTable)).subtracting([new.id]).sorted() {
+      var referenced = try table(id, after: plan)
+      referenced.version += 1
+      plan.put(referenced)
+    }
+  }
+
+  // MARK: The end of objects
+
+  func drop(_ ids: [TableID], cascade: Bool) throws(SQLError) -> Plan {
+    var plan = Plan()
+    if ids.isEmpty { return plan }
+    for id in ids where catalog.tables[id] == nil {
+      throw SQLError(.undefinedTable, "an object was dropped by another statement")
+    }
+    let dependents = Dependents(of: ids, in: catalog)
+    guard cascade || dependents.names.isEmpty else {
+      throw dependents.refusal(of: ids.count == 1 ? catalog.tables[ids[0]] : nil)
+    }
+    if let (table, column) = dependents.columns.first {
+      throw SQLError(
+        .featureNotSupported, "DROP … CASCADE of the type of a column is not supported",
+        hint: "Drop column \(column.name) of table \(table.name) first.")
+    }
+    for (user, key) in dependents.foreignKeys {
+      var user = try table(user.id, after: plan)
+      user.foreignKeys.removeAll { $0.name == key.name }
+      user.version += 1
+      plan.put(user)
+    }
+    for (user, column) in dependents.defaults {
+      var user = try table(user.id, after: plan)
+      if let position = user.position(ofColumn: column.id) { user.columns[position].defaultValue = nil }
+      user.version += 1
+      plan.put(user)
+    }
+    try forgetPartitions(dependents.gone, in: &plan)
+    for id in dependents.gone.sorted() {
+      guard let object = catalog.tables[id] else { continue }
+      // Tables that it referred to need not look after it any more.
+      for id in Set(object.foreignKeys.map(\.referencedTable)).subtracting(dependents.gone).sorted() {
+        var referenced = try table(id, after: plan)
+        referenced.version += 1
+        plan.put(referenced)
+      }
+      remove(object, from: &plan)
+      retire(object, in: &plan)
+    }
+    return plan
+  }
+
+  func remove(_ object: TableDescriptor, from plan: inout Plan) {
+    if object.id == TableDescriptor.publicSchema.id {
+      // Without a record it would be there.
+      var dropped = object
+      dropped.name = ""
+      dropped.version += 1
+      return plan.put(dropped)
+    }
+    // Its tablets stay until no transaction needs them any more (`CatalogService.sweep`).
+    var keys: [CatalogRecord.Key] = [.table(object.id)]
+    if object.sequence != nil { keys.append(.sequence(object.id)) }
+    if catalog.statistics[object.id] != nil { keys.append(.statistics(object.id)) }
+    for key in keys where !plan.removals.contains(key) { plan.removals.append(key) }
+    // It may have been changed by the same step before.
+    plan.puts.removeAll { $0.key == .table(object.id) }
+  }
+}
+
+extension TableDescriptor {
+  fileprivate func hasForeignKey(_ name: String) -> Bool { foreignKeys.contains { $0.name == name } }
+}
+
+extension SQLError {
+  static func changedMeanwhile(_ name: String) -> SQLError {
+    SQLError(
+      .objectNotInPrerequisiteState, "\"\(name)\" was changed by another statement", hint: "Run the statement again.")
+  }
+}
+
+extension SequenceDescriptor {
+  /// - Throws: 22023 for new bounds that leave out a value which was used, as PostgreSQL says it.
+  fileprivate func requireInside(_ used: Int64) throws(SQLError) {
+    if (minimum...maximum).contains(used) { return }
+    let bound = used > maximum ? "greater than MAXVALUE (\(maximum))" : "less than MINVALUE (\(minimum))"
+    throw SQLError(.invalidParameterValue, "RESTART value (\(used)) cannot be \(bound)")
+  }
+
+  /// What comes next with these options, where it was `next` with former ones. A new increment counts from the last value,
+  /// not from the one after it: clients that take each value for the end of a block of keys would get keys that are in use.
+  fileprivate func next(after former: SequenceDescriptor, next: Int64) -> Int64 {
+    let (step, isTooFar) = increment.subtractingReportingOverflow(former.increment)
+    // `next` may be the first value, with none before it. So a shorter step goes on there, and leaves a gap at most.
+    guard !isTooFar, step.signum() == increment.signum() else { return next }
+    let (moved, isOver) = next.addingReportingOverflow(step)
+    return isOver ? (step > 0 ? .max : .min) : moved
+  }
+}

@@ -1,0 +1,89 @@
+import Keys
+import PlacementRules
+import Schema
+import Values
+
+extension CatalogPlanner {
+  var placement: ReplicaPlacement {
+    ReplicaPlacement(catalog: catalog, liveNodes: liveNodes, replicationFactor: replicationFactor)
+  }
+
+  /// Makes, changes or drops a tablespace. A rule that the cluster's nodes cannot keep is refused.
+  func change(
+    tablespace name: String, _ change: TablespaceChange, counters: inout CatalogCounters
+  ) throws(SQLError) -> Plan {
+    var plan = Plan()
+    let known = catalog.tablespace(named: name)
+    guard let new = try change.applied(to: name, newID: TableID(counters.table + 1), in: catalog) else {
+      guard let known else { return plan }
+      plan.removals = [.tablespace(known.id)]
+      return plan
+    }
+    if new == known { return plan }
+    if known == nil, new.id != TablespaceDescriptor.clusterID { counters.table += 1 }
+    if let obstacle = VoterChoice(rule: new.rule, nodes: catalog.placementNodes).impossibility {
+      throw .impossible(name, obstacle)
+    }
+    plan.puts = [.tablespace(new)]
+    return plan
+  }
+
+  /// Puts a table into another tablespace, and the indexes that lay where it did. `ReplicaMover` does the rest.
+  func move(_ id: TableID, to tablespace: TableID) throws(SQLError) -> Plan {
+    guard let table = catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
+    // Refused where the rule cannot be kept.
+    _ = try placement.nodes(forTablets: 1, in: tablespace)
+    if let partition = table.partition { return try move(table, partition, to: tablespace) }
+    var plan = Plan()
+    if table.partitioning != nil {
+      // That of partitions to come, as in PostgreSQL.
+      var moved = table
+      moved.tablespace = tablespace
+      plan.put(moved)
+      return plan
+    }
+    for var relation in ([id] + table.indexes.map(\.relation)).compactMap({ catalog.tables[$0] })
+    where relation.tablespace == table.tablespace && relation.tablespace != tablespace {
+      guard catalog.parts(of: relation).allSatisfy({ $0.tablet.table != nil }) else {
+        throw SQLError(
+          .featureNotSupported, "\"\(relation.name)\" lies in a tablet with other tables, and cannot leave it yet",
+          hint: "Move its table, or create the index in the tablespace.")
+      }
+      relation.tablespace = tablespace
+      plan.put(relation)
+    }
+    return plan
+  }
+
+  /// Puts a table and its indexes where those of a copy lie (`CatalogChange.moveStorage`).
+  func moveStorage(of id: TableID, expectedVersion: UInt32, to copyID: TableID) throws(SQLError) -> Plan {
+    guard let table = catalog.tables[id], let copy = catalog.tables[copyID] else {
+      throw SQLError(.undefinedTable, "a table was dropped while it was moved")
+    }
+    let indexes = table.indexes.compactMap { catalog.tables[$0.relation] }.filter { $0.tablespace == table.tablespace }
+    let copies = copy.indexes.compactMap { catalog.tables[$0.relation] }
+    guard table.version == expectedVersion, indexes.count == copies.count else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "table \"\(table.name)\" was changed while it was moved",
+        hint: "Run the statement again.")
+    }
+    var plan = Plan()
+    for (relation, copy) in zip([table] + indexes, [copy] + copies) {
+      remove(copy, from: &plan)
+      retire(relation, in: &plan)
+      var moved = relation
+      moved.storage = copy.storage
+      moved.tablespace = copy.tablespace
+      if !isForTransaction { moved.readableFrom = time }
+      moved.isFrozen = false
+      moved.version = max(relation.version, copy.version) + 1
+      plan.put(moved)
+      for part in catalog.parts(of: copy) where part.tablet.table != nil {
+        var tablet = part.tablet
+        tablet.table = relation.id
+        plan.puts.append(.tablet(tablet))
+      }
+    }
+    return plan
+  }
+}

@@ -1,0 +1,380 @@
+import Keys
+import Schema
+import Values
+
+/// Turns a catalog change into the documents to write. Pure: a function of the catalog and of which nodes are alive.
+package struct CatalogPlanner: Sendable {
+  package var catalog: CatalogSnapshot
+  package var counters: CatalogCounters
+  package var liveNodes: Set<NodeID>
+  package var replicationFactor: Int
+  /// What is planned now is written later.
+  package var time: HybridTime
+  /// The next value of a sequence.
+  package var nextValue: @Sendable (TableID) -> Int64? = { _ in nil }
+  /// Whether what is planned counts for one transaction until it commits.
+  var isForTransaction = false
+  /// Numbers that nodes have which may not be registered yet.
+  var configuredNodes: [NodeID] = []
+
+  package init(
+    catalog: CatalogSnapshot, counters: CatalogCounters, liveNodes: Set<NodeID>, replicationFactor: Int,
+    time: HybridTime
+  ) {
+    self.time = time
+    self.catalog = catalog
+    self.counters = counters
+    self.liveNodes = liveNodes
+    self.replicationFactor = replicationFactor
+  }
+
+  package struct Plan {
+    /// Nothing to do if empty.
+    package var puts: [CatalogRecord] = []
+    package var removals: [CatalogRecord.Key] = []
+    package var skipped: [TableName] = []
+    package var isEmpty: Bool { puts.isEmpty && removals.isEmpty }
+
+    /// Writes a table, once: the last word counts.
+    mutating func put(_ table: TableDescriptor) {
+      puts.removeAll { $0.key == .table(table.id) }
+      puts.append(.table(table))
+    }
+
+    /// Gives ids to the parts of its objects that have none.
+    fileprivate mutating func numberParts(_ counters: inout CatalogCounters) {
+      for index in puts.indices {
+        guard case .table(var table) = puts[index] else { continue }
+        table.numberParts(after: &counters.table)
+        puts[index] = .table(table)
+      }
+    }
+  }
+
+  package func plan(_ change: CatalogChange) throws(SQLError) -> Plan {
+    var plan: Plan
+    var counters = self.counters
+    switch change {
+    case .createTable(let table, let ifNotExists):
+      plan = try create(table, ifNotExists: ifNotExists, counters: &counters)
+    case .dropTables(let names, let ifExists, let cascade):
+      plan = try dropTables(names, ifExists: ifExists, cascade: cascade)
+    case .truncate(let ids): plan = try truncate(ids, counters: &counters)
+    case .freeze(let id, let version, let isFrozen):
+      plan = try freeze(id, expectedVersion: version, isFrozen: isFrozen)
+    case .replaceStorage(let id, let version, let replacement):
+      plan = try replaceStorage(of: id, expectedVersion: version, by: replacement)
+    case .moveStorage(let id, let version, let copy):
+      plan = try moveStorage(of: id, expectedVersion: version, to: copy)
+    case .createIndex(let index, let table, let ifNotExists):
+      plan = try createIndex(index, on: table, ifNotExists: ifNotExists, counters: &counters)
+    case .alterTable(let id, .setTablespace(let tablespace)): plan = try move(id, to: tablespace)
+    case .alterTable(let id, let alteration): plan = try alter(id, alteration)
+    case .tablespace(let name, let change): plan = try self.change(tablespace: name, change, counters: &counters)
+    case .node(let node, let isLeaving): plan = try self.change(node, isLeaving: isLeaving)
+    case .joinNode(let node, let address): plan = try join(node, at: address)
+    case .removeNode(let node): plan = try remove(node)
+    case .preferLeader(let tablet, let node): plan = prefer(node, asLeaderOf: tablet)
+    case .splitTablet(let tablet, let step): plan = split(tablet, step, counters: &counters)
+    case .mergeTablets(let step): plan = try merge(step, counters: &counters)
+    case .createObject(let object): plan = try create(object, counters: &counters)
+    case .redefine(let object): plan = try redefine(object)
+    case .dropObjects(let ids, let cascade): plan = try drop(ids, cascade: cascade)
+    case .restartSequence(let id, let next): plan = try restart(id, at: next)
+    case .describe(let id, let statistics): plan = describe(id, statistics)
+    }
+    if plan.isEmpty { return plan }
+    plan.numberParts(&counters)
+    if counters != self.counters { plan.puts.append(.counters(counters)) }
+    plan.puts.append(.version(catalog.version + 1))
+    return plan
+  }
+
+  package static let tabletsPerTableMax = 1024
+
+  private func create(
+    _ new: NewTable, ifNotExists: Bool, counters: inout CatalogCounters
+  ) throws(SQLError) -> Plan {
+    var plan = Plan()
+    if catalog.relation(schema: new.name.schema, name: new.name.name) != nil {
+      guard ifNotExists else { throw Self.duplicate(new.name.name) }
+      plan.skipped = [new.name]
+      return plan
+    }
+    try requireSchema(new.name.schema)
+    counters.table += 1
+    let id = TableID(counters.table)
+    counters.storage += 1
+    var table = TableDescriptor(
+      id: id, schema: new.name.schema, name: new.name.name, version: 1, columns: new.columns,
+      primaryKey: new.primaryKey, checks: new.checks, storage: StorageID(table: counters.storage), sequences: [])
+    table.tablespace = new.tablespace
+    table.comments = new.comments
+    table.partitioning = new.partitioning
+    try addTablets(for: table, of: table, new.sharding, to: &plan, counters: &counters)
+    for sequence in new.sequences { try add(sequence, to: &table, plan: &plan, counters: &counters) }
+    for index in new.indexes {
+      try addIndex(index, to: &table, state: .ready, plan: &plan, counters: &counters)
+    }
+    for key in new.foreignKeys {
+      var referenced = table
+      if let other = key.referencedTable {
+        // Its writers have to look after the new table's rows from now on.
+        referenced = try self.table(other, after: plan)
+        referenced.version += 1
+        plan.put(referenced)
+      }
+      table.foreignKeys.append(try key.descriptor(to: referenced, isValidated: true))
+    }
+    plan.put(table)
+    return plan
+  }
+
+  static func duplicate(_ name: String) -> SQLError {
+    SQLError(.duplicateTable, "relation \"\(name)\" already exists")
+  }
+
+  /// A table as it will be after the plan so far.
+  func table(_ id: TableID, after plan: Plan) throws(SQLError) -> TableDescriptor {
+    for case .table(let table) in plan.puts where table.id == id { return table }
+    guard let table = catalog.tables[id] else {
+      throw SQLError(.undefinedTable, "a table was dropped by another statement")
+    }
+    return table
+  }
+
+  // MARK: Indexes and alterations
+
+  private func createIndex(
+    _ new: NewIndex, on id: TableID, ifNotExists: Bool, counters: inout CatalogCounters
+  ) throws(SQLError) -> Plan {
+    var plan = Plan()
+    guard var table = catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
+    guard !table.isFrozen else { throw .beingRewritten(table.name) }
+    if catalog.relation(schema: table.schema, name: new.name) != nil {
+      guard ifNotExists else { throw Self.duplicate(new.name) }
+      plan.skipped = [TableName(schema: table.schema, name: new.name)]
+      return plan
+    }
+    // Where nobody else writes to the table, it is ready at once, and complete when the transaction commits.
+    try addIndex(
+      new, to: &table, state: isForTransaction ? .ready : .deleteOnly, plan: &plan, counters: &counters)
+    if isForTransaction { table.indexes[table.indexes.count - 1].readableFrom = .max }
+    table.version += 1
+    plan.put(table)
+    return plan
+  }
+
+  private func addIndex(
+    _ new: NewIndex, to table: inout TableDescriptor, state: IndexState, plan: inout Plan,
+    counters: inout CatalogCounters
+  ) throws(SQLError) {
+    guard new.name != table.name, table.index(named: new.name) == nil,
+      catalog.relation(schema: table.schema, name: new.name) == nil
+    else { throw Self.duplicate(new.name) }
+    counters.table += 1
+    let id = TableID(counters.table)
+    counters.storage += 1
+    let relation = new.relation(
+      id, of: table, storage: StorageID(table: table.storage.table, index: counters.storage))
+    try addTablets(for: relation, of: table, new.sharding, to: &plan, counters: &counters)
+    plan.put(relation)
+    table.indexes.append(new.descriptor(relation: id, state: state))
+  }
+
+  private func alter(_ id: TableID, _ alteration: TableAlteration) throws(SQLError) -> Plan {
+    guard let table = catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
+    guard !table.isFrozen else { throw .beingRewritten(table.name) }
+    var plan = Plan()
+    if case .dropIndex(let relation) = alteration, let relation = catalog.tables[relation] {
+      remove(relation, from: &plan)
+      retire(relation, in: &plan)
+    }
+    plan.put(try alteration.applied(to: table, in: catalog))
+    if let other = alteration.otherTable(of: table), var other = catalog.tables[other] {
+      other.version += 1
+      plan.put(other)
+    }
+    return plan
+  }
+
+  // MARK: Tablets
+
+  /// Tablets of its own for a relation that is spread, or lies in another tablespace than the cluster's. Before the first
+  /// relation of all comes the tablet that the others share: it has what no newer one has (`TabletMap`).
+  /// - Parameter table: the relation's, which is itself unless it is that of an index.
+  private func addTablets(
+    for relation: TableDescriptor, of table: TableDescriptor, _ sharding: NewTable.Sharding, to plan: inout Plan,
+    counters: inout CatalogCounters
+  ) throws(SQLError) {
+    let isShared = { (tablet: TabletDescriptor) in tablet.table == nil }
+    let isMade = plan.puts.contains { if case .tablet(let tablet) = $0 { isShared(tablet) } else { false } }
+    if !isMade, !catalog.tablets.values.contains(where: isShared) {
+      plan.puts += try makeTablets(
+        for: nil, [.everything], in: TablespaceDescriptor.clusterID, counters: &counters
+      ).map { .tablet($0) }
+    }
+    if table.partitioning != nil {
+      return try addTablets(of: catalog.partitions(of: table), for: relation, to: &plan, counters: &counters)
+    }
+    let ranges: [KeyRange]
+    switch sharding {
+    case .hash(let count):
+      let count = count ?? max(1, min(replicationFactor, catalog.nodes.count))
+      guard (1...Self.tabletsPerTableMax).contains(count) else {
+        throw SQLError(
+          .invalidParameterValue, "a table cannot have \(count) tablets",
+          hint: "Choose between 1 and \(Self.tabletsPerTableMax) tablets.")
+      }
+      ranges = TabletBounds.hash(relation.storage, tabletCount: count)
+    case .range(let splits) where splits.isEmpty && relation.tablespace == TablespaceDescriptor.clusterID: return
+    case .range(let splits):
+      guard splits.count < Self.tabletsPerTableMax else {
+        throw SQLError(.invalidParameterValue, "a table cannot have \(splits.count + 1) tablets")
+      }
+      ranges = try TabletBounds.range(relation.storage, splits: splits)
+    }
+    plan.puts += try makeTablets(for: relation.id, ranges, in: relation.tablespace, counters: &counters)
+      .map { .tablet($0) }
+  }
+
+  func makeTablets(
+    for table: TableID?, _ ranges: [KeyRange], in tablespace: TableID, counters: inout CatalogCounters
+  ) throws(SQLError) -> [TabletDescriptor] {
+    let choices = try placement.nodes(forTablets: ranges.count, in: tablespace)
+    var tablets: [TabletDescriptor] = []
+    for (range, nodes) in zip(ranges, choices) {
+      counters.tablet += 1
+      var replicas: [ReplicaDescriptor] = []
+      for node in nodes {
+        counters.replica += 1
+        replicas.append(ReplicaDescriptor(number: counters.replica, on: node))
+      }
+      tablets.append(
+        TabletDescriptor(
+          id: TabletID(counters.tablet), table: table, lower: range.lower, upper: range.upper, replicas: replicas))
+    }
+    return tablets
+  }
+
+  private func dropTables(_ names: [TableName], ifExists: Bool, cascade: Bool) throws(SQLError) -> Plan {
+    var (found, skipped): ([TableID], [TableName]) = ([], [])
+    for name in names {
+      if let table = catalog.table(schema: name.schema, name: name.name) {
+        found.append(table.id)
+      } else {
+        guard ifExists else { throw SQLError(.undefinedTable, "table \"\(name.name)\" does not exist") }
+        skipped.append(name)
+      }
+    }
+    var plan = try drop(found, cascade: cascade)
+    plan.skipped = skipped
+    return plan
+  }
+
+  /// Keeps what earlier snapshots need of a relation whose rows are none any more.
+  func retire(_ relation: TableDescriptor, in plan: inout Plan) {
+    // The rows of those that share none go with their tablets.
+    guard relation.isStored, catalog.parts(of: relation).allSatisfy({ $0.tablet.table == nil }) else { return }
+    plan.puts.append(.retired(RetiredRelation(relation, until: time)))
+  }
+  private func truncate(_ ids: [TableID], counters: inout CatalogCounters) throws(SQLError) -> Plan {
+    var plan = Plan()
+    for id in ids {
+      guard let table = catalog.tables[id] else {
+        throw SQLError(.undefinedTable, "a table was dropped while it was to be truncated")
+      }
+      guard !table.isFrozen else { throw .beingRewritten(table.name) }
+      if let user = catalog.foreignKeys(to: table, besides: Set(ids)).first {
+        throw .cannotTruncate(table.name, referencedBy: user.table.name)
+      }
+    }
+    for id in ids {
+      guard let table = catalog.tables[id] else { continue }
+      counters.storage += 1
+      let storage = StorageID(table: counters.storage)
+      try empty(table, into: storage, &plan, counters: &counters)
+      for index in table.indexes {
+        guard let relation = catalog.tables[index.relation] else { continue }
+        counters.storage += 1
+        try empty(
+          relation, into: StorageID(table: storage.table, index: counters.storage), &plan, counters: &counters)
+      }
+    }
+    return plan
+  }
+
+  /// The relation goes on in a storage without rows, cut into tablets as the old one was.
+  private func empty(
+    _ relation: TableDescriptor, into storage: StorageID, _ plan: inout Plan, counters: inout CatalogCounters
+  ) throws(SQLError) {
+    let parts = catalog.parts(of: relation)
+    var emptied = relation
+    emptied.storage = storage
+    if catalog.isPartitioned(relation) {
+      try addTablets(of: catalog.partitions(of: relation), for: emptied, to: &plan, counters: &counters)
+    } else if parts.contains(where: { $0.tablet.table != nil }) {
+      let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
+      plan.puts += try makeTablets(
+        for: relation.id, try TabletBounds.range(storage, splits: splits), in: relation.tablespace, counters: &counters
+      ).map { .tablet($0) }
+    }
+    retire(relation, in: &plan)
+    // Of a transaction's own table, from its commit on (`publish`).
+    if !isForTransaction { emptied.readableFrom = time }
+    emptied.version += 1
+    plan.put(emptied)
+  }
+
+  private func freeze(_ id: TableID, expectedVersion: UInt32, isFrozen: Bool) throws(SQLError) -> Plan {
+    guard var table = catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
+    guard table.version == expectedVersion else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "table \"\(table.name)\" was changed by another statement",
+        hint: "Run the statement again.")
+    }
+    table.isFrozen = isFrozen
+    table.version += 1
+    var plan = Plan()
+    plan.puts = [.table(table)]
+    return plan
+  }
+
+  private func replaceStorage(
+    of id: TableID, expectedVersion: UInt32, by replacementID: TableID
+  ) throws(SQLError) -> Plan {
+    guard let table = catalog.tables[id], let replacement = catalog.tables[replacementID] else {
+      throw SQLError(.undefinedTable, "a table was dropped while it was being rewritten")
+    }
+    guard table.version == expectedVersion else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "table \"\(table.name)\" was changed while it was being rewritten",
+        hint: "Run the statement again.")
+    }
+    guard !catalog.hasDependents(table) else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "table \"\(table.name)\" got an index or a foreign key while it was rewritten",
+        hint: "Drop it, and run the statement again.")
+    }
+    // The rewritten table stays what it is, and takes over the replacement's columns, key and rows.
+    var plan = Plan()
+    remove(replacement, from: &plan)
+    retire(table, in: &plan)
+    var rewritten = replacement
+    rewritten.id = id
+    rewritten.schema = table.schema
+    rewritten.name = table.name
+    rewritten.version = max(table.version, replacement.version) + 1
+    rewritten.partIDs = table.partIDs
+    rewritten.comments = table.comments
+    // Its rows are all newer than earlier snapshots.
+    if !isForTransaction { rewritten.readableFrom = time }
+    plan.puts.append(.table(rewritten))
+    for part in catalog.parts(of: replacement) where part.tablet.table != nil {
+      var tablet = part.tablet
+      tablet.table = id
+      plan.puts.append(.tablet(tablet))
+    }
+    return plan
+  }
+}

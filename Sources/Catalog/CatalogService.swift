@@ -1,0 +1,462 @@
+import Keys
+import Logging
+import MVCC
+import Runtime
+import Schema
+import Tablet
+import Values
+
+/// The part of the placement service that decides: runs on every node, works where the catalog tablet's leader is.
+///
+/// One change at a time: each is planned on the catalog that has all earlier ones, written to the catalog tablet in one
+/// consensus round, and answered when every node has it or surely holds no catalog lease from before it.
+package actor CatalogService {
+  nonisolated package let loop: any Loop
+  nonisolated package var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
+
+  let host: TabletHost
+  let replica: CatalogReplica
+  let box: CatalogBox
+  private let replicationFactor: Int
+  private let logger: Logger
+  /// The nodes that the cluster began with, this one's own included.
+  private let founderCount: Int
+  /// All nodes that may hold a catalog lease, also those that have left for good: their last one may still run.
+  private let members: @Sendable () -> [NodeID]
+  /// Nodes that answered lately, this one included.
+  private let liveNodes: @Sendable () -> Set<NodeID>
+  /// Asks a node to answer once its catalog has a version and nothing begun under an older one is being committed there.
+  private let awaitCatalog: AwaitCatalog
+  package typealias AwaitCatalog =
+    @Sendable (NodeID, _ version: UInt64, _ timeoutNanoseconds: UInt64) async -> CatalogAnswer
+  package enum CatalogAnswer: Sendable {
+    case reached
+    /// Its disk is full, so it gets no version: to wait for it would keep everybody from changing the catalog.
+    case noRoom
+    /// Nothing was heard in time.
+    case silent
+  }
+  private let clock: any Clock
+  private var leases = CatalogLeases()
+  private var unfinished = UnfinishedRelations()
+  /// What is unfinished in the catalog's version that was looked through last: an idle cluster with very many tables does not
+  /// look through them again and again.
+  private var known: (version: UInt64, relations: [TableID]) = (0, [])
+  let ids: RequestIDSource
+  /// Tablets that are to take over others, and those that were taken over.
+  private var merging = TabletAges()
+  private var merged = TabletAges()
+  private var isBusy = false
+  private var queue: [CheckedContinuation<Void, Never>] = []
+
+  package init(
+    host: TabletHost, replica: CatalogReplica, box: CatalogBox, replicationFactor: Int, ids: RequestIDSource,
+    clock: any Clock, logger: Logger, founderCount: Int, members: @escaping @Sendable () -> [NodeID],
+    liveNodes: @escaping @Sendable () -> Set<NodeID>,
+    awaitCatalog: @escaping AwaitCatalog
+  ) {
+    self.clock = clock
+    self.founderCount = founderCount
+    self.members = members
+    loop = host.loop
+    self.host = host
+    self.replica = replica
+    self.box = box
+    self.replicationFactor = replicationFactor
+    self.ids = ids
+    self.logger = logger
+    self.liveNodes = liveNodes
+    self.awaitCatalog = awaitCatalog
+  }
+
+  /// Carries out a request if this node leads the catalog. A change is answered when every node has it (`settle`); a commit
+  /// when it is decided.
+  package func change(_ request: CatalogChangeRequest) async -> TabletAnswer<CatalogChangeOutcome> {
+    if case .settle(let version) = request.action {
+      let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
+      if let refusal = fate.refusal(as: CatalogChangeOutcome.self) { return refusal }
+      await settle(version)
+      return .done(CatalogChangeOutcome(result: .done(skipped: []), version: version))
+    }
+    await enter()
+    let answer = await changeAlone(request)
+    leave()
+    guard case .done(let outcome) = answer else { return answer }
+    if case .commit = request.action { return answer }
+    await settle(outcome.version)
+    return answer
+  }
+
+  private func changeAlone(_ request: CatalogChangeRequest) async -> TabletAnswer<CatalogChangeOutcome> {
+    let fate = await host.fate(of: request.id, in: .catalog)
+    if let refusal = fate.refusal(as: CatalogChangeOutcome.self) { return refusal }
+    let catalog = box.current
+    if case .done(true) = fate {
+      // A retry of a change that is in the catalog already.
+      return .done(CatalogChangeOutcome(result: .done(skipped: []), version: catalog.version))
+    }
+    // A cluster begins with all of its members, and each registers by itself: tablets are made for all of them.
+    let gone = catalog.drawn.nodes.values.count { $0.state == .gone }
+    guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
+    var planner = CatalogPlanner(
+      catalog: catalog, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
+      time: host.hybridTime)
+    planner.configuredNodes = members()
+    planner.nextValue = { [replica] in replica.nextValue(of: $0) }
+    let plan: CatalogPlanner.Plan
+    switch request.action {
+    case .change(let change, let owner):
+      do throws(SQLError) {
+        if case .removeNode(let node) = change { try await requireNoVote(of: node) }
+        switch try planner.decide(change, owner: owner) {
+        case .plan(let made): plan = made
+        case .blocked(let blocker):
+          return .done(
+            CatalogChangeOutcome(result: .done(skipped: []), version: catalog.version, blocker: blocker))
+        }
+      } catch {
+        return .failed(error)
+      }
+    case .commit(let transaction, let epoch, let commit):
+      return await self.commit(transaction, epoch, commit, planner)
+    case .rollBack(let transaction, let statement): plan = planner.discard(transaction, after: statement)
+    case .abort(let transaction):
+      // First, so that nothing which is dropped here can be committed.
+      let abort = TransactionRequest(tablet: .catalog, transaction: transaction, epoch: 0, step: .abort)
+      let answer = await host.step(abort)
+      guard case .done = answer else { return answer.refusal(as: CatalogChangeOutcome.self) ?? .notReady }
+      plan = planner.discard(transaction, after: nil)
+    case .settle(let version): return .done(CatalogChangeOutcome(result: .done(skipped: []), version: version))
+    }
+    if plan.isEmpty {
+      return .done(CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version))
+    }
+    return await write(plan.documents, id: request.id, floor: request.floor).map { _ in
+      CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version + 1)
+    }
+  }
+
+  /// A node that votes on the catalog must not leave: the group would go on counting its vote. One that is leaving is given no
+  /// vote again, so what is true here stays true.
+  private func requireNoVote(of node: NodeID) async throws(SQLError) {
+    let members = await membership()
+    guard let members, members.isSettled, !members.voters.contains(CatalogVoters.replica(of: node)) else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "node \(node.rawValue) still has a vote of the catalog",
+        detail: "Another live node takes it over as soon as there is one.",
+        hint: "A cluster needs three nodes beside the one that leaves. Add one: apus start --join HOST:PORT.")
+    }
+  }
+
+  /// The decision, and what the transaction has changed, in one entry of the catalog's log.
+  private func commit(
+    _ transaction: TransactionID, _ epoch: UInt64, _ commit: CommitStep, _ planner: CatalogPlanner
+  ) async -> TabletAnswer<CatalogChangeOutcome> {
+    var commit = commit
+    commit.documents = { planner.publish(transaction, at: $0).documents }
+    let request = TransactionRequest(
+      tablet: .catalog, transaction: transaction, epoch: epoch, step: .commit(commit))
+    switch await host.step(request) {
+    case .done(.time(let time)):
+      return .done(
+        CatalogChangeOutcome(result: .done(skipped: []), version: box.current.version, commitTime: time))
+    case .done: return .failed(SQLError(.internalError, "a commit answered without a time"))
+    case let answer: return answer.refusal(as: CatalogChangeOutcome.self) ?? .notReady
+    }
+  }
+
+  func write(_ documents: [DocumentWrite], id: RequestID, floor: UInt64) async -> TabletAnswer<MutationResult> {
+    await host.mutate(MutateRequest(tablet: .catalog, id: id, floor: floor, payload: .documents(documents)))
+      .map(\.result)
+  }
+
+  /// A node says who it is. One with a new data directory has lost the one before, which is out of use from then on.
+  package func register(_ node: NodeDescriptor) async -> TabletAnswer<UInt64> {
+    await enter()
+    defer { leave() }
+    let fate = await host.fate(of: RequestID(client: 0, sequence: 0), in: .catalog)
+    if let refusal = fate.refusal(as: UInt64.self) { return refusal }
+    let catalog = box.current
+    var node = node
+    let number = catalog.drawn.nodes[node.id]
+    if number?.state == .gone { return .failed(.decommissioned(node.id)) }
+    if let known = catalog.nodes[node.id] {
+      node.formerIncarnations = known.formerIncarnations
+      node.isLeaving = known.isLeaving
+      if known == node { return .done(catalog.version) }
+      guard !known.formerIncarnations.contains(node.incarnation) else {
+        return .failed(
+          SQLError(
+            .objectNotInPrerequisiteState, "node \(node.id.rawValue) came back with a data directory that was replaced",
+            hint: "Start it with the newer one, or with an empty one."))
+      }
+      if known.incarnation != node.incarnation { node.formerIncarnations.append(known.incarnation) }
+    }
+    let puts: [CatalogRecord] = [.node(node), .version(catalog.version + 1)]
+    let ticket = ids.next()
+    defer { ids.finished(ticket.id) }
+    var documents = puts.map(\.document)
+    // Now it has come.
+    if number != nil {
+      documents.append(DocumentWrite(documentKey: CatalogRecord.Key.nodeNumber(node.id).encoded, packedRow: nil))
+    }
+    return await write(documents, id: ticket.id, floor: ticket.floor).map { _ in catalog.version + 1 }
+  }
+
+  /// Takes at least `count` values of a sequence, or what the sequence's cache says if that is more; none if `count` is 0.
+  package func takeSequence(_ request: SequenceRequest) async -> TabletAnswer<SequenceRange> {
+    await enter()
+    defer { leave() }
+    let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
+    if let refusal = fate.refusal(as: SequenceRange.self) { return refusal }
+    guard let object = box.current.anyTable(request.sequence), let sequence = object.sequence else {
+      return .failed(SQLError(.undefinedTable, "the sequence was dropped"))
+    }
+    let first = replica.nextValue(of: object.id) ?? sequence.start
+    if request.count == 0 { return .done(SequenceRange(first: first, increment: sequence.increment, count: 0)) }
+    guard let taken = sequence.values(from: first, count: max(request.count, sequence.cache, 1)) else {
+      return .failed(sequence.ended(object.name))
+    }
+    let record = CatalogRecord.sequence(object.id, next: taken.next)
+    let ticket = ids.next()
+    defer { ids.finished(ticket.id) }
+    return await write([record.document], id: ticket.id, floor: ticket.floor).map { _ in
+      SequenceRange(first: taken.first, increment: sequence.increment, count: taken.count)
+    }
+  }
+
+  // MARK: Tablets of dropped tables
+
+  /// Nanoseconds between two looks for tablets that nobody needs any more.
+  private static let sweepInterval: UInt64 = 500_000_000
+
+  /// Takes the tablets of dropped tables away once every transaction that wrote to them is over: others may still ask them
+  /// for its outcome.
+  /// - Parameter isDrained: asks a tablet's leader.
+  package func startSweeping(isDrained: @escaping @Sendable (TabletID) async -> Bool) {
+    loop.schedule(after: Self.sweepInterval) { [weak self] in
+      guard let self else { return }
+      self.loop.spawn {
+        await self.sweep(isDrained)
+        await self.startSweeping(isDrained: isDrained)
+      }
+    }
+  }
+
+  private func sweep(_ isDrained: @Sendable (TabletID) async -> Bool) async {
+    guard await host.isServing(.catalog) else { return }
+    await dropAbandoned()
+    await takeBackUnfinished()
+    await giveUpMerges()
+    await removeTablets(isDrained)
+    await forgetRetired()
+  }
+
+  /// What transactions had changed that are aborted.
+  private func dropAbandoned() async {
+    for owner in Set(box.current.pending.values.map(\.owner)).sorted() {
+      let question = TransactionRequest(tablet: .catalog, transaction: owner, epoch: 0, step: .status)
+      guard case .done(.status(.aborted)) = await host.step(question) else { continue }
+      logger.info("dropping the schema changes of an aborted transaction", metadata: ["transaction": "\(owner)"])
+      await changeInBackground(.abort(owner))
+    }
+  }
+
+  /// What a statement had begun whose node has stopped.
+  private func takeBackUnfinished() async {
+    guard let leadingSince = await host.leadingSince(.catalog) else { return }
+    let catalog = box.current
+    if known.version != catalog.version { known = (catalog.version, Array(catalog.unfinishedRelations.keys)) }
+    let abandoned = unfinished.abandoned(
+      among: known.relations, leadingSince: leadingSince, now: clock.monotonicNanoseconds())
+    for relation in abandoned { await takeBack(relation) }
+  }
+
+  private func takeBack(_ relation: TableID) async {
+    await enter()
+    // Its statement may have finished it in the meantime.
+    let catalog = box.current
+    let planner = CatalogPlanner(
+      catalog: catalog, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
+      time: host.hybridTime)
+    guard let change = catalog.unfinishedRelations[relation], let plan = try? planner.plan(change) else {
+      return leave()
+    }
+    logger.notice(
+      "taking back what a statement left unfinished", metadata: ["relation": "\(relation)", "change": "\(change)"])
+    let ticket = ids.next()
+    let answer = await write(plan.documents, id: ticket.id, floor: ticket.floor)
+    ids.finished(ticket.id)
+    leave()
+    if case .done = answer { await settle(catalog.version + 1) }
+  }
+
+  private func changeInBackground(_ action: CatalogChangeRequest.Action) async {
+    let ticket = ids.next()
+    defer { ids.finished(ticket.id) }
+    _ = await change(CatalogChangeRequest(id: ticket.id, floor: ticket.floor, action: action))
+  }
+
+  /// Long enough for small tablets. Meanwhile no statement reads or writes what they have.
+  private static let mergePatience: UInt64 = 10_000_000_000
+  /// Longer than a gateway insists on a request: until then it may ask whether that has run (`RouterSettings`).
+  private static let mergedLifetime: UInt64 = 120_000_000_000
+
+  /// Has tablets go on whose successor does not get ready, as where most of its replicas are down.
+  private func giveUpMerges() async {
+    let successors = Set(box.current.tablets.values.compactMap(\.successor)).sorted()
+    for id in merging.olderThan(Self.mergePatience, among: successors, now: clock.monotonicNanoseconds()) {
+      logger.notice("a merge of tablets is given up", metadata: ["tablet": "\(id)"])
+      await changeInBackground(.change(.mergeTablets(.giveUp(id)), owner: nil))
+    }
+  }
+
+  private func removeTablets(_ isDrained: @Sendable (TabletID) async -> Bool) async {
+    let all = box.current.tablets.values.filter { !box.current.isCurrent($0) }
+    let old = merged.olderThan(
+      Self.mergedLifetime, among: all.filter(\.isMerged).map(\.id), now: clock.monotonicNanoseconds())
+    let left = all.filter { !$0.isMerged || old.contains($0.id) }.map(\.id).sorted()
+    if left.isEmpty { return }
+    var drained: [TabletID] = []
+    for tablet in left where await isDrained(tablet) { drained.append(tablet) }
+    if drained.isEmpty { return }
+    await enter()
+    defer { leave() }
+    let catalog = box.current
+    let gone = drained.filter { id in catalog.tablets[id].map { !catalog.isCurrent($0) } ?? false }
+    if gone.isEmpty { return }
+    let version = CatalogRecord.version(catalog.version + 1).document
+    let documents = gone.map {
+      DocumentWrite(documentKey: CatalogRecord.Key.tablet($0).encoded, packedRow: nil)
+    }
+    let ticket = ids.next()
+    defer { ids.finished(ticket.id) }
+    _ = await write([version] + documents, id: ticket.id, floor: ticket.floor)
+  }
+
+  /// More are not kept: a snapshot that needs one of the others is too old.
+  private static let retiredMax = 1_000
+
+  /// Relations that no reader can ask for any more. Their rows go with the next compaction of each store.
+  private func forgetRetired() async {
+    let history = host.historyMicroseconds
+    let now = host.hybridTime.microseconds
+    func due(_ catalog: CatalogSnapshot) -> [StorageID] {
+      let oldestFirst = catalog.retired.sorted { ($0.value.until, $0.key) < ($1.value.until, $1.key) }
+      let surplus = max(0, oldestFirst.count - Self.retiredMax)
+      return oldestFirst.enumerated().filter {
+        $0.offset < surplus || $0.element.value.until.microseconds + history < now
+      }
+      .map(\.element.key)
+    }
+    if due(box.current).isEmpty { return }
+    await enter()
+    defer { leave() }
+    let catalog = box.current
+    let version = CatalogRecord.version(catalog.version + 1).document
+    let documents = due(catalog).map {
+      DocumentWrite(documentKey: CatalogRecord.Key.retired($0).encoded, packedRow: nil)
+    }
+    if documents.isEmpty { return }
+    let ticket = ids.next()
+    defer { ids.finished(ticket.id) }
+    _ = await write([version] + documents, id: ticket.id, floor: ticket.floor)
+  }
+
+  // MARK: Who has it
+
+  /// A node asks for a catalog lease.
+  /// - Parameter relations: indexes and tables that statements of the node have not finished.
+  /// - Returns: the version that it must have before it may use the lease.
+  package func renewLease(of node: NodeID, workingOn relations: [TableID]) async -> TabletAnswer<UInt64> {
+    let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
+    if let refusal = fate.refusal(as: UInt64.self) { return refusal }
+    // Whoever changes the catalog waits for the leases of nodes that it knows.
+    guard box.current.drawn.nodes[node]?.state != .gone, members().contains(node) else { return .notReady }
+    // With nothing in between: whoever commits a change from now on sees that this lease was given.
+    leases.gave(node, at: clock.monotonicNanoseconds())
+    unfinished.heard(of: relations, at: clock.monotonicNanoseconds())
+    return .done(box.current.version)
+  }
+
+  /// Returns when every node has a version of the catalog, and commits nothing under an older one any more, or is not heard
+  /// and surely holds no lease from before. Any node can be asked, but the catalog's leader knows most of leases.
+  package func settle(_ version: UInt64) async {
+    let committed = clock.monotonicNanoseconds()
+    let leadingSince = await host.leadingSince(.catalog)
+    await withTaskGroup(of: Void.self) { group in
+      for node in members() {
+        let leaseEnd = leases.end(of: node, leadingSince: leadingSince, committed: committed)
+        group.addTask { await self.reaches(version, node, leaseEnd: leaseEnd) }
+      }
+    }
+  }
+
+  /// Asks until the node has the version. One that is not heard any more, or has no room for it, is waited for until it surely
+  /// holds no lease from before: from then on it serves no client until it has the catalog as it is then.
+  private func reaches(_ version: UInt64, _ node: NodeID, leaseEnd: UInt64) async {
+    while !Task.isCancelled {
+      let now = clock.monotonicNanoseconds()
+      guard now < leaseEnd || liveNodes().contains(node) else { return }
+      let patience = now < leaseEnd ? min(leaseEnd - now, Self.answerMax) : Self.answerMax
+      switch await awaitCatalog(node, version, patience) {
+      case .reached: return
+      case .noRoom where clock.monotonicNanoseconds() >= leaseEnd: return
+      case .noRoom, .silent: break
+      }
+      await loop.sleep(nanoseconds: 50_000_000)
+    }
+  }
+
+  private static let answerMax: UInt64 = 2_000_000_000
+
+  // MARK: One at a time
+
+  func enter() async {
+    if isBusy {
+      await withCheckedContinuation { queue.append($0) }
+    } else {
+      isBusy = true
+    }
+  }
+
+  func leave() {
+    if queue.isEmpty {
+      isBusy = false
+    } else {
+      queue.removeFirst().resume()
+    }
+  }
+}
+
+extension TabletAnswer {
+  /// What this says of the catalog's leader, as the answer to another request; nil where the question was answered.
+  fileprivate func refusal<Other>(as: Other.Type) -> TabletAnswer<Other>? {
+    switch self {
+    case .done: nil
+    case .failed(let error): .failed(error)
+    case .notLeader(let hint): .notLeader(hint: hint)
+    case .outcomeUnknown: .outcomeUnknown
+    case .noRoom: .noRoom
+    case .notReady, .unknownTablet, .schemaMismatch, .moved: .notReady
+    }
+  }
+}
+
+extension CatalogPlanner.Plan {
+  var documents: [DocumentWrite] {
+    puts.map(\.document) + removals.map { DocumentWrite(documentKey: $0.encoded, packedRow: nil) }
+  }
+}
+
+extension CatalogRecord {
+  var document: DocumentWrite { DocumentWrite(documentKey: key.encoded, packedRow: value) }
+}
+
+extension SequenceDescriptor {
+  /// Why there are no more values.
+  package func ended(_ name: String) -> SQLError {
+    let end = increment > 0 ? ("maximum", maximum) : ("minimum", minimum)
+    return SQLError("2200H", "nextval: reached \(end.0) value of sequence \"\(name)\" (\(end.1))")
+  }
+}

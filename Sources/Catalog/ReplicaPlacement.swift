@@ -1,0 +1,78 @@
+import Keys
+import PlacementRules
+import Schema
+import Values
+
+/// Chooses nodes for new tablets by the rule of their tablespace: pure, so that the same catalog gives the same choice.
+struct ReplicaPlacement {
+  let catalog: CatalogSnapshot
+  let liveNodes: Set<NodeID>
+  /// Of a tablet where no rule says another number.
+  let replicationFactor: Int
+
+  /// The nodes of so many tablets, preferred leader first. Tablets are spread over the nodes that the rule allows.
+  /// - Throws: 55000 with the reason where the rule cannot be kept.
+  func nodes(forTablets count: Int, in tablespace: TableID) throws(SQLError) -> [[NodeID]] {
+    let rule = try catalog.rule(of: tablespace, replicationFactor: replicationFactor)
+    var choice = VoterChoice(rule: rule, nodes: catalog.placementNodes.filter { liveNodes.contains($0.id) })
+    if choice.voters() == nil {
+      // A node that is away for a moment is still a fine home.
+      choice.nodes = catalog.placementNodes
+    }
+    var choices: [[NodeID]] = []
+    for _ in 0..<count {
+      guard let voters = choice.voters() else { throw unkept(choice.obstacle(), tablespace) }
+      let leaders = choice.leadersByPreference(voters)
+      for position in choice.nodes.indices where voters.contains(choice.nodes[position].id) {
+        choice.nodes[position].replicaCount += 1
+        if choice.nodes[position].id == leaders.first { choice.nodes[position].leaderCount += 1 }
+      }
+      choices.append(leaders)
+    }
+    return choices
+  }
+
+  private func unkept(_ obstacle: PlacementObstacle, _ tablespace: TableID) -> SQLError {
+    guard !catalog.nodes.isEmpty else {
+      return SQLError(
+        .objectNotInPrerequisiteState, "no node is registered to hold the table",
+        hint: "The cluster is starting; try again in a moment.")
+    }
+    let name = catalog.tablespaces[tablespace]?.name ?? TablespaceDescriptor.clusterName
+    return .impossible(name, obstacle)
+  }
+}
+
+extension CatalogSnapshot {
+  /// Where replicas may be. Without a rule for the cluster they may be anywhere.
+  /// - Throws: 42704 for one that was dropped.
+  func rule(of tablespace: TableID, replicationFactor: Int) throws(SQLError) -> PlacementRule {
+    if let known = tablespaces[tablespace] { return known.rule }
+    guard tablespace == TablespaceDescriptor.clusterID else {
+      throw SQLError(.undefinedObject, "the tablespace was dropped by another statement")
+    }
+    return .anywhere(replicationFactor: replicationFactor, nodeCount: nodes.count)
+  }
+
+  /// All nodes, as if each were live, with what they hold.
+  var placementNodes: [PlacementNode] {
+    var replicas: [NodeID: Int] = [:]
+    var leaders: [NodeID: Int] = [:]
+    for tablet in tablets.values {
+      for replica in tablet.replicas { replicas[replica.node, default: 0] += 1 }
+      if let leader = tablet.replicas.first { leaders[leader.node, default: 0] += 1 }
+    }
+    return nodes.values.sorted { $0.id < $1.id }.map { node in
+      PlacementNode(
+        id: node.id, place: node.place, replicaCount: replicas[node.id] ?? 0, leaderCount: leaders[node.id] ?? 0)
+    }
+  }
+}
+
+extension SQLError {
+  static func impossible(_ tablespace: String, _ obstacle: PlacementObstacle) -> SQLError {
+    SQLError(
+      .objectNotInPrerequisiteState, "the rule of tablespace \"\(tablespace)\" cannot be kept: \(obstacle)",
+      hint: "SELECT node, cloud, region, zone FROM sys.nodes shows where nodes are.")
+  }
+}

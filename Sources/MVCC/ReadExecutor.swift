@@ -1,0 +1,99 @@
+import Coding
+import Expressions
+import Keys
+import Schema
+import Storage
+import Values
+
+/// Carries out reads of one tablet: finds the rows of the selection as of a time and pushes them through the pipeline.
+package struct ReadExecutor: Sendable {
+  package let reader: RowReader
+  /// The tablet's keys, in order: what lies outside of them is not looked at.
+  package let bounds: [KeyRange]
+  private let context: EvaluationContext
+
+  package init(reader: RowReader, bounds: [KeyRange], context: EvaluationContext) {
+    self.reader = reader
+    self.bounds = bounds
+    self.context = context
+  }
+
+  /// Reads the next batch.
+  ///
+  /// `.rows` come batch by batch in key order, until `limit` or the selection is exhausted; `.top` and `.groups` when all rows
+  /// of the selection were seen, or as many as memory holds.
+  /// - Parameter resume: of the batch before; nil for the first.
+  /// - Throws: `statement` with 72000 below the history, 57014 when canceled, 53200 beyond `memoryMax`.
+  package func execute(
+    _ read: TableRead, at time: HybridTime, resume: [UInt8]? = nil, limits: BatchLimits = BatchLimits()
+  ) throws(MVCCError) -> ReadBatch {
+    let table = reader.codec.table
+    guard read.table == table.id else { throw .wrongTablet }
+    guard read.schemaVersion == table.version else { throw .schemaChanged(current: table.version) }
+    try reader.requireHistory(at: time)
+    if resume == nil, let found = try lookUp(read, at: time) { return found }
+
+    var token = ResumeToken(key: bounds.first?.lower ?? [], rowCount: 0)
+    if let resume {
+      do { token = try ResumeToken(resume) } catch {
+        throw .statement(SQLError(.protocolViolation, "a read goes on with bytes that no read gave"))
+      }
+    }
+    let rest = bounds.intersection(KeyRange(lower: token.key, upper: bounds.last?.upper ?? []))
+    if case .ranges(let ranges) = read.selection,
+      var run = try ColumnRun(self, read, at: time, limits: limits, context)
+    {
+      try run.visit(ranges: ranges.flatMap { rest.intersection($0) })
+      return run.finish()
+    }
+    var run = try ReadRun(self, read, at: time, from: token, limits: limits, context)
+    switch read.selection {
+    case .points(let keys): try run.visit(points: keys.filter { rest.contains($0) })
+    case .ranges(let ranges): try run.visit(ranges: ranges.flatMap { rest.intersection($0) })
+    }
+    return run.finish()
+  }
+
+  /// Plain columns of the row at one key, which is what most reads want; nil for any other read.
+  private func lookUp(_ read: TableRead, at time: HybridTime) throws(MVCCError) -> ReadBatch? {
+    guard case .points(let keys) = read.selection, keys.count == 1, read.pipeline.filter == nil,
+      case .rows(let projection, nil) = read.pipeline.output
+    else { return nil }
+    var positions: [Int] = []
+    positions.reserveCapacity(projection.count)
+    for expression in projection {
+      guard case .column(let position, _) = expression, position < reader.codec.columnCount else { return nil }
+      positions.append(position)
+    }
+    guard bounds.contains(where: { $0.contains(keys[0]) }),
+      let row = try reader.get(
+        keys[0], at: time, columns: positions.count == 1 ? positions : read.pipeline.columnsUsed)
+    else { return ReadBatch(rows: [], resume: nil) }
+    return ReadBatch(rows: [positions.map { row[$0] }], resume: nil)
+  }
+}
+
+extension RowPipeline {
+  /// Positions of the columns that it looks at, ascending.
+  var columnsUsed: [Int] {
+    // One column by its key is what most reads are.
+    if filter == nil, case .rows(let projection, _) = output, projection.count == 1,
+      case .column(let position, _) = projection[0]
+    {
+      return [position]
+    }
+    var used = filter?.columnsUsed ?? []
+    switch output {
+    case .rows(let projection, _), .top(let projection, _, _), .sample(let projection, _):
+      for expression in projection { used.formUnion(expression.columnsUsed) }
+    case .groups(let groups, let aggregates):
+      for expression in groups { used.formUnion(expression.columnsUsed) }
+      for aggregate in aggregates {
+        for expression in aggregate.arguments { used.formUnion(expression.columnsUsed) }
+        if let filter = aggregate.filter { used.formUnion(filter.columnsUsed) }
+        for item in aggregate.order { used.formUnion(item.key.columnsUsed) }
+      }
+    }
+    return used.sorted()
+  }
+}

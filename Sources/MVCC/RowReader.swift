@@ -1,0 +1,293 @@
+import Coding
+import Keys
+import Storage
+import Values
+
+/// Reads rows of one table as of a time, out of their versions in a store.
+package struct RowReader: Sendable {
+  package let store: any Store
+  package let codec: RowCodec
+  /// Versions that only readers before this time could tell apart may be gone from the store.
+  package let historyCutoff: HybridTime
+  /// What the reading transaction has written itself: it sees that instead of what is stored.
+  package let overlay: OverlayView?
+
+  package init(store: any Store, codec: RowCodec, historyCutoff: HybridTime, overlay: OverlayView? = nil) {
+    self.store = store
+    self.codec = codec
+    self.historyCutoff = historyCutoff
+    self.overlay = overlay
+  }
+
+  /// - Throws: "snapshot too old" (72000) if a read at this time could miss what history collection took.
+  func requireHistory(at time: HybridTime) throws(MVCCError) {
+    guard time >= historyCutoff else { throw .statement(.snapshotTooOld) }
+  }
+
+  /// Asked when a read is over: it uses several cursors, and history may have been collected between two of them.
+  /// - Throws: "snapshot too old" (72000) if that can have taken a version away that the read should have met.
+  package func requireUncollected(at time: HybridTime) throws(MVCCError) {
+    guard time >= store.historyCutoff else { throw .statement(.snapshotTooOld) }
+  }
+
+  /// The row at a document key: its newest version at or before the read's time. One seek, past the bloom filters.
+  /// - Parameter columns: positions of the columns to unpack, or nil for all; the others are NULL in the row.
+  package func get(
+    _ documentKey: [UInt8], at time: HybridTime, columns: [Int]? = nil
+  ) throws(MVCCError) -> Row? {
+    var row = Row(repeating: .null, count: codec.columnCount)
+    return try get(documentKey, at: time, columns: columns, into: &row) ? row : nil
+  }
+
+  /// As the other `get`, into a row that is used again; whether there is one.
+  func get(
+    _ documentKey: [UInt8], at time: HybridTime, columns: [Int]?, into row: inout Row
+  ) throws(MVCCError) -> Bool {
+    if let own = try ownWrite(of: documentKey) { return try codec.unpack(own, columns: columns, into: &row) }
+    try requireHistory(at: time)
+    do throws(StorageError) {
+      let remembered = store.rows.look(up: documentKey)
+      if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
+      var cursor = try store.documentCursor(.regular)
+      try cursor.seek(toVersionOf: documentKey, notAfter: remembered.seekTime(time))
+      if remembered.brings(cursor, to: store.rows, time) {
+        try cursor.seek(toVersionOf: documentKey, notAfter: time)
+      }
+      let isThere = try version(under: cursor, columns: columns, into: &row)
+      store.giveBack(cursor)
+      return isThere
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  /// What lies over the stored versions of a document: what the reading transaction has written itself, in memory or
+  /// spilled, and beneath that what others have written and is stored elsewhere, or not yet.
+  private func ownWrite(of documentKey: [UInt8]) throws(MVCCError) -> DocumentWrite? {
+    guard let overlay else { return nil }
+    if let own = overlay[documentKey] { return own }
+    guard overlay.hasIntents(of: documentKey) else { return overlay.beneath[documentKey] }
+    do throws(StorageError) {
+      var cursor = try store.documentCursor(.intents)
+      return try overlay.write(of: documentKey, by: &cursor)
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  /// Cursors for the `get` of one document after the other.
+  func documentCursor() throws(MVCCError) -> DocumentCursor {
+    do throws(StorageError) {
+      // First the intents: what is resolved in between is met twice then, never missed.
+      return DocumentCursor(intents: overlay?.hasIntents == true ? try store.documentCursor(.intents) : nil)
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  /// As the other `get`, by a cursor that has been at other documents before and can go to more of them.
+  func get(
+    _ documentKey: [UInt8], by cursor: inout DocumentCursor, at time: HybridTime, columns: [Int]?,
+    into row: inout Row
+  ) throws(MVCCError) -> Bool {
+    if let own = overlay?[documentKey] { return try codec.unpack(own, columns: columns, into: &row) }
+    let own: DocumentWrite?
+    do { own = try cursor.write(of: documentKey, over: overlay) } catch { throw .storage(error) }
+    if let own { return try codec.unpack(own, columns: columns, into: &row) }
+    do throws(StorageError) {
+      if try cursor.free?.contains(documentKey, in: store) ?? false { return false }
+      let remembered = store.rows.look(up: documentKey)
+      if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
+      // A cursor that began before the permit was given may have missed a write that the permit does not count.
+      if remembered.permits { cursor.renew() }
+      try cursor.seek(toVersionOf: documentKey, notAfter: remembered.seekTime(time), in: store)
+      if remembered.brings(cursor.versions!, to: store.rows, time) {
+        try cursor.seek(toVersionOf: documentKey, notAfter: time, in: store)
+      }
+      return try version(under: cursor.versions!, columns: columns, into: &row)
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  /// The cursor stands on the newest version that the read sees, if there is one.
+  private func version(
+    under cursor: borrowing Cursor, columns: [Int]?, into row: inout Row
+  ) throws(StorageError) -> Bool {
+    guard cursor.isValid else { return false }
+    return try codec.unpack(cursor, columns: columns, into: &row)
+  }
+
+  /// What the row cache knows of a document, if that is what the read needs: the newest version is no later than its time.
+  private func version(
+    of remembered: RowCache.Answer, _ documentKey: [UInt8], at time: HybridTime, columns: [Int]?,
+    into row: inout Row
+  ) throws(StorageError) -> Bool? {
+    guard case .known(let newest) = remembered, newest.time <= time else { return nil }
+    do throws(CodingError) {
+      return try codec.unpack(newest.value.span, columns: columns, into: &row)
+    } catch {
+      throw .corruptRow(at: documentKey, error)
+    }
+  }
+}
+
+extension RowCache.Answer {
+  /// Whether the cache wants to have the newest version.
+  fileprivate var permits: Bool { if case .unknown(.some) = self { true } else { false } }
+
+  /// Where to look in the store: for the newest version of all, if the cache wants to have it.
+  fileprivate func seekTime(_ time: HybridTime) -> HybridTime { permits ? .max : time }
+
+  /// Brings the newest version, under the cursor, to the cache that has asked for it.
+  /// - Returns: whether the read must not see that one, so that it has to look for another.
+  fileprivate func brings(_ cursor: borrowing Cursor, to rows: RowCache.Part, _ readTime: HybridTime) -> Bool {
+    guard case .unknown(let permit?) = self, cursor.isValid, let time = VersionedKey.time(of: cursor.keySpan),
+      let writeID = VersionedKey.writeID(of: cursor.keySpan)
+    else { return false }
+    rows.keep(NewestVersion(time: time, writeID: writeID, value: cursor.value), by: permit)
+    return time > readTime
+  }
+}
+
+/// Goes from document to document: among what is stored, and among the intents.
+struct DocumentCursor: ~Copyable {
+  /// Nil until it is needed: often the row cache has all.
+  fileprivate var versions: Cursor?
+  /// Nil where the read looks for none.
+  private var intents: Cursor?
+  /// Set where most documents are expected not to be there.
+  var free: FreeKeys?
+
+  init(intents: consuming Cursor?) {
+    versions = nil
+    self.intents = intents
+  }
+
+  /// The next seek is in the contents as of then.
+  fileprivate mutating func renew() { versions = nil }
+
+  fileprivate mutating func seek(
+    toVersionOf document: [UInt8], notAfter time: HybridTime, in store: any Store
+  ) throws(StorageError) {
+    if versions == nil { versions = try store.documentCursor(.regular) }
+    try versions!.seek(toVersionOf: document, notAfter: time)
+  }
+
+  /// What lies over the versions of a document and is not in memory of the reading transaction.
+  mutating func write(of documentKey: [UInt8], over overlay: OverlayView?) throws(StorageError) -> DocumentWrite? {
+    guard let overlay else { return nil }
+    guard intents != nil, overlay.hasIntents(of: documentKey) else { return overlay.beneath[documentKey] }
+    return try overlay.write(of: documentKey, by: &intents!)
+  }
+}
+
+extension OverlayView {
+  fileprivate var hasIntents: Bool { spilled != nil || !committed.isEmpty }
+
+  fileprivate func hasIntents(of documentKey: [UInt8]) -> Bool {
+    spilled?.range.contains(documentKey) == true || committed.contains { $0.range.contains(documentKey) }
+  }
+
+  /// The transaction's own intent of a document before what others have written.
+  fileprivate func write(of documentKey: [UInt8], by cursor: inout Cursor) throws(StorageError) -> DocumentWrite? {
+    if let spilled, spilled.range.contains(documentKey), let own = try spilled.write(of: documentKey, by: &cursor) {
+      return own
+    }
+    if let other = beneath[documentKey] { return other }
+    for writes in committed where writes.range.contains(documentKey) {
+      if let other = try writes.write(of: documentKey, by: &cursor) { return other }
+    }
+    return nil
+  }
+}
+
+extension RowReader {
+  /// Whether another transaction has given the row that was at a key another one.
+  /// - Parameter time: when the row was there. Nil where that is not known: then the key must be free now.
+  package func hasMoved(_ documentKey: [UInt8], after time: HybridTime?) throws(MVCCError) -> Bool {
+    if overlay?[documentKey] != nil { return false }
+    if let other = try ownWrite(of: documentKey), other.hasMoved { return true }
+    do throws(StorageError) {
+      var cursor = try store.versions(.regular, of: documentKey)
+      guard let time else {
+        return cursor.isValid && VersionTag.saysMoved(cursor.valueSpan) && cursor.valueSpan[0] == VersionTag.tombstone
+      }
+      while cursor.isValid, let written = VersionedKey.time(of: cursor.keySpan), written > time {
+        if VersionTag.saysMoved(cursor.valueSpan) { return true }
+        try cursor.next()
+      }
+      return false
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  /// Whether one of the documents was deleted after a time, even if it is there again.
+  package func wasDeleted(oneOf documentKeys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> Bool {
+    do throws(StorageError) {
+      for key in documentKeys {
+        var cursor = try store.versions(.regular, of: key)
+        while cursor.isValid, let written = VersionedKey.time(of: cursor.keySpan), written > time {
+          if VersionTag.endsRow(cursor.valueSpan) { return true }
+          try cursor.next()
+        }
+      }
+      return false
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  /// The time of the newest version of a document, tombstones included; nil if it was never written.
+  package func newestTime(of documentKey: [UInt8]) throws(MVCCError) -> HybridTime? {
+    do throws(StorageError) {
+      if case .known(let newest) = store.rows.look(up: documentKey) { return newest.time }
+      let cursor = try store.versions(.regular, of: documentKey)
+      guard cursor.isValid else { return nil }
+      guard let time = VersionedKey.time(of: cursor.keySpan) else {
+        throw .corrupt("a version's key is too short")
+      }
+      return time
+    } catch {
+      throw .storage(error)
+    }
+  }
+}
+
+extension RowCodec {
+  /// Unpacks a write that is not stored yet; false if it deletes the document.
+  func unpack(_ write: DocumentWrite, columns: [Int]?, into row: inout Row) throws(MVCCError) -> Bool {
+    guard let packed = write.packedRow else { return false }
+    do throws(CodingError) { try decode(packed.span, columns: columns, into: &row) } catch {
+      throw .storage(.corrupt("a row of a transaction cannot be read: \(error)"))
+    }
+    return true
+  }
+
+  /// Unpacks the version under the cursor; false if it is a tombstone.
+  func unpack(
+    _ cursor: borrowing Cursor, columns: [Int]?, into row: inout Row
+  ) throws(StorageError) -> Bool {
+    do throws(CodingError) { return try unpack(cursor.valueSpan, columns: columns, into: &row) } catch {
+      throw .corruptRow(at: cursor.key, error)
+    }
+  }
+
+  /// Unpacks a stored version; false if it is a tombstone.
+  func unpack(_ value: Span<UInt8>, columns: [Int]?, into row: inout Row) throws(CodingError) -> Bool {
+    switch value.isEmpty ? nil : value[0] {
+    case VersionTag.tombstone: return false
+    case VersionTag.row, VersionTag.rowAfterMove:
+      try decode(value.extracting(1...), columns: columns, into: &row)
+      return true
+    default: throw .malformed(what: "tag of a version")
+    }
+  }
+}
+
+extension StorageError {
+  static func corruptRow(at key: [UInt8], _ error: CodingError) -> StorageError {
+    .corrupt("the row at key \(key.map { String($0, radix: 16) }.joined(separator: " ")): \(error)")
+  }
+}

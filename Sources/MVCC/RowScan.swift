@@ -1,0 +1,214 @@
+import Coding
+import Keys
+import Storage
+import Values
+
+/// Walks the documents of a key range in order, and stops at the version of each that a read at one time sees.
+///
+/// Versions of a document lie newest first. Those too new are stepped over, and so are those behind the one that was
+/// found; a long chain of them is jumped over by a seek.
+struct RowScan: ~Copyable {
+  /// How many versions are stepped over before a seek, which costs about as much as ten steps.
+  private static let stepsBeforeSeek = 8
+  /// Rows that are changed often lie next to each other. Behind one whose old versions took a seek, so many are left by a
+  /// seek after the first step.
+  private static let seeksInAdvance = 8
+
+  private var cursor: Cursor
+  private let time: HybridTime
+  /// The reading transaction's own writes in the range.
+  private var own: OwnScan
+  private let hasOwn: Bool
+  /// Whether the store's side stands at a row, while the transaction's own writes come first; nil where it has to go on.
+  private var storedAhead: Bool?
+  /// The own write that the last step stopped at, if it was one.
+  private var ownHere: DocumentWrite?
+  /// The document that the cursor is in.
+  private var storedKey: [UInt8] = []
+  private var isInsideDocument = false
+  private var seeksInAdvanceLeft = 0
+  /// Where a part of the range ends that the scan is restricted to.
+  private var end: [UInt8]?
+  private let versionsMax: Int
+  /// Versions looked at, for budgets.
+  private(set) var versionCount = 0
+
+  init(
+    _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max
+  ) throws(MVCCError) {
+    let own = try Self.ownWrites(store, range, overlay)
+    let cursor = try Self.versions(store, range)
+    self.time = time
+    self.versionsMax = versionsMax
+    self.cursor = cursor
+    hasOwn = own.here != nil
+    self.own = own
+  }
+
+  private static func versions(_ store: any Store, _ range: KeyRange) throws(MVCCError) -> Cursor {
+    do {
+      return try store.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  private static func ownWrites(
+    _ store: any Store, _ range: KeyRange, _ overlay: OverlayView?
+  ) throws(MVCCError) -> OwnScan {
+    do { return try OwnScan.begin(store, range, overlay) } catch { throw .storage(error) }
+  }
+
+  /// The document of the last step.
+  var documentKey: [UInt8] { ownHere?.documentKey ?? storedKey }
+
+  /// Moves to the next document that is there at the read's time; false at the end. Own writes stand in for what is stored.
+  mutating func next() throws(MVCCError) -> Bool {
+    if !hasOwn { return try nextStored() }
+    ownHere = nil
+    while true {
+      let stored: Bool
+      if let storedAhead { stored = storedAhead } else { stored = try nextStored() }
+      guard let write = own.here else {
+        storedAhead = nil
+        return stored
+      }
+      if stored, KeyRange.isLess(storedKey, write.documentKey) {
+        storedAhead = nil
+        return stored
+      }
+      storedAhead = stored && storedKey == write.documentKey ? nil : stored
+      do { try own.next() } catch { throw .storage(error) }
+      if write.packedRow != nil {
+        ownHere = write
+        return true
+      }
+    }
+  }
+
+  private mutating func nextStored() throws(MVCCError) -> Bool {
+    do throws(StorageError) {
+      while versionCount < versionsMax {
+        if isInsideDocument { try leaveDocument() }
+        guard cursor.isValid else { return false }
+        try enterDocument()
+        if let end, !KeyRange.isLess(storedKey, end) {
+          isInsideDocument = false
+          return false
+        }
+        if try findRow() { return true }
+      }
+    } catch {
+      throw .storage(error)
+    }
+    throw .statement(SQLError(.programLimitExceeded, "a read had more to look at than it was allowed to"))
+  }
+
+  /// Unpacks the row that `next` stopped at.
+  func unpack(_ codec: RowCodec, columns: [Int]?, into row: inout Row) throws(MVCCError) {
+    if let ownHere {
+      _ = try codec.unpack(ownHere, columns: columns, into: &row)
+      return
+    }
+    do { _ = try codec.unpack(cursor, columns: columns, into: &row) } catch { throw .storage(error) }
+  }
+
+  /// Goes on with another part of the range, behind the ones before it. Not for a transaction's own writes.
+  mutating func restrict(to part: KeyRange) throws(MVCCError) {
+    precondition(!hasOwn, "a scan over own writes has one range")
+    isInsideDocument = false
+    end = part.upper
+    do { try cursor.seek(to: part.lower) } catch { throw .storage(error) }
+  }
+
+  /// Copies the row that `next` stopped at, as it is stored.
+  func copy(to rows: inout PackedRows) throws(MVCCError) {
+    do throws(CodingError) {
+      if let ownHere {
+        if let packed = ownHere.packedRow { try rows.append(packed.span) }
+      } else {
+        try rows.append(cursor.valueSpan.extracting(1...))
+      }
+    } catch {
+      throw .storage(.corruptRow(at: documentKey, error))
+    }
+  }
+
+  private mutating func enterDocument() throws(StorageError) {
+    // The key's bytes are borrowed from the cursor, so the buffer is filled outside of `self`.
+    var document = storedKey
+    storedKey = []
+    try Self.copyDocument(under: cursor, to: &document)
+    storedKey = document
+    isInsideDocument = true
+  }
+
+  private static func copyDocument(
+    under cursor: borrowing Cursor, to document: inout [UInt8]
+  ) throws(StorageError) {
+    let key = cursor.keySpan
+    guard key.count > VersionedKey.suffixByteCount else { throw .corrupt("a version's key is too short") }
+    document.removeAll(keepingCapacity: true)
+    key.extracting(droppingLast: VersionedKey.suffixByteCount).withUnsafeBufferPointer {
+      document.append(contentsOf: $0)
+    }
+  }
+
+  /// Finds the visible version of the document; false if it has none, or if that deletes it.
+  private mutating func findRow() throws(StorageError) -> Bool {
+    var steps = 0
+    repeat {
+      versionCount += 1
+      guard let written = VersionedKey.time(of: cursor.keySpan) else { throw .corrupt("a version's key is too short") }
+      if written <= time {
+        let value = cursor.valueSpan
+        guard !value.isEmpty else { throw .corrupt("a version without a tag") }
+        return value[0] != VersionTag.tombstone
+      }
+      steps += 1
+      if steps <= Self.stepsBeforeSeek {
+        try cursor.next()
+      } else {
+        try cursor.seek(
+          to: VersionedKey.encode(document: storedKey, time: time, writeID: .max))
+      }
+    } while cursor.isValid && isOnDocument
+    isInsideDocument = false
+    return false
+  }
+
+  private mutating func leaveDocument() throws(StorageError) {
+    isInsideDocument = false
+    let stepsMax = seeksInAdvanceLeft > 0 ? 1 : Self.stepsBeforeSeek
+    var steps = 0
+    while cursor.isValid, isOnDocument {
+      steps += 1
+      versionCount += 1
+      if steps <= stepsMax {
+        try cursor.next()
+      } else if let behind = KeyRange.successor(ofPrefix: storedKey) {
+        seeksInAdvanceLeft = stepsMax == 1 ? seeksInAdvanceLeft - 1 : Self.seeksInAdvance
+        try cursor.seek(to: behind)
+      } else {
+        return try runOut()
+      }
+    }
+  }
+
+  /// Goes behind the last key: nothing follows a document key of 0xFF alone.
+  private mutating func runOut() throws(StorageError) {
+    while cursor.isValid { try cursor.next() }
+  }
+
+  private var isOnDocument: Bool {
+    let key = cursor.keySpan
+    guard key.count == storedKey.count + VersionedKey.suffixByteCount else { return false }
+    // From the end: neighbouring keys differ there.
+    var index = storedKey.count - 1
+    while index >= 0 {
+      if key[index] != storedKey[index] { return false }
+      index -= 1
+    }
+    return true
+  }
+}

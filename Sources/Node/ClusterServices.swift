@@ -1,0 +1,219 @@
+import Catalog
+import Coding
+import Keys
+import Runtime
+import Schema
+import Tablet
+import Transactions
+import Transport
+import Values
+
+/// The requests between nodes that are about the cluster as a whole: catalog changes, sequences, registration, status.
+final class ClusterServices: Sendable {
+  let node: NodeID
+  let router: Router
+  let service: CatalogService
+  let replica: CatalogReplica
+  let catalog: CatalogBox
+  let tablets: TabletDirectory
+  let transport: Transport
+  let live: LiveNodes
+
+  init(
+    node: NodeID, router: Router, service: CatalogService, replica: CatalogReplica, catalog: CatalogBox,
+    tablets: TabletDirectory, transport: Transport, live: LiveNodes
+  ) {
+    self.node = node
+    self.router = router
+    self.service = service
+    self.replica = replica
+    self.catalog = catalog
+    self.tablets = tablets
+    self.transport = transport
+    self.live = live
+  }
+
+  // MARK: Answering
+
+  /// - Parameter commits: those of this node's gateway.
+  func serve(on transport: Transport, commits: CommitGate) {
+    let loop = service.loop
+    transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
+      await self.service.change(try CatalogChangeRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
+    }
+    transport.handle(NodeService.takeSequence.rawValue, on: loop) { _, bytes, _ in
+      await self.service.takeSequence(try SequenceRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
+    }
+    transport.handle(NodeService.registerNode.rawValue, on: loop) { _, bytes, _ in
+      var reader = ByteReader(bytes)
+      return await self.service.register(try reader.readNodeDescriptor()).encoded { $0.writeVarint($1) }
+    }
+    transport.handle(NodeService.renewCatalogLease.rawValue, on: loop) { node, bytes, _ in
+      var reader = ByteReader(bytes)
+      let unfinished = try reader.readArray(minimumSize: 4) { reader throws(CodingError) in
+        TableID(try reader.readFixed())
+      }
+      return await self.service.renewLease(of: node, workingOn: unfinished).encoded { $0.writeVarint($1) }
+    }
+    transport.handle(NodeService.awaitCatalog.rawValue, on: loop) { _, bytes, _ in
+      let version = try AwaitCatalogRequest(decoding: bytes).version
+      // Any byte says that it will not come for want of room.
+      if self.catalog.current.version < version, await self.tablets.isDiskFull { return [1] }
+      await commits.requireCatalog(version)
+      return []
+    }
+    transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in await self.ownStatus().encoded() }
+  }
+
+  private func ownStatus() async -> OwnStatus {
+    OwnStatus(
+      catalogVersion: catalog.current.version, replicas: await tablets.status(),
+      damagedCount: await tablets.rebuildCount)
+  }
+
+  // MARK: Asking
+
+  func gatewayServices(members: ClusterMembers) -> GatewayServices {
+    GatewayServices(
+      members: { members.nodes },
+      changeCatalog: { node, request, timeout in
+        if node == self.node { return .answer(await self.service.change(request)) }
+        return await self.router.remote(node, .changeCatalog, request.encoded(), timeout: timeout) {
+          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try CatalogChangeOutcome(from: &reader) }
+        }
+      },
+      takeSequence: { node, request, timeout in
+        if node == self.node { return .answer(await self.service.takeSequence(request)) }
+        return await self.router.remote(node, .takeSequence, request.encoded(), timeout: timeout) {
+          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try SequenceRange(from: &reader) }
+        }
+      },
+      registerNode: { node, descriptor, timeout in
+        if node == self.node { return .answer(await self.service.register(descriptor)) }
+        var writer = ByteWriter()
+        writer.write(descriptor)
+        return await self.router.remote(node, .registerNode, writer.bytes, timeout: timeout) {
+          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readVarint() }
+        }
+      },
+      renewCatalogLease: { node, unfinished, timeout in
+        if node == self.node { return .answer(await self.service.renewLease(of: node, workingOn: unfinished)) }
+        var writer = ByteWriter()
+        writer.writeArray(unfinished) { $0.writeFixed($1.rawValue) }
+        return await self.router.remote(node, .renewCatalogLease, writer.bytes, timeout: timeout) {
+          try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readVarint() }
+        }
+      },
+      settleCatalog: { await self.service.settle($0) }, catalogReached: { await self.replica.reached($0) },
+      clusterStatus: { await self.clusterStatus() }, liveNodes: { self.live.nodes },
+      wasRemoved: { tablet in
+        // Ids count up: one that this catalog could know and does not is gone for ever. Others may know already one that is
+        // being cut out of another.
+        let catalog = self.catalog.current
+        return tablet.rawValue <= self.replica.counters.tablet && catalog.tablets[tablet] == nil && tablet != .catalog
+          && !catalog.tablets.values.contains { $0.split?.child == tablet }
+      })
+  }
+
+  /// Asks every live node for its replicas, at the same time, and puts the answers together.
+  private func clusterStatus() async -> ClusterStatus {
+    let snapshot = catalog.current
+    let peers = transport.peerStatus()
+    let liveNodes = live.nodes
+    let answers = await withTaskGroup(of: (NodeID, OwnStatus?).self) { group in
+      for id in liveNodes.sorted() {
+        group.addTask {
+          if id == self.node { return (id, await self.ownStatus()) }
+          let bytes = try? await self.transport.call(
+            NodeService.status.rawValue, [], to: id, timeoutNanoseconds: 1_000_000_000)
+          return (id, bytes.flatMap { try? OwnStatus(decoding: $0) })
+        }
+      }
+      var all: [NodeID: OwnStatus] = [:]
+      for await (id, status) in group { all[id] = status }
+      return all
+    }
+    var copies: [TabletID: [NodeID: CopyProgress]] = [:]
+    var leaders: [TabletID: (node: NodeID, status: ReplicaStatus)] = [:]
+    for (id, answer) in answers.sorted(by: { $0.key < $1.key }) {
+      for replica in answer.replicas { copies[replica.tablet, default: [:]][id] = replica.copy }
+      for replica in answer.replicas where replica.isLeader {
+        // Two may believe that they lead: the one of the later term is right.
+        if leaders[replica.tablet].map({ $0.status.term < replica.term }) ?? true {
+          leaders[replica.tablet] = (id, replica)
+        }
+      }
+    }
+    let now = router.now
+    // Of a node that does not answer, the catalog says what it should have; its copy of the catalog included.
+    var assigned: [NodeID: Int] = [:]
+    for replica in snapshot.tablets.values.flatMap(\.replicas) { assigned[replica.node, default: 1] += 1 }
+    let nodes = snapshot.nodes.values.sorted { $0.id < $1.id }.map { descriptor in
+      let answer = answers[descriptor.id]
+      // A connection that stands says nothing of when its node was heard last.
+      let silent = peers[descriptor.id].map { $0.isConnected ? 0 : now &- $0.sinceNanoseconds } ?? 0
+      return NodeStatus(
+        node: descriptor, isLive: answer != nil, silentMicroseconds: answer == nil ? silent / 1000 : 0,
+        leaderCount: leaders.values.count { $0.node == descriptor.id },
+        replicaCount: answer?.replicas.count ?? assigned[descriptor.id] ?? 1,
+        catalogVersion: answer?.catalogVersion ?? 0, damagedCount: answer?.damagedCount ?? 0)
+    }
+    let current = snapshot.tablets.values.filter { snapshot.isCurrent($0) }
+    let tablets = current.sorted { $0.id < $1.id }.map { descriptor in
+      let leader = leaders[descriptor.id]
+      var status = TabletStatus(
+        tablet: descriptor, leader: leader?.node, term: leader?.status.term ?? 0,
+        commitIndex: leader?.status.commitIndex ?? 0, matchIndexes: leader?.status.matchIndexes ?? [:],
+        sizeBytes: leader?.status.sizeBytes ?? 0)
+      status.copies = copies[descriptor.id] ?? [:]
+      return status
+    }
+    return ClusterStatus(nodes: nodes, tablets: tablets, cluster: "\(transport.identity.cluster)")
+  }
+}
+
+/// What a node answers to the status request.
+struct OwnStatus: Sendable {
+  var catalogVersion: UInt64
+  var replicas: [ReplicaStatus]
+  /// Replicas that wait to be rebuilt.
+  var damagedCount: Int
+
+  func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.writeVarint(catalogVersion)
+    writer.writeArray(replicas) { $1.write(to: &$0) }
+    writer.writeCount(damagedCount)
+    return writer.bytes
+  }
+
+  init(catalogVersion: UInt64, replicas: [ReplicaStatus], damagedCount: Int) {
+    self.catalogVersion = catalogVersion
+    self.replicas = replicas
+    self.damagedCount = damagedCount
+  }
+
+  init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    catalogVersion = try reader.readVarint()
+    replicas = try reader.readArray(minimumSize: 8) { reader throws(CodingError) in try ReplicaStatus(from: &reader) }
+    damagedCount = Int(clamping: try reader.readVarint())
+  }
+}
+
+struct AwaitCatalogRequest: Sendable {
+  var version: UInt64
+
+  func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.writeVarint(version)
+    return writer.bytes
+  }
+
+  init(version: UInt64) { self.version = version }
+
+  init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    version = try reader.readVarint()
+  }
+}

@@ -1,0 +1,179 @@
+import Keys
+import Values
+
+/// What cannot stay where some objects go: pure, for the service that drops them and for the session that says so first.
+///
+/// Found and listed in PostgreSQL's order (`findDependentObjects`): the newest first, each after what needs it; the list is
+/// then read backwards.
+package struct Dependents {
+  /// Foreign keys of tables that stay.
+  package var foreignKeys: [(table: TableDescriptor, key: ForeignKey)] {
+    found.compactMap { if case .foreignKey(let table, let key) = $0.part { (table, key) } else { nil } }
+  }
+  /// Columns of tables that stay, whose default takes values of a sequence that goes.
+  package var defaults: [(table: TableDescriptor, column: ColumnDescriptor)] {
+    found.compactMap { if case .columnDefault(let table, let column) = $0.part { (table, column) } else { nil } }
+  }
+  /// Columns of tables that stay, whose type goes.
+  package var columns: [(table: TableDescriptor, column: ColumnDescriptor)] {
+    found.compactMap { if case .column(let table, let column) = $0.part { (table, column) } else { nil } }
+  }
+  /// All that goes as a whole: the objects that were named, those that need them, and what belongs to either.
+  package private(set) var gone: Set<TableID> = []
+  private var found: [Found] = []
+
+  private enum Part {
+    case object(TableDescriptor)
+    case foreignKey(TableDescriptor, ForeignKey)
+    case columnDefault(TableDescriptor, ColumnDescriptor)
+    case column(TableDescriptor, ColumnDescriptor)
+
+    /// As messages name it.
+    var shown: String {
+      switch self {
+      case .object(let object): object.shownKind
+      case .foreignKey(let table, let key): "constraint \(key.name) on table \(table.name)"
+      case .columnDefault(let table, let column): "default value for column \(column.name) of table \(table.name)"
+      case .column(let table, let column): "column \(column.name) of table \(table.name)"
+      }
+    }
+  }
+
+  private struct Found {
+    var part: Part
+    /// What it needs, in words.
+    var reason: String
+  }
+
+  package init(of named: [TableID], in catalog: CatalogSnapshot) {
+    var search = Search(named: Set(named), users: Users(catalog))
+    for id in named where search.gone.insert(id).inserted {
+      if let object = catalog.tables[id] { search.visit(object) }
+    }
+    gone = search.gone
+    // What belongs to a table that goes needs no mention.
+    found = search.found.reversed().filter { found in
+      switch found.part {
+      case .object: true
+      case .foreignKey(let table, _), .columnDefault(let table, _), .column(let table, _):
+        !search.gone.contains(table.id)
+      }
+    }
+  }
+
+  /// Each of them in words, as `DROP … CASCADE` names what goes with the objects.
+  package var names: [String] { found.map(\.part.shown) }
+
+  /// 2BP01, for the object that was to go without them; nil for several.
+  package func refusal(of object: TableDescriptor?) -> SQLError {
+    let (named, them) = object.map { ($0.shownKind, "it") } ?? ("desired object(s)", "them")
+    return SQLError(
+      "2BP01", "cannot drop \(named) because other objects depend on \(them)",
+      detail: found.map { "\($0.part.shown) depends on \($0.reason)" }.joined(separator: "\n"),
+      hint: "Use DROP ... CASCADE to drop the dependent objects too.")
+  }
+
+  // MARK: - Searching
+
+  /// Who needs what, in one pass over the catalog.
+  private struct Users {
+    struct User {
+      var part: Part
+      /// The object id by which PostgreSQL sorts it, and the column's place.
+      var order: (object: UInt32, column: Int)
+      /// Whether it goes without a word, as an index does with its table.
+      var isOwned = false
+      var isOfArray = false
+    }
+    private(set) var users: [TableID: [User]] = [:]
+    private(set) var members: [String: [User]] = [:]
+
+    init(_ catalog: CatalogSnapshot) {
+      for object in catalog.tables.values {
+        let whole = User(part: .object(object), order: (object.id.rawValue, 0))
+        if !object.isSchema, !object.isIndex { members[object.schema, default: []].append(whole) }
+        if let owner = object.indexedTable ?? object.sequenceOwner?.table
+          ?? object.partition.map({ $0.parent ?? $0.table })
+        {
+          var owned = whole
+          owned.isOwned = true
+          users[owner, default: []].append(owned)
+        }
+        if let base = object.domain?.base { users[base, default: []].append(whole) }
+        for relation in Set(object.view?.dependencies.map(\.relation) ?? []) {
+          users[relation, default: []].append(whole)
+        }
+        guard object.isTable else { continue }
+        for key in object.foreignKeys {
+          users[key.referencedTable, default: []].append(
+            User(part: .foreignKey(object, key), order: (object.partIDs[.constraint(key.name)] ?? 0, 0)))
+        }
+        for (place, column) in object.columns.enumerated() where !column.isHidden {
+          if let type = column.type.kind.ownEnumeration {
+            users[TableID(type), default: []].append(
+              User(
+                part: .column(object, column), order: (object.id.rawValue, place + 1),
+                isOfArray: column.type.kind.enumeration == nil))
+          }
+          if let domain = column.domain {
+            users[domain.id, default: []].append(
+              User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
+          }
+          if let sequence = column.defaultValue?.sequence {
+            users[sequence, default: []].append(
+              User(
+                part: .columnDefault(object, column), order: (object.partIDs[.columnDefault(column.id)] ?? 0, 0)))
+          }
+        }
+      }
+    }
+
+    /// In the order in which PostgreSQL drops them.
+    func users(of object: TableDescriptor) -> [User] {
+      let all = (users[object.id] ?? []) + (object.isSchema ? members[object.name] ?? [] : [])
+      return all.sorted { a, b in
+        // The type of a type's arrays is older than the type itself.
+        if a.isOfArray != b.isOfArray { return b.isOfArray }
+        return (b.order.object, a.order.column) < (a.order.object, b.order.column)
+      }
+    }
+  }
+
+  private struct Search {
+    let named: Set<TableID>
+    let users: Users
+    var gone: Set<TableID> = []
+    var found: [Found] = []
+
+    mutating func visit(_ object: TableDescriptor) {
+      for user in users.users(of: object) {
+        if case .object(let other) = user.part {
+          guard gone.insert(other.id).inserted else { continue }
+          visit(other)
+          if user.isOwned || named.contains(other.id) { continue }
+          if let owner = other.sequenceOwner?.table, gone.contains(owner) { continue }
+        }
+        found.append(Found(part: user.part, reason: object.shownKind + (user.isOfArray ? "[]" : "")))
+      }
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// `table t` or `table shop.t`, as messages name it.
+  package var shownKind: String {
+    let isPlain =
+      schema.isEmpty || schema == TableDescriptor.publicSchema.name || TemporarySchema.processID(of: schema) != nil
+    let name = isPlain ? name : "\(schema).\(name)"
+    return switch kind {
+    case .table: isIndex ? "index \(name)" : "table \(name)"
+    case .partition: "table \(name)"
+    case .view: "view \(name)"
+    case .materializedView: "materialized view \(name)"
+    case .sequence: "sequence \(name)"
+    case .schema: "schema \(name)"
+    case .enumeration, .domain: "type \(name)"
+    case .function: "function \(name)"
+    }
+  }
+}

@@ -1,0 +1,160 @@
+import Expressions
+import Keys
+import Values
+
+/// The keys that rows of a table refer to by one of its foreign keys, to be looked up where they must be: among the
+/// document keys of the referenced table, or of its unique index.
+///
+/// Whoever finds a key locks its row or entry in share mode for keys, so that it stays until the referring row is
+/// committed: both go away only together with the key.
+package struct ReferencedKeys {
+  private let key: ForeignKey
+  private let table: TableDescriptor
+  private let referenced: TableDescriptor
+  /// The referenced table itself, or the index's relation.
+  private let target: TableDescriptor
+  private let sources: [Source]
+
+  /// What each key column of the target has.
+  private enum Source {
+    case column(Int)
+    /// The number of the partition: it follows from the others, as all partitioning columns are in a unique key.
+    case partition(Expression)
+    /// The tie of an index.
+    case nothing
+  }
+  /// Document keys of the target, and the referring values, in the order in which they came.
+  private var wanted: [(key: [UInt8], values: [Datum])] = []
+  private var known: Set<[UInt8]> = []
+
+  package init(of key: ForeignKey, on table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+    guard let referenced = catalog.tables[key.referencedTable],
+      let target = catalog.tables[key.referencedIndex ?? key.referencedTable]
+    else { throw SQLError(.undefinedTable, "the table that constraint \"\(key.name)\" refers to was dropped") }
+    self.key = key
+    self.table = table
+    self.referenced = referenced
+    self.target = target
+    var positions = target.keyPositions.map { Optional($0) }
+    if let relation = key.referencedIndex {
+      guard let index = referenced.index(relation: relation) else {
+        throw SQLError(.undefinedObject, "the index that constraint \"\(key.name)\" needs was dropped")
+      }
+      positions = index.keys.map(\.column) + [nil]
+    }
+    sources = positions.map { position in
+      if let position, position == referenced.partitionPosition,
+        case .generated(let number, _)? = referenced.columns[position].defaultValue
+      {
+        return .partition(number)
+      }
+      let place = position.flatMap { key.referencedColumns.firstIndex(of: $0) }
+      return place.map { Source.column(key.columns[$0]) } ?? .nothing
+    }
+  }
+
+  /// Notes what a row refers to; nothing, where a column is NULL.
+  /// - Throws: 23503 where `MATCH FULL` does not allow the row.
+  package mutating func add(_ row: Row) throws(SQLError) {
+    let nullCount = key.columns.count { row[$0].isNull }
+    if nullCount > 0 {
+      guard !key.isMatchFull || nullCount == key.columns.count else {
+        throw violation("MATCH FULL does not allow mixing of null and nonnull key values.")
+      }
+      return
+    }
+    var values: [Datum] = []
+    for (source, column) in zip(sources, target.primaryKey.columns) {
+      let value: Datum? =
+        switch source {
+        case .nothing: .bytes([])
+        case .column(let position): row[position].converted(toKeyOf: target.columns[column.column].type.kind)
+        case .partition(let number): try partition(number, of: row)
+        }
+      guard let found = value else { throw missing(key.columns.map { row[$0] }) }
+      values.append(found)
+    }
+    let document = try target.documentKey(keyValues: values)
+    if known.insert(document).inserted { wanted.append((document, key.columns.map { row[$0] })) }
+  }
+
+  /// In which partition the key is that a row refers to; nil where there is none for it.
+  private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
+    var referencedRow = Row(repeating: .null, count: referenced.columns.count)
+    for (position, source) in zip(key.referencedColumns, key.columns) {
+      guard let value = row[source].converted(toKeyOf: referenced.columns[position].type.kind) else { return nil }
+      referencedRow[position] = value
+    }
+    let found = try number.evaluate(row: referencedRow, EvaluationContext(statementTime: 0, transactionTime: 0))
+    return found.isNull ? nil : found
+  }
+
+  /// The read that finds them; nil where there are none.
+  package var read: TableRead? {
+    if wanted.isEmpty { return nil }
+    let projection = target.keyPositions.map { Expression.column($0, target.columns[$0].type) }
+    return TableRead(
+      table: target.id, schemaVersion: target.version,
+      selection: .points(wanted.map(\.key).sorted(by: KeyRange.isLess)),
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+  }
+
+  /// How the rows of `read` are to be locked.
+  package static let locking = RowLocking(strength: .keyShare, policy: .wait)
+
+  /// - Parameter found: the rows of `read`.
+  /// - Throws: 23503 for the first key that is not there.
+  package func check(_ found: [Row]) throws(SQLError) {
+    if let absent = try absent(from: found).first { throw missing(absent) }
+  }
+
+  /// The referring values whose keys are not there, in the order of the foreign key's columns.
+  /// - Parameter found: the rows of `read`.
+  package func absent(from found: [Row]) throws(SQLError) -> [[Datum]] {
+    var present: Set<[UInt8]> = []
+    for row in found { present.insert(try target.documentKey(keyValues: row)) }
+    return wanted.filter { !present.contains($0.key) }.map(\.values)
+  }
+
+  package func missing(_ values: [Datum]) -> SQLError {
+    violation("\(table.shownKey(key.columns, values)) is not present in table \"\(referenced.name)\".")
+  }
+
+  private func violation(_ detail: String) -> SQLError {
+    var error = SQLError(
+      .foreignKeyViolation,
+      "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"", detail: detail)
+    (error.schema, error.table, error.constraint) = (table.schema, table.name, key.name)
+    return error
+  }
+}
+
+extension TableDescriptor {
+  /// `Key (a, b)=(1, x)`, as PostgreSQL's details begin.
+  package func shownKey(_ positions: [Int], _ values: [Datum]) -> String {
+    let names = positions.map { columns[$0].name }
+    let texts = zip(positions, values).map { position, value in
+      value.isNull ? "null" : TextFormat.text(value, as: columns[position].type)
+    }
+    return "Key (\(names.joined(separator: ", ")))=(\(texts.joined(separator: ", ")))"
+  }
+}
+
+extension Datum {
+  /// The same value as a key column of this type holds it; nil where it cannot.
+  package func converted(toKeyOf kind: TypeKind) -> Datum? {
+    let integer: Int64
+    switch self {
+    case .int2(let value): integer = Int64(value)
+    case .int4(let value): integer = Int64(value)
+    case .int8(let value): integer = value
+    default: return self
+    }
+    switch kind {
+    case .int2: return Int16(exactly: integer).map { .int2($0) }
+    case .int4: return Int32(exactly: integer).map { .int4($0) }
+    case .int8: return .int8(integer)
+    default: return self
+    }
+  }
+}

@@ -1,0 +1,150 @@
+import Keys
+import Schema
+
+/// The JSON of `/status`. Field names are part of the interface: `apus status` and scripts read them.
+package struct StatusDocument: Codable, Sendable {
+  package struct Node: Codable, Sendable {
+    package var id: UInt32
+    package var cloud: String
+    package var region: String
+    package var zone: String
+    package var sql: String
+    package var rpc: String
+    package var http: String
+    package var live: Bool
+    /// An operator has it give up its replicas.
+    package var leaving: Bool
+    /// Seconds since its connection was lost; 0 while there is one.
+    package var silentSeconds: Double
+    package var leaders: Int
+    package var replicas: Int
+    /// Replicas that lost data and wait to be rebuilt from other nodes.
+    package var damaged: Int
+    package var catalogVersion: UInt64
+  }
+
+  /// A rule for where replicas are. The cluster's own is listed only if it has one.
+  package struct Tablespace: Codable, Sendable {
+    package struct Option: Codable, Sendable {
+      package var name: String
+      package var value: String
+    }
+    package var name: String
+    package var options: [Option]
+  }
+
+  /// A table, or the relation of an index.
+  package struct Table: Codable, Sendable {
+    package var id: UInt32
+    package var schema: String
+    package var name: String
+    /// The table that an index belongs to.
+    package var indexOf: UInt32?
+    package var tablespace: String
+    package var tablets: Int
+    package var tabletIDs: [UInt64]
+    /// Nil where other tables are in the same tablet.
+    package var bytes: UInt64?
+  }
+
+  package struct Replica: Codable, Sendable {
+    package var node: UInt32
+    /// Entries that the leader has committed and this replica is not known to have; nil while nobody leads.
+    package var lag: UInt64?
+    /// It copies the data, and has no vote yet.
+    package var joining: Bool
+    /// It never votes, and serves reads nearby.
+    package var reader: Bool
+    /// While it fetches a checkpoint.
+    package var copiedBytes: UInt64?
+    package var totalBytes: UInt64?
+    package var secondsLeft: Double?
+  }
+
+  package struct Tablet: Codable, Sendable {
+    package var id: UInt64
+    /// Nil for one that tables share.
+    package var table: String?
+    package var tablespace: String
+    package var leader: UInt32?
+    package var term: UInt64
+    package var commitIndex: UInt64
+    package var bytes: UInt64
+    /// First the one that is to lead.
+    package var replicas: [Replica]
+  }
+
+  /// What a table had in a tablet that it left, for readers of earlier times.
+  package struct FormerRows: Codable, Sendable {
+    package var table: String
+    package var tablet: UInt64
+  }
+
+  /// Who answered.
+  package var node: UInt32
+  package var catalogVersion: UInt64
+  /// Why this node cannot serve, and for whom it waits; nil if it can.
+  package var problem: String?
+  /// How many replicas a tablet has where no rule says another number.
+  package var replicationFactor: Int
+  package var nodes: [Node]
+  package var tablespaces: [Tablespace]
+  package var tables: [Table]
+  package var tablets: [Tablet]
+  package var formerRows: [FormerRows]
+
+  package init(cluster: ClusterStatus, catalog: CatalogSnapshot, node: NodeID, replicationFactor: Int) {
+    self.node = node.rawValue
+    self.replicationFactor = replicationFactor
+    catalogVersion = catalog.version
+    nodes = cluster.nodes.map { status in
+      Node(
+        id: status.node.id.rawValue, cloud: status.node.cloud, region: status.node.region, zone: status.node.zone,
+        sql: status.node.sqlAddress, rpc: status.node.rpcAddress, http: status.node.httpAddress, live: status.isLive,
+        leaving: status.node.isLeaving,
+        silentSeconds: Double(status.silentMicroseconds) / 1e6, leaders: status.leaderCount,
+        replicas: status.replicaCount, damaged: status.damagedCount, catalogVersion: status.catalogVersion)
+    }
+    tablespaces = catalog.tablespaces.values.sorted { $0.id < $1.id }.map { tablespace in
+      Tablespace(name: tablespace.name, options: tablespace.options.map { .init(name: $0.name, value: $0.value) })
+    }
+    func name(of tablespace: TableID?) -> String {
+      tablespace.flatMap { catalog.tablespaces[$0]?.name } ?? TablespaceDescriptor.clusterName
+    }
+    let bytes = Dictionary(
+      cluster.tablets.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: { first, _ in first })
+    tables = catalog.tables.values.filter { $0.isStored || $0.partition != nil }.sorted { $0.id < $1.id }.map { table in
+      let tablets = catalog.tablets(of: table)
+      let isShared = tablets.contains { $0.table == nil }
+      return Table(
+        id: table.id.rawValue, schema: table.schema, name: table.name, indexOf: table.indexedTable?.rawValue,
+        tablespace: name(of: table.tablespace), tablets: tablets.count, tabletIDs: tablets.map(\.id.rawValue),
+        bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) })
+    }
+    formerRows = catalog.retired.values.compactMap { retired in
+      guard let table = catalog.tables[retired.relation.id],
+        let tablet = catalog.tablet(of: retired.relation.wholeRange.lower), tablet.table == nil
+      else { return nil }
+      return FormerRows(table: "\(table.schema).\(table.name)", tablet: tablet.id.rawValue)
+    }.sorted { ($0.table, $0.tablet) < ($1.table, $1.tablet) }
+    tablets = cluster.tablets.map { status in
+      Tablet(
+        id: status.tablet.id.rawValue,
+        table: status.tablet.table.map { id in
+          // Of an index of a partitioned table, whose tablet it is says more.
+          (catalog.owner(of: status.tablet) ?? catalog.tables[id]).map { "\($0.schema).\($0.name)" } ?? "?"
+        },
+        tablespace: name(of: catalog.tablespace(of: status.tablet)), leader: status.leader?.rawValue, term: status.term,
+        commitIndex: status.commitIndex, bytes: status.sizeBytes,
+        replicas: status.tablet.replicas.map { replica in
+          let lag = status.leader.map { _ in
+            status.commitIndex - min(status.commitIndex, status.matchIndexes[replica.node] ?? 0)
+          }
+          let copy = status.copies[replica.node]
+          return Replica(
+            node: replica.node.rawValue, lag: lag, joining: replica.isJoining, reader: replica.isReader,
+            copiedBytes: copy?.copiedBytes, totalBytes: copy?.totalBytes, secondsLeft: copy?.secondsLeft)
+        })
+    }
+  }
+}

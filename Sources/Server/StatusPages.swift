@@ -1,0 +1,131 @@
+import Foundation
+import Keys
+import Node
+import PostgresWire
+import SQL
+import Schema
+import Tablet
+
+/// What operators and their tools ask of a node over HTTP. The page at `/` lists the others.
+struct StatusPages: Sendable {
+  var node: NodeCore
+  var sql: PostgresServer
+  var sessions: SessionRegistry
+  var standstills: Standstills
+  /// Microseconds since the Unix epoch.
+  var started: UInt64
+
+  func respond(to request: HTTPRequest) async -> HTTPResponse {
+    switch request.path {
+    case "/livez", "/healthz":
+      // Only that the process makes progress: no quorum, no disk. A supervisor kills nodes that fail here.
+      return HTTPResponse(status: 200, body: "ok\n")
+    case "/readyz": return await readiness(verbose: request.query["verbose"] != nil)
+    case "/metrics":
+      let perTablet = request.query["level"] == "tablet"
+      let limit = request.query["limit"].flatMap { Int($0) } ?? 1000
+      return HTTPResponse(
+        status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8",
+        body: await MetricsPage(
+          node: node, sql: sql, sessions: sessions, standstills: standstills.counts, started: started
+        ).text(tabletLimit: perTablet ? max(0, limit) : 0)
+      )
+    case "/status": return json(await statusDocument())
+    case "/transactions": return await transactions()
+    case "/cluster": return json(ClusterDocument(await statusDocument()))
+    case "/folder": return json(await FolderDocument.read(of: node))
+    case "/": return HTTPResponse(status: 200, contentType: "text/html; charset=utf-8", body: ClusterPage.html)
+    default: return HTTPResponse(status: 404, body: "no such page; see /\n")
+    }
+  }
+
+  private func readiness(verbose: Bool) async -> HTTPResponse {
+    var checks: [(name: String, isOK: Bool, note: String)] = []
+    let catalog = node.readiness
+    checks.append(("catalog", catalog.isReady, catalog.reason))
+    let isCurrent = node.gateway.catalogIsCurrent
+    checks.append(
+      ("lease", isCurrent, isCurrent ? "the catalog here is as it is everywhere" : "the catalog's leader is not heard"))
+    let quorum = await catalogHasLeader()
+    checks.append(("quorum", quorum, quorum ? "the catalog has a leader" : "the catalog has no leader that can serve"))
+    checks.append(("clock", clock.isOK, clock.note))
+    let isReady = checks.allSatisfy(\.isOK)
+    var body = ""
+    if verbose || !isReady {
+      for check in checks {
+        body += "[\(check.isOK ? "+" : "-")]\(check.name) \(check.isOK ? "ok" : "failed"): \(check.note)\n"
+      }
+      // SQL is served all the same, by what other nodes lead.
+      body +=
+        await node.tablets.isDiskFull
+        ? "[!]disk full: this node leads nothing, and acknowledges no writes, until there is room\n"
+        : "[+]disk ok: there is room\n"
+      let missing = node.missingReplicaCount
+      if missing > 0 {
+        body += "[!]replicas missing: \(missing) of all tablets are on nodes that are not heard, or not made yet\n"
+      }
+      let damaged = await node.tablets.rebuildCount
+      if damaged > 0 { body += "[!]data damaged: \(damaged) replicas here wait to be rebuilt from the other nodes\n" }
+    }
+    if !isReady, let absentees = await node.absentees() { body += "waits: \(absentees)\n" }
+    body += isReady ? "ready\n" : "not ready\n"
+    return HTTPResponse(status: isReady ? 200 : 503, body: body)
+  }
+
+  /// A node whose clock is far from most others' hears them not, or is not heard by them.
+  private var clock: (isOK: Bool, note: String) {
+    let (lag, allowed) = (node.clock.wallLagMicroseconds, Int64(clamping: node.clock.maxSkewMicroseconds))
+    let offsets = node.transport.peerStatus().compactMapValues(\.clockOffsetMicroseconds).sorted { $0.key < $1.key }
+    let apart = offsets.filter { $0.value.magnitude > allowed.magnitude }
+    let isOK = apart.count * 2 <= offsets.count
+    if !apart.isEmpty {
+      let others = apart.map { peer, offset in
+        "\(offset.magnitude / 1000) ms \(offset < 0 ? "ahead of" : "behind") node \(peer.rawValue)"
+      }
+      return (isOK, "\(others.joined(separator: ", ")): they do not hear each other until the clocks are set")
+    }
+    if lag > allowed.magnitude {
+      return (true, "set back by \(lag / 1000) ms; times only count up until it has caught up")
+    }
+    return (true, "near to the others")
+  }
+
+  private func catalogHasLeader() async -> Bool {
+    let own = await node.tablets.host(of: .catalog).status().first { $0.tablet == .catalog }
+    return own?.leader != nil
+  }
+
+  private func statusDocument() async -> StatusDocument {
+    let cluster = await node.gateway.clusterStatus()
+    var document = StatusDocument(
+      cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
+      replicationFactor: node.configuration.replicationFactor)
+    let (isReady, reason) = node.readiness
+    if !isReady {
+      document.problem = reason
+    } else if await !catalogHasLeader() {
+      document.problem = "the catalog has no leader that can serve"
+    }
+    if let problem = document.problem, let absentees = await node.absentees() {
+      document.problem = "\(problem); \(absentees)"
+    }
+    return document
+  }
+
+  private func transactions() async -> HTTPResponse {
+    let open = await node.gateway.openTransactions()
+    return json(TransactionsDocument(open, catalog: node.catalog.current))
+  }
+
+  private func json(_ document: some Encodable) -> HTTPResponse {
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+    do {
+      let bytes = try encoder.encode(document)
+      return HTTPResponse(
+        status: 200, contentType: "application/json", body: String(decoding: bytes, as: UTF8.self) + "\n")
+    } catch {
+      return HTTPResponse(status: 500, body: "the answer cannot be written: \(error)\n")
+    }
+  }
+}
