@@ -1,3 +1,4 @@
+import Coding
 import DequeModule
 import Keys
 
@@ -131,6 +132,21 @@ package struct TransactionOverlay: Sendable {
 
   /// They did not get there.
   package mutating func cancelLeaving() { leavingCount = 0 }
+
+  // MARK: Coding
+
+  /// Every write with its statement, so that the reader has the way back, too.
+  package func write(to writer: inout ByteWriter) {
+    precondition(leavingCount == 0, "\(leavingCount) writes are on their way to the store")
+    writer.writeVarint(UInt64(leftThrough))
+    writer.write(entries.map(\.write))
+    for entry in entries { writer.writeVarint(UInt64(entry.statement)) }
+  }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    leftThrough = try reader.readNarrow()
+    for write in try reader.readDocumentWrites() { put([write], statement: try reader.readNarrow()) }
+  }
 
   // MARK: Looking
 

@@ -122,6 +122,13 @@ package final class SimulatedCluster {
     }
   }
 
+  /// Has the leaders of a node hand over, if it runs.
+  package func handOver(from node: Int) {
+    for host in registry.core(of: node)?.tablets.hosts ?? [] {
+      host.loop.spawn { await host.handOverAll(isLeaving: false) }
+    }
+  }
+
   /// Lets every node have replicas again. Returns when this is so.
   func undrainAll() throws {
     let registry = registry

@@ -64,6 +64,9 @@ package struct SimulationRun {
     }
     var chance = SeededRandom(seed: seed ^ 0x7370_6c69_74)
     if settings.families == nil, settings.brokenRule == nil, chance.oneIn(2) { drawn.families.append(.split) }
+    if settings.families == nil, settings.brokenRule == nil, chance.oneIn(2) {
+      drawn.families += [.handOver, .handOver]
+    }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     world.brokenRule = settings.brokenRule

@@ -1,44 +1,35 @@
 import Raft
 
 /// Requests to know when this replica, leader or not, has applied everything that was committed when they were made
-/// (read index, Raft thesis §6.4).
+/// (read index, Raft thesis §6.4). A request's token is its context in Raft.
 struct CatchUps {
-  private var next: UInt64 = 1
-  private var asking: [UInt64: CheckedContinuation<Bool, Never>] = [:]
-  private var waiting: [(index: LogIndex, continuation: CheckedContinuation<Bool, Never>)] = []
+  private let turns: TurnQueue
+  private var asking: Set<UInt64> = []
+  private var waiting: [(index: LogIndex, token: RequestToken)] = []
 
-  /// Keeps the continuation; the context to ask the leader with.
-  mutating func begin(_ continuation: CheckedContinuation<Bool, Never>) -> UInt64 {
-    defer { next += 1 }
-    asking[next] = continuation
-    return next
-  }
+  init(answering turns: TurnQueue) { self.turns = turns }
+
+  mutating func begin(_ token: RequestToken) { asking.insert(token.number) }
 
   mutating func leaderAnswered(_ context: UInt64, index: LogIndex) {
-    guard let continuation = asking.removeValue(forKey: context) else { return }
-    waiting.append((index, continuation))
+    if asking.remove(context) != nil { wait(for: index, RequestToken(context)) }
   }
 
   /// Waits until `index` is applied here.
-  mutating func wait(for index: LogIndex, _ continuation: CheckedContinuation<Bool, Never>) {
-    waiting.append((index, continuation))
-  }
+  mutating func wait(for index: LogIndex, _ token: RequestToken) { waiting.append((index, token)) }
 
   mutating func refused(_ context: UInt64) {
-    asking.removeValue(forKey: context)?.resume(returning: false)
+    if asking.remove(context) != nil { turns.answer(RequestToken(context), .caughtUp(false)) }
   }
 
   mutating func applied(through index: LogIndex) {
-    guard waiting.contains(where: { $0.index <= index }) else { return }
-    let ready = waiting.filter { $0.index <= index }
+    for request in waiting where request.index <= index { turns.answer(request.token, .caughtUp(true)) }
     waiting.removeAll { $0.index <= index }
-    for waiter in ready { waiter.continuation.resume(returning: true) }
   }
 
   mutating func refuseAll() {
-    for context in asking.keys.sorted() { refused(context) }
-    let left = waiting
+    for context in asking.sorted() { refused(context) }
+    for request in waiting { turns.answer(request.token, .caughtUp(false)) }
     waiting = []
-    for waiter in left { waiter.continuation.resume(returning: false) }
   }
 }

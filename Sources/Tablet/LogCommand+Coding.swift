@@ -52,6 +52,9 @@ extension ByteWriter {
       write(UInt8(11))
       write(rows.versions)
       write(rows.isLast)
+    case .handOver(let transactions):
+      write(UInt8(12))
+      write(transactions)
     }
   }
 
@@ -100,6 +103,7 @@ extension ByteReader {
     case 9: return .surrender(to: TabletID(try readVarint()))
     case 10: return .resume(TabletID(try readVarint()))
     case 11: return .takeOver(TakenRows(versions: try readStoredVersions(), isLast: try readBool()))
+    case 12: return .handOver(try readBytes())
     default: throw .malformed(what: "kind of a logged effect")
     }
   }

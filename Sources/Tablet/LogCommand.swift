@@ -99,6 +99,8 @@ package enum LoggedEffect: Sendable {
   case resume(TabletID)
   /// Rows of the tablets that this one takes over.
   case takeOver(TakenRows)
+  /// The leader's transactions, encoded for its heir. The record counts only if the heir's first entry comes next.
+  case handOver([UInt8])
 
   var approximateByteCount: Int {
     switch self {
@@ -113,6 +115,7 @@ package enum LoggedEffect: Sendable {
     case .forget(let transactions): transactions.count * 24
     case .split(let cut): cut.key.count + 16
     case .surrender, .resume: 16
+    case .handOver(let transactions): transactions.count + 8
     case .takeOver(let rows): rows.versions.reduce(16) { $0 + $1.byteCount + 6 }
     }
   }

@@ -3,7 +3,7 @@ import MVCC
 import Schema
 
 /// The rows that a request changes or locks, as they were found.
-struct FoundRows: Sendable {
+package struct FoundRows: Sendable {
   var keys: [[UInt8]]
   /// As of when.
   var time: HybridTime

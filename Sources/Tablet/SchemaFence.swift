@@ -64,24 +64,6 @@ package struct SchemaFence: Sendable {
 }
 
 extension TabletReplica {
-  /// A fence is about to be proposed: from here on nothing that was made under an older version gets into the log. What
-  /// is in it already, or prepared, is older than the fence, so whoever reads after the fence sees it or waits for it.
-  func raise(_ fence: SchemaFence) {
-    guard let known = requiredVersion(of: fence.relation) else { return }
-    requiredVersions?[fence.relation] = max(known, fence.version)
-    for (id, transaction) in transactions.sorted(by: { $0.key < $1.key }) where transaction.isOpen {
-      let isOlder = transaction.written.contains {
-        $0.value.relation == fence.relation && $0.value.oldestVersion < fence.version
-      }
-      guard isOlder else { continue }
-      if id == fence.owner {
-        transaction.adopt(fence.version, of: fence.relation)
-        continue
-      }
-      probe("a schema fence ends a transaction")
-      letGo(of: id)
-    }
-  }
 
   /// Whether this node's catalog is as new as the tablet's log says that it must be.
   func isCurrent(_ relation: TableID, _ version: UInt32) -> Bool {
@@ -94,7 +76,7 @@ extension TabletReplica {
   }
 
   /// Nil where the store cannot be read.
-  private func requiredVersion(of relation: TableID) -> UInt32? {
+  fileprivate func requiredVersion(of relation: TableID) -> UInt32? {
     if let requiredVersions { return requiredVersions[relation] ?? 0 }
     guard let store else { return nil }
     do {
@@ -104,6 +86,27 @@ extension TabletReplica {
     } catch {
       storeFailed(error, "cannot read its store")
       return nil
+    }
+  }
+}
+
+extension TabletLeader {
+  /// A fence is about to be proposed: from here on nothing that was made under an older version gets into the log. What
+  /// is in it already, or prepared, is older than the fence, so whoever reads after the fence sees it or waits for it.
+  func raise(_ fence: SchemaFence) {
+    guard let known = tablet.requiredVersion(of: fence.relation) else { return }
+    tablet.requiredVersions?[fence.relation] = max(known, fence.version)
+    for (id, transaction) in transactions.sorted(by: { $0.key < $1.key }) where transaction.isOpen {
+      let isOlder = transaction.written.contains {
+        $0.value.relation == fence.relation && $0.value.oldestVersion < fence.version
+      }
+      guard isOlder else { continue }
+      if id == fence.owner {
+        transaction.adopt(fence.version, of: fence.relation)
+        continue
+      }
+      probe("a schema fence ends a transaction")
+      letGo(of: id)
     }
   }
 }

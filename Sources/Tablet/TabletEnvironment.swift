@@ -83,10 +83,12 @@ package struct TabletSettings: Sendable {
   package var workTicks = 150
   /// How long a preferred replica that did not take the lead is left alone, in nanoseconds.
   package var preferencePauseNanoseconds: UInt64 = 60_000_000_000
-  /// For how long a leader that is not the preferred one stays for the sake of open transactions, which it would take along.
-  package var preferencePatienceNanoseconds: UInt64 = 60_000_000_000
-  /// How long a leader that hands over keeps new transactions waiting for the end of those that it has, in nanoseconds.
+  /// How long a leader that cuts its tablet keeps new transactions waiting for the end of those that it has, in nanoseconds.
   package var handOverNanoseconds: UInt64 = 300_000_000
+  /// How long a leader that hands over waits for running statements, and for large transactions to spill, in nanoseconds.
+  package var drainNanoseconds: UInt64 = 3_000_000_000
+  /// Bytes of writes and locks that a leader hands over through the log.
+  package var handedOverBytesMax = 8 << 20
   /// How long a node that stops waits for an heir to take the lead of a tablet, in nanoseconds.
   package var heirPatienceNanoseconds: UInt64 = 500_000_000
   /// Leaders that are handed over in one such look.

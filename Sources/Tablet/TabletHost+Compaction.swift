@@ -120,8 +120,8 @@ extension TabletHost {
     guard let replica = compacting else { return }
     compacting = nil
     replica.isCompacting = false
-    for waiter in replica.compactionWaiters { waiter.resume() }
-    replica.compactionWaiters = []
+    for waiter in compactionWaiters { waiter.resume() }
+    compactionWaiters = []
     switch result {
     case .success(let size):
       replica.probe("store compacted")
@@ -149,7 +149,7 @@ extension TabletHost {
   func close(_ store: (any Store)?, of replica: TabletReplica) async {
     // Without a worker any more, the host is being stopped, and has closed it.
     try? await work(on: flusher) { store?.close() }
-    if replica.isCompacting { await withCheckedContinuation { replica.compactionWaiters.append($0) } }
+    if replica.isCompacting { await withCheckedContinuation { compactionWaiters.append($0) } }
   }
 }
 

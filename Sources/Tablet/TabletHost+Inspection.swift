@@ -40,7 +40,7 @@ extension TabletHost {
         horizon: HybridTime(rawValue: raft.knownHorizon),
         voters: [raft.configuration.voters, raft.configuration.outgoing].filter { !$0.isEmpty }.map { $0.map(\.raw) },
         unresolvedCount: replica.ledger.staged.count + replica.ledger.decisions.count,
-        openCount: replica.transactions.count, lockedCount: replica.locks.lockedCount,
+        openCount: replica.leader?.transactions.count ?? 0, lockedCount: replica.leader?.locks.lockedCount ?? 0,
         entries: first <= raft.appliedIndex ? raft.entries(from: first, through: raft.appliedIndex) : [])
     }
   }

@@ -123,8 +123,7 @@ extension TabletHost {
   package func remove(_ tablet: TabletID) async {
     if rebuilds[tablet] != nil { return await removeDamaged(tablet) }
     guard let replica = replicas.removeValue(forKey: tablet) else { return }
-    replica.isRemoved = true
-    replica.abandonOperations()
+    replica.close()
     let engine = environment.engine
     let files = environment.runtime.files
     let directory = directory(of: tablet)

@@ -20,11 +20,11 @@ extension TabletHost {
   private func expireTransactions(of gateway: NodeID, silentSince lastWord: UInt64) {
     if isStopped { return }
     for id in replicas.keys.sorted() {
-      guard let replica = replicas[id], replica.refusal(Void.self) == nil else { continue }
-      for (id, transaction) in replica.transactions where id.gateway == gateway && transaction.lastHeard < lastWord {
+      guard let leader = replicas[id]?.servingLeader else { continue }
+      for (id, transaction) in leader.transactions where id.gateway == gateway && transaction.lastHeard < lastWord {
         transaction.lastHeard = 0
       }
-      replica.expireTransactions()
+      leader.expireTransactions()
     }
   }
 }

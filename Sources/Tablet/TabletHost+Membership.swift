@@ -11,7 +11,7 @@ extension TabletHost {
     guard var change = request.change else { return .done(replica.membership) }
     // A new tablet has the members that this one had at the cut, and the catalog does not name them yet.
     let planned = environment.catalog.current.tablets[request.tablet]?.split?.child
-    if replica.splitting != nil || replica.cuts.contains(where: { $0.child == planned }) { return .notReady }
+    if replica.leader?.splitting != nil || replica.cuts.contains(where: { $0.child == planned }) { return .notReady }
     if let objection = replica.objection(to: change) {
       return .failed(SQLError(.objectNotInPrerequisiteState, "\(request.tablet): \(objection)"))
     }
@@ -113,7 +113,7 @@ extension TabletReplica {
       !$0.isLearner && $0.isActive && voters.contains($0.id.raw) && $0.state == .streaming
     }
     guard let heir else { return false }
-    beginHandOver(to: heir.id, isFinal: true)
+    handOver(to: heir.id, isFinal: true)
     return true
   }
 }

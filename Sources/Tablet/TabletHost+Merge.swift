@@ -13,7 +13,7 @@ extension TabletHost {
       // Otherwise this node's catalog is behind, and has not heard of it.
       successor.rawValue <= catalog.drawn.tablet
     {
-      replica.resume(after: successor)
+      replica.leader?.resume(after: successor)
     }
     guard tablet.bounds.isEmpty, !tablet.isMerged, takingOver.insert(replica.id).inserted else { return }
     let id = replica.id
@@ -93,7 +93,8 @@ extension TabletHost {
         // What is written here is later than all that was read there.
         environment.clock.raise(to: rows.time)
         let taken = TakenRows(versions: rows.versions, isLast: rows.isLast && part == parts.last)
-        let answer = await withCheckedContinuation { replica.takeOver(taken, waiter: $0) }
+        guard let leader = replica.leader else { return false }
+        let answer = await stepAnswer { leader.takeOver(taken, token: $0) }
         guard case .done = answer else { return false }
         key = rows.isLast ? nil : rows.versions.last?.key
       }

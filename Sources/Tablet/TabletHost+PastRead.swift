@@ -24,8 +24,8 @@ extension TabletHost {
   /// A time at or before which nothing is written any more, and behind which index of the log that is so: for followers.
   package func closedTime(of tablet: TabletID) async -> TabletAnswer<Served> {
     guard let replica = replicas[tablet] else { return absent(tablet) }
-    let begun = await withCheckedContinuation {
-      replica.beginRead(at: nil, of: .points([]), for: nil, waiter: $0)
+    let begun = await readTime {
+      replica.beginRead(at: nil, of: .points([]), for: nil, token: $0)
     }
     // More may be applied by now; what is behind that is later still.
     return begun.map { Served(time: $0, applied: replica.raft.appliedIndex) }

@@ -19,8 +19,8 @@ extension TabletHost {
     }
     guard let held = replica.held(known.relation) else { return replica.answerToUnheld(known.relation) }
     let time: HybridTime
-    switch await withCheckedContinuation({
-      replica.beginRead(at: request.time, of: request.read.selection, for: request.transaction?.id, waiter: $0)
+    switch await readTime({
+      replica.beginRead(at: request.time, of: request.read.selection, for: request.transaction?.id, token: $0)
     }) {
     case .done(let safe): time = safe
     case .failed(let error): return .failed(error)
@@ -82,7 +82,7 @@ extension TabletHost {
     guard let store = replica.store else { return .failure(Refusal(.notReady)) }
     var overlay: OverlayView?
     if let transaction = request.transaction {
-      overlay = replica.overlay(of: transaction, scanning: request.read.selection)
+      overlay = replica.leader?.overlay(of: transaction, scanning: request.read.selection)
       if overlay == nil { return .failure(Refusal(.failed(.transactionLost))) }
     }
     let own = request.transaction?.id
@@ -98,7 +98,7 @@ extension TabletHost {
   package func readAtOnce(_ request: ReadRequest, from origin: NodeID? = nil) -> ReadAnswer? {
     if case .points(let keys) = request.read.selection, keys.count > Self.inlinePointsMax { return nil }
     guard let replica = replicas[request.tablet],
-      let time = replica.readTimeAtOnce(request.time, of: request.read.selection, for: request.transaction?.id),
+      let time = replica.leader?.readTimeAtOnce(request.time, of: request.read.selection, for: request.transaction?.id),
       let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
       let held = replica.held(known.relation),
       case .success(let slice) = slice(for: request, of: known, held, at: time, by: replica),

@@ -94,7 +94,7 @@ extension TabletReplica {
   func storeFailed(_ error: any Error, _ what: String) {
     guard StoreDamage.isShown(by: error) else { return environment.fatal("tablet \(id) \(what): \(error)") }
     isRemoved = true
-    turns.wantRebuild(self, because: "it \(what): \(error)")
+    turns.add(.rebuild(self, reason: "it \(what): \(error)"))
   }
 }
 
@@ -112,7 +112,7 @@ extension TabletHost {
       throw CheckpointError(description: "the leader takes no proposal now")
     }
     turns.mark(replica)
-    let isApplied = await withCheckedContinuation { replica.catchUps.wait(for: index, $0) }
+    let isApplied = await hasCaughtUp { replica.catchUps.wait(for: index, $0) }
     // Still the same leadership: what is applied at the index is the barrier.
     guard isApplied, replicas[request.tablet] === replica, replica.raft.role == .leader, replica.raft.term == term
     else {
@@ -152,8 +152,7 @@ extension TabletHost {
       let own = replica.descriptor.replicas.first(where: { $0.node == environment.node })
     else { return }
     replicas[replica.id] = nil
-    replica.isRemoved = true
-    replica.abandonOperations()
+    replica.close()
     let store = replica.store
     flusher.submit(on: loop) {
       store?.close()

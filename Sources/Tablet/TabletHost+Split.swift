@@ -29,20 +29,20 @@ extension TabletHost {
 
   func begin(_ cut: TabletCut, of replica: TabletReplica) {
     let settings = environment.settings
-    guard replica.splitting == nil, replica.now >= replica.splitTried + settings.splitPauseNanoseconds,
-      replica.refusal(Void.self) == nil, replica.mayBeCut, !replica.hasLongTransaction
+    guard replica.leader?.splitting == nil, replica.now >= replica.splitTried + settings.splitPauseNanoseconds,
+      replica.refusal(Void.self) == nil, replica.mayBeCut, replica.leader?.hasLongTransaction == false
     else { return }
     // Nobody is served while the replicas write what is in their memory.
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax { return flush(replica) }
-    replica.splitting = Splitting(cut: cut, end: replica.now + settings.handOverNanoseconds)
-    replica.proposePostponed()
+    replica.leader?.splitting = Splitting(cut: cut, end: replica.now + settings.handOverNanoseconds)
+    replica.leader?.proposePostponed()
     let id = replica.id
     loop.spawn { await self.awaitQuiet(in: id) }
   }
 
   /// Looks again and again whether the transactions of a tablet are over.
   private func awaitQuiet(in id: TabletID) async {
-    while let replica = replicas[id], replica.splitting?.isProposed == false, !isStopped {
+    while let replica = replicas[id], replica.leader?.splitting?.isProposed == false, !isStopped {
       turns.mark(replica)
       await loop.sleep(nanoseconds: 2_000_000)
     }

@@ -24,7 +24,10 @@ package actor TabletHost {
   /// Tablets that are being opened or removed, and what arrived for them meanwhile.
   var opening: Set<TabletID> = []
   var early: [TabletID: [TurnOutput.Envelope]] = [:]
-  var turns: TurnQueue
+  let turns: TurnQueue
+  /// The tasks that wait for answers of replicas.
+  var waiting: [RequestToken: CheckedContinuation<ReplicaAnswer, Never>] = [:]
+  var lastToken = RequestToken(0)
   /// Flushes and checkpoints, one after the other.
   let flusher: any BlockingWorker
   /// Reads that may meet many rows.
@@ -35,6 +38,8 @@ package actor TabletHost {
   var relationsKept: KeptRelations?
   /// The replica whose store is being rewritten.
   var compacting: TabletReplica?
+  /// The tasks that remove its files once that is over.
+  var compactionWaiters: [CheckedContinuation<Void, Never>] = []
   /// Since when the disk has been full, in monotonic nanoseconds.
   var fullSince: UInt64?
   /// What the tablets have of the node's memory for others, as of the last tick.
@@ -83,8 +88,7 @@ package actor TabletHost {
   package func stop() {
     isStopped = true
     for replica in replicas.values {
-      replica.isRemoved = true
-      replica.abandonOperations()
+      replica.close()
       replica.store?.close()
     }
     flusher.shutdown()
@@ -134,17 +138,15 @@ package actor TabletHost {
     ticksToPreference = environment.settings.preferenceTicks
     var begun = 0
     for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce {
-      if replicas[id]?.preferLeader() == true { begun += 1 }
+      if replicas[id]?.leader?.preferLeader() == true { begun += 1 }
     }
   }
 
   // MARK: Turns
 
   func endTurn() {
-    if isStopped { return }
-    var output = TurnOutput()
-    for replica in turns.take() { replica.runTurn(into: &output) }
-    if !output.records.isEmpty {
+    let output = turns.runTurn()
+    if !output.records.isEmpty, !isStopped {
       let persisted = output.persisted
       environment.log.append(output.records, on: loop) { [weak self] in
         self?.assumeIsolated { host in
@@ -152,19 +154,25 @@ package actor TabletHost {
         }
       }
     }
-    for (node, envelopes) in output.messages.sorted(by: { $0.key < $1.key }) {
+    for (node, envelopes) in output.messages.sorted(by: { $0.key < $1.key }) where !isStopped {
       environment.counters.sent(messages: envelopes.count)
       environment.post(node, RaftFrame.encode(envelopes))
     }
-    for (tablet, follower) in turns.takeWantedCheckpoints() { sendCheckpoint(of: tablet, to: follower) }
-    for (replica, reason) in turns.takeWantedRebuilds() { rebuild(replica, because: reason) }
-    for replica in turns.takeWantedForks() { fork(replica) }
+    for effect in output.effects {
+      switch effect {
+      case .answer(let token, let answer): waiting.removeValue(forKey: token)?.resume(returning: answer)
+      case _ where isStopped: break
+      case .sendCheckpoint(let tablet, let follower): sendCheckpoint(of: tablet, to: follower)
+      case .rebuild(let replica, let reason): rebuild(replica, because: reason)
+      case .fork(let replica): fork(replica)
+      }
+    }
   }
 
   /// What was postponed has waited for long enough.
   private func endDelay() {
     if isStopped { return }
-    for replica in turns.takeForLater() where !replica.isRemoved { replica.proposePostponed() }
+    for replica in turns.takeForLater() where !replica.isRemoved { replica.leader?.proposePostponed() }
   }
 
   /// Raft messages arrived from another node.
@@ -197,18 +205,19 @@ package actor TabletHost {
     if case .entries(let changes) = request.payload { return await mutate(changes, of: request, from: origin) }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     replica.origins.count(origin ?? environment.node)
-    guard let selection = request.searchedSelection, !replica.hasMet(request) else {
-      return await withCheckedContinuation { replica.begin(request, found: nil, waiter: $0) }
+    guard let selection = request.searchedSelection, replica.leader?.hasMet(request) != true else {
+      return await writeAnswer { replica.begin(request, found: nil, token: $0) }
     }
     // The rows are found as of a time at which nothing more can appear, so that none that is committed is missed.
     let context = request.transaction
-    let begun = await withCheckedContinuation {
-      replica.beginRead(at: context?.readTime, of: selection, for: context?.id, waiter: $0)
+    let begun = await readTime {
+      replica.beginRead(at: context?.readTime, of: selection, for: context?.id, token: $0)
     }
     guard case .done(let time) = begun else { return begun.map { _ in MutateAnswer(result: .none) } }
     if replica.hasGivenAway(selection) { return replica.answerToGivenAway() }
     let found: FoundRows
-    switch replica.search(for: request, at: time) {
+    guard let leader = replica.leader else { return .notReady }
+    switch leader.search(for: request, at: time) {
     case .failure(let refused): return refused.answer
     case .success(let search):
       do {
@@ -219,7 +228,7 @@ package actor TabletHost {
         return .failed(SQLError(.internalError, "a search for rows could not run: \(error)"))
       }
     }
-    return await withCheckedContinuation { replica.begin(request, found: found, waiter: $0) }
+    return await writeAnswer { replica.begin(request, found: found, token: $0) }
   }
 
   /// One after the other, until one is not done. A copy of the request finds in memory what was.
@@ -254,9 +263,9 @@ package actor TabletHost {
   /// cannot be asked now.
   package func catchUp(_ tablet: TabletID) async -> Bool {
     guard let replica = replicas[tablet], replica.store != nil else { return false }
-    return await withCheckedContinuation { continuation in
-      let context = replica.catchUps.begin(continuation)
-      replica.raft.requestReadIndex(context: context, now: replica.now, effects: &replica.effects)
+    return await hasCaughtUp { token in
+      replica.catchUps.begin(token)
+      replica.raft.requestReadIndex(context: token.number, now: replica.now, effects: &replica.effects)
       turns.mark(replica)
     }
   }
@@ -265,7 +274,8 @@ package actor TabletHost {
   package func fate(of id: RequestID, in tablet: TabletID) -> TabletAnswer<Bool> {
     guard let replica = replicas[tablet] else { return absent(tablet) }
     if let refusal = replica.refusal(Bool.self) { return refusal }
-    switch replica.lookUp(id) {
+    switch replica.leader?.lookUp(id) {
+    case nil: return .notReady
     case .new: return .done(false)
     case .refused: return .failed(.withdrawn)
     case .done: return .done(true)
@@ -301,7 +311,7 @@ package actor TabletHost {
     replicas.values.reduce(into: TabletMemory()) { memory, replica in
       memory.logs += replica.raft.logByteCount
       memory.memtables += replica.store?.memtableBytes ?? 0
-      memory.transactions += replica.overlayBytes + replica.locks.memoryEstimate
+      memory.transactions += replica.leader.map { $0.overlayBytes + $0.locks.memoryEstimate } ?? 0
     }
   }
 
@@ -311,7 +321,7 @@ package actor TabletHost {
   }
 
   /// When this node's replica began to lead the tablet, in monotonic nanoseconds; nil where it does not lead.
-  package func leadingSince(_ tablet: TabletID) -> UInt64? { replicas[tablet]?.leadingSince }
+  package func leadingSince(_ tablet: TabletID) -> UInt64? { replicas[tablet]?.leader?.since }
 }
 
 /// Lets the turn queue reach its host, which is made after it.

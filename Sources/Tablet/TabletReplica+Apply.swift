@@ -30,7 +30,7 @@ extension TabletReplica {
         let next = raft.entries(from: raft.appliedIndex.next, through: announced, maxBytes: Self.applyBytesMax)
         guard let last = next.last else { return }
         do {
-          guard let some = try digest(next, into: store) else { return turns.wantFork(self) }
+          guard let some = try digest(next, into: store) else { return turns.add(.fork(self)) }
           entries = some
         } catch {
           return storeFailed(error, "cannot read its log up to index \(last.index.raw)")
@@ -56,7 +56,7 @@ extension TabletReplica {
       }
       raft.applied(through: entries.last.index, effects: &effects)
       if !entries.documents.isEmpty { observer?.applied(entries.documents) }
-      answer(through: entries.last.index)
+      leader?.applied(through: entries.last.index, ending: entries.ended)
     }
     isBehind = false
   }
@@ -65,6 +65,8 @@ extension TabletReplica {
   struct AppliedEntries {
     var batch: WriteBatch
     var documents: [[DocumentWrite]]
+    /// Transactions that have nothing staged here any more.
+    var ended: [TransactionID]
     var last: LogPosition
   }
 
@@ -74,11 +76,16 @@ extension TabletReplica {
   private func digest(_ entries: [Entry], into store: any Store) throws -> AppliedEntries? {
     var batch = WriteBatch()
     var all: [[DocumentWrite]] = []
+    var ended: [TransactionID] = []
     var last: LogPosition?
     /// Transactions whose intents the batch changes.
     var changed: Set<TransactionID> = []
     for entry in entries {
+      let handed = handedOver.take()
       guard case .command(let bytes) = entry.payload else {
+        if let handed, handed.index.next == entry.index, case .empty = entry.payload, entry.term == raft.term {
+          try leader?.inherit(handed.transactions)
+        }
         last = entry.position
         continue
       }
@@ -130,13 +137,14 @@ extension TabletReplica {
               resolution.writes, in: resolution.range, at: resolution.commitTime, reading: store))
         }
         if let transaction = write.effect.transactionOfIntents { changed.insert(transaction) }
+        if case .handOver(let transactions) = write.effect { handedOver = (entry.index, transactions) }
         merge(write.effect, at: write.time, into: &batch)
-        if let ended = outcome.ended { hasEnded.append(ended) }
+        if let transaction = outcome.ended { ended.append(transaction) }
         retries.record(write.id, floor: write.floor, result: write.result, time: write.time)
       }
     }
     environment.clock.raise(to: appliedTime)
-    return last.map { AppliedEntries(batch: batch, documents: all, last: $0) }
+    return last.map { AppliedEntries(batch: batch, documents: all, ended: ended, last: $0) }
   }
 
   /// Where a write to the store brings it. A flush may have covered more than the meta record that went before it; then
@@ -146,20 +154,4 @@ extension TabletReplica {
     return store.appliedFrontier.map { max($0, reached) } ?? reached
   }
 
-  private func answer(through index: LogIndex) {
-    let ended = hasEnded
-    hasEnded = []
-    unapplied.applied(through: index.raw)
-    for transaction in ended { letGo(of: transaction) }
-    while let first = inFlight.first, first.index <= index.raw {
-      inFlight.removeFirst()
-      for operation in first.operations {
-        switch operation {
-        case .write(let write): complete(write, write.answer)
-        case .step(let step): applied(step)
-        }
-      }
-    }
-    answerLate(through: index.raw)
-  }
 }

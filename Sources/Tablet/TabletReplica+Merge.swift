@@ -27,7 +27,7 @@ extension TabletReplica {
       // Those who had the rows may have collected as much as this.
       historyCutoff = max(historyCutoff, environment.settings.historyCutoff(asOf: time))
       if rows.isLast { batch.put(.regular, key: Self.completeKey, value: []) }
-    case .write, .stage, .spill, .decide, .resolve, .resolveSpilled, .forget, .split: break
+    case .write, .stage, .spill, .decide, .resolve, .resolveSpilled, .forget, .split, .handOver: break
     }
   }
 
@@ -44,18 +44,4 @@ extension TabletReplica {
       bytes: UInt64((store?.approximateSize ?? 0) + (store?.memtableBytes ?? 0)), quietLooks: origins.quietLooks)
   }
 
-  /// Writes rows of others to the log, and answers when they are applied.
-  func takeOver(_ rows: TakenRows, waiter: StepWaiter) {
-    if let refusal = refusal(TransactionAnswer.self) { return waiter.resume(returning: refusal) }
-    if refusesWrites { return waiter.resume(returning: .noRoom) }
-    let step = StepOperation(nobody, .merge, .takeOver(rows), time: environment.clock.now())
-    step.join(waiter)
-    queue(step)
-  }
-
-  /// The tablet that was to take this one over is not to be.
-  func resume(after successor: TabletID) {
-    guard refusal(Void.self) == nil, !refusesWrites, inFlight.isEmpty, queue.isEmpty else { return }
-    queue(StepOperation(nobody, .merge, .resume(successor), time: environment.clock.now()))
-  }
 }

@@ -24,34 +24,11 @@ struct DueFork {
 /// How a tablet is cut in two; the whole of it stands on the module's page, "A split".
 extension TabletReplica {
   /// The leader serves nothing from the moment at which it proposes a cut until it is made.
-  var isBeingCut: Bool { splitting?.isProposed == true || dueFork != nil }
-
-  /// Comes with every turn.
-  func continueSplit() {
-    guard let current = splitting, !current.isProposed else { return }
-    guard isQuiet else {
-      guard now >= current.end else { return }
-      (splitting, splitTried) = (nil, now)
-      return probe("a tablet is too busy to be cut")
-    }
-    guard refusal(Void.self) == nil, mayBeCut else { return splitting = nil }
-    splitting?.isProposed = true
-    let effect = current.cut.leavesNothing ? LoggedEffect.surrender(to: current.cut.child) : .split(current.cut)
-    queue(StepOperation(nobody, .split, effect, time: environment.clock.now()))
-  }
-
-  /// In place of a transaction, for steps that belong to none.
-  var nobody: TransactionID { TransactionID(start: .zero, client: 0, gateway: environment.node) }
-
-  /// Whether nothing is in this leader's memory, or on its way, that would have to be cut, too.
-  private var isQuiet: Bool {
-    transactions.isEmpty && operations.isEmpty && ledger.staged.isEmpty && settling.isEmpty && slicing.isEmpty
-      && postponed.isEmpty && queue.isEmpty && inFlight.isEmpty && late.isEmpty
-  }
+  var isBeingCut: Bool { leader?.splitting?.isProposed == true || dueFork != nil }
 
   /// The new tablet has the members that this one has at the cut, so they must be certain.
   var mayBeCut: Bool {
-    raft.membershipIsSettled && isFollowedByReadersOnly && handOver == nil && !refusesWrites && !storeIsFull
+    raft.membershipIsSettled && isFollowedByReadersOnly && leader?.handOver == nil && !refusesWrites && !storeIsFull
   }
 
   /// Whether no replica is on its way to vote.

@@ -5,23 +5,24 @@ import WriteAheadLog
 
 /// What the replicas of a loop want from the world at the end of a turn: one append to the log for all of them, one
 /// frame to each node.
-struct TurnOutput {
-  struct Envelope: Sendable {
-    var tablet: TabletID
-    var from: ReplicaID
-    var to: ReplicaID
-    var message: Message
+package struct TurnOutput {
+  package struct Envelope: Sendable {
+    package var tablet: TabletID
+    package var from: ReplicaID
+    package var to: ReplicaID
+    package var message: Message
   }
-  struct Persisted: Sendable {
-    var tablet: TabletID
-    var replica: ReplicaID
-    var position: LogPosition
-    var hardState: HardState?
+  package struct Persisted: Sendable {
+    package var tablet: TabletID
+    package var replica: ReplicaID
+    package var position: LogPosition
+    package var hardState: HardState?
   }
-  var records: [LogRecord] = []
+  package var records: [LogRecord] = []
   /// In the order of `records`; reported when they are durable.
-  var persisted: [Persisted] = []
-  var messages: [NodeID: [Envelope]] = [:]
+  package var persisted: [Persisted] = []
+  package var messages: [NodeID: [Envelope]] = [:]
+  package var effects: [ReplicaEffect] = []
 }
 
 extension TabletReplica {
@@ -29,10 +30,12 @@ extension TabletReplica {
   func runTurn(into output: inout TurnOutput) {
     if isRemoved { return }
     if isBehind, unwritten == nil { applyCommitted() }
-    evaluateNextSlices()
-    continueSplit()
-    proposeQueued()
-    continueHandOver()
+    if let leader {
+      leader.evaluateNextSlices()
+      leader.continueSplit()
+      leader.proposeQueued()
+      leader.continueHandOver()
+    }
     var hasRecords = false
     var hardState: HardState?
     while !effects.isEmpty {
@@ -66,7 +69,7 @@ extension TabletReplica {
           if id == .catalog { raft.announceCommit(effects: &effects) }
         case .becameLeader(let term):
           environment.logger.info("leader", metadata: ["tablet": "\(id)", "term": "\(term.raw)"])
-          leadingSince = now
+          leader = TabletLeader(of: self)
           refreshHorizon()
         case .steppedDown(let term, let leader):
           environment.logger.info(
@@ -75,10 +78,8 @@ extension TabletReplica {
               "tablet": "\(id)", "term": "\(term.raw)",
               "leader": "\(leader?.node.description ?? "none")",
             ])
-          leadingSince = nil
-          (handOver, splitting) = (nil, nil)
-          abandonOperations()
-        case .sendSnapshot(let to): turns.wantCheckpoint(id, to)
+          self.leader.take()?.resign()
+        case .sendSnapshot(let to): turns.add(.sendCheckpoint(id, to: to))
         case .readReady(let context, let index): catchUps.leaderAnswered(context, index: index)
         case .readRefused(let context): catchUps.refused(context)
         case .leaderChanged, .configurationChanged: break
@@ -89,12 +90,12 @@ extension TabletReplica {
       output.persisted.append(
         TurnOutput.Persisted(tablet: id, replica: replica, position: raft.lastPosition, hardState: hardState))
     }
-    serveWaitingReads()
+    leader?.serveWaitingReads()
     catchUps.applied(through: raft.appliedIndex)
   }
 
   /// The log says that everything up to `position` is durable here.
-  func persisted(_ report: TurnOutput.Persisted) {
+  package func persisted(_ report: TurnOutput.Persisted) {
     guard !isRemoved, report.replica == replica else { return }
     raft.persisted(through: report.position, hardState: report.hardState, effects: &effects)
     turns.mark(self)

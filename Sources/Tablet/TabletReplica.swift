@@ -1,4 +1,3 @@
-import DequeModule
 import Expressions
 import Keys
 import Logging
@@ -10,17 +9,11 @@ import Storage
 import Values
 import WriteAheadLog
 
-/// One replica of one tablet: its Raft group, its store, and at the leader its locks and waiting requests.
+/// One replica of one tablet: its Raft group, its store, and while it leads a `TabletLeader`.
 ///
 /// It belongs to the `TabletHost` of its loop and is touched only there, so everything in it is synchronous. Inputs leave
 /// effects behind; the host's turn carries them out (`TabletReplica+Turn`).
-///
-/// Invariants:
-/// - Hybrid times of writes grow with the log: they are drawn and proposed in one order.
-/// - A row with a write that is proposed and not applied is locked, or the write is in `unapplied`, so an evaluation never
-///   misses a version.
-/// - A read is served at a time below every write that is not applied, and within the confirmed horizon.
-final class TabletReplica {
+package final class TabletReplica {
   let descriptor: TabletDescriptor
   let id: TabletID
   let replica: ReplicaID
@@ -31,6 +24,10 @@ final class TabletReplica {
 
   var raft: RaftGroup
   var effects: [Effect] = []
+  /// From its election until it steps down.
+  var leader: TabletLeader?
+  /// The transactions that a leader has handed over, while that record is the last one applied.
+  var handedOver: (index: LogIndex, transactions: [UInt8])?
   /// Nil until it is open; what is committed until then waits in the log.
   var store: (any Store)?
   /// Where the open store lies, below the tablet's directory.
@@ -39,8 +36,6 @@ final class TabletReplica {
   /// Whether it is in the turn queue.
   var isMarked = false
 
-  /// Transactions that what was just applied has ended here; let go of once it is in the store.
-  var hasEnded: [TransactionID] = []
   var appliedTime: HybridTime
   var retries: RetryTable
   /// What the log says of transactions that are not over.
@@ -55,51 +50,11 @@ final class TabletReplica {
   var forksGivenUp: [TabletID] = []
   /// A cut that comes next in the log, and waits for this replica to make one of the new tablet.
   var dueFork: DueFork?
-  /// A cut that this leader is about to make.
-  var splitting: Splitting?
-  /// When it tried last, in monotonic nanoseconds.
+  /// When it tried last to cut the tablet, in monotonic nanoseconds.
   var splitTried: UInt64 = 0
   /// The commit index that Raft announced last.
   var announced: LogIndex
 
-  var locks = LockTable()
-  /// For owners and requests of the lock table, and for epochs.
-  var nextNumber: UInt64 = 1
-  /// Writes outside of transactions, by request.
-  var operations: [RequestID: WriteOperation] = [:]
-  /// Requests that never run, as soon as the log says so.
-  var settling: [RequestID: StepOperation] = [:]
-  /// Writes that wait for a lock, by their request to the lock table.
-  var waitingForLocks: [LockTable.RequestNumber: WriteOperation] = [:]
-  var transactions: [TransactionID: OpenTransaction] = [:]
-  /// By owner in the lock table.
-  var transactionOwners: [LockTable.Owner: TransactionID] = [:]
-  /// What large transactions bring to the store, on its way through the log.
-  var spilling: [TransactionID: StepOperation] = [:]
-  /// Whether open transactions take much of the node's memory (`TabletHost.tendTransactions`).
-  var isCrowded = false
-  /// Resolutions that are on their way through the log.
-  var resolving: [TransactionID: StepOperation] = [:]
-  /// When it began to lead, in monotonic nanoseconds; nil where it does not.
-  var leadingSince: UInt64?
-  /// Those of them that are still to be queued, since nobody waits for them.
-  var postponed: [StepOperation] = []
-  /// The term in which this leader has locked again what the ledger says.
-  var adoptedTerm: UInt64 = 0
-  /// When this leader first saw what may need recovery, in monotonic nanoseconds.
-  var unresolvedSince: [TransactionID: UInt64] = [:]
-  /// Transactions whose fate is being asked for.
-  var recovering: Set<TransactionID> = []
-  /// Statements of many rows, which are evaluated in slices.
-  var slicing: [(WriteOperation, MutationEvaluator)] = []
-  /// Evaluated, to be proposed at the end of the turn.
-  var queue: [LoggedOperation] = []
-  var inFlight: Deque<InFlightEntry> = []
-  /// Rows whose locks were handed on with an entry that is in flight.
-  var unapplied = UnappliedWrites()
-  /// Answers that wait until an entry is applied with which their locks were handed on.
-  var late: [(index: UInt64, operation: WriteOperation, answer: TabletAnswer<MutateAnswer>)] = []
-  var readWaiters: [ReadWaiter] = []
   /// The latest read that this replica let through, for those who check.
   var servedLast = Served(time: .zero, applied: .zero)
   /// Where the requests come from that this leader gets.
@@ -107,7 +62,7 @@ final class TabletReplica {
   /// Up to when it may serve reads while another replica leads.
   var closedTimes = ClosedTimes()
   /// Those who wait to have caught up: first for the leader's word, then until this index is applied here.
-  var catchUps = CatchUps()
+  var catchUps: CatchUps
 
   /// What `SchemaFence` says of each relation, once it was read.
   var requiredVersions: [TableID: UInt32]?
@@ -129,19 +84,10 @@ final class TabletReplica {
   /// Ticks with a full disk, and where they and the heir's log stood when this leader tried last to hand over.
   var ticksFull = 0
   var handOverTried: (tick: Int, match: LogIndex)?
-  /// When this leader offered the lead to the preferred replica last.
-  var preferenceTried: (term: Term, time: UInt64)?
-  /// Since when it would offer it, were there no open transactions.
-  var preferenceHeldSince: UInt64?
-  var handOver: HandOver?
-  /// How long transactions are open here, on average.
-  var usualTransactionMicroseconds: UInt64 = 0
   /// Where the last checkpoint ends that each replica was sent.
   var checkpoints: [ReplicaID: LogIndex] = [:]
   var isFlushing = false
   var isCompacting = false
-  /// Those who want to take the store's files away, when nobody rewrites them any more.
-  var compactionWaiters: [CheckedContinuation<Void, Never>] = []
   /// Ticks since this replica was last asked for a read or a write.
   var ticksUnused = 0
   /// Whether a checkpoint is being copied to this node. The replica goes on meanwhile, as far as its log takes it: it may even be
@@ -150,7 +96,7 @@ final class TabletReplica {
   /// Whether the copy is taking the place of the store; nothing is applied meanwhile.
   var isInstalling = false
 
-  init(
+  package init(
     descriptor: TabletDescriptor, replica: ReplicaID, environment: TabletEnvironment, turns: TurnQueue,
     observer: (any ApplyObserver)?, raft: RaftGroup, store: (any Store)?, storeName: String, appliedTime: HybridTime,
     retries: RetryTable, ledger: TransactionLedger, cuts: [TabletCut] = []
@@ -163,6 +109,7 @@ final class TabletReplica {
     self.replica = replica
     self.environment = environment
     self.turns = turns
+    catchUps = CatchUps(answering: turns)
     self.observer = observer
     self.raft = raft
     self.store = store
@@ -181,7 +128,7 @@ final class TabletReplica {
 
   var now: UInt64 { environment.runtime.clock.monotonicNanoseconds() }
   var leaderNode: NodeID? { raft.leader?.node }
-  var leads: Bool { raft.role == .leader }
+  package var leads: Bool { raft.role == .leader }
 
   /// Why this replica cannot serve as leader now; nil if it can. Nothing of what it refuses has any effect.
   func refusal<Value>(_ type: Value.Type = Value.self) -> TabletAnswer<Value>? {
@@ -191,33 +138,45 @@ final class TabletReplica {
     }
     // Where the store had no room for what is committed, the ledger is ahead of it: it would let reads through that miss
     // what was just resolved.
-    guard store != nil, unwritten == nil, !isBehind, !isBeingCut, raft.leaseIsValid(now: now) else {
+    guard let leader, !leader.isSealed, store != nil, unwritten == nil, !isBehind, !isBeingCut,
+      raft.leaseIsValid(now: now)
+    else {
       return refusesWrites ? .noRoom : .notReady
     }
     // A predecessor may have served reads up to the inherited horizon: nothing is written at or below it.
     let inherited = HybridTime(rawValue: raft.inheritedHorizon)
-    if inherited >= environment.clock.latest() {
+    if !leader.followsHandOver, inherited >= environment.clock.latest() {
       guard inherited.microseconds < environment.clock.latest().microseconds + environment.clock.maxSkewMicroseconds / 2
       else { return .notReady }
       environment.clock.raise(to: inherited)
     }
-    if adoptedTerm != raft.term.raw { adoptStaged() }
+    if !leader.hasAdoptedStaged { leader.adoptStaged() }
     return nil
   }
 
-  func receive(_ message: Message, from sender: ReplicaID) {
+  /// The leader, if it can serve now.
+  var servingLeader: TabletLeader? { refusal(Void.self) == nil ? leader : nil }
+
+  /// Takes the replica out of service for good, and answers every request that waits.
+  func close() {
+    isRemoved = true
+    leader.take()?.resign()
+    catchUps.refuseAll()
+  }
+
+  package func receive(_ message: Message, from sender: ReplicaID) {
     raft.receive(message, from: sender, now: now, effects: &effects)
     turns.mark(self)
   }
 
-  func tick() {
+  package func tick() {
     let time = now
     if raft.role == .leader, ticksUnused < environment.settings.horizonIdleTicks {
       ticksUnused += 1
       refreshHorizon()
     }
     raft.tick(now: time, effects: &effects)
-    expireWaiters(now: time)
+    leader?.expireWaiters(now: time)
     if unwritten != nil || dueFork != nil { applyCommitted() }
     turns.mark(self)
   }
@@ -230,58 +189,7 @@ final class TabletReplica {
     raft.setHorizon(horizon.rawValue)
   }
 
-  /// Those that should lead instead of this one while they are well: the replica that the catalog names first, then others at
-  /// places that the tablet's rule prefers to this one's.
-  private var preferred: [ReplicaID] {
-    let catalog = environment.catalog.current
-    let replicas = (catalog.tablets[id] ?? descriptor).replicas
-    guard let first = replicas.first, ReplicaID(first.replica) != replica else { return [] }
-    guard let rule = catalog.rule(for: descriptor) else { return [ReplicaID(first.replica)] }
-    func preference(_ node: NodeID) -> Int { catalog.nodes[node].map { rule.leaderPreference(at: $0.place) } ?? .max }
-    let own = preference(environment.node)
-    let better = replicas.dropFirst().filter { !$0.isReader && preference($0.node) < own }.sorted {
-      preference($0.node) < preference($1.node)
-    }
-    return ([first] + better).map { ReplicaID($0.replica) }
-  }
-
-  /// Entries that an heir may lack when a hand-over begins.
-  private static let lackedEntriesMax: UInt64 = 256
-
-  /// Hands leadership to a preferred replica if one is well and has nearly everything. Returns whether it began to.
-  func preferLeader() -> Bool {
-    guard raft.role == .leader, !hasTriedPreference, case let preferred = preferred, !preferred.isEmpty,
-      case let progress = raft.progress(),
-      let heir = preferred.first(where: { wanted in
-        progress.contains {
-          $0.id == wanted && $0.isActive && !$0.isLearner && $0.state == .streaming
-            && $0.match.raw + Self.lackedEntriesMax >= raft.lastPosition.index.raw
-        }
-      })
-    else {
-      preferenceHeldSince = nil
-      return false
-    }
-    // Open transactions would lose their locks: long ones get a while to end.
-    let since = preferenceHeldSince ?? now
-    preferenceHeldSince = since
-    let isLate = now >= since + environment.settings.preferencePatienceNanoseconds
-    if !isLate, hasLongTransaction {
-      probe("a leader keeps its office for the transactions that it has")
-      return false
-    }
-    beginHandOver(to: heir, isFinal: isLate)
-    return true
-  }
-
-  /// Whether the preferred replica was lately offered the lead and did not take it, for want of room perhaps: each offer
-  /// holds up the writes for a while.
-  private var hasTriedPreference: Bool {
-    guard let tried = preferenceTried, tried.term == raft.term else { return false }
-    return now < tried.time + environment.settings.preferencePauseNanoseconds
-  }
-
-  func campaign() {
+  package func campaign() {
     raft.campaign(now: now, effects: &effects)
     turns.mark(self)
   }
@@ -292,86 +200,6 @@ package protocol ApplyObserver: AnyObject, Sendable {
   func applied(_ batches: [[DocumentWrite]])
   /// The store was replaced by a checkpoint, or opened at start: read everything anew.
   func reloaded(from store: any Store) throws(StorageError)
-}
-
-/// The replicas that have something to do at the end of this turn of the loop. Used on its loop only.
-final class TurnQueue {
-  private(set) var marked: [TabletReplica] = []
-  private var wantedCheckpoints: [(TabletID, ReplicaID)] = []
-  private var wantedRebuilds: [(TabletReplica, reason: String)] = []
-  private var wantedForks: [TabletReplica] = []
-  private var isScheduled = false
-  private let schedule: () -> Void
-  private var markedForLater: [TabletReplica] = []
-  private let scheduleLater: () -> Void
-
-  /// - Parameters:
-  ///   - schedule: has `take` called at the end of the turn.
-  ///   - scheduleLater: has `takeForLater` called a while later.
-  init(schedule: @escaping () -> Void, later scheduleLater: @escaping () -> Void) {
-    self.schedule = schedule
-    self.scheduleLater = scheduleLater
-  }
-
-  func mark(_ replica: TabletReplica) {
-    if replica.isMarked { return }
-    replica.isMarked = true
-    marked.append(replica)
-    if !isScheduled {
-      isScheduled = true
-      schedule()
-    }
-  }
-
-  /// The replica has something to do that can wait for a while, at most until then.
-  func markLater(_ replica: TabletReplica) {
-    if markedForLater.isEmpty { scheduleLater() }
-    markedForLater.append(replica)
-  }
-
-  func takeForLater() -> [TabletReplica] {
-    defer { markedForLater.removeAll(keepingCapacity: true) }
-    return markedForLater
-  }
-
-  /// A follower of this tablet is too far behind for the log.
-  func wantCheckpoint(_ tablet: TabletID, _ follower: ReplicaID) { wantedCheckpoints.append((tablet, follower)) }
-
-  /// The replica's store is damaged.
-  func wantRebuild(_ replica: TabletReplica, because reason: String) {
-    wantedRebuilds.append((replica, reason))
-    mark(replica)
-  }
-
-  /// The replica is to make one of a new tablet before it goes on.
-  func wantFork(_ replica: TabletReplica) {
-    wantedForks.append(replica)
-    mark(replica)
-  }
-
-  func takeWantedForks() -> [TabletReplica] {
-    defer { wantedForks.removeAll() }
-    return wantedForks
-  }
-
-  func takeWantedRebuilds() -> [(TabletReplica, reason: String)] {
-    defer { wantedRebuilds.removeAll() }
-    return wantedRebuilds
-  }
-
-  func takeWantedCheckpoints() -> [(TabletID, ReplicaID)] {
-    defer { wantedCheckpoints.removeAll() }
-    return wantedCheckpoints
-  }
-
-  /// The replicas marked so far; marks made from now on are for the next round.
-  func take() -> [TabletReplica] {
-    let all = marked
-    marked.removeAll(keepingCapacity: true)
-    isScheduled = false
-    for replica in all { replica.isMarked = false }
-    return all
-  }
 }
 
 /// The wall clock as SQL counts it.

@@ -79,8 +79,8 @@ package struct TransactionLedger: Sendable {
     case .surrender:
       precondition(staged.isEmpty, "a tablet is taken over, and \(staged.count) transactions have staged rows there")
       return Outcome()
-    // These change nothing for transactions (`TabletReplica+Merge`).
-    case .resume, .takeOver: return Outcome()
+    // These change nothing in the ledger.
+    case .resume, .takeOver, .handOver: return Outcome()
     }
   }
 

@@ -119,7 +119,7 @@ package enum TransactionStep: Sendable {
   case resolve(commitTime: HybridTime)
   /// Every participant has resolved these.
   case forget([TransactionID])
-  /// Whether this request was carried out here; if it was not, it never will be (`TabletReplica+Settlement`). One that waits
+  /// Whether this request was carried out here; if it was not, it never will be (`TabletLeader+Settlement`). One that waits
   /// for locks stops.
   case settle(RequestID)
   /// Whether no transaction needs this tablet any more, whose table was dropped.

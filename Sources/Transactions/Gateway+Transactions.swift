@@ -23,16 +23,11 @@ extension Gateway {
   // MARK: Decisions
 
   /// Brings a commit to those who have staged something, and has the anchor forget it when all of them have it.
-  func spread(
-    _ id: TransactionID, commitTime: HybridTime, to participants: [GatewayTransaction.Participant],
-    anchor: GatewayTransaction.Participant
-  ) {
+  func spread(_ decision: Decision, anchor: TabletID) {
     router.loop.spawn {
       guard (try? await self.router.pass(.resolve)) != nil else { return }
-      let decision = Decision(
-        transaction: id, commitTime: commitTime, participants: participants.map(\.tablet.id))
       guard await self.resolve(decision), (try? await self.router.pass(.forget)) != nil else { return }
-      if self.transactions.forget(id, at: anchor.tablet.id) {
+      if self.transactions.forget(decision.transaction, at: anchor) {
         self.router.loop.schedule(after: Self.forgetDelay) { self.forget() }
       }
     }
@@ -64,18 +59,15 @@ extension Gateway {
     }
   }
 
+  private func members(of tablet: TabletID) -> [NodeID]? {
+    catalog.tablets[tablet]?.members ?? (tablet == .catalog ? services.catalogMembers : nil)
+  }
+
   /// A step for a tablet that is known by its id alone; nil if nobody answers.
   func step(
     _ step: TransactionStep, of transaction: TransactionID, in tablet: TabletID, patience: UInt64 = 5_000_000_000
   ) async -> TabletAnswer<TransactionAnswer>? {
-    let members: [NodeID]
-    if let descriptor = catalog.tablets[tablet] {
-      members = descriptor.members
-    } else if tablet == .catalog {
-      members = services.catalogMembers
-    } else {
-      return .unknownTablet
-    }
+    guard let members = members(of: tablet) else { return .unknownTablet }
     let request = TransactionRequest(tablet: tablet, transaction: transaction, epoch: 0, step: step)
     return try? await router.step(
       request, members: members, deadline: Deadline(nanoseconds: router.now &+ patience))
@@ -96,7 +88,8 @@ extension Gateway {
     router.loop.schedule(after: Self.heartbeatInterval) { self.beat() }
   }
 
-  /// Tells the leaders that hold something for transactions of this node that those are alive.
+  /// Tells the leaders that hold something for transactions of this node that those are alive. All members hear it: the
+  /// leader may have handed over since the last statement.
   private func beat() {
     let all = transactions.beating()
     if all.isEmpty { return }
@@ -104,8 +97,7 @@ extension Gateway {
     var byNode: [NodeID: [TabletID: [TransactionID]]] = [:]
     for transaction in all {
       for tablet in transaction.state.withLock({ $0.participants.keys.sorted() }) {
-        guard let node = router.knownLeader(of: tablet) else { continue }
-        byNode[node, default: [:]][tablet, default: []].append(transaction.id)
+        for node in members(of: tablet) ?? [] { byNode[node, default: [:]][tablet, default: []].append(transaction.id) }
       }
     }
     for (node, tablets) in byNode.sorted(by: { $0.key < $1.key }) {

@@ -3,7 +3,7 @@ import Schema
 import Tablet
 import Values
 
-/// How a transaction ends (the states are on the module's page).
+/// How a transaction ends: the shell around `CommitCoordinator`.
 extension GatewayTransaction {
   package func commit(deadline: Deadline?) async throws(SQLError) {
     do throws(SQLError) {
@@ -49,27 +49,50 @@ extension GatewayTransaction {
       await release(participants)
       throw error
     }
-    // Where nothing was written or locked, or no request was ever answered, there is nothing to keep.
-    let needed = participants.filter {
-      $0.epoch != nil && ($0.pendingBytes > 0 || $0.locksRows || $0.tablet.id == .catalog)
+    let coordinator = CommitCoordinator(
+      participants.map {
+        CommitCoordinator.Participant(
+          tablet: $0.tablet.id, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
+          contenderCount: $0.contenderCount, isLedHere: router.knownLeader(of: $0.tablet.id) == router.node,
+          hasAnswered: $0.epoch != nil)
+      }, reads: Array(readSet.keys), changesSchema: changesSchema, inlineBytesMax: router.settings.inlineCommitBytesMax)
+    return try await run(coordinator, participants, readSet, deadline: deadline)
+  }
+
+  /// Carries out the coordinator's effects until none is left.
+  private func run(
+    _ coordinator: consuming CommitCoordinator, _ participants: [Participant], _ readSet: [TabletID: ReadSelections],
+    deadline: Deadline?
+  ) async throws(SQLError) -> UInt64? {
+    func named(_ tablets: [TabletID]) -> [Participant] { participants.filter { tablets.contains($0.tablet.id) } }
+    var outcome = Result<UInt64?, SQLError>.success(nil)
+    var effects = coordinator.begin()
+    while !effects.isEmpty {
+      do throws(SQLError) {
+        switch effects.removeFirst() {
+        case .release(let tablets): await release(named(tablets))
+        case .prepare(let tablets, let anchor):
+          try await router.pass(.prepare)
+          let time = try await prepare(named(tablets), anchor: anchor, deadline: deadline)
+          effects = coordinator.handle(.prepared(latest: time))
+        case .validate(let time):
+          try await validate(readSet, through: time, deadline: deadline)
+          effects = coordinator.handle(.validated(through: time))
+        case .decide(let anchor, let others, let timing):
+          try await router.pass(.decide)
+          let decided = try await decide(at: named([anchor])[0], others, timing, readSet[anchor], deadline: deadline)
+          if let decided { gateway.transactions.committed(id, at: decided.time) }
+          outcome = .success(decided?.version)
+          effects = coordinator.handle(decided.map { .committed(at: $0.time) } ?? .unprepared)
+        case .resolve(let tablets, let anchor, let time):
+          gateway.spread(Decision(transaction: id, commitTime: time, participants: tablets), anchor: anchor)
+        }
+      } catch {
+        outcome = .failure(error)
+        effects = coordinator.handle(error.state == .statementCompletionUnknown ? .outcomeUnknown : .failed)
+      }
     }
-    let deciding = changesSchema ? needed.filter { $0.tablet.id == .catalog } : needed.filter { $0.pendingBytes > 0 }
-    guard let anchor = Self.anchor(of: deciding, near: gateway) else {
-      // Nothing was written, so there is nothing to agree on; locks are let go.
-      await release(participants)
-      return nil
-    }
-    if needed.count < participants.count {
-      let names = Set(needed.map(\.tablet.id))
-      await release(participants.filter { !names.contains($0.tablet.id) })
-    }
-    do throws(SQLError) {
-      return try await commit(anchor: anchor, needed, readSet, deadline: deadline)
-    } catch {
-      // What may have happened is left to those who find it: the anchor knows.
-      if error.state != .statementCompletionUnknown { await release(participants) }
-      throw error
-    }
+    return try outcome.get()
   }
 
   package func rollback() async {
@@ -81,70 +104,6 @@ extension GatewayTransaction {
     gateway.transactions.remove(id)
     await release(participants)
     if !participants.isEmpty { await dropSchemaChanges() }
-  }
-
-  /// The tablet that decides: it lets go of its rows a round earlier than the others, so it is the one whose rows most
-  /// others want, then one that is led here, then the one with most to write.
-  private static func anchor(of writers: [Participant], near gateway: Gateway) -> Participant? {
-    writers.max { a, b in rank(a, gateway) < rank(b, gateway) }
-  }
-
-  private static func rank(_ participant: Participant, _ gateway: Gateway) -> (Int, Int, Int, UInt64) {
-    let isLocal = gateway.router.knownLeader(of: participant.tablet.id) == gateway.router.node
-    return (
-      participant.contenderCount, isLocal ? 1 : 0, participant.pendingBytes, participant.tablet.id.rawValue
-    )
-  }
-
-  private func commit(
-    anchor: Participant, _ participants: [Participant], _ readSet: [TabletID: ReadSelections],
-    deadline: Deadline?
-  ) async throws(SQLError) -> UInt64? {
-    var decided: (HybridTime, version: UInt64?)?
-    var staged: [Participant] = []
-    // A transaction may have spilled in the anchor without its gateway's having heard of so much: then it prepares there.
-    for preparesAnchor in [false, true] where decided == nil {
-      let step: CommitStep
-      (step, staged) = try await self.step(
-        anchor: anchor, participants, readSet, preparesAnchor: preparesAnchor, deadline: deadline)
-      try await router.pass(.decide)
-      decided = try await decide(step, at: anchor, deadline: deadline)
-    }
-    guard let (time, version) = decided else {
-      throw SQLError(.internalError, "a commit asked for a prepare that it had")
-    }
-    gateway.transactions.committed(id, at: time)
-    if !staged.isEmpty { gateway.spread(id, commitTime: time, to: staged, anchor: anchor) }
-    return version
-  }
-
-  /// Prepares what has to be, and says how the anchor is to commit.
-  /// - Returns: the step, and the participants that have prepared.
-  private func step(
-    anchor: Participant, _ participants: [Participant], _ readSet: [TabletID: ReadSelections],
-    preparesAnchor: Bool, deadline: Deadline?
-  ) async throws(SQLError) -> (CommitStep, [Participant]) {
-    let others = participants.filter { $0.tablet.id != anchor.tablet.id }
-    let readsElsewhere = readSet.keys.contains { $0 != anchor.tablet.id }
-    let isLarge = preparesAnchor || anchor.pendingBytes > router.settings.inlineCommitBytesMax
-    var step = CommitStep(
-      id: RequestID(client: 0, sequence: 0), floor: 0, lastKept: anchor.lastKept, participants: [], after: .zero)
-    var staged: [Participant] = others
-    if others.isEmpty && !readsElsewhere && !isLarge {
-      // One tablet: one round.
-      if let own = readSet[anchor.tablet.id], let snapshot = state.withLock({ $0.snapshot }) {
-        step.readSet = CommitStep.ReadSet(selections: own.selections, time: snapshot)
-      }
-    } else {
-      let decidesLater = !readSet.isEmpty || isLarge
-      if decidesLater { staged = participants }
-      step.participants = others.map(\.tablet.id).sorted()
-      try await router.pass(.prepare)
-      step.after = try await prepare(staged, anchor: anchor.tablet.id, deadline: deadline)
-      if decidesLater { step.time = step.after }
-      try await validate(readSet, through: step.after, deadline: deadline)
-    }
-    return (step, staged)
   }
 
   /// Stages everything in these tablets, at the same time. Returns the latest prepare time.
@@ -188,13 +147,21 @@ extension GatewayTransaction {
   /// - Returns: the commit time; and the version of the catalog that has what the transaction changed there. Nil where the
   ///   anchor has to prepare first.
   private func decide(
-    _ step: CommitStep, at anchor: Participant, deadline: Deadline?
-  ) async throws(SQLError) -> (HybridTime, version: UInt64?)? {
+    at anchor: Participant, _ others: [TabletID], _ timing: CommitCoordinator.Timing, _ read: ReadSelections?,
+    deadline: Deadline?
+  ) async throws(SQLError) -> (time: HybridTime, version: UInt64?)? {
     let ticket = router.ids.next()
     defer { router.ids.finished(ticket.id) }
-    var step = step
-    step.id = ticket.id
-    step.floor = ticket.floor
+    var step = CommitStep(
+      id: ticket.id, floor: ticket.floor, lastKept: anchor.lastKept, participants: others, after: .zero)
+    switch timing {
+    case .alone:
+      if let read, let snapshot = state.withLock({ $0.snapshot }) {
+        step.readSet = CommitStep.ReadSet(selections: read.selections, time: snapshot)
+      }
+    case .after(let time): step.after = time
+    case .at(let time): (step.after, step.time) = (time, time)
+    }
     if anchor.tablet.id == .catalog {
       let outcome = try await gateway.ask(.commit(id, epoch: anchor.epoch ?? 0, step), deadline: deadline)
       return (outcome.commitTime, outcome.version)
@@ -202,8 +169,8 @@ extension GatewayTransaction {
     let answer = try await router.step(.commit(step), of: id, in: anchor, deadline: deadline)
     switch try Self.value(of: answer) {
     case .time(let time): return (time, nil)
-    case .unprepared: return nil
-    case .done, .status, .settled, .surrendered, .use:
+    case .unprepared where step.time == nil: return nil
+    case .unprepared, .done, .status, .settled, .surrendered, .use:
       throw SQLError(.internalError, "a commit answered without a time")
     }
   }

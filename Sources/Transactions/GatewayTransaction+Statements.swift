@@ -148,7 +148,9 @@ extension GatewayTransaction {
     }
     context.isWhole = isWhole
     do throws(SQLError) {
-      let answer = try await router.mutate(tablet, payload, transaction: context, deadline: deadline)
+      let answer = try await router.mutate(tablet, payload, transaction: context, deadline: deadline) {
+        state.withLock { $0.wait }.map { router.now < $0.reported + 2_000_000_000 } ?? false
+      }
       if case .done(let done) = answer {
         let isKnown = state.withLock { state in
           guard var participant = state.participants[tablet.id] else { return true }

@@ -50,23 +50,26 @@ package final class Router: Sendable {
   ///   - members: where its replicas are, preferred leader first.
   ///   - needsRoom: whether there is no point in going on while the disks of most members are full.
   ///   - isLong: whether an answer may take long to make, as it does where very many rows are looked at.
+  ///   - waitsForLock: whether a leader has just said that the request waits for a lock. That may take any time.
   func ask<Value: Sendable>(
     _ tablet: TabletID, members: [NodeID], deadline: Deadline?, needsRoom: Bool = false, isLong: Bool = false,
+    waitsForLock: () -> Bool = { false },
     _ attempt: (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
     var mayHaveRun = false
     return try await ask(
-      tablet, members: members, deadline: deadline, needsRoom: needsRoom, isLong: isLong, mayHaveRun: &mayHaveRun,
+      tablet, members: members, deadline: deadline, needsRoom: needsRoom, isLong: isLong, waitsForLock: waitsForLock,
+      mayHaveRun: &mayHaveRun,
       attempt)
   }
 
   /// - Parameter mayHaveRun: set when the fate of an attempt is not known.
   func ask<Value: Sendable>(
     _ tablet: TabletID, members: [NodeID], deadline: Deadline?, needsRoom: Bool, isLong: Bool,
-    mayHaveRun: inout Bool, _ attempt: (NodeID, UInt64) async -> Attempt<Value>
+    waitsForLock: () -> Bool = { false }, mayHaveRun: inout Bool, _ attempt: (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
     let patience = isLong ? settings.longAttemptNanoseconds : settings.attemptNanoseconds
-    let giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds)
+    var giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds)
     var target = leaders.withLock { $0[tablet] } ?? members.first
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
@@ -118,6 +121,7 @@ package final class Router: Sendable {
         lastReason = reason
         target = member(after: node, of: tablet, members)
       }
+      if waitsForLock() { giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds) }
       if wait {
         // Between half and the whole of it, so that many waiting requests do not come back together.
         let pause = backoff / 2 + runtime.random.next() % (backoff / 2 + 1)
@@ -171,7 +175,7 @@ package final class Router: Sendable {
   /// A write: a transaction of its own, or a statement of one.
   func mutate(
     _ tablet: TabletDescriptor, _ payload: MutateRequest.Payload, transaction: TransactionContext? = nil,
-    deadline: Deadline?
+    deadline: Deadline?, waitsForLock: () -> Bool = { false }
   ) async throws(SQLError) -> TabletAnswer<MutateAnswer> {
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
@@ -187,7 +191,9 @@ package final class Router: Sendable {
     }
     // Nothing of a transaction's statement counts before its commit.
     if transaction != nil {
-      return try await ask(tablet.id, members: members, deadline: deadline, needsRoom: true, isLong: isLong, attempt)
+      return try await ask(
+        tablet.id, members: members, deadline: deadline, needsRoom: true, isLong: isLong, waitsForLock: waitsForLock,
+        attempt)
     }
     let result: Result<TabletAnswer<MutateAnswer>, SQLError> = await withTaskCancellationHandler {
       do throws(SQLError) {

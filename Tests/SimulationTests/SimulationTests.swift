@@ -33,7 +33,7 @@ struct SimulationTests {
     "a staged transaction is committed by recovery", "a staged transaction is dropped by recovery",
     "commit answered from the retry table", "prepare answered from the ledger", "a deadlock is broken",
     "a commit came to a leader that does not know the transaction",
-    "retry of a transaction's statement answered from memory",
+    "retry of a transaction's statement answered from memory", "a new leader inherits a transaction",
   ]
 
   @Test("of five nodes keep them too", arguments: [1_001, 1_002, 1_003, 1_004] as [UInt64])

@@ -170,7 +170,7 @@ package struct CommittedLogs {
       }
       return judge(transaction, .committed(commitTime))
     case .takeOver(let rows): for version in rows.versions { log.versions[version.key] = version.value }
-    case .forget, .split, .surrender, .resume: break
+    case .forget, .split, .surrender, .resume, .handOver: break
     }
     return nil
   }

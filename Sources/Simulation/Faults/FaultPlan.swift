@@ -45,6 +45,8 @@ package struct FaultPlan: Sendable {
     case split
     /// Two neighbouring tablets are merged. No fault either.
     case merge
+    /// A node's leaders hand over, with their open transactions. No fault either.
+    case handOver
   }
 
   /// In the order of `Family.allCases`.
@@ -60,7 +62,7 @@ package struct FaultPlan: Sendable {
   package static let none = FaultPlan(families: [], intervalNanoseconds: .max)
 
   /// Those that are not drawn with the others: most take more than three nodes.
-  private static let rare: [Family] = [.drain, .join, .nodeLoss, .split, .merge]
+  private static let rare: [Family] = [.drain, .join, .nodeLoss, .split, .merge, .handOver]
 
   package static func draw(from random: inout SeededRandom) -> FaultPlan {
     var families = Family.allCases.filter { !rare.contains($0) && random.oneIn(2) }

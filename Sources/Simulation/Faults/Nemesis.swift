@@ -196,6 +196,7 @@ package struct Nemesis {
       cluster.loseForGood(node)
     case .split: cluster.cutTablet(at: random.next())
     case .merge: cluster.mergeTablets(at: random.next())
+    case .handOver: cluster.handOver(from: pick(cluster.members))
     case .clockRate:
       // Within the bound that leases count on.
       world.clock(of: pick(Array(cluster.members))).ratePerMillion = random.between(990_000, 1_010_000)

@@ -3,7 +3,7 @@ import MVCC
 import Schema
 
 /// Row locks are handed on as soon as their holder's commit is proposed (see "Hot rows" on the module's page).
-extension TabletReplica {
+extension TabletLeader {
   // MARK: Handing on
 
   /// An entry was proposed: locks of it that other operations wait for go to them now.
@@ -55,9 +55,9 @@ extension TabletReplica {
     case .step(let step):
       switch step.kind {
       case .spill, .stage, .forget, .settle, .split, .merge: return nil
-      case .commit: return ledger.staged[step.transaction] == nil ? transactions[step.transaction]?.owner : nil
+      case .commit: return tablet.ledger.staged[step.transaction] == nil ? transactions[step.transaction]?.owner : nil
       case .resolve:
-        guard let staged = ledger.staged[step.transaction], staged.spill == nil,
+        guard let staged = tablet.ledger.staged[step.transaction], staged.spill == nil,
           staged.documents.count <= environment.settings.resolvedDocumentsMax
         else { return nil }
         return transactions[step.transaction]?.owner
@@ -74,7 +74,7 @@ extension TabletReplica {
       switch (step.kind, step.effect) {
       case (.commit(let time), .write(let documents)), (.commit(let time), .decide(_, let documents)):
         written = (documents, time)
-      case (.resolve(let time?), _): written = (Array(ledger.staged[step.transaction]?.documents ?? []), time)
+      case (.resolve(let time?), _): written = (Array(tablet.ledger.staged[step.transaction]?.documents ?? []), time)
       default: break
       }
     }
@@ -93,7 +93,8 @@ extension TabletReplica {
 
   /// Answers an operation once the commits of those who had its locks before are applied (I-HOT).
   func completeInOrder(_ operation: WriteOperation, _ answer: TabletAnswer<MutateAnswer>) {
-    guard operation.answeredAfter > raft.appliedIndex.raw, environment.runtime.faults.holds(.answersInOrder) else {
+    guard operation.answeredAfter > tablet.raft.appliedIndex.raw, environment.runtime.faults.holds(.answersInOrder)
+    else {
       return finish(operation, answer)
     }
     probe("an answer waits for the log")

@@ -3,42 +3,41 @@ import Raft
 import Schema
 import Values
 
-extension TabletReplica {
-  /// Waits until a read at `time` (nil: as of now) is safe at this leader, and says at which time it is.
-  /// - Parameters:
-  ///   - selection: what it will read: what others have prepared there has to be decided first.
-  ///   - transaction: whose read it is; its own writes do not stand in its way.
+extension TabletLeader {
   func beginRead(
     at time: HybridTime?, of selection: KeySelection, for transaction: TransactionID?,
-    waiter: CheckedContinuation<TabletAnswer<HybridTime>, Never>
+    token: RequestToken
   ) {
-    if let refusal = refusal(HybridTime.self) { return waiter.resume(returning: refusal) }
     if let time {
       do {
         try environment.clock.observe(time)
       } catch {
         let message = "the read time is ahead of this node's clock by more than the allowed skew"
-        return waiter.resume(returning: .failed(SQLError(.objectNotInPrerequisiteState, message)))
+        return turns.answer(token, .readTime(.failed(SQLError(.objectNotInPrerequisiteState, message))))
       }
     }
     let wish = ReadWaiter(
-      time: time, selection: selection, transaction: transaction, deadline: now + 1_000_000_000, continuation: waiter)
-    if let safe = servedTime(of: wish) { return waiter.resume(returning: .done(safe)) }
+      time: time, selection: selection, transaction: transaction, deadline: now + 1_000_000_000, token: token)
+    if let safe = servedTime(of: wish) { return turns.answer(token, .readTime(.done(safe))) }
     probe("read waits until its time is safe")
-    let isFirst = readWaiters.isEmpty
+    askForHorizon(above: time)
     // Fails soon rather than hang where the lease is lost: the gateway asks again.
     readWaiters.append(wish)
     proposePostponed()
-    refreshHorizon()
-    if isFirst, wantsHorizon(for: time) { raft.beginRound(effects: &effects) }
-    turns.mark(self)
+  }
+
+  /// Has the followers confirm a new horizon; at once if a read at `time` needs it, and no other read has asked.
+  func askForHorizon(above time: HybridTime?) {
+    tablet.refreshHorizon()
+    if readWaiters.isEmpty, wantsHorizon(for: time) { tablet.raft.beginRound(effects: &tablet.effects) }
+    turns.mark(tablet)
   }
 
   /// The time that a read may be served at now; nil where it would have to wait, or this replica cannot serve.
   func readTimeAtOnce(
     _ wanted: HybridTime?, of selection: KeySelection, for transaction: TransactionID?
   ) -> HybridTime? {
-    guard refusal(HybridTime.self) == nil else { return nil }
+    guard tablet.refusal(HybridTime.self) == nil else { return nil }
     if let wanted, (try? environment.clock.observe(wanted)) == nil { return nil }
     return servedTime(wanted, of: selection, for: transaction)
   }
@@ -53,7 +52,7 @@ extension TabletReplica {
     _ wanted: HybridTime?, of selection: KeySelection, for transaction: TransactionID?
   ) -> HybridTime? {
     guard let safe = safeReadTime(wanted: wanted),
-      blocker(
+      tablet.blocker(
         of: selection, at: safe, exceptThrough: safe, exceptAfter: wanted == nil ? .max : safe, except: transaction)
         == nil
     else { return nil }
@@ -65,14 +64,14 @@ extension TabletReplica {
   /// Safe means that no write can appear at or below it any more: every write that is not applied is later, every
   /// future write will be (the clock is past it), and no other leader writes below the confirmed horizon.
   func safeReadTime(wanted: HybridTime?) -> HybridTime? {
-    ticksUnused = 0
+    tablet.ticksUnused = 0
     let time = unwrittenTime(wanted: wanted)
-    if let time { servedLast = max(servedLast, Served(time: time, applied: raft.appliedIndex)) }
+    if let time { tablet.servedLast = max(tablet.servedLast, Served(time: time, applied: tablet.raft.appliedIndex)) }
     return time
   }
 
   private func unwrittenTime(wanted: HybridTime?) -> HybridTime? {
-    let granted = HybridTime(rawValue: raft.grantedHorizon)
+    let granted = HybridTime(rawValue: tablet.raft.grantedHorizon)
     let pending = inFlight.first?.firstTime ?? queue.first?.time
     if let wanted {
       guard wanted <= granted, pending.map({ wanted < $0 }) ?? true else { return nil }
@@ -82,28 +81,28 @@ extension TabletReplica {
     if wantsHorizon(for: nil) { return nil }
     let bound = min(granted, pending?.previous ?? environment.clock.now())
     // Whatever was answered before this read began is applied, so it must be at or below the read's time.
-    return bound >= appliedTime ? bound : nil
+    return bound >= tablet.appliedTime ? bound : nil
   }
 
   /// Whether a read has to wait for a horizon: one above its time, or, where it wishes for none, one that is not left
   /// behind from before this replica was idle. That one would do for the row, but not for what else is read at its time.
   private func wantsHorizon(for wanted: HybridTime?) -> Bool {
-    let granted = HybridTime(rawValue: raft.grantedHorizon)
+    let granted = HybridTime(rawValue: tablet.raft.grantedHorizon)
     if let wanted { return granted < wanted }
     return granted.adding(microseconds: environment.settings.horizonMicroseconds) < environment.clock.latest()
   }
 
   /// Serves the reads that have become safe.
   func serveWaitingReads() {
-    guard !readWaiters.isEmpty, refusal(HybridTime.self) == nil else { return }
+    guard !readWaiters.isEmpty, tablet.refusal(HybridTime.self) == nil else { return }
     var left: [ReadWaiter] = []
     let waiting = readWaiters
     readWaiters = []
-    for waiter in waiting {
-      if let safe = servedTime(of: waiter) {
-        waiter.continuation.resume(returning: .done(safe))
+    for read in waiting {
+      if let safe = servedTime(of: read) {
+        turns.answer(read.token, .readTime(.done(safe)))
       } else {
-        left.append(waiter)
+        left.append(read)
       }
     }
     readWaiters = left + readWaiters

@@ -4,19 +4,19 @@ import Schema
 import Values
 
 /// Statements of transactions: they lock and evaluate as other writes do, and leave what they write in memory.
-extension TabletReplica {
+extension TabletLeader {
   /// A statement's request. The transaction becomes known here with its first one.
-  func beginInTransaction(_ request: MutateRequest, found: FoundRows?, waiter: MutateWaiter) {
+  func beginInTransaction(_ request: MutateRequest, found: FoundRows?, token: RequestToken) {
     guard let context = request.transaction, !mustWaitForHeir(context) else {
-      return waiter.resume(returning: .notReady)
+      return turns.answer(token, .write(.notReady))
     }
     guard let transaction = openTransaction(context) else {
       probe("a transaction's request came to a leader that does not know it")
-      return waiter.resume(returning: .failed(.transactionLost))
+      return turns.answer(token, .write(.failed(.transactionLost)))
     }
     transaction.lastHeard = now
     guard transaction.isOpen, context.statement > transaction.refusedThrough else {
-      return waiter.resume(returning: .failed(.transactionLost))
+      return turns.answer(token, .write(.failed(.transactionLost)))
     }
     // Statements that overlap know nothing of each other's fate: what is dropped came before all of them.
     if context.oldestRunning > transaction.newestStatement {
@@ -24,17 +24,17 @@ extension TabletReplica {
     }
     if let known = transaction.answer(to: request.id) {
       probe("retry of a transaction's statement answered from memory")
-      return waiter.resume(returning: .done(known))
+      return turns.answer(token, .write(.done(known)))
     }
-    if let running = transaction.running[request.id] { return running.join(waiter) }
+    if let running = transaction.running[request.id] { return running.join(token) }
     // An old copy of a request that was answered, and whose answer nobody asks for again.
-    guard request.id.sequence >= transaction.floor else { return waiter.resume(returning: .outcomeUnknown) }
+    guard request.id.sequence >= transaction.floor else { return turns.answer(token, .write(.outcomeUnknown)) }
     transaction.floor = max(transaction.floor, request.floor)
-    if refusesWrites { return waiter.resume(returning: .failed(.diskFull)) }
+    if tablet.refusesWrites { return turns.answer(token, .write(.failed(.diskFull))) }
     let timeout = context.lockTimeoutMilliseconds
     let operation = WriteOperation(
       request: request, owner: transaction.owner, transaction: transaction, lockRequest: drawNumber(),
-      lockDeadline: timeout == 0 ? .max : now + timeout * 1_000_000, waiter: waiter)
+      lockDeadline: timeout == 0 ? .max : now + timeout * 1_000_000, token: token)
     transaction.running[request.id] = operation
     transaction.newestStatement = max(transaction.newestStatement, context.statement)
     lock(operation, found: found)
@@ -44,19 +44,23 @@ extension TabletReplica {
     if let known = transactions[context.id] {
       return context.epoch.map { $0 == known.epoch } ?? true ? known : nil
     }
-    guard context.epoch == nil, ledger.staged[context.id] == nil, spilling[context.id] == nil else { return nil }
+    guard context.epoch == nil, tablet.ledger.staged[context.id] == nil, spilling[context.id] == nil else { return nil }
     return open(context.id, epoch: drawEpoch(), state: .open)
   }
 
   private func open(_ id: TransactionID, epoch: UInt64, state: OpenTransaction.State) -> OpenTransaction {
     let transaction = OpenTransaction(id: id, owner: drawNumber(), epoch: epoch, state: state, now: now)
-    transactions[id] = transaction
-    transactionOwners[transaction.owner] = id
+    add(transaction)
     return transaction
   }
 
+  func add(_ transaction: OpenTransaction) {
+    transactions[transaction.id] = transaction
+    transactionOwners[transaction.owner] = transaction.id
+  }
+
   /// Never the same for two leaders of the tablet, nor twice for one; never 0.
-  private func drawEpoch() -> UInt64 { raft.term.raw << 32 | (drawNumber() & 0xffff_ffff) }
+  private func drawEpoch() -> UInt64 { tablet.raft.term.raw << 32 | (drawNumber() & 0xffff_ffff) }
 
   /// A statement was evaluated: what it writes waits for the commit.
   func keep(_ operation: WriteOperation, in transaction: OpenTransaction) {
@@ -119,12 +123,11 @@ extension TabletReplica {
   func letGo(of id: TransactionID) {
     unresolvedSince[id] = nil
     guard let transaction = transactions.removeValue(forKey: id) else { return }
-    noteEnd(of: id)
     transactionOwners[transaction.owner] = nil
-    if handOver != nil { turns.mark(self) }
+    if handOver != nil { turns.mark(tablet) }
     for (_, operation) in transaction.running.sorted(by: { $0.key < $1.key }) {
       waitingForLocks[operation.lockRequest] = nil
-      operation.finish(.failed(.transactionLost))
+      answer(operation, .failed(.transactionLost))
     }
     transaction.running = [:]
     transaction.heldBack = []
@@ -165,12 +168,15 @@ extension TabletReplica {
 
   /// Locks again, as a new leader, what the ledger says: what was prepared is locked until it is resolved.
   func adoptStaged() {
-    adoptedTerm = raft.term.raw
-    let adopted = ledger.staged.sorted { $0.key < $1.key }.filter { transactions[$0.key] == nil }.map { id, staged in
+    hasAdoptedStaged = true
+    let adopted = tablet.ledger.staged.sorted { $0.key < $1.key }.filter { transactions[$0.key] == nil }.map {
+      id, staged in
       probe("a new leader adopts a staged transaction")
       return (open(id, epoch: 0, state: .prepared), staged)
     }
-    for (transaction, staged) in adopted {
+    // One that is not prepared can never commit, and the leader before may have given its rows to others.
+    let prepared = adopted.filter { $0.1.prepareTime != nil }
+    for (transaction, staged) in prepared {
       for strength in RowLockStrength.allCases {
         let keys = staged.locks.filter { $0.strength == strength }.map(\.key).sorted(by: KeyRange.isLess)
         adopt(keys, strength, for: transaction)
@@ -178,7 +184,7 @@ extension TabletReplica {
     }
     // The ledger does not say how strongly a written row was locked. Where somebody else has locked it too, for its key alone,
     // that was not changed; elsewhere the strongest lock does.
-    for (transaction, staged) in adopted {
+    for (transaction, staged) in prepared {
       let keys = staged.documents.map(\.documentKey)
       let free = locks.free(LockTable.Wish(keys: keys, strength: .update), for: transaction.owner)
       adopt(free, .update, for: transaction)
@@ -198,29 +204,10 @@ extension TabletReplica {
     precondition(isGranted, "\(transaction.id) and another transaction have staged the same row of \(id)")
   }
 
-  /// The leader is none any more: its memory of transactions is worth nothing.
-  func abandonTransactions() {
-    let hint = leaderNode
-    for (_, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
-      for (_, operation) in transaction.running.sorted(by: { $0.key < $1.key }) {
-        operation.finish(.notLeader(hint: hint))
-      }
-    }
-    for (_, step) in resolving.sorted(by: { $0.key < $1.key }) { step.finish(.notLeader(hint: hint)) }
-    resolving = [:]
-    spilling = [:]
-    settling = [:]
-    postponed = []
-    transactions = [:]
-    transactionOwners = [:]
-    unresolvedSince = [:]
-    adoptedTerm = 0
-  }
-
   // MARK: Who is in the way
 
   func lockNotAvailable(_ held: (key: [UInt8], owners: [LockTable.Owner])) -> SQLError {
-    let name = name(ofRelationWith: held.key)
+    let name = tablet.name(ofRelationWith: held.key)
     var error = SQLError(.lockNotAvailable, "could not obtain lock on row in relation \"\(name)\"")
     error.detail = holderDetail(held)
     error.table = name

@@ -7,14 +7,14 @@ import Schema
 ///
 /// One piece of a transaction is on its way at a time. Until it is applied its rows stay in memory as well, and locked in
 /// the lock table; from then on the intents stand for both.
-extension TabletReplica {
+extension TabletLeader {
   /// A transaction's own writes, as a read of the selection sees them.
   func view(of transaction: OpenTransaction, scanning selection: KeySelection) -> OverlayView {
     var ranges: [KeyRange] = []
     if case .ranges(let scanned) = selection { ranges = scanned }
     var spilled: SpilledWrites?
     if transaction.hasSpilled {
-      spilled = ledger.staged[transaction.id]?.spill
+      spilled = tablet.ledger.staged[transaction.id]?.spill
       spilled?.dropped = transaction.dropped
     }
     return transaction.overlay.view(of: ranges, spilled: spilled)
@@ -23,6 +23,7 @@ extension TabletReplica {
   /// How much of one transaction may be in memory before it spills.
   private var spillBytes: Int {
     let settings = environment.settings
+    if handOver != nil, !fitsHandOver { return min(settings.spillBytes, settings.spilledPieceBytesMax) }
     return isCrowded ? min(settings.spillBytes, settings.crowdedSpillBytes) : settings.spillBytes
   }
 
@@ -41,11 +42,11 @@ extension TabletReplica {
   }
 
   private func spill(_ transaction: OpenTransaction) {
-    guard spilling[transaction.id] == nil, !refusesWrites else { return }
+    guard spilling[transaction.id] == nil, !tablet.refusesWrites else { return }
     // Small pieces keep others waiting less; at its end somebody waits for the transaction, and every piece is a round.
     let settings = environment.settings
     let taken = transaction.beginSpill(
-      bytesMax: transaction.isOpen ? settings.spilledPieceBytesMax : settings.stagedPieceBytesMax)
+      bytesMax: transaction.isOpen && handOver == nil ? settings.spilledPieceBytesMax : settings.stagedPieceBytesMax)
     if taken.isEmpty { return }
     locks.keepForGood(transaction.owner)
     probe("a transaction spills")
@@ -65,7 +66,7 @@ extension TabletReplica {
     spilling[id] = nil
     guard let transaction = transactions[id], transaction.epoch != 0 else {
       probe("a transaction ended while it spilled")
-      return resolve(id, nil, waiter: nil)
+      return resolve(id, nil, token: nil)
     }
     transaction.overlay.finishLeaving()
     for intent in intents {
@@ -78,7 +79,7 @@ extension TabletReplica {
     case .prepared, .committing: break
     }
     answerHeldBack(of: transaction)
-    if !slicing.isEmpty { turns.mark(self) }
+    if !slicing.isEmpty { turns.mark(tablet) }
   }
 
   private func answerHeldBack(of transaction: OpenTransaction) {
@@ -93,13 +94,13 @@ extension TabletReplica {
   func spillRefused(of id: TransactionID) {
     spilling[id] = nil
     guard let transaction = transactions[id] else {
-      if ledger.staged[id] != nil { resolve(id, nil, waiter: nil) }
+      if tablet.ledger.staged[id] != nil { resolve(id, nil, token: nil) }
       return
     }
     transaction.overlay.cancelLeaving()
     if case .staging(let last) = transaction.state {
       transaction.state = .open
-      last.finish(.notReady)
+      answer(last, .notReady)
     }
   }
 
@@ -107,7 +108,7 @@ extension TabletReplica {
   func tendSpills() {
     for (_, transaction) in transactions.sorted(by: { $0.key < $1.key }) {
       spillIfLarge(transaction)
-      guard refusesWrites else { continue }
+      guard tablet.refusesWrites else { continue }
       let waiting = transaction.heldBack
       transaction.heldBack = []
       for operation in waiting where transaction.running[operation.request.id] === operation {
@@ -120,13 +121,13 @@ extension TabletReplica {
   // MARK: The end of it
 
   /// Stages a transaction that has spilled: first what is still in memory goes the same way, then one piece prepares it.
-  func prepareSpilled(_ transaction: OpenTransaction, anchor: TabletID, waiter: StepWaiter) {
+  func prepareSpilled(_ transaction: OpenTransaction, anchor: TabletID, token: RequestToken) {
     let piece = StagedPiece(
       transaction: transaction.id, anchor: anchor, documents: [], locks: transaction.locksToStage(locks),
       dropped: transaction.dropped, isLast: true)
     transaction.pieces = [piece]
     let last = stageStep(piece, of: transaction)
-    last.join(waiter)
+    last.join(token)
     transaction.state = .staging(last)
     stageRest(of: transaction, last)
   }
@@ -134,9 +135,9 @@ extension TabletReplica {
   private func stageRest(of transaction: OpenTransaction, _ last: StepOperation) {
     if spilling[transaction.id] != nil { return }
     // A fence came in between: what is staged is dropped by recovery, since nobody can prepare it any more.
-    guard passesFences(transaction) else {
+    guard tablet.passesFences(transaction) else {
       transaction.disown()
-      return last.finish(.failed(.transactionLost))
+      return answer(last, .failed(.transactionLost))
     }
     if transaction.overlay.isEmpty {
       last.time = environment.clock.now()
@@ -145,14 +146,14 @@ extension TabletReplica {
     spill(transaction)
     if spilling[transaction.id] == nil {
       transaction.state = .open
-      last.finish(.failed(.diskFull))
+      answer(last, .failed(.diskFull))
     }
   }
 
   /// The transaction is over, and a piece of it is on its way: what it has spilled is dropped when that is there.
   func giveUpSpilling(_ id: TransactionID) {
     guard let transaction = transactions[id] else { return }
-    if case .staging(let last) = transaction.state { last.finish(.failed(.transactionLost)) }
+    if case .staging(let last) = transaction.state { answer(last, .failed(.transactionLost)) }
     letGo(of: id)
   }
 }

@@ -375,6 +375,38 @@ package struct LockTable: Sendable {
     return granted.sorted()
   }
 
+  // MARK: Handing over
+
+  /// One step by which an owner came to its locks.
+  package struct Grant: Hashable, Sendable {
+    package var key: [UInt8]
+    package var strength: RowLockStrength
+    /// Nil where the owner cannot go back to before it.
+    package var statement: UInt32?
+  }
+
+  /// The grants that give an owner the same locks in another table, and the same way back.
+  package func grants(of owner: Owner) -> [Grant] {
+    var strengths: [[UInt8]: RowLockStrength] = [:]
+    for key in keys(of: owner) { strengths[key] = strength(of: owner, on: key) }
+    var grants: [Grant] = []
+    for step in (taken[owner] ?? []).reversed() {
+      for (key, before) in step.locks.reversed() {
+        if let strength = strengths[key] {
+          grants.append(Grant(key: key, strength: strength, statement: step.statement))
+        }
+        strengths[key] = before
+      }
+    }
+    let lasting = strengths.map { Grant(key: $0.key, strength: $0.value) }
+    return lasting.sorted { KeyRange.isLess($0.key, $1.key) } + grants.reversed()
+  }
+
+  /// Takes what `grants(of:)` has listed. No other owner holds a lock against these.
+  package mutating func restore(_ grants: [Grant], of owner: Owner) {
+    for grant in grants { take(grant.key, grant.strength, owner, grant.statement) }
+  }
+
   // MARK: Looking
 
   /// The keys that the owner holds and somebody waits for, in order.

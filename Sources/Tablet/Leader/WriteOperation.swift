@@ -40,19 +40,20 @@ final class WriteOperation {
   var time = HybridTime.zero
   var result: MutationResult?
   var documents: [DocumentWrite] = []
-  private var waiters: [CheckedContinuation<TabletAnswer<MutateAnswer>, Never>]
+  /// The requests that wait for its answer.
+  var tokens: [RequestToken]
 
   init(
     request: MutateRequest, owner: LockTable.Owner, transaction: OpenTransaction?,
     lockRequest: LockTable.RequestNumber, lockDeadline: UInt64,
-    waiter: CheckedContinuation<TabletAnswer<MutateAnswer>, Never>
+    token: RequestToken
   ) {
     self.request = request
     self.owner = owner
     self.transaction = transaction
     self.lockRequest = lockRequest
     self.lockDeadline = lockDeadline
-    waiters = [waiter]
+    tokens = [token]
   }
 
   var isInsert: Bool {
@@ -107,13 +108,7 @@ final class WriteOperation {
   }
 
   /// The same request came again while this one runs: both get the one answer.
-  func join(_ waiter: CheckedContinuation<TabletAnswer<MutateAnswer>, Never>) { waiters.append(waiter) }
-
-  func finish(_ answer: TabletAnswer<MutateAnswer>) {
-    let all = waiters
-    waiters = []
-    for waiter in all { waiter.resume(returning: answer) }
-  }
+  func join(_ token: RequestToken) { tokens.append(token) }
 
   var record: LoggedWrite {
     LoggedWrite(
@@ -146,7 +141,8 @@ final class StepOperation {
   let effect: LoggedEffect
   /// Drawn when it is queued.
   var time: HybridTime
-  private var waiters: [CheckedContinuation<TabletAnswer<TransactionAnswer>, Never>] = []
+  /// The requests that wait for its answer.
+  var tokens: [RequestToken] = []
 
   init(
     _ transaction: TransactionID, _ kind: Kind, _ effect: LoggedEffect, time: HybridTime,
@@ -160,18 +156,12 @@ final class StepOperation {
     self.floor = floor
   }
 
-  func join(_ waiter: CheckedContinuation<TabletAnswer<TransactionAnswer>, Never>) { waiters.append(waiter) }
+  func join(_ token: RequestToken) { tokens.append(token) }
 
-  /// Hands its waiters over to the step that goes on where this one ended.
+  /// Hands its tokens over to the step that goes on where this one ended.
   func handOver(to next: StepOperation) {
-    next.waiters.append(contentsOf: waiters)
-    waiters = []
-  }
-
-  func finish(_ answer: TabletAnswer<TransactionAnswer>) {
-    let all = waiters
-    waiters = []
-    for waiter in all { waiter.resume(returning: answer) }
+    next.tokens.append(contentsOf: tokens)
+    tokens = []
   }
 
   var record: LoggedWrite {
@@ -229,5 +219,5 @@ struct ReadWaiter {
   var transaction: TransactionID?
   /// Monotonic nanoseconds after which it is told to come again.
   var deadline: UInt64
-  var continuation: CheckedContinuation<TabletAnswer<HybridTime>, Never>
+  var token: RequestToken
 }

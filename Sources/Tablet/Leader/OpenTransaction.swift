@@ -1,3 +1,4 @@
+import Coding
 import Keys
 import MVCC
 import Schema
@@ -5,7 +6,8 @@ import Schema
 /// A transaction as the leader of one of its tablets has it in memory: its locks, what it has written and not committed,
 /// and the answers that its gateway may have lost.
 ///
-/// It goes with the leadership. What must not get lost with it is staged first (`TransactionLedger`).
+/// A leader that hands over passes it on; one that fails takes it along. What must survive that is staged first
+/// (`TransactionLedger`).
 final class OpenTransaction {
   enum State {
     /// Statements may come.
@@ -41,7 +43,7 @@ final class OpenTransaction {
   private var answers: [RequestID: MutateAnswer] = [:]
   /// Requests that run or wait.
   var running: [RequestID: WriteOperation] = [:]
-  /// Whether something of it was brought to the store, or is on its way (`TabletReplica+Spill`).
+  /// Whether something of it was brought to the store, or is on its way (`TabletLeader+Spill`).
   var hasSpilled = false
   /// Bytes of keys and rows that were.
   var spilledBytes = 0
@@ -133,5 +135,69 @@ final class OpenTransaction {
   func remember(_ answer: MutateAnswer, of request: RequestID, floor: UInt64) {
     if answers.count > 8 { answers = answers.filter { $0.key.sequence >= floor } }
     answers[request] = answer
+  }
+}
+
+// MARK: - On its way to the next leader
+
+extension OpenTransaction {
+  /// Whether no statement of it runs, and no prepare is half done.
+  var isAtRest: Bool {
+    switch state {
+    case .open: running.isEmpty && pieces == nil
+    case .staging: epoch == 0
+    case .prepared, .committing: true
+    }
+  }
+
+  /// Of a transaction that is not open any more, the ledger has the writes.
+  func write(to writer: inout ByteWriter) {
+    writer.write(id)
+    writer.writeVarint(epoch)
+    writer.write(isOpen)
+    writer.writeArray(written.sorted { $0.key < $1.key }) { writer, entry in
+      let (storage, noted) = entry
+      for number in [storage.table, storage.index, noted.relation.rawValue, noted.oldestVersion, noted.since] {
+        writer.writeVarint(UInt64(number))
+      }
+    }
+    guard isOpen else { return }
+    overlay.write(to: &writer)
+    writer.writeArray(onlyLocked.sorted(by: KeyRange.isLess)) { $0.write($1) }
+    for number in [refusedThrough, newestStatement, spilledThrough] { writer.writeVarint(UInt64(number)) }
+    writer.write(hasSpilled)
+    writer.writeCount(spilledBytes)
+    writer.write(dropped)
+    writer.writeVarint(floor)
+    writer.writeArray(answers.filter { $0.key.sequence >= floor }.sorted { $0.key < $1.key }) { writer, entry in
+      writer.writeFixed(entry.key.client)
+      writer.writeVarint(entry.key.sequence)
+      writer.write(entry.value)
+    }
+  }
+
+  convenience init(from reader: inout ByteReader, owner: LockTable.Owner, now: UInt64) throws(CodingError) {
+    let (id, epoch, isOpen) = (try reader.readTransactionID(), try reader.readVarint(), try reader.readBool())
+    self.init(id: id, owner: owner, epoch: epoch, state: isOpen ? .open : .prepared, now: now)
+    for _ in 0..<(try reader.readCount(minimumSize: 5)) {
+      let storage = StorageID(table: try reader.readNarrow(), index: try reader.readNarrow())
+      written[storage] = WrittenRelation(
+        relation: TableID(try reader.readNarrow()), oldestVersion: try reader.readNarrow(),
+        since: try reader.readNarrow())
+    }
+    guard isOpen else { return }
+    overlay = try TransactionOverlay(from: &reader)
+    onlyLocked = Set(try reader.readArray { reader throws(CodingError) in try reader.readBytes() })
+    refusedThrough = try reader.readNarrow()
+    newestStatement = try reader.readNarrow()
+    spilledThrough = try reader.readNarrow()
+    hasSpilled = try reader.readBool()
+    spilledBytes = try reader.readNarrow()
+    dropped = try reader.readStatementRanges()
+    floor = try reader.readVarint()
+    for _ in 0..<(try reader.readCount(minimumSize: 10)) {
+      let request = RequestID(client: try reader.readFixed(), sequence: try reader.readVarint())
+      answers[request] = try reader.readMutateAnswer()
+    }
   }
 }

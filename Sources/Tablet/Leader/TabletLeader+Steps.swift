@@ -4,58 +4,54 @@ import Schema
 import Values
 
 /// The steps by which a transaction as a whole ends: prepare, commit, resolve, abort.
-extension TabletReplica {
-  typealias StepWaiter = CheckedContinuation<TabletAnswer<TransactionAnswer>, Never>
-
-  /// Carries out a step. The answer comes through `waiter`, once.
-  func begin(_ request: TransactionRequest, waiter: StepWaiter) {
-    if let refusal = refusal(TransactionAnswer.self) { return waiter.resume(returning: refusal) }
+extension TabletLeader {
+  func begin(_ request: TransactionRequest, token: RequestToken) {
     let known = transactions[request.transaction].flatMap { $0.epoch == request.epoch ? $0 : nil }
     known?.lastHeard = now
     switch request.step {
     case .prepare(let anchor, let lastKept):
-      prepare(request.transaction, known, anchor: anchor, lastKept: lastKept, waiter: waiter)
-    case .commit(let commit): self.commit(request.transaction, known, commit, waiter: waiter)
+      prepare(request.transaction, known, anchor: anchor, lastKept: lastKept, token: token)
+    case .commit(let commit): self.commit(request.transaction, known, commit, token: token)
     case .validate(let selections, let after, let through):
-      waiter.resume(returning: validate(request.transaction, selections, after: after, through: through))
+      turns.answer(token, .step(validate(request.transaction, selections, after: after, through: through)))
     case .rollBack(let statement, let through):
       // As with `abort`, of whatever epoch: one that the gateway does not know, it cannot commit either.
       guard let open = transactions[request.transaction], open.isOpen else {
-        return waiter.resume(returning: .failed(.transactionLost))
+        return turns.answer(token, .step(.failed(.transactionLost)))
       }
       rollBack(open, to: statement, through: through)
-      waiter.resume(returning: .done(.done))
+      turns.answer(token, .step(.done(.done)))
     case .abort:
       // The gateway may not have heard of an epoch: what it asked for last was not answered.
       if let open = transactions[request.transaction], open.isOpen { letGo(of: open.id) }
       // What is on its way through the log is dropped when it is there (`applied`).
       if spilling[request.transaction] != nil {
         giveUpSpilling(request.transaction)
-      } else if ledger.staged[request.transaction] != nil {
-        return resolve(request.transaction, nil, waiter: waiter)
+      } else if tablet.ledger.staged[request.transaction] != nil {
+        return resolve(request.transaction, nil, token: token)
       } else {
         transactions[request.transaction]?.lastHeard = 0
       }
-      waiter.resume(returning: .done(.done))
-    case .drain: waiter.resume(returning: drain())
+      turns.answer(token, .step(.done(.done)))
+    case .drain: turns.answer(token, .step(drain()))
     // The host reads them.
-    case .surrender: waiter.resume(returning: .notReady)
-    case .use: waiter.resume(returning: .done(.use(use)))
-    case .settle(let id): settle(id, waiter: waiter)
-    case .resolve(let commitTime): resolve(request.transaction, commitTime, waiter: waiter)
+    case .surrender: turns.answer(token, .step(.notReady))
+    case .use: turns.answer(token, .step(.done(.use(tablet.use))))
+    case .settle(let id): settle(id, token: token)
+    case .resolve(let commitTime): resolve(request.transaction, commitTime, token: token)
     case .forget(let transactions):
-      forget(transactions.filter { ledger.decisions[$0] != nil })
-      waiter.resume(returning: .done(.done))
-    case .status: waiter.resume(returning: .done(.status(status(of: request.transaction))))
+      forget(transactions.filter { tablet.ledger.decisions[$0] != nil })
+      turns.answer(token, .step(.done(.done)))
+    case .status: turns.answer(token, .step(.done(.status(status(of: request.transaction)))))
     }
   }
 
   /// Only of a tablet whose relation is gone, or has its rows elsewhere now.
   private func drain() -> TabletAnswer<TransactionAnswer> {
     let catalog = environment.catalog.current
-    guard let tablet = catalog.tablets[id], !catalog.isCurrent(tablet) else { return .notReady }
+    guard let known = catalog.tablets[id], !catalog.isCurrent(known) else { return .notReady }
     proposePostponed()
-    let isIdle = transactions.isEmpty && ledger.isEmpty && inFlight.isEmpty && queue.isEmpty
+    let isIdle = transactions.isEmpty && tablet.ledger.isEmpty && inFlight.isEmpty && queue.isEmpty
     return isIdle ? .done(.done) : .notReady
   }
 
@@ -63,26 +59,26 @@ extension TabletReplica {
 
   private func prepare(
     _ id: TransactionID, _ known: OpenTransaction?, anchor: TabletID, lastKept: UInt32,
-    waiter: StepWaiter
+    token: RequestToken
   ) {
-    if let prepared = ledger.staged[id]?.prepareTime {
+    if let prepared = tablet.ledger.staged[id]?.prepareTime {
       probe("prepare answered from the ledger")
-      return waiter.resume(returning: .done(.time(prepared)))
+      return turns.answer(token, .step(.done(.time(prepared))))
     }
-    guard let known, keepsRows(of: known) else { return waiter.resume(returning: .failed(.transactionLost)) }
+    guard let known, tablet.keepsRows(of: known) else { return turns.answer(token, .step(.failed(.transactionLost))) }
     switch known.state {
-    case .staging(let step): return step.join(waiter)
-    case .prepared, .committing: return waiter.resume(returning: .failed(.transactionLost))
+    case .staging(let step): return step.join(token)
+    case .prepared, .committing: return turns.answer(token, .step(.failed(.transactionLost)))
     case .open: keep(through: lastKept, of: known, refusingThrough: .max)
     }
     guard known.running.isEmpty else {
-      return waiter.resume(returning: .failed(SQLError(.internalError, "prepare while a statement runs")))
+      return turns.answer(token, .step(.failed(SQLError(.internalError, "prepare while a statement runs"))))
     }
-    if refusesWrites { return waiter.resume(returning: .failed(.diskFull)) }
-    if known.hasSpilled { return prepareSpilled(known, anchor: anchor, waiter: waiter) }
+    if tablet.refusesWrites { return turns.answer(token, .step(.failed(.diskFull))) }
+    if known.hasSpilled { return prepareSpilled(known, anchor: anchor, token: token) }
     if known.pieces == nil { known.pieces = piecesToStage(of: known, anchor: anchor) }
     stageNext(of: known, waiters: nil)
-    if case .staging(let step) = known.state { step.join(waiter) }
+    if case .staging(let step) = known.state { step.join(token) }
   }
 
   /// What the transaction has to stage, cut so that no entry of the log gets too large.
@@ -122,50 +118,50 @@ extension TabletReplica {
 
   func queue(_ step: StepOperation) {
     queue.append(.step(step))
-    turns.mark(self)
+    turns.mark(tablet)
   }
 
   // MARK: Commit
 
-  private func commit(_ id: TransactionID, _ known: OpenTransaction?, _ commit: CommitStep, waiter: StepWaiter) {
+  private func commit(_ id: TransactionID, _ known: OpenTransaction?, _ commit: CommitStep, token: RequestToken) {
     switch lookUp(commit.id) {
     case .done(let result):
       probe("commit answered from the retry table")
-      guard let time = CommitResult.time(decoding: result) else { return waiter.resume(returning: .outcomeUnknown) }
-      return waiter.resume(returning: .done(.time(time)))
-    case .forgotten: return waiter.resume(returning: .outcomeUnknown)
-    case .refused: return waiter.resume(returning: .failed(.transactionLost))
+      guard let time = CommitResult.time(decoding: result) else { return turns.answer(token, .step(.outcomeUnknown)) }
+      return turns.answer(token, .step(.done(.time(time))))
+    case .forgotten: return turns.answer(token, .step(.outcomeUnknown))
+    case .refused: return turns.answer(token, .step(.failed(.transactionLost)))
     case .new: break
     }
-    guard let known, keepsRows(of: known) else {
+    guard let known, tablet.keepsRows(of: known) else {
       probe("a commit came to a leader that does not know the transaction")
-      return waiter.resume(returning: .failed(.transactionLost))
+      return turns.answer(token, .step(.failed(.transactionLost)))
     }
     switch (known.state, commit.time) {
-    case (.committing(let step), _): return step.join(waiter)
+    case (.committing(let step), _): return step.join(token)
     case (.open, nil) where known.hasSpilled:
       probe("a commit needs a prepare, since the transaction has spilled")
-      return waiter.resume(returning: .done(.unprepared))
+      return turns.answer(token, .step(.done(.unprepared)))
     case (.open, nil): keep(through: commit.lastKept, of: known, refusingThrough: .max)
     case (.prepared, .some): break
     case (.open, .some), (.staging, _), (.prepared, nil):
-      return waiter.resume(returning: .failed(SQLError(.internalError, "a commit at the wrong stage")))
+      return turns.answer(token, .step(.failed(SQLError(.internalError, "a commit at the wrong stage"))))
     }
     guard known.running.isEmpty else {
-      return waiter.resume(returning: .failed(SQLError(.internalError, "commit while a statement runs")))
+      return turns.answer(token, .step(.failed(SQLError(.internalError, "commit while a statement runs"))))
     }
-    if refusesWrites {
+    if tablet.refusesWrites {
       probe("commit refused on a full disk")
       // The client is told "no", so the same request must not succeed where it comes a second time.
       if case .open = known.state { letGo(of: id) } else { known.disown() }
-      return waiter.resume(returning: .failed(.diskFull))
+      return turns.answer(token, .step(.failed(.diskFull)))
     }
     if let readSet = commit.readSet {
       // Nothing of others is on its way that could come before this commit's time, drawn below in the same step.
       if let conflict = conflict(of: id, readSet.selections, after: readSet.time, through: .max) {
         // The client is told "no", so the same request must not succeed where it comes a second time.
         if case .failed = conflict { letGo(of: id) }
-        return waiter.resume(returning: conflict)
+        return turns.answer(token, .step(conflict))
       }
     }
     if commit.after > environment.clock.latest() { environment.clock.raise(to: commit.after) }
@@ -183,7 +179,7 @@ extension TabletReplica {
           transaction: id, commitTime: commitTime,
           participants: (commit.participants + (commit.time == nil ? [] : [self.id])).sorted()), documents)
     let step = StepOperation(id, .commit(commitTime), effect, time: time, id: commit.id, floor: commit.floor)
-    step.join(waiter)
+    step.join(token)
     known.state = .committing(step)
     queue(step)
   }
@@ -191,20 +187,14 @@ extension TabletReplica {
   // MARK: Resolve
 
   /// Commits or drops what is staged, and answers when it is done.
-  func resolve(_ id: TransactionID, _ commitTime: HybridTime?, waiter: StepWaiter?) {
-    guard let staged = ledger.staged[id] else {
-      waiter?.resume(returning: .done(.done))
-      return
-    }
+  func resolve(_ id: TransactionID, _ commitTime: HybridTime?, token: RequestToken?) {
+    guard let staged = tablet.ledger.staged[id] else { return turns.answer(token, .step(.done(.done))) }
     if let running = resolving[id] {
-      if let waiter { running.join(waiter) }
+      if let token { running.join(token) }
       return
     }
-    guard let step = resolution(of: id, commitTime) else {
-      waiter?.resume(returning: .notReady)
-      return
-    }
-    if let waiter { step.join(waiter) }
+    guard let step = resolution(of: id, commitTime) else { return turns.answer(token, .step(.notReady)) }
+    if let token { step.join(token) }
     resolving[id] = step
     if isAwaited(staged) { queue(step) } else { postpone(step) }
   }
@@ -218,7 +208,7 @@ extension TabletReplica {
 
   /// Nobody waits for a resolution: it can go with what is proposed next, which spares the log an entry of its own.
   private func postpone(_ step: StepOperation) {
-    if postponed.isEmpty { turns.markLater(self) }
+    if postponed.isEmpty { turns.markLater(tablet) }
     postponed.append(step)
   }
 
@@ -242,14 +232,14 @@ extension TabletReplica {
   func proposePostponed() {
     if postponed.isEmpty { return }
     queuePostponed()
-    turns.mark(self)
+    turns.mark(tablet)
   }
 
   private func resolution(of id: TransactionID, _ commitTime: HybridTime?) -> StepOperation? {
     // Who has the rows next writes later.
     if let commitTime { environment.clock.raise(to: commitTime) }
     let effect: LoggedEffect
-    if let spill = ledger.staged[id]?.spill {
+    if let spill = tablet.ledger.staged[id]?.spill {
       guard let part = nextPart(of: spill, id) else { return nil }
       effect = .resolveSpilled(id, commitTime: commitTime, part)
     } else {
@@ -265,7 +255,7 @@ extension TabletReplica {
   }
 
   private func status(of id: TransactionID) -> TransactionStatus {
-    if let decision = ledger.decisions[id] { return .committed(decision.commitTime) }
+    if let decision = tablet.ledger.decisions[id] { return .committed(decision.commitTime) }
     // With epoch 0 a former leader's: nobody has the epoch that a commit would have to name.
     if let known = transactions[id], known.epoch != 0 { return .pending }
     return .aborted
@@ -277,41 +267,41 @@ extension TabletReplica {
   func applied(_ step: StepOperation) {
     switch step.kind {
     case .stage:
-      guard let transaction = transactions[step.transaction] else { return step.finish(.outcomeUnknown) }
+      guard let transaction = transactions[step.transaction] else { return answer(step, .outcomeUnknown) }
       transaction.pieces?.removeFirst()
       if transaction.pieces?.isEmpty == false {
         // A fence came between its pieces: what is staged is dropped by recovery, since nobody can prepare it any more.
-        guard passesFences(transaction) else {
+        guard tablet.passesFences(transaction) else {
           transaction.disown()
-          return step.finish(.failed(.transactionLost))
+          return answer(step, .failed(.transactionLost))
         }
         return stageNext(of: transaction, waiters: step)
       }
       transaction.state = .prepared
-      step.finish(.done(.time(step.time)))
+      answer(step, .done(.time(step.time)))
     case .spill(let intents): spilled(intents, of: step.transaction)
     case .commit(let time):
-      step.finish(.done(.time(time)))
-      if ledger.staged[step.transaction] == nil {
+      answer(step, .done(.time(time)))
+      if tablet.ledger.staged[step.transaction] == nil {
         letGo(of: step.transaction)
       } else {
-        resolve(step.transaction, time, waiter: nil)
+        resolve(step.transaction, time, token: nil)
       }
     case .resolve(let commitTime):
       resolving[step.transaction] = nil
       if case .resolveSpilled(_, _, let part) = step.effect, let owner = transactions[step.transaction]?.owner {
         run(locks.release(owner, awaitedIn: part.range))
       }
-      guard ledger.staged[step.transaction] != nil else { return step.finish(.done(.done)) }
-      guard let next = resolution(of: step.transaction, commitTime) else { return step.finish(.notReady) }
+      guard tablet.ledger.staged[step.transaction] != nil else { return answer(step, .done(.done)) }
+      guard let next = resolution(of: step.transaction, commitTime) else { return answer(step, .notReady) }
       step.handOver(to: next)
       resolving[step.transaction] = next
       queue(next)
-    case .forget, .merge: step.finish(.done(.done))
+    case .forget, .merge: answer(step, .done(.done))
     case .split: splitting = nil
     case .settle:
       settling[step.id] = nil
-      step.finish(.done(.settled(hasRun: false)))
+      answer(step, .done(.settled(hasRun: false)))
     }
   }
 
@@ -320,7 +310,8 @@ extension TabletReplica {
     switch step.kind {
     case .stage: transactions[step.transaction]?.state = .open
     case .spill: spillRefused(of: step.transaction)
-    case .commit: transactions[step.transaction]?.state = ledger.staged[step.transaction] == nil ? .open : .prepared
+    case .commit:
+      transactions[step.transaction]?.state = tablet.ledger.staged[step.transaction] == nil ? .open : .prepared
     case .resolve: resolving[step.transaction] = nil
     case .settle: settling[step.id] = nil
     case .forget, .merge: break
@@ -342,31 +333,31 @@ extension TabletReplica {
   private func conflict(
     of id: TransactionID, _ selections: [KeySelection], after: HybridTime, through: HybridTime
   ) -> TabletAnswer<TransactionAnswer>? {
-    guard let store else { return .notReady }
+    guard let store = tablet.store else { return .notReady }
     guard environment.runtime.faults.holds(.validatesReads) else { return nil }
-    guard after >= historyCutoff else { return .failed(.snapshotTooOld) }
+    guard after >= tablet.historyCutoff else { return .failed(.snapshotTooOld) }
     let catalog = environment.catalog.current
     do throws(MVCCError) {
       for selection in selections {
         // Where the relation was emptied, moved or dropped since, or the tablet cut in two, others write elsewhere.
-        if let key = selection.firstKey, catalog.isLeft(key) || hasGivenAway(selection) {
+        if let key = selection.firstKey, catalog.isLeft(key) || tablet.hasGivenAway(selection) {
           probe("what a transaction has read lies elsewhere by now")
-          return .failed(.readConflict(name(ofRelationWith: key)))
+          return .failed(.readConflict(tablet.name(ofRelationWith: key)))
         }
         // One that is prepared may yet commit before `through`; waiting for it could be waiting for each other.
-        if blocker(of: selection, at: through, exceptThrough: after, exceptAfter: through, except: id) != nil {
-          return .failed(.readConflict(name(ofRelationWith: selection.firstKey)))
+        if tablet.blocker(of: selection, at: through, exceptThrough: after, exceptAfter: through, except: id) != nil {
+          return .failed(.readConflict(tablet.name(ofRelationWith: selection.firstKey)))
         }
         if try ChangeSearch(store: store).hasChange(in: selection, after: after, through: through) {
-          return .failed(.readConflict(name(ofRelationWith: selection.firstKey)))
+          return .failed(.readConflict(tablet.name(ofRelationWith: selection.firstKey)))
         }
         if through == .max, isWritten(selection, except: id) {
-          return .failed(.readConflict(name(ofRelationWith: selection.firstKey)))
+          return .failed(.readConflict(tablet.name(ofRelationWith: selection.firstKey)))
         }
       }
       return nil
     } catch {
-      return answer(for: error)
+      return tablet.answer(for: error)
     }
   }
 
@@ -383,10 +374,10 @@ extension TabletReplica {
         case .stage(let piece):
           step.transaction != id
             && (piece.documents.contains { selection.contains($0.documentKey) }
-              || hasSpilled(piece.transaction, in: selection))
+              || tablet.hasSpilled(piece.transaction, in: selection))
         // It is not prepared yet.
         case .spill: false
-        case .resolve, .resolveSpilled, .forget, .split, .surrender, .resume, .takeOver: false
+        case .resolve, .resolveSpilled, .forget, .split, .surrender, .resume, .takeOver, .handOver: false
         }
       }
     }

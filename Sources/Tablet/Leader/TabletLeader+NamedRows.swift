@@ -3,7 +3,7 @@ import MVCC
 import Schema
 
 /// Whom a statement waits for.
-extension TabletReplica {
+extension TabletLeader {
   /// Whether it changes rows of a table by their keys as a statement means them: rows that it does not see are none of them.
   /// Entries of an index are not meant so. Their locks also keep others from keys that have no entry, and one that came after
   /// the snapshot belongs to a row that is in it, if the index is younger.
@@ -30,7 +30,19 @@ extension TabletReplica {
 
   /// Whether nothing is to be decided of a transaction: it has locks, and keeps them.
   func keepsLocks(_ transaction: OpenTransaction) -> Bool {
-    (ledger.staged[transaction.id]?.anchor ?? transaction.pieces?.first?.anchor) == .ofGateway
+    (tablet.ledger.staged[transaction.id]?.anchor ?? transaction.pieces?.first?.anchor) == .ofGateway
+  }
+
+  /// Whether a statement has to look at locked rows in its snapshot, and that time is not safe yet. It then comes again in a
+  /// moment. The lock that it would wait for instead may be held for any time, on a row that it does not even see.
+  func mustAwaitSnapshot(of operation: WriteOperation, _ wish: LockTable.Wish) -> Bool {
+    guard let context = operation.request.transaction, context.isolation == .repeatableRead,
+      let snapshot = context.readTime, locks.holders(against: wish, for: operation.owner) != nil,
+      meansRows(operation) || operation.ignoresDuplicates, safeReadTime(wanted: snapshot) == nil
+    else { return false }
+    probe("a statement waits until its snapshot is safe")
+    askForHorizon(above: snapshot)
+    return true
   }
 
   /// The most locked rows that are looked at before a statement waits for them.
@@ -40,7 +52,7 @@ extension TabletReplica {
   /// an UPDATE of a row that another transaction has just inserted finds nothing, and one whose condition is not true of a
   /// locked row does not wait for it. (In SERIALIZABLE it does: the lock stands for what it has read.)
   func leaveOut(unmatchedOf operation: WriteOperation, from wish: inout LockTable.Wish) {
-    guard id != .catalog, locks.holders(against: wish, for: operation.owner) != nil, let store,
+    guard id != .catalog, locks.holders(against: wish, for: operation.owner) != nil, let store = tablet.store,
       case .rows(let mutation) = operation.request.payload,
       operation.request.transaction?.isolation != .serializable
     else { return }
@@ -48,13 +60,13 @@ extension TabletReplica {
     let locked = wish.keys.filter { !free.contains($0) }
     var snapshot: HybridTime?
     if let context = operation.request.transaction, context.isolation > .readCommitted {
-      guard let time = context.readTime, time >= historyCutoff, safeReadTime(wanted: time) != nil else { return }
+      guard let time = context.readTime, time >= tablet.historyCutoff, safeReadTime(wanted: time) != nil else { return }
       snapshot = time
     }
     // Who is about to commit may have done so for its client.
     guard locked.count <= Self.inspectedKeysMax,
       locked.allSatisfy({ isHeldByOpen($0, wish.strength, operation.owner) }),
-      blocker(of: .points(locked), at: snapshot ?? .max, except: operation.transaction?.id) == nil,
+      tablet.blocker(of: .points(locked), at: snapshot ?? .max, except: operation.transaction?.id) == nil,
       case .success(let evaluator) = evaluator(
         of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction)
     else { return }
@@ -81,7 +93,8 @@ extension TabletReplica {
   func leaveOut(duplicatesOf operation: WriteOperation, from wish: inout LockTable.Wish) {
     let isolation = operation.request.transaction?.isolation ?? .readCommitted
     guard id != .catalog, isolation != .serializable, !isOfIndex(operation),
-      locks.holders(against: wish, for: operation.owner) != nil, let store, let table = operation.request.table,
+      locks.holders(against: wish, for: operation.owner) != nil, let store = tablet.store,
+      let table = operation.request.table,
       case .success(let evaluator) = evaluator(
         of: table.id, version: table.version, in: operation.request.transaction)
     else { return }
@@ -95,7 +108,7 @@ extension TabletReplica {
     // What fails here fails again when the row is evaluated.
     var found = staying.filter { (try? newest.get($0, at: .max)) != nil }
     if isolation > .readCommitted {
-      guard let snapshot = operation.request.transaction?.readTime, snapshot >= historyCutoff,
+      guard let snapshot = operation.request.transaction?.readTime, snapshot >= tablet.historyCutoff,
         safeReadTime(wanted: snapshot) != nil
       else { return }
       let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero)

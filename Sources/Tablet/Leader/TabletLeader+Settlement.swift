@@ -3,10 +3,10 @@ import Schema
 import Values
 
 /// What became of requests whose answers were lost. The rule is on the module's page ("A request runs once").
-extension TabletReplica {
+extension TabletLeader {
   /// What the log says of a request, or is about to say.
   func lookUp(_ id: RequestID) -> RetryTable.Lookup {
-    settling.isEmpty || settling[id] == nil ? retries.lookUp(id) : .refused
+    settling.isEmpty || settling[id] == nil ? tablet.retries.lookUp(id) : .refused
   }
 
   /// Whether the request came before, so that `begin` answers it without looking at rows again: they may be others by now, as
@@ -23,28 +23,27 @@ extension TabletReplica {
 
   /// Answers whether a request was carried out. One that was not never will be: the log says so from now on, to this leader and
   /// to the next.
-  func settle(_ id: RequestID, waiter: StepWaiter) {
-    switch retries.lookUp(id) {
-    case .done: return waiter.resume(returning: .done(.settled(hasRun: true)))
-    case .refused: return waiter.resume(returning: .done(.settled(hasRun: false)))
+  func settle(_ id: RequestID, token: RequestToken) {
+    switch tablet.retries.lookUp(id) {
+    case .done: return turns.answer(token, .step(.done(.settled(hasRun: true))))
+    case .refused: return turns.answer(token, .step(.done(.settled(hasRun: false))))
     case .forgotten:
-      return waiter.resume(returning: .failed(SQLError(.internalError, "\(id) was answered, and is forgotten")))
+      return turns.answer(token, .step(.failed(SQLError(.internalError, "\(id) was answered, and is forgotten"))))
     case .new: break
     }
-    if let running = settling[id] { return running.join(waiter) }
-    if refusesWrites { return waiter.resume(returning: .failed(.diskFull)) }
+    if let running = settling[id] { return running.join(token) }
+    if tablet.refusesWrites { return turns.answer(token, .step(.failed(.diskFull))) }
     if let operation = operations[id] {
       // On its way through the log: that will say more soon.
-      guard waitingForLocks[operation.lockRequest] != nil else { return waiter.resume(returning: .notReady) }
+      guard waitingForLocks[operation.lockRequest] != nil else { return turns.answer(token, .step(.notReady)) }
       complete(operation, .failed(.withdrawn))
     }
     let isCommitting = transactions.values.contains { transaction in
       if case .committing(let step) = transaction.state { step.id == id } else { false }
     }
-    if isCommitting { return waiter.resume(returning: .notReady) }
-    let nobody = TransactionID(start: .zero, client: id.client, gateway: environment.node)
-    let step = StepOperation(nobody, .settle, .write([]), time: environment.clock.now(), id: id)
-    step.join(waiter)
+    if isCommitting { return turns.answer(token, .step(.notReady)) }
+    let step = StepOperation(noTransaction, .settle, .write([]), time: environment.clock.now(), id: id)
+    step.join(token)
     settling[id] = step
     queue(step)
   }

@@ -6,41 +6,35 @@ import Schema
 import Storage
 import Values
 
-extension TabletReplica {
-  typealias MutateWaiter = CheckedContinuation<TabletAnswer<MutateAnswer>, Never>
-
-  /// Starts a write. The answer comes through `waiter`, once, whatever happens.
-  /// - Parameter found: the rows of a request that does not name them (see `TabletHost.mutate`).
-  func begin(_ request: MutateRequest, found: FoundRows?, waiter: MutateWaiter) {
-    if let refusal = refusal(MutateAnswer.self) { return waiter.resume(returning: refusal) }
-    ticksUnused = 0
-    if request.transaction != nil { return beginInTransaction(request, found: found, waiter: waiter) }
+extension TabletLeader {
+  func begin(_ request: MutateRequest, found: FoundRows?, token: RequestToken) {
+    if request.transaction != nil { return beginInTransaction(request, found: found, token: token) }
     switch lookUp(request.id) {
     case .done(let result):
       probe("retry answered from the retry table")
-      return waiter.resume(returning: storedAnswer(result))
+      return turns.answer(token, .write(storedAnswer(result)))
     case .forgotten:
       probe("retry below the floor")
-      return waiter.resume(returning: .outcomeUnknown)
+      return turns.answer(token, .write(.outcomeUnknown))
     case .refused:
       probe("a request came when it was settled")
-      return waiter.resume(returning: .failed(.withdrawn))
+      return turns.answer(token, .write(.failed(.withdrawn)))
     case .new: break
     }
     if let running = operations[request.id] {
       probe("retry joined the running write")
-      return running.join(waiter)
+      return running.join(token)
     }
-    if refusesWrites {
+    if tablet.refusesWrites {
       probe("write refused on a full disk")
-      return waiter.resume(returning: .failed(.diskFull))
+      return turns.answer(token, .write(.failed(.diskFull)))
     }
-    guard operations.count < environment.settings.operationsMax, splitting == nil else {
-      return waiter.resume(returning: .notReady)
+    guard operations.count < environment.settings.operationsMax, splitting == nil, handOver == nil else {
+      return turns.answer(token, .write(.notReady))
     }
     let operation = WriteOperation(
       request: request, owner: drawNumber(), transaction: nil, lockRequest: drawNumber(),
-      lockDeadline: now + environment.settings.lockWaitNanoseconds, waiter: waiter)
+      lockDeadline: now + environment.settings.lockWaitNanoseconds, token: token)
     operations[request.id] = operation
     lock(operation, found: found)
   }
@@ -59,7 +53,7 @@ extension TabletReplica {
     case .failure(let refused): return complete(operation, refused.answer)
     case .success(let found): wish = found
     }
-    if hasGivenAway(.points(wish.keys)) { return complete(operation, answerToGivenAway()) }
+    if tablet.hasGivenAway(.points(wish.keys)) { return complete(operation, tablet.answerToGivenAway()) }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
     // Those of rows that it has written go with the rows when it spills.
@@ -75,7 +69,7 @@ extension TabletReplica {
     }
     let adopted: [AdoptedLock]
     do { adopted = try adoptLocksOfIntents(on: wish.keys, for: operation.owner) } catch {
-      return complete(operation, answer(for: .storage(error)))
+      return complete(operation, tablet.answer(for: .storage(error)))
     }
     defer { giveUp(adopted) }
     var policy = LockWaitPolicy.wait
@@ -86,6 +80,7 @@ extension TabletReplica {
     }
     switch policy {
     case .wait, .waitOnly:
+      if mustAwaitSnapshot(of: operation, wish) { return complete(operation, .notReady) }
       if meansRows(operation) { leaveOut(unmatchedOf: operation, from: &wish) }
       if operation.ignoresDuplicates { leaveOut(duplicatesOf: operation, from: &wish) }
     case .noWait:
@@ -140,25 +135,25 @@ extension TabletReplica {
         return .success(LockTable.Wish(keys: found, strength: locking.strength))
       }
     } catch {
-      return .failure(Refused(answer: answer(for: error)))
+      return .failure(Refused(answer: tablet.answer(for: error)))
     }
   }
 
   /// The search for the rows that a request does not name. It can run on any thread.
   func search(for request: MutateRequest, at time: HybridTime) -> Result<RowSearch, Refused> {
-    guard let store, let table = request.table else { return .failure(Refused(answer: .notReady)) }
+    guard let store = tablet.store, let table = request.table else { return .failure(Refused(answer: .notReady)) }
     switch evaluator(of: table.id, version: table.version, in: request.transaction) {
     case .failure(let refused): return .failure(refused)
     case .success(let evaluator):
       let selection = request.searchedSelection ?? .points([])
       let transaction = request.transaction.flatMap { transactions[$0.id] }
-      guard let committed = committedIntents(in: selection, at: time, except: transaction?.id) else {
+      guard let committed = tablet.committedIntents(in: selection, at: time, except: transaction?.id) else {
         return .failure(Refused(answer: .notReady))
       }
       var overlay = transaction.map { view(of: $0, scanning: selection) }
       if !committed.isEmpty { overlay = (overlay ?? OverlayView()).over(committed: committed) }
       let reader = RowReader(
-        store: store, codec: evaluator.codec, historyCutoff: historyCutoff, overlay: overlay)
+        store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff, overlay: overlay)
       return .success(
         RowSearch(
           request: request, evaluator: evaluator, reader: reader, time: time,
@@ -172,35 +167,20 @@ extension TabletReplica {
   ) -> Result<MutationEvaluator, Refused> {
     let catalog = environment.catalog.current
     guard let table = catalog.table(id, version: version) else {
-      return .failure(Refused(answer: mismatch(id)))
+      return .failure(Refused(answer: tablet.mismatch(id)))
     }
     // Its gateway knew nothing of the transaction that is changing the table, and has to look again. What that transaction
     // has made of the table only its own gateway knows.
     if catalog.tables[id]?.version == version, catalog.holder(of: id, besides: transaction?.id) != nil {
       return .failure(Refused(answer: .schemaMismatch(version: table.version)))
     }
-    guard isCurrent(id, version) else { return .failure(Refused(answer: .notReady)) }
-    guard let held = held(table) else { return .failure(Refused(answer: answerToUnheld(table))) }
+    guard tablet.isCurrent(id, version) else { return .failure(Refused(answer: .notReady)) }
+    guard let held = tablet.held(table) else { return .failure(Refused(answer: tablet.answerToUnheld(table))) }
     guard !table.isFrozen else { return .failure(Refused(answer: .failed(.beingRewritten(table.name)))) }
     return .success(
       MutationEvaluator(
-        codec: held.codec, bounds: held.bounds, context: evaluationContext,
+        codec: held.codec, bounds: held.bounds, context: tablet.evaluationContext,
         limits: transaction == nil ? MutationLimits() : .ofTransaction))
-  }
-
-  /// How a failure of the document store looks from outside. A broken store ends the node: what it would answer from
-  /// now on cannot be trusted.
-  func answer<Value>(for error: MVCCError) -> TabletAnswer<Value> {
-    switch error {
-    case .statement(let error): return .failed(error)
-    case .schemaChanged(let version): return .schemaMismatch(version: version)
-    // Its gateway does not know yet where the rows are.
-    case .wrongTablet: return .moved
-    case .storage(.closed): return .unknownTablet
-    case .storage(let error):
-      storeFailed(error, "cannot read its store")
-      return .notReady
-    }
   }
 
   // MARK: With the locks
@@ -208,11 +188,11 @@ extension TabletReplica {
   /// The operation holds its locks: computes what it writes, at the newest versions. A write of its own is queued for
   /// consensus; a transaction's waits for the commit.
   func evaluate(_ operation: WriteOperation) {
-    if let refusal = refusal(MutateAnswer.self) {
+    if let refusal = tablet.refusal(MutateAnswer.self) {
       probe("leadership or lease lost while a write waited")
       return complete(operation, refusal)
     }
-    guard let store else { return complete(operation, .notReady) }
+    guard let store = tablet.store else { return complete(operation, .notReady) }
     operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: operation.keys))
     do throws(MVCCError) {
       if case .documents(let documents) = operation.request.payload {
@@ -237,13 +217,13 @@ extension TabletReplica {
         }
       }
     } catch {
-      return completeInOrder(operation, answer(for: error))
+      return completeInOrder(operation, tablet.answer(for: error))
     }
     if let transaction = operation.transaction { return keep(operation, in: transaction) }
     if operation.documents.isEmpty { return completeInOrder(operation, operation.answer) }
     operation.time = environment.clock.now()
     queue.append(.write(operation))
-    turns.mark(self)
+    turns.mark(tablet)
   }
 
   private func evaluate(
@@ -311,7 +291,7 @@ extension TabletReplica {
         statement: operation.request.transaction?.statement ?? 0)
     }
     slicing.append((operation, evaluator))
-    turns.mark(self)
+    turns.mark(tablet)
   }
 
   /// The next slice of each large statement.
@@ -324,12 +304,12 @@ extension TabletReplica {
       guard let transaction = operation.transaction, transaction.running[operation.request.id] === operation else {
         continue
       }
-      if refusesWrites {
+      if tablet.refusesWrites {
         complete(operation, .failed(.diskFull))
         continue
       }
       // Some of it may be done, so it cannot be told to come again.
-      guard refusal(Void.self) == nil, let store, !mustWaitForSpill(transaction) else {
+      guard tablet.refusal(Void.self) == nil, let store = tablet.store, !mustWaitForSpill(transaction) else {
         slicing.append((operation, evaluator))
         continue
       }
@@ -338,7 +318,7 @@ extension TabletReplica {
         let slice = Array(operation.keys[operation.evaluatedCount..<end])
         try evaluate(operation, keys: slice, evaluator, store)
       } catch {
-        completeInOrder(operation, answer(for: error))
+        completeInOrder(operation, tablet.answer(for: error))
         continue
       }
       operation.evaluatedCount = end
@@ -346,7 +326,7 @@ extension TabletReplica {
         keep(operation, in: transaction)
       } else if put(operation, into: transaction) {
         slicing.append((operation, evaluator))
-        turns.mark(self)
+        turns.mark(tablet)
       }
     }
   }
@@ -359,8 +339,8 @@ extension TabletReplica {
       let snapshot = context.readTime
     else { return }
     // What was deleted after such a snapshot may have left no trace.
-    guard snapshot >= historyCutoff else { throw .statement(.snapshotTooOld) }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: historyCutoff)
+    guard snapshot >= tablet.historyCutoff else { throw .statement(.snapshotTooOld) }
+    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
     var changed: [[UInt8]] = []
     for key in operation.keys {
       let newest = if let time = unapplied.time(of: key) { time } else { try reader.newestTime(of: key) ?? .zero }
@@ -410,7 +390,7 @@ extension TabletReplica {
       operations.removeValue(forKey: operation.request.id)
       granted = locks.release(operation.owner)
     }
-    operation.finish(answer)
+    self.answer(operation, answer)
     run(granted)
   }
 
@@ -419,85 +399,6 @@ extension TabletReplica {
     for request in granted {
       if let next = waitingForLocks.removeValue(forKey: request) { evaluate(next) }
     }
-  }
-
-  /// Proposes what was evaluated in this turn; writes that waited together share an entry.
-  func proposeQueued() {
-    if !queue.isEmpty { queuePostponed() }
-    while !queue.isEmpty {
-      var bytes = 0
-      var count = 0
-      while count < queue.count, count == 0 || bytes < environment.settings.commandBytesMax {
-        bytes += queue[count].byteCount
-        count += 1
-      }
-      let batch = Array(queue.prefix(count))
-      queue.removeFirst(count)
-      let command = LogCommand(writes: batch.map(\.record))
-      refreshHorizon()
-      switch raft.propose([command.encoded()], effects: &effects) {
-      case .accepted(let first, let term):
-        environment.counters.proposed(records: batch.count)
-        let entry = InFlightEntry(index: first.raw, term: term.raw, operations: batch)
-        inFlight.append(entry)
-        handOn(locksOf: entry)
-      case .notLeader: for operation in batch { refuse(operation, .notLeader(hint: leaderNode)) }
-      case .overloaded, .transferring: for operation in batch { refuse(operation, .notReady) }
-      }
-    }
-  }
-
-  private enum Refusal {
-    case notLeader(hint: NodeID?)
-    case notReady
-  }
-
-  /// It was not proposed: nothing happened.
-  private func refuse(_ operation: LoggedOperation, _ refusal: Refusal) {
-    switch operation {
-    case .write(let write):
-      switch refusal {
-      case .notLeader(let hint): complete(write, .notLeader(hint: hint))
-      case .notReady: complete(write, .notReady)
-      }
-    case .step(let step):
-      refused(step)
-      switch refusal {
-      case .notLeader(let hint): step.finish(.notLeader(hint: hint))
-      case .notReady: step.finish(.notReady)
-      }
-    }
-  }
-
-  /// Leadership is over: what was proposed may or may not survive, what was not is given back untouched.
-  func abandonOperations() {
-    if !inFlight.isEmpty { probe("leadership lost with writes in flight") }
-    for operation in inFlight.flatMap(\.operations) {
-      switch operation {
-      case .write(let write): write.finish(.outcomeUnknown)
-      case .step(let step): step.finish(.outcomeUnknown)
-      }
-    }
-    inFlight.removeAll()
-    let hint = leaderNode
-    // Those that were answered above have nobody left to answer.
-    for operation in queue {
-      if case .step(let step) = operation { step.finish(.notLeader(hint: hint)) }
-    }
-    queue.removeAll()
-    for operation in operations.values.sorted(by: { $0.owner < $1.owner }) { operation.finish(.notLeader(hint: hint)) }
-    operations.removeAll()
-    waitingForLocks.removeAll()
-    unapplied = UnappliedWrites()
-    // Their operations were answered with all others that run.
-    late = []
-    slicing = []
-    abandonTransactions()
-    locks = LockTable()
-    let waiters = readWaiters
-    readWaiters = []
-    for waiter in waiters { waiter.continuation.resume(returning: .notLeader(hint: hint)) }
-    if isRemoved { catchUps.refuseAll() }
   }
 
   func expireWaiters(now: UInt64) {
@@ -512,7 +413,7 @@ extension TabletReplica {
     if readWaiters.contains(where: { $0.deadline < now }) {
       let expired = readWaiters.filter { $0.deadline < now }
       readWaiters.removeAll { $0.deadline < now }
-      for waiter in expired { waiter.continuation.resume(returning: .notReady) }
+      for read in expired { turns.answer(read.token, .readTime(.notReady)) }
     }
   }
 

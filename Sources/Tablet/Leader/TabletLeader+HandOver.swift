@@ -1,0 +1,149 @@
+import Coding
+import Keys
+import Raft
+
+/// A planned end of a leadership, which costs no transaction ("A planned change of leaders" on the module's page).
+struct HandOver {
+  enum Phase: Equatable {
+    /// New statements are told to come again, and those that run come to their end.
+    case draining
+    /// The open transactions are in the log, and the heir is asked to take the lead.
+    case offered
+    /// The heir did not take it. The entry at this index makes the record void.
+    case resuming(LogIndex)
+  }
+  var heir: ReplicaID
+  /// How long draining may take, in monotonic nanoseconds.
+  var end: UInt64
+  /// Whether the leader then goes in any case, and its transactions are lost. Otherwise it stays.
+  var isFinal: Bool
+  var phase = Phase.draining
+}
+
+extension TabletLeader {
+  /// The voter that has most of the log; nil where none is in touch.
+  var likelyHeir: ReplicaID? {
+    tablet.raft.progress().filter { !$0.isLearner && $0.isActive && $0.state == .streaming && $0.id != tablet.replica }
+      .max { ($0.match, $1.id.raw) < ($1.match, $0.id.raw) }?.id
+  }
+
+  /// Whether a successor may go on from what the log says of this leader's memory. It then serves and proposes nothing.
+  var isSealed: Bool { handOver.map { $0.phase != .draining } ?? false }
+
+  /// Whether the writes and locks of its transactions fit into one entry of the log.
+  var fitsHandOver: Bool { overlayBytes + locks.memoryEstimate <= environment.settings.handedOverBytesMax }
+
+  func beginHandOver(to heir: ReplicaID, isFinal: Bool) {
+    guard tablet.leads, handOver == nil else { return }
+    if splitting?.isProposed == false { splitting = nil }
+    handOver = HandOver(heir: heir, end: now + environment.settings.drainNanoseconds, isFinal: isFinal)
+    preferenceTried = now
+    // They wait again at the next leader. The last one goes first, so that its leaving grants no lock.
+    for request in waitingForLocks.keys.sorted(by: >) {
+      if let operation = waitingForLocks[request] { complete(operation, .notReady) }
+    }
+    if tablet.servingLeader != nil { tendSpills() }
+    proposePostponed()
+    turns.mark(tablet)
+  }
+
+  /// Whether a transaction's statement has to wait for the next leader, or until the tablet is cut.
+  func mustWaitForHeir(_ context: TransactionContext) -> Bool {
+    guard handOver != nil || splitting != nil && transactions[context.id] == nil && context.epoch == nil
+    else { return false }
+    probe(splitting == nil ? "a statement waits for the next leader" : "a new transaction waits for a cut")
+    return true
+  }
+
+  /// Comes with every turn, when all that was queued is proposed.
+  func continueHandOver() {
+    guard let current = handOver else { return }
+    switch current.phase {
+    case .draining:
+      if !(isDrained && logTransactions()) {
+        guard now >= current.end else { return }
+        guard current.isFinal else { return handOver = nil }
+        if !transactions.isEmpty { probe("a hand-over costs transactions") }
+      }
+      handOver?.phase = .offered
+      _ = tablet.raft.transferLeadership(to: current.heir, effects: &tablet.effects)
+    case .offered:
+      guard !tablet.raft.isTransferring, let index = propose([]) else { return }
+      probe("a leader goes on after a hand-over failed")
+      handOver?.phase = .resuming(index)
+    case .resuming(let index): if tablet.raft.appliedIndex >= index { handOver = nil }
+    }
+  }
+
+  /// Whether every transaction is between two requests, so that writes, locks and answers say all about it.
+  private var isDrained: Bool {
+    tablet.servingLeader != nil && tablet.raft.membershipIsSettled && spilling.isEmpty && fitsHandOver
+      && transactions.values.allSatisfy(\.isAtRest)
+  }
+
+  /// - Returns: whether the record is proposed.
+  private func logTransactions() -> Bool {
+    var writer = ByteWriter()
+    writer.writeArray(transactions.values.sorted { $0.id < $1.id }) { writer, transaction in
+      transaction.write(to: &writer)
+      writer.writeArray(locks.grants(of: transaction.owner)) { writer, grant in
+        writer.write(grant.key)
+        writer.write(grant.strength.rawValue)
+        writer.writeOptional(grant.statement) { $0.writeVarint(UInt64($1)) }
+      }
+    }
+    // Remembered answers may be large, too.
+    guard writer.bytes.count <= environment.settings.handedOverBytesMax else { return false }
+    let record = LoggedWrite(
+      id: LoggedWrite.nobody, floor: 0, time: environment.clock.now(), result: [], effect: .handOver(writer.bytes))
+    return propose([record]) != nil
+  }
+
+  private func propose(_ records: [LoggedWrite]) -> LogIndex? {
+    let result = tablet.raft.propose([LogCommand(writes: records).encoded()], effects: &tablet.effects)
+    return if case .accepted(let index, _) = result { index } else { nil }
+  }
+
+  /// Goes on with the transactions of the predecessor, whose record stands right before this leader's first entry.
+  func inherit(_ record: [UInt8]) throws(CodingError) {
+    followsHandOver = true
+    var reader = ByteReader(record)
+    for _ in 0..<(try reader.readCount(minimumSize: 17)) {
+      let transaction = try OpenTransaction(from: &reader, owner: drawNumber(), now: now)
+      let grants = try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
+        LockTable.Grant(
+          key: try reader.readBytes(), strength: try reader.readLockStrength(),
+          statement: try reader.readOptional { reader throws(CodingError) -> UInt32 in try reader.readNarrow() })
+      }
+      // Its commit or its resolution was in the log before the record.
+      guard transaction.isOpen || tablet.ledger.staged[transaction.id] != nil else { continue }
+      probe("a new leader inherits a transaction")
+      add(transaction)
+      locks.restore(grants, of: transaction.owner)
+    }
+  }
+}
+
+extension TabletReplica {
+  /// Has another voter take the lead, if this replica has it.
+  /// - Parameter isFinal: whether it goes even where that costs transactions.
+  package func handOver(to heir: ReplicaID, isFinal: Bool) { leader?.beginHandOver(to: heir, isFinal: isFinal) }
+}
+
+extension TabletHost {
+  /// Gives away what this node leads.
+  /// - Parameter isLeaving: whether the node is about to stop, and so takes no lead back.
+  package func handOverAll(isLeaving: Bool = true) async {
+    if isLeaving { self.isLeaving = true }
+    for id in replicas.keys.sorted() {
+      guard let replica = replicas[id], let leader = replica.leader, let heir = leader.likelyHeir else { continue }
+      leader.beginHandOver(to: heir, isFinal: true)
+      let end = replica.now + environment.settings.drainNanoseconds + environment.settings.heirPatienceNanoseconds
+      while replica.leader?.handOver != nil, !isStopped {
+        // The others may be stopping, too.
+        if replica.now >= end { return }
+        await loop.sleep(nanoseconds: 2_000_000)
+      }
+    }
+  }
+}

@@ -1,0 +1,122 @@
+import Keys
+
+/// The commit protocol of one transaction, as a value: events in, effects out ("The end" on the module's page).
+///
+/// The shell carries out the effects in order. `prepare`, `validate` and `decide` come last in their list, and each is answered
+/// by one event. The commit is over when no effect is left.
+package struct CommitCoordinator: Sendable {
+  /// What the transaction has in one tablet.
+  package struct Participant: Sendable {
+    package var tablet: TabletID
+    /// Bytes that a commit writes there.
+    package var pendingBytes: Int
+    /// Whether it has locked rows there that it has not written.
+    package var locksRows: Bool
+    /// How many other requests wanted its rows.
+    package var contenderCount: Int
+    package var isLedHere: Bool
+    /// Whether the leader has answered any request; otherwise nothing there counts.
+    package var hasAnswered: Bool
+
+    package init(
+      tablet: TabletID, pendingBytes: Int = 0, locksRows: Bool = false, contenderCount: Int = 0,
+      isLedHere: Bool = false, hasAnswered: Bool = true
+    ) {
+      self.tablet = tablet
+      self.pendingBytes = pendingBytes
+      self.locksRows = locksRows
+      self.contenderCount = contenderCount
+      self.isLedHere = isLedHere
+      self.hasAnswered = hasAnswered
+    }
+
+    fileprivate var isNeeded: Bool { hasAnswered && (pendingBytes > 0 || locksRows || tablet == .catalog) }
+
+    /// The anchor frees its rows a round earlier than the others. So it is the tablet whose rows most others want, then one that
+    /// is led here, then the one with most to write.
+    fileprivate var rank: (Int, Int, Int, TabletID) { (contenderCount, isLedHere ? 1 : 0, pendingBytes, tablet) }
+  }
+
+  /// How the anchor comes to the commit time.
+  package enum Timing: Hashable, Sendable {
+    /// It is the only tablet: it validates what was read, and draws the time.
+    case alone
+    /// It draws a time after the others' prepare times.
+    case after(HybridTime)
+    /// It has prepared, too, and the reads are validated up to this time.
+    case at(HybridTime)
+  }
+
+  package enum Effect: Hashable, Sendable {
+    /// Drops the transaction's writes and locks in these tablets.
+    case release([TabletID])
+    case prepare([TabletID], anchor: TabletID)
+    /// Asks every tablet that was read whether its rows are unchanged.
+    case validate(through: HybridTime)
+    case decide(anchor: TabletID, others: [TabletID], Timing)
+    /// Brings the decision to the tablets that have prepared, in the background.
+    case resolve([TabletID], anchor: TabletID, at: HybridTime)
+  }
+
+  package enum Event: Hashable, Sendable {
+    case prepared(latest: HybridTime)
+    case validated(through: HybridTime)
+    case committed(at: HybridTime)
+    /// The transaction has spilled in the anchor, which therefore has to prepare first.
+    case unprepared
+    /// The transaction has not committed, and never will.
+    case failed
+    case outcomeUnknown
+  }
+
+  private let participants: [Participant]
+  /// Nil where nothing was written.
+  private let anchor: TabletID?
+  private let others: [TabletID]
+  private let hasReads: Bool
+  private var preparesAnchor: Bool
+
+  /// - Parameters:
+  ///   - participants: sorted by tablet.
+  ///   - reads: the tablets that a serializable transaction has read.
+  ///   - changesSchema: whether the catalog's tablet has to be the anchor.
+  ///   - inlineBytesMax: what the anchor may write in the entry of the decision.
+  package init(_ participants: [Participant], reads: [TabletID], changesSchema: Bool, inlineBytesMax: Int) {
+    let anchor = participants.lazy
+      .filter { $0.isNeeded && (changesSchema ? $0.tablet == .catalog : $0.pendingBytes > 0) }
+      .max { $0.rank < $1.rank }
+    self.participants = participants
+    self.anchor = anchor?.tablet
+    others = participants.filter { $0.isNeeded && $0.tablet != anchor?.tablet }.map(\.tablet)
+    hasReads = !reads.isEmpty
+    let isAlone = others.isEmpty && reads.allSatisfy { $0 == anchor?.tablet }
+    preparesAnchor = hasReads && !isAlone || anchor?.pendingBytes ?? 0 > inlineBytesMax
+  }
+
+  package func begin() -> [Effect] {
+    guard let anchor else { return release(participants) }
+    let first: Effect = staged.isEmpty ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor)
+    return release(participants.filter { !$0.isNeeded }) + [first]
+  }
+
+  package mutating func handle(_ event: Event) -> [Effect] {
+    guard let anchor else { return [] }
+    switch event {
+    case .prepared(let time) where hasReads: return [.validate(through: time)]
+    case .prepared(let time), .validated(let time):
+      return [.decide(anchor: anchor, others: others, preparesAnchor ? .at(time) : .after(time))]
+    case .unprepared:
+      preparesAnchor = true
+      return [.prepare(staged, anchor: anchor)]
+    case .committed(let time): return staged.isEmpty ? [] : [.resolve(staged, anchor: anchor, at: time)]
+    case .failed: return release(participants)
+    // A release could drop a part of what is committed. The participants ask the anchor.
+    case .outcomeUnknown: return []
+    }
+  }
+
+  /// The tablets that prepare.
+  private var staged: [TabletID] { preparesAnchor ? participants.filter(\.isNeeded).map(\.tablet) : others }
+
+  private func release(_ some: [Participant]) -> [Effect] { some.isEmpty ? [] : [.release(some.map(\.tablet))] }
+}

@@ -1,0 +1,108 @@
+import Keys
+import Raft
+import Tablet
+import Testing
+
+/// One rule of a replica in each story: requests in, answers out.
+@Suite("A replica")
+struct ReplicaStoryTests {
+  private let group: ReplicaGroup
+  private let a: ReplicaGroup.Transaction
+  private let b: ReplicaGroup.Transaction
+
+  init() throws {
+    group = try ReplicaGroup()
+    (a, b) = (.init(in: group), .init(in: group))
+  }
+
+  @Test("answers a write when a majority has it, and only as the leader")
+  func majority() throws {
+    let write = try group.increase(1)
+    #expect(group[write] == "waits")
+    #expect(group.result(write) == "1")
+    #expect(group[try group.increase(1, at: 1)] == "notLeader")
+  }
+
+  @Test("runs a request once, however often and of whichever leader it is asked")
+  func once() throws {
+    let first = try group.increase(1)
+    #expect(group.result(try group.increase(1, retrying: first)) == "1")
+    let next = group.replace(leader: 0)
+    #expect(group[try group.increase(1, at: next, retrying: first)] == "1")
+    #expect(group.result(try group.increase(1, at: next)) == "2")
+  }
+
+  @Test("never runs a request that it has settled")
+  func settled() throws {
+    let lost = RequestToken(1_000)
+    #expect(group.result(group.step(.settle(ReplicaGroup.id(of: lost)), of: a)) == "done")
+    #expect(group[try group.increase(1, retrying: lost)] == "57014")
+  }
+
+  @Test("answers the next holder of a lock only when the commit before is applied")
+  func inOrder() throws {
+    #expect(group[try group.increase(1, in: a)] == "1")
+    let waiting = try group.increase(1, in: b)
+    _ = group.commit(a)
+    #expect(group[waiting] == "waits")
+    #expect(group.result(waiting) == "2")
+  }
+
+  @Test("answers every request when it steps down, and keeps no lock")
+  func stepsDown() throws {
+    _ = try group.increase(1, in: a)
+    let (waiting, proposed) = (try group.increase(1, in: b), try group.increase(2))
+    let next = group.replace(leader: 0)
+    #expect([group[waiting], group[proposed]] == ["notLeader", "outcomeUnknown"])
+    #expect(group[group.commit(a, at: next)] == "40001")
+    #expect(group.result(try group.increase(1, at: next)) == "1")
+  }
+
+  @Test("keeps readers and writers from prepared rows until the decision, also as the next leader")
+  func prepared() throws {
+    _ = try group.increase(1, in: a)
+    #expect(group.result(group.step(.prepare(anchor: TabletID(2_000), lastKept: 1), of: a)) == "done")
+    let next = group.replace(leader: 0)
+    let (read, write) = (group.read(try ReplicaGroup.row(1), at: next), try group.increase(1, at: next))
+    #expect(group.result(group.read(try ReplicaGroup.row(2), at: next)) == "done")
+    #expect([group[read], group[write]] == ["waits", "waits"])
+    _ = group.step(.resolve(commitTime: group.clock.now()), of: a, at: next)
+    #expect([group.result(read), group[write]] == ["done", "2"])
+  }
+
+  @Test("has no statement wait for a row outside of its snapshot, also while that time is not safe yet")
+  func unseenRow() throws {
+    _ = group.write(.insert(rows: [[.int8(3), .int8(0)]], onConflict: .fail), in: a)
+    _ = try group.increase(2)
+    let reader = ReplicaGroup.Transaction(in: group, hasSnapshot: true)
+    #expect(group.result(try group.increase(3, in: reader)) == "notReady")
+    #expect(group[try group.increase(3, in: reader)] == "no row")
+  }
+
+  @Test("hands writes, locks, answers and the way back to its heir, who serves at once")
+  func handsOver() throws {
+    _ = try group.increase(1, in: a)
+    let second = try group.increase(2, in: a)
+    group.replicas[0].handOver(to: ReplicaID(2), isFinal: false)
+    group.deliver()
+    #expect(group[try group.increase(2, in: a, at: 1, retrying: second)] == "1")
+    let (one, two) = (try group.increase(1, at: 1), try group.increase(2, at: 1))
+    #expect([group.result(one), group[two]] == ["waits", "waits"])
+    _ = group.step(.rollBack(to: 1, through: 3), of: a, at: 1)
+    #expect([group.result(one), group[two]] == ["waits", "1"])
+    #expect(group.result(group.commit(a, at: 1)) == "done")
+    #expect(group[one] == "2")
+  }
+
+  @Test("serves nothing after a hand-over until the log says that it failed; no later leader has the older state")
+  func failedHandOver() throws {
+    _ = try group.increase(1, in: a)
+    group.loses = { if case .timeoutNow = $0.message.body { true } else { false } }
+    group.replicas[0].handOver(to: ReplicaID(2), isFinal: false)
+    group.deliver()
+    #expect(group[group.step(.abort, of: a)] == "notReady")
+    group.tick(15)
+    #expect(group[try group.increase(1, in: a)] == "2")
+    #expect(group[group.commit(a, at: group.replace(leader: 0))] == "40001")
+  }
+}

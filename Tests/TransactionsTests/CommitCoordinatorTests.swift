@@ -1,0 +1,84 @@
+import Keys
+import Testing
+import Transactions
+
+@Suite("The commit protocol")
+struct CommitCoordinatorTests {
+  private let (a, b, c) = (TabletID(1_001), TabletID(1_002), TabletID(1_003))
+  private let (early, late) = (HybridTime(rawValue: 10), HybridTime(rawValue: 20))
+
+  /// `b` has most to write, so it is the anchor.
+  private var two: [CommitCoordinator.Participant] {
+    [.init(tablet: a, pendingBytes: 1), .init(tablet: b, pendingBytes: 2)]
+  }
+
+  /// The effects at the beginning, and after each event.
+  private func transcript(
+    _ participants: [CommitCoordinator.Participant], reads: [TabletID] = [], changesSchema: Bool = false,
+    _ events: CommitCoordinator.Event...
+  ) -> [[CommitCoordinator.Effect]] {
+    var coordinator = CommitCoordinator(participants, reads: reads, changesSchema: changesSchema, inlineBytesMax: 100)
+    return [coordinator.begin()] + events.map { coordinator.handle($0) }
+  }
+
+  @Test("releases the locks of a transaction that wrote nothing")
+  func readOnly() {
+    #expect(transcript([.init(tablet: a, locksRows: true)]) == [[.release([a])]])
+    #expect(transcript([]) == [[]])
+  }
+
+  @Test("takes one round for one tablet, also at SERIALIZABLE")
+  func oneTablet() {
+    let effects = transcript([.init(tablet: a, pendingBytes: 1), .init(tablet: b)], reads: [a], .committed(at: late))
+    #expect(effects == [[.release([b]), .decide(anchor: a, others: [], .alone)], []])
+  }
+
+  @Test("prepares the others, decides after their times, and resolves them")
+  func twoTablets() {
+    #expect(
+      transcript(two, .prepared(latest: early), .committed(at: late)) == [
+        [.prepare([a], anchor: b)], [.decide(anchor: b, others: [a], .after(early))],
+        [.resolve([a], anchor: b, at: late)],
+      ])
+  }
+
+  @Test("prepares locks without writes, and nothing that was never answered")
+  func locks() {
+    let effects = transcript([
+      .init(tablet: a, pendingBytes: 1), .init(tablet: b, locksRows: true),
+      .init(tablet: c, pendingBytes: 5, hasAnswered: false),
+    ])
+    #expect(effects == [[.release([c]), .prepare([b], anchor: a)]])
+  }
+
+  @Test("validates reads of other tablets at the commit time, between prepare and decision")
+  func serializable() {
+    #expect(
+      transcript(two, reads: [c], .prepared(latest: late), .validated(through: late), .committed(at: late)) == [
+        [.prepare([a, b], anchor: b)], [.validate(through: late)], [.decide(anchor: b, others: [a], .at(late))],
+        [.resolve([a, b], anchor: b, at: late)],
+      ])
+  }
+
+  @Test("prepares an anchor that has much to write, or says that it has spilled")
+  func large() {
+    #expect(transcript([.init(tablet: a, pendingBytes: 101)]) == [[.prepare([a], anchor: a)]])
+    #expect(
+      transcript([.init(tablet: a, pendingBytes: 1)], .unprepared, .prepared(latest: late)).dropFirst() == [
+        [.prepare([a], anchor: a)], [.decide(anchor: a, others: [], .at(late))],
+      ])
+  }
+
+  @Test("decides in the catalog's tablet if the schema changes, else where most others wait")
+  func anchor() {
+    #expect(transcript([.init(tablet: .catalog)] + two, changesSchema: true) == [[.prepare([a, b], anchor: .catalog)]])
+    #expect(
+      transcript(two + [.init(tablet: c, pendingBytes: 1, contenderCount: 1)]) == [[.prepare([a, b], anchor: c)]])
+  }
+
+  @Test("releases everything after a failure, and nothing where the commit may have happened")
+  func failures() {
+    #expect(transcript(two, .failed).last == [.release([a, b])])
+    #expect(transcript(two, .prepared(latest: early), .outcomeUnknown).last == [])
+  }
+}
