@@ -38,7 +38,7 @@ struct HandOverTests {
       _ = try await waiting.value
       return try await session.run("SELECT v FROM t ORDER BY k")
     }
-    #expect(rows == [[.int8(11)], [.int8(0)]], "SEED=\(seed)")
+    #expect(rows.map { TextFormat.text($0[0], as: .int8) } == ["11", "0"], "SEED=\(seed)")
   }
 
   @Test("costs no short transaction", arguments: 1...6)

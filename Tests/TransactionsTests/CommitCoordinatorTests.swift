@@ -4,8 +4,11 @@ import Transactions
 
 @Suite("The commit protocol")
 struct CommitCoordinatorTests {
-  private let (a, b, c) = (TabletID(1_001), TabletID(1_002), TabletID(1_003))
-  private let (early, late) = (HybridTime(rawValue: 10), HybridTime(rawValue: 20))
+  private let a = TabletID(1_001)
+  private let b = TabletID(1_002)
+  private let c = TabletID(1_003)
+  private let early = HybridTime(rawValue: 10)
+  private let late = HybridTime(rawValue: 20)
 
   /// `b` has most to write, so it is the anchor.
   private var two: [CommitCoordinator.Participant] {
