@@ -53,18 +53,19 @@ let package = Package(
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .target(name: "CCatalogData", exclude: ["tables"]),
     .target(name: "Coding", swiftSettings: strict),
+    .target(name: "Mutants", swiftSettings: strict),
 
     // Floor 1
     .target(name: "Values", dependencies: ["Coding", "CCatalogData"], swiftSettings: strict),
     .target(
-      name: "Runtime", dependencies: [nio, nioPosix, logging, deque, heap], swiftSettings: strict),
+      name: "Runtime", dependencies: ["Mutants", nio, nioPosix, logging, deque, heap], swiftSettings: strict),
     .target(name: "PostgresClient", dependencies: ["CLibPQ"], swiftSettings: strict),
     .target(name: "Checkers", swiftSettings: strict),
 
     // Floor 2
     .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
     .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
-    .target(name: "Raft", dependencies: ["Coding", deque], swiftSettings: strict),
+    .target(name: "Raft", dependencies: ["Mutants", "Coding", deque], swiftSettings: strict),
     .target(name: "SQLShell", dependencies: ["PostgresClient", "CEditLine"], swiftSettings: strict),
 
     // Floor 3
@@ -74,16 +75,17 @@ let package = Package(
       name: "WriteAheadLog", dependencies: ["Runtime", "Coding", "CISAL", deque, logging],
       swiftSettings: strict),
     .target(
-      name: "Transport", dependencies: ["Runtime", "Coding", "Keys", "CISAL", nio, deque, logging],
+      name: "Transport", dependencies: ["Mutants", "Runtime", "Coding", "Keys", "CISAL", nio, deque, logging],
       swiftSettings: strict),
-    .target(name: "Expressions", dependencies: ["Values", "Coding", "Batches", "COpenSSL"], swiftSettings: strict),
+    .target(
+      name: "Expressions", dependencies: ["Mutants", "Values", "Coding", "Batches", "COpenSSL"], swiftSettings: strict),
 
     // Floor 4
     .target(
       name: "Schema", dependencies: ["Coding", "Values", "Batches", "Keys", "Expressions", "PlacementRules"],
       swiftSettings: strict),
 
-    .target(name: "Executor", dependencies: ["Values", "Batches", "Expressions"], swiftSettings: strict),
+    .target(name: "Executor", dependencies: ["Mutants", "Values", "Batches", "Expressions"], swiftSettings: strict),
 
     // Floor 5
     .target(
@@ -95,7 +97,8 @@ let package = Package(
     .target(
       name: "Tablet",
       dependencies: [
-        "Coding", "Values", "Batches", "Keys", "PlacementRules", "Runtime", "Raft", "WriteAheadLog", "Storage",
+        "Mutants", "Coding", "Values", "Batches", "Keys", "PlacementRules", "Runtime", "Raft", "WriteAheadLog",
+        "Storage",
         "Expressions",
         "Schema", "MVCC", "Transport", nio, deque, logging,
       ],
@@ -114,7 +117,7 @@ let package = Package(
     .target(
       name: "Transactions",
       dependencies: [
-        "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Tablet",
+        "Mutants", "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Tablet",
         "Catalog", "Transport", nio, deque, logging,
       ],
       swiftSettings: strict),
@@ -122,7 +125,7 @@ let package = Package(
     .target(
       name: "SQL",
       dependencies: [
-        "Coding", "Values", "Batches", "Keys", "PlacementRules", "Expressions", "Executor", "Schema",
+        "Mutants", "Coding", "Values", "Batches", "Keys", "PlacementRules", "Expressions", "Executor", "Schema",
         "Runtime", "CPGQuery", deque, logging,
       ],
       swiftSettings: strict),
@@ -135,7 +138,7 @@ let package = Package(
     .target(
       name: "Node",
       dependencies: [
-        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Raft", "Schema", "Storage",
+        "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Raft", "Schema", "Storage",
         "WriteAheadLog", "Transport", "Tablet", "Catalog", "Transactions", logging,
       ],
       swiftSettings: strict),
@@ -240,7 +243,7 @@ let package = Package(
     .testTarget(name: "SQLShellTests", dependencies: ["SQLShell", "PostgresClient"], swiftSettings: tests),
     .testTarget(name: "LiveWorkloadsTests", dependencies: ["LiveWorkloads", "Checkers"], swiftSettings: tests),
     .testTarget(
-      name: "ClusterTests", dependencies: ["PostgresClient", "LiveWorkloads", "TestSupport"],
+      name: "ClusterTests", dependencies: ["Mutants", "PostgresClient", "LiveWorkloads", "TestSupport"],
       exclude: ["terminal.py", "Clients/Statements", "Isolation/Scripts"],
       swiftSettings: tests),
     .testTarget(name: "RepositoryTests", swiftSettings: tests),

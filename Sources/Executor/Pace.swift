@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 /// What keeps a query that computes for long a good neighbour.
@@ -5,7 +6,9 @@ package enum Pace {
   /// Called once for each batch: lets others run on the same thread, and ends a statement that is to stop.
   /// - Throws: 57014 if its task was cancelled.
   package static func breathe() async throws(SQLError) {
-    if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
+    if Task.isCancelled, Rule.queriesStopWhenTold.holds {
+      throw SQLError(.queryCanceled, "canceling statement due to user request")
+    }
     await Task.yield()
   }
 }

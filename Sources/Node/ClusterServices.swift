@@ -1,6 +1,7 @@
 import Catalog
 import Coding
 import Keys
+import Mutants
 import Runtime
 import Schema
 import Tablet
@@ -58,7 +59,9 @@ final class ClusterServices: Sendable {
     transport.handle(NodeService.awaitCatalog.rawValue, on: loop) { _, bytes, _ in
       let version = try AwaitCatalogRequest(decoding: bytes).version
       // Any byte says that it will not come for want of room.
-      if self.catalog.current.version < version, await self.tablets.isDiskFull { return [1] }
+      if self.catalog.current.version < version, await self.tablets.isDiskFull, Rule.schemaChangesPassFullDisks.holds {
+        return [1]
+      }
       await commits.requireCatalog(version)
       return []
     }

@@ -1,6 +1,7 @@
 import Catalog
 import Keys
 import Logging
+import Mutants
 import PlacementRules
 import Raft
 import Runtime
@@ -103,7 +104,8 @@ package final class NodeCore: Sendable {
   /// Before anything in the folder is read or written: a second process would ruin the log of the first.
   private static func lockFolder(_ path: String, files: any FileSystem) throws -> any FileLock {
     try files.createDirectory(path)
-    guard let lock = try files.lock("\(path)/lock") else {
+    guard let lock = try files.lock("\(path)/lock") ?? (Rule.locksDataFolder.holds ? nil : files.lock("\(path)/other"))
+    else {
       throw NodeStartError(
         "another process uses \(path): this node runs already", hint: "Give each node a data directory of its own.")
     }
@@ -154,7 +156,7 @@ package final class NodeCore: Sendable {
         own: { folders.progress(with: log.syncedSequence) },
         heard: {
           let most = folders.heard($0, $1)
-          return runtime.faults.holds(.refusesOlderCopies) ? most : $1
+          return Rule.refusesOlderCopies.holds ? most : $1
         },
         isOlderCopy: {
           // Written down first: nodes that come later may not know, and would let this one vote.

@@ -1,3 +1,5 @@
+import Mutants
+
 /// One replica's part in one Raft group: a value without I/O, clock or chance of its own.
 ///
 /// Inputs are method calls, answers are effects appended to the caller's buffer. `now` is the node's monotonic clock
@@ -121,7 +123,9 @@ package struct RaftGroup: Hashable, Sendable {
     _ message: Message, from sender: ReplicaID, now: UInt64, effects: inout [Effect]
   ) {
     self.now = max(self.now, now)
-    guard sender != id, message.term <= term || message.term.raw - term.raw <= Self.termStepMax else { return }
+    guard sender != id,
+      message.term <= term || message.term.raw - term.raw <= Self.termStepMax || !Rule.boundsTerms.holds
+    else { return }
     switch message.body {
     case .voteRequest(let request):
       voteRequested(request, term: message.term, by: sender, effects: &effects)

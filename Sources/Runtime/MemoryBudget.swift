@@ -1,3 +1,4 @@
+import Mutants
 import Synchronization
 
 /// Memory that may be taken for what clients and followers ask, by the node or by one session of it: rows that queries gather,
@@ -29,7 +30,7 @@ package final class MemoryBudget: Sendable {
   /// - Returns: nil, or the budget that has no room for it; then nothing is taken.
   fileprivate func take(_ count: Int) -> MemoryBudget? {
     let total = taken.wrappingAdd(count, ordering: .relaxed).newValue
-    guard total <= bytesMax else {
+    guard total <= bytesMax || !Rule.boundsMemory.holds else {
       taken.wrappingSubtract(count, ordering: .relaxed)
       return self
     }

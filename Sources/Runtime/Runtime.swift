@@ -61,31 +61,8 @@ package protocol RandomSource: Sendable {
   func next() -> UInt64
 }
 
-/// Rules that a test can have the code break, to see whether the other tests would find it (mutation testing). In production all
-/// of them hold.
-package enum Rule: String, CaseIterable, Sendable {
-  /// An operation is answered when what it got its locks from is applied (I-HOT).
-  case answersInOrder
-  /// Where an answer was lost, the router settles the request before it tells the client that it failed (I-ONCE).
-  case settlesLostRequests
-  /// A read of rows that may be committed before its time waits for the decision.
-  case readsAwaitDecisions
-  /// A snapshot is no earlier than what any client was told of, through whichever node (I-SNAPSHOT).
-  case snapshotsAskOthers
-  /// What a serializable transaction has read is still so when it commits.
-  case validatesReads
-  /// A replica that lost its data takes no part in its group before it is rebuilt.
-  case rebuildsLostReplicas
-  /// A node whose folder was set back to an older copy does not go on with it.
-  case refusesOlderCopies
-  /// What ends a waiting statement takes back nothing of one that was answered.
-  case keepsAnsweredStatements
-}
-
 /// Named points where tests disturb the code and where code tells tests what happened.
 package protocol FaultPoints: Sendable {
-  /// Whether a rule holds: always in production.
-  func holds(_ rule: Rule) -> Bool
   /// Whether to disturb here; always false in production.
   func perturb(_ name: StaticString) -> Bool
   /// Says that something rare happened; counted in tests, nothing in production.
@@ -97,7 +74,6 @@ package protocol FaultPoints: Sendable {
 }
 
 extension FaultPoints {
-  package func holds(_ rule: Rule) -> Bool { true }
   package func probeCount(_ name: String) -> UInt64 { probeCounts.first { $0.name == name }?.count ?? 0 }
   package var probeCounts: [(name: String, count: UInt64)] { [] }
 }

@@ -19,8 +19,6 @@ package struct SimulationRun {
     package var faults: FaultPlan?
     /// The families that faults are drawn from; nil for those that the seed draws.
     package var families: [FaultPlan.Family]?
-    /// A rule that the nodes break, to see whether the checks find it.
-    package var brokenRule: Rule?
     /// What nodes log, to standard error; nothing at `critical`.
     package var logLevel = Logger.Level.critical
 
@@ -63,13 +61,12 @@ package struct SimulationRun {
       drawn.families += [.join, .nodeLoss]
     }
     var chance = SeededRandom(seed: seed ^ 0x7370_6c69_74)
-    if settings.families == nil, settings.brokenRule == nil, chance.oneIn(2) { drawn.families.append(.split) }
-    if settings.families == nil, settings.brokenRule == nil, chance.oneIn(2) {
+    if settings.families == nil, chance.oneIn(2) { drawn.families.append(.split) }
+    if settings.families == nil, chance.oneIn(2) {
       drawn.families += [.handOver, .handOver]
     }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
-    world.brokenRule = settings.brokenRule
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
     let forgetsSoon = random.oneIn(3)
     cluster.tuneTablets = { tablets in

@@ -18,14 +18,7 @@ package enum VersionedKey {
 
   /// Appends time and write id to a document key that is already in `key`.
   package static func appendSuffix(time: HybridTime, writeID: UInt32, to key: inout [UInt8]) {
-    let invertedTime = ~time.rawValue
-    for shift in stride(from: UInt64(56), through: 0, by: -8) {
-      key.append(UInt8(truncatingIfNeeded: invertedTime >> shift))
-    }
-    let invertedID = ~writeID
-    for shift in stride(from: UInt32(24), through: 0, by: -8) {
-      key.append(UInt8(truncatingIfNeeded: invertedID >> shift))
-    }
+    unsafe withUnsafeBytes(of: ((~time.rawValue).bigEndian, (~writeID).bigEndian)) { unsafe key.append(contentsOf: $0) }
   }
 
   /// The parts of a version's key; `nil` if it is too short to be one.

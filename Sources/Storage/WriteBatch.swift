@@ -61,8 +61,10 @@ package struct WriteBatch: Sendable {
 
   /// Makes room for changes that will come.
   package mutating func reserve(count: Int, byteCount: Int) {
-    changes.reserveCapacity(changes.count + count)
-    bytes.reserveCapacity(bytes.count + byteCount)
+    // Later calls leave it to the arrays, which double: exact sizes would copy the batch each time.
+    guard isEmpty else { return }
+    changes.reserveCapacity(count)
+    bytes.reserveCapacity(byteCount)
   }
 
   /// Removes the key, if it is there. Versions in `regular` are never deleted, only superseded (see the module's page).

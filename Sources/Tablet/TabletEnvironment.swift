@@ -149,9 +149,9 @@ package struct TabletSettings: Sendable {
   package var resolvedIntentBytesMax = 1 << 20
   /// Batches that a replica writes to its store in one turn: a follower that was away may have very much to apply.
   package var appliedBatchesMax = 32
-  /// How long a resolution that nobody waits for may wait for other records to go with, in nanoseconds. Long enough for a
-  /// tablet with a hundred transactions a second, and hardly longer than a resolution's round takes anyway.
-  package var resolutionDelayNanoseconds: UInt64 = 10_000_000
+  /// How long work that no request waits for may wait for more of its kind, in nanoseconds: resolutions, appends for spare
+  /// followers, and a follower's writes to its store.
+  package var delayNanoseconds: UInt64 = 10_000_000
   /// A transaction whose gateway was not heard of for so long is given up, in nanoseconds.
   package var transactionExpiryNanoseconds: UInt64 = 4_000_000_000
   /// The same where the connection to the gateway's node broke, counted from then; longer than its heartbeats are apart.

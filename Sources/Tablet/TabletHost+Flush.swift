@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Runtime
 import Storage
 import WriteAheadLog
@@ -54,7 +55,8 @@ extension TabletHost {
     switch result {
     case .success:
       let settings = environment.settings
-      let tailBytesMax = min(settings.logTailBytes, settings.logTailsBytesMax / max(1, replicas.count))
+      let share = Rule.boundsLogTails.holds ? settings.logTailsBytesMax / max(1, replicas.count) : .max
+      let tailBytesMax = min(settings.logTailBytes, share)
       replica.flushed(through: mark, tailBytesMax: environment.runtime.memory.isShort ? 0 : tailBytesMax)
     case .failure(let error) where Self.isOutOfSpace(error):
       replica.isFlushing = false

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Logging
+import Mutants
 import Raft
 import Runtime
 import Schema
@@ -26,7 +27,7 @@ extension TabletHost {
     guard replicas[descriptor.id] == nil, rebuilds[descriptor.id] == nil, !opening.contains(descriptor.id), !isStopped
     else { return }
     guard let own = descriptor.replicas.first(where: { $0.node == environment.node }) else { return }
-    if recovered?.isDamaged ?? (mayBeLost && environment.runtime.faults.holds(.rebuildsLostReplicas)) {
+    if recovered?.isDamaged ?? (mayBeLost && Rule.rebuildsLostReplicas.holds) {
       return try beginRebuild(of: descriptor, own: own, observer: observer, because: "the log lost records of it")
     }
     let directory = directory(of: descriptor.id)
@@ -98,7 +99,7 @@ extension TabletHost {
       let meta = try store.get(.regular, TabletMeta.key).map { try TabletMeta(decoding: $0) }
       let (restored, goesOn) = try restoredState(
         of: descriptor, own: own, learners: learners, recovered: recovered, meta: meta)
-      if !goesOn {
+      if !goesOn, Rule.finishesCheckpoints.holds {
         // A checkpoint became the store, and the log did not hear of it before the power went.
         await environment.log.append(Self.marks(of: restored.snapshot, in: descriptor.id, isInLog: false))
       }
@@ -278,7 +279,7 @@ struct StoreDamage: Error, CustomStringConvertible {
   /// Whether the replica has to be rebuilt from its peers. Other errors, as of a full disk, say nothing about the data.
   static func isShown(by error: any Error) -> Bool {
     switch error {
-    case is StoreDamage, StorageError.corrupt, StorageError.missing: true
+    case is StoreDamage, StorageError.corrupt, StorageError.missing: Rule.rebuildsDamagedStores.holds
     default: false
     }
   }

@@ -71,11 +71,11 @@ package actor TabletHost {
     readers = (0..<2).map { environment.runtime.blocking.makeWorker(named: "read-\(name)-\($0)") }
     let loop = environment.loop
     let relay = HostRelay()
-    let delay = environment.settings.resolutionDelayNanoseconds
+    let delay = environment.settings.delayNanoseconds
     turns = TurnQueue {
       loop.execute { relay.host?.assumeIsolated { $0.endTurn() } }
     } later: {
-      loop.schedule(after: delay) { relay.host?.assumeIsolated { $0.endDelay() } }
+      loop.schedule(after: delay) { relay.host?.assumeIsolated { $0.turns.endDelay() } }
     }
     relay.host = self
   }
@@ -167,12 +167,6 @@ package actor TabletHost {
       case .fork(let replica): fork(replica)
       }
     }
-  }
-
-  /// What was postponed has waited for long enough.
-  private func endDelay() {
-    if isStopped { return }
-    for replica in turns.takeForLater() where !replica.isRemoved { replica.leader?.proposePostponed() }
   }
 
   /// Raft messages arrived from another node.

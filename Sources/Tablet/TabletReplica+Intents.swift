@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Mutants
 import Schema
 import Storage
 
@@ -20,7 +21,7 @@ extension TabletReplica {
     of selection: KeySelection, at time: HybridTime, exceptThrough known: HybridTime = .zero,
     exceptAfter later: HybridTime = .max, except own: TransactionID?
   ) -> TransactionID? {
-    guard environment.runtime.faults.holds(.readsAwaitDecisions) else { return nil }
+    guard Rule.readsAwaitDecisions.holds else { return nil }
     return ledger.blocker(
       of: selection, at: time, except: own,
       passes: { id in commitTime(of: id).map { $0 <= known || $0 > later } ?? false },

@@ -29,13 +29,16 @@ extension TabletReplica {
   /// Proposes what waits and carries out every effect, in order, until there is none left.
   func runTurn(into output: inout TurnOutput) {
     if isRemoved { return }
-    if isBehind, unwritten == nil { applyCommitted() }
+    if isBehind || isDue, unwritten == nil { applyCommitted() }
+    if isDue { leader?.queuePostponed() }
     if let leader {
       leader.evaluateNextSlices()
       leader.continueSplit()
       leader.proposeQueued()
       leader.continueHandOver()
+      if isDue || leader.handOver != nil { post(leader.spares.release(), into: &output) }
     }
+    isDue = false
     var hasRecords = false
     var hardState: HardState?
     while !effects.isEmpty {
@@ -60,11 +63,15 @@ extension TabletReplica {
                 entries.map { LogEntry(index: $0.index.raw, term: $0.position.term.raw, payload: $0.encoded()) }))
           }
         case .send(let to, let message):
-          output.messages[to.node, default: []].append(
-            TurnOutput.Envelope(tablet: id, from: replica, to: to, message: message))
+          if let leader, id != .catalog, leader.handOver == nil, leader.spares.hold(message, to: to) {
+            turns.markLater(self)
+          } else {
+            post((leader?.spares.release(to: to) ?? []) + [(to, message)], into: &output)
+          }
         case .committed(let through):
           announced = max(announced, through)
-          applyCommitted()
+          // No request waits for a follower's store, and many entries in one batch cost it less.
+          if leader != nil || id == .catalog { applyCommitted() } else { turns.markLater(self) }
           // A catalog change waits for every node to have it.
           if id == .catalog { raft.announceCommit(effects: &effects) }
         case .becameLeader(let term):
@@ -92,6 +99,13 @@ extension TabletReplica {
     }
     leader?.serveWaitingReads()
     catchUps.applied(through: raft.appliedIndex)
+  }
+
+  private func post(_ messages: [(to: ReplicaID, message: Message)], into output: inout TurnOutput) {
+    for (to, message) in messages {
+      output.messages[to.node, default: []].append(
+        TurnOutput.Envelope(tablet: id, from: replica, to: to, message: message))
+    }
   }
 
   /// The log says that everything up to `position` is durable here.

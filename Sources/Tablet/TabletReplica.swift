@@ -35,6 +35,9 @@ package final class TabletReplica {
   var isRemoved = false
   /// Whether it is in the turn queue.
   var isMarked = false
+  /// Whether it waits for the end of a delay, and whether that has come (`TurnQueue.markLater`).
+  var isDelayed = false
+  var isDue = false
 
   var appliedTime: HybridTime
   var retries: RetryTable
@@ -165,11 +168,25 @@ package final class TabletReplica {
   }
 
   package func receive(_ message: Message, from sender: ReplicaID) {
+    switch message.body {
+    case .appendReply(let reply): leader?.spares.acknowledged(reply.match, by: sender, in: raft.configuration)
+    case .append(let append) where isOutOfReach(append.horizon): return
+    case .heartbeat(let heartbeat) where isOutOfReach(heartbeat.horizon): return
+    case .voteReply(let reply) where isOutOfReach(reply.horizon): return
+    default: break
+    }
     raft.receive(message, from: sender, now: now, effects: &effects)
     turns.mark(self)
   }
 
+  /// No leader writes below a horizon, so one that is a year ahead would close the tablet for good.
+  private func isOutOfReach(_ horizon: UInt64) -> Bool {
+    horizon > raft.knownHorizon
+      && HybridTime(rawValue: horizon).microseconds > environment.clock.latest().microseconds + 365 * 86_400_000_000
+  }
+
   package func tick() {
+    leader?.spares.raceAgain()
     let time = now
     if raft.role == .leader, ticksUnused < environment.settings.horizonIdleTicks {
       ticksUnused += 1

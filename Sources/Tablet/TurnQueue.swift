@@ -39,7 +39,7 @@ package final class TurnQueue {
 
   /// - Parameters:
   ///   - schedule: has `runTurn` called at the end of the turn.
-  ///   - scheduleLater: has `takeForLater` called a while later.
+  ///   - scheduleLater: has `endDelay` called a while later.
   package init(schedule: @escaping () -> Void, later scheduleLater: @escaping () -> Void) {
     self.schedule = schedule
     self.scheduleLater = scheduleLater
@@ -54,13 +54,19 @@ package final class TurnQueue {
 
   /// The replica has something to do that can wait for a while.
   func markLater(_ replica: TabletReplica) {
+    if replica.isDelayed { return }
+    replica.isDelayed = true
     if markedForLater.isEmpty { scheduleLater() }
     markedForLater.append(replica)
   }
 
-  func takeForLater() -> [TabletReplica] {
-    defer { markedForLater.removeAll(keepingCapacity: true) }
-    return markedForLater
+  /// What could wait has waited for long enough.
+  package func endDelay() {
+    for replica in markedForLater {
+      (replica.isDelayed, replica.isDue) = (false, true)
+      mark(replica)
+    }
+    markedForLater.removeAll(keepingCapacity: true)
   }
 
   func add(_ effect: ReplicaEffect) {

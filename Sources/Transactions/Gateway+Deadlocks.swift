@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Mutants
 import Schema
 import Tablet
 import Values
@@ -157,7 +158,7 @@ extension GatewayTransaction {
   func waits(for report: WaitReport) -> Bool {
     let now = router.now
     return state.withLock { state in
-      guard state.running.contains(report.statement) else { return false }
+      guard state.running.contains(report.statement) || !Rule.keepsAnsweredStatements.holds else { return false }
       var blockers = Set(report.blockers)
       var since = now
       // A statement may wait in several tablets at once; each says its own.

@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Synchronization
 import Tablet
 import Values
@@ -8,17 +9,17 @@ extension Gateway {
   /// A time at or after every commit that any client was told of before this call, through whichever node.
   /// - Throws: 57P03 where this node hears from no other, 57014 where the task was cancelled.
   func snapshotTime() async throws(SQLError) -> HybridTime {
-    guard router.runtime.faults.holds(.snapshotsAskOthers) else { return clock.now() }
+    guard Rule.snapshotsAskOthers.holds else { return clock.now() }
     let catalog = catalog
     let others = catalog.nodes.keys.filter { $0 != router.node }.sorted()
     // What is committed is known to a majority of its tablet's voters. So many nodes cannot be such a majority, nor one of a
     // voter less, which a move may have taken away.
-    let silentMax = max(0, catalog.fewestVoters - 1) / 2
+    let silentMax = Rule.snapshotsNeedNoDeadNode.holds ? max(0, catalog.fewestVoters - 1) / 2 : 0
     let giveUp = router.now + Self.catalogPatience
     while others.count > silentMax {
       let answers = await hear(from: others, atLeast: others.count - silentMax)
       if answers == others.count - silentMax { break }
-      if answers > 0 {
+      if answers > 0, Rule.snapshotsNeedNoDeadNode.holds {
         // This clock is near to that of another node, so it is no further behind than the limit.
         router.runtime.faults.probe("a snapshot waits for the clocks of nodes that are silent")
         let latest = clock.latest().adding(microseconds: clock.maxSkewMicroseconds)

@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Mutants
 import Schema
 import Tablet
 import Values
@@ -35,6 +36,7 @@ extension Gateway {
   private func awaitUsers(
     _ question: TableUsersRequest, for transaction: GatewayTransaction, deadline: Deadline?
   ) async throws(SQLError) {
+    guard Rule.schemaChangesWait.holds else { return }
     var question = question
     question.claimant = transaction.id
     var first = await users(question)

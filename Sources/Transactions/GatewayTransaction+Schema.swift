@@ -1,5 +1,6 @@
 import Catalog
 import Keys
+import Mutants
 import Schema
 import Tablet
 import Values
@@ -26,7 +27,7 @@ extension GatewayTransaction {
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the
   /// transaction has to be as if it ran when it commits, nor where there are none.
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
-    if state.changesSchema { return nil }
+    if state.changesSchema || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
     return (options.readTime ?? (isFixed ? state.snapshot : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }

@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -24,7 +25,7 @@ extension GatewayTransaction {
   }
 
   package func fixSnapshot() async throws(SQLError) {
-    if options.isolation > .readCommitted { try await takeSnapshot() }
+    if options.isolation > .readCommitted, Rule.firstQueryFixesSnapshot.holds { try await takeSnapshot() }
   }
 
   func hasRead(at time: HybridTime) { state.withLock { $0.lastRead = time } }

@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Schema
 import Tablet
 import Values
@@ -8,7 +9,7 @@ extension GatewayTransaction {
   /// Makes the running statements fail with this error: their requests stop to wait, and what they wrote is taken back.
   /// Does nothing when none runs, so an answered statement stays.
   func interrupt(_ error: SQLError) {
-    let keepsAnswered = router.runtime.faults.holds(.keepsAnsweredStatements)
+    let keepsAnswered = Rule.keepsAnsweredStatements.holds
     let running = state.withLock { state -> (first: UInt32, last: UInt32, tablets: [Participant])? in
       guard let first = state.running.min() ?? (keepsAnswered ? nil : state.statement) else { return nil }
       state.interruption = state.interruption ?? error

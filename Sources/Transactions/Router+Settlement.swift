@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Runtime
 import Schema
 import Tablet
@@ -29,7 +30,7 @@ extension Router {
       result = .failure(error)
     }
     if case .success(.done) = result { return try result.get() }
-    guard mayHaveRun, runtime.faults.holds(.settlesLostRequests) else { return try result.get() }
+    guard mayHaveRun, Rule.settlesLostRequests.holds else { return try result.get() }
     let patience = if case .success = result { Self.patience } else { Self.briefPatience }
     // In a task of its own: the statement's may be cancelled.
     return try await Task(executorPreference: loop) { () -> Result<TabletAnswer<Value>, SQLError> in

@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Mutants
 
 /// The protocol versions of this build. A node speaks a range, so that a cluster can be upgraded node by node.
 enum ProtocolVersion {
@@ -75,6 +76,7 @@ package struct Introduction: Hashable, Sendable {
     }
     if identity.cluster != own.cluster {
       return "cluster \(identity.cluster) is not this cluster"
+        + (Rule.keepsClusterIDSecret.holds ? "" : ", \(own.cluster)")
     }
     if recipient != own.node { return "the message is for \(recipient), and this is \(own.node)" }
     if identity.node == own.node { return "both sides say that they are \(own.node)" }

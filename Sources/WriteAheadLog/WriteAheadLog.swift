@@ -299,7 +299,10 @@ package final class WriteAheadLog: Sendable {
   /// Makes room in the file for a frame and more to come. Where there is none, the frame is written all the same, or not.
   private func reserve(_ byteCount: Int, _ writer: inout Writer) {
     let end = writer.byteCount + byteCount
-    guard settings.reserveBytes > 0, end > writer.reservedThrough, queue.withLock({ $0.limit == nil }) else { return }
+    // The zeros for a large frame take longer than the sync saves.
+    guard byteCount < 32 << 10, settings.reserveBytes > 0, end > writer.reservedThrough,
+      queue.withLock({ $0.limit == nil })
+    else { return }
     writer.reservedThrough = end + settings.reserveBytes
     try? writer.file.reserve(byteCount + settings.reserveBytes)
   }

@@ -61,7 +61,7 @@ extension ClusterTests {
     #expect(try PostgresConnection(cluster.targets[0]).execute("SELECT 1").rows == [["1"]])
   }
 
-  private func scratchCluster(_ name: String, _ port: Int) throws -> LocalCluster {
+  func scratchCluster(_ name: String, _ port: Int) throws -> LocalCluster {
     var cluster = try SharedCluster.scratch(name, sqlPort: port + Int(getpid()) % 900)
     while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
     return cluster

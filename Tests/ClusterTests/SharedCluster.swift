@@ -51,23 +51,13 @@ enum SharedCluster {
 private enum AtExit {
   private static let cluster = Mutex<LocalCluster?>(nil)
 
-  /// A node reports an event loop from 200 ms on. Here three nodes, their clients and a PostgreSQL share a machine that may be slow.
-  private static let failureMilliseconds = 500
-
-  private static func milliseconds(computedIn line: String) -> Int {
-    guard let value = line.split(separator: "computed_ms=").dropFirst().first else { return .max }
-    return Int(value.prefix { $0.isNumber }) ?? .max
-  }
-
   static func destroy(_ started: LocalCluster) {
     cluster.withLock { $0 = started }
     atexit {
       AtExit.cluster.withLock { cluster in
         // SIGKILL first: the scripts need a program that could be gone.
         cluster?.killAll()
-        let busyLoops = (cluster?.busyLoops() ?? []).filter {
-          AtExit.milliseconds(computedIn: $0) >= AtExit.failureMilliseconds
-        }
+        let busyLoops = cluster?.busyLoops() ?? []
         _ = try? cluster?.destroy()
         if let directory = cluster?.directory { try? FileManager.default.removeItem(at: directory) }
         if busyLoops.isEmpty { return }

@@ -17,6 +17,8 @@ final class ReplicaGroup {
   private(set) var replicas: [TabletReplica] = []
   /// Messages for which this is true are lost.
   var loses: (TurnOutput.Envelope) -> Bool = { _ in false }
+  /// Whether what replicas put off is due at once.
+  var endsDelays = true
   let clock: HybridClock
   private let world = SimulatedWorld(seed: 1)
   private let turns = TurnQueue(schedule: {}, later: {})
@@ -80,7 +82,8 @@ final class ReplicaGroup {
 
   private func runTurns() {
     // An append that is durable gives a replica another turn.
-    for _ in 0..<3 {
+    for _ in 0..<4 {
+      if endsDelays { turns.endDelay() }
       let output = turns.runTurn()
       for case .answer(let token, let answer) in output.effects {
         precondition(answers.updateValue(answer, forKey: token) == nil, "\(token) is answered twice")

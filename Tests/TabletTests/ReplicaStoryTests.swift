@@ -1,7 +1,9 @@
 import Keys
 import Raft
+import Schema
 import Tablet
 import Testing
+import Values
 
 /// One rule of a replica in each story: requests in, answers out.
 @Suite("A replica")
@@ -21,6 +23,43 @@ struct ReplicaStoryTests {
     #expect(group[write] == "waits")
     #expect(group.result(write) == "1")
     #expect(group[try group.increase(1, at: 1)] == "notLeader")
+  }
+
+  @Test("sends an entry at once to the quickest majority, and to the other follower when the delay ends")
+  func spareFollower() throws {
+    group.endsDelays = false
+    var receivers: [UInt64] = []
+    group.loses = {
+      if case .append = $0.message.body { receivers.append($0.to.raw) }
+      return false
+    }
+    #expect(group.result(try group.increase(1)) == "1")
+    #expect(receivers == [2])
+    group.loses = { $0.to.raw == 2 }
+    let write = try group.increase(1)
+    #expect(group.result(write) == "waits")
+    group.endsDelays = true
+    #expect(group.result(write) == "2")
+    group.endsDelays = false
+    #expect(group.result(try group.increase(1)) == "3")
+  }
+
+  @Test("locks the rows of a large insert, though it takes one lock for their range")
+  func rangeLock() throws {
+    let load = group.write(.insert(rows: (5..<200).map { [.int8($0 * 2), .int8(7)] }, onConflict: .fail))
+    let taken = group.write(.insert(rows: [[.int8(50), .int8(0)]], onConflict: .fail), in: a)
+    #expect(group[group.write(.insert(rows: [[.int8(51), .int8(0)]], onConflict: .fail), in: b)] == "0")
+    #expect([group.result(load), group[taken]] == ["7", "23505"])
+    let next = group.write(.insert(rows: (5..<200).map { [.int8($0 * 2 + 1), .int8(7)] }, onConflict: .fail))
+    #expect(group.result(next) == "waits")
+  }
+
+  @Test("refuses a commit time that is before the prepare, or far ahead of every clock")
+  func impossibleTimes() throws {
+    _ = try group.increase(1, in: a)
+    #expect(group.result(group.step(.prepare(anchor: TabletID(2_000), lastKept: 1), of: a)) == "done")
+    #expect(group.result(group.step(.resolve(commitTime: .zero), of: a)) == "XX000")
+    #expect(group.result(group.step(.resolve(commitTime: .max), of: a)) == "XX000")
   }
 
   @Test("runs a request once, however often and of whichever leader it is asked")

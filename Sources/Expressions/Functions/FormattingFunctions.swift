@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 // `to_char` and its opposites (PostgreSQL manual, 9.8).
@@ -8,7 +9,8 @@ extension FunctionCatalog.Tables {
       (a, b) throws(SQLError) -> Datum in
       let template = try NumberTemplate(try b.string())
       return switch a {
-      case .float4(let value): .text(try template.format(Double(value), digitsMax: 6))
+      case .float4(let value):
+        .text(try template.format(Double(value), digitsMax: Rule.floatsKeepTheirPrecision.holds ? 6 : 15))
       case .float8(let value): .text(try template.format(value, digitsMax: 15))
       case .int4(let value) where template.isScientific: .text(try template.format(Double(value), digitsMax: 15))
       case .numeric(let value): .text(try template.format(value))

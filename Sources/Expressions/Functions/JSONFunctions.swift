@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 extension FunctionCatalog.Tables {
@@ -116,7 +117,7 @@ func canonical(_ value: JSONValue) throws(SQLError) -> Datum { .jsonb(try JSONB.
 
 /// The part of a value that a name or a place leads to. `json` keeps it as it is written.
 private func member(of value: Datum, _ key: Datum) throws(SQLError) -> Datum? {
-  if case .json(let text) = value {
+  if case .json(let text) = value, Rule.jsonStaysAsWritten.holds {
     let step: JSONText.Step = if case .text(let name) = key { .name(name) } else { .index(try key.int4()) }
     return try JSONText.part(of: text, at: step).map { .json($0) }
   }

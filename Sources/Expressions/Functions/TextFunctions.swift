@@ -1,7 +1,8 @@
+import Mutants
 import Values
 
 /// Bytes that a function's text or bytea result may have. PostgreSQL allows a gigabyte; a tablet serves many.
-let resultBytesMax = 64 << 20
+let resultBytesMax = Rule.boundsValues.holds ? 64 << 20 : 1 << 30
 
 extension SQLError {
   static let resultTooLarge = SQLError(.programLimitExceeded, "requested length too large")

@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 /// A regular expression as read: PostgreSQL's "advanced" syntax (manual, 9.7.3) without lookaround.
@@ -43,7 +44,7 @@ struct ScalarSet: Sendable {
     let properties = scalar.properties
     switch set {
     case .alpha: return properties.isAlphabetic || !scalar.isASCII && properties.numericType == .decimal
-    case .digit: return ("0"..."9").contains(scalar)
+    case .digit: return ("0"..."9").contains(scalar) || !Rule.digitsAreASCII.holds && properties.numericType == .decimal
     case .alnum: return properties.isAlphabetic || properties.numericType == .decimal
     case .upper: return properties.isUppercase
     case .lower: return properties.isLowercase

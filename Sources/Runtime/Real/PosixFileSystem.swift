@@ -197,7 +197,8 @@ private final class PosixAppendFile: AppendFile {
     let path = path
     try state.withLock { (state) throws(FileError) in
       guard state.file != nil else { throw FileError(errno: EBADF, operation: "pwrite", path: path) }
-      let zeros = [UInt8](repeating: 0, count: min(byteCount, 256 << 10))
+      // Page by page: larger writes get larger folios in the page cache, and each sync would go over a whole one.
+      let zeros = [UInt8](repeating: 0, count: min(byteCount, 4 << 10))
       var offset = state.size
       let end = state.size + UInt64(byteCount)
       while offset < end {

@@ -69,12 +69,12 @@ private final class WorkQueue: @unchecked Sendable {
   /// - Returns: false, and the work is dropped, after `close`.
   func add(_ item: @escaping @Sendable () -> Void) -> Bool {
     check(pthread_mutex_lock(mutex))
-    defer { check(pthread_mutex_unlock(mutex)) }
-    if isClosed { return false }
-    work.append(item)
-    // The thread sleeps only on an empty queue.
-    if work.count == 1 { check(pthread_cond_signal(arrival)) }
-    return true
+    let (isOpen, wasEmpty) = (!isClosed, work.isEmpty)
+    if isOpen { work.append(item) }
+    check(pthread_mutex_unlock(mutex))
+    // The thread sleeps only on an empty queue. Woken under the lock, it would go to sleep again for that.
+    if isOpen, wasEmpty { check(pthread_cond_signal(arrival)) }
+    return isOpen
   }
 
   /// Waits for work and takes all of it; nil when the queue is closed and empty.

@@ -8,15 +8,11 @@ package final class SimulatedFaultPoints: FaultPoints, @unchecked Sendable {
   private var thresholds: [String: UInt64] = [:]
   private var counts: [String: UInt64] = [:]
   package var isOn = false
-  /// The rule that does not hold in this world.
-  package var broken: Rule?
 
   init(seed: UInt64) {
     self.seed = seed
     random = SeededRandom(seed: SeededRandom.mix(seed ^ 0x70_6572_7475_7262))
   }
-
-  package func holds(_ rule: Rule) -> Bool { rule != broken }
 
   package func perturb(_ name: StaticString) -> Bool {
     guard isOn || !thresholds.isEmpty else { return false }

@@ -49,7 +49,6 @@ package final class SimulatedWorld: @unchecked Sendable {
     random = SeededRandom(seed: seed)
     faults = SimulatedFaultPoints(seed: seed)
     faults.isOn = settings.perturbs
-    faults.broken = settings.brokenRule
   }
 
   // MARK: Running
@@ -232,8 +231,6 @@ extension SimulatedWorld {
     package var wallOffsetMaxMicroseconds: UInt64 = 2_000
     /// Whether named fault points fire.
     package var perturbs = false
-    /// A rule that the code breaks, to see whether a test finds it.
-    package var brokenRule: Rule?
     package var network = SimulatedNetwork.Settings()
     package var disk = SimulatedDisk.Settings()
 

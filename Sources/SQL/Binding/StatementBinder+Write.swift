@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -143,7 +144,7 @@ extension StatementBinder {
       place < syntax.columns.count
         ? table.columns[target].type.part(at: syntax.columns[place].subscripts) : table.columns[target].type
     }
-    let plan = try bindSelect(select, literals: literals)
+    let plan = try bindSelect(select, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
     try checkCount(plan.visibleCount, select.items.last?.location, targets, syntax)
     var sources = defaults(of: table)
     var binder = self.binder(clause: "INSERT")

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -181,7 +182,8 @@ struct StatementBinder {
                 qualifier: scope.isNamed ? scope.name : nil, name: column.name, relation: column.tableOID,
                 attribute: column.attributeNumber))
           }
-          let value = ExpressionSyntax.starColumn(scope: source, position: position, name: column.name, at: at)
+          let value = ExpressionSyntax.starColumn(
+            scope: source, position: Rule.starsGoByPosition.holds ? position : 0, name: column.name, at: at)
           expanded.append(TargetSyntax(name: column.name, value: value, location: at))
         }
       }

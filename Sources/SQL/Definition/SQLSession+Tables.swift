@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -111,7 +112,7 @@ extension SQLSession {
       }
     }
     try await changes.change(.truncate(tables))
-    guard restartsIdentity else { return }
+    guard restartsIdentity, Rule.restartsIdentity.holds else { return }
     for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
       try await changes.change(.restartSequence(sequence.id, next: sequence.sequence?.start ?? 1))
     }

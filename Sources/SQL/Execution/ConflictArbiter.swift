@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -66,7 +67,9 @@ struct ArbiterKeys {
   }
 
   private func key(of row: Row, in index: Unique) throws(SQLError) -> [UInt8]? {
-    guard let entry = try index.entries.entry(for: row), case .bytes(let tie) = entry[index.tie], tie.isEmpty else {
+    guard let entry = try index.entries.entry(for: row), case .bytes(let tie) = entry[index.tie],
+      tie.isEmpty || !Rule.nullsNeverConflict.holds
+    else {
       return nil
     }
     return try index.relation.documentKey(for: entry)

@@ -1,4 +1,5 @@
 import Expressions
+import Mutants
 import Schema
 import Values
 
@@ -60,6 +61,7 @@ struct ConflictResolution {
       inserted.append((position, row))
       return
     }
+    if !Rule.skippedRowsTakeNoKeys.holds { for key in own { owners[key] = met } }
     guard let update else { return }
     guard let old = stored[met] else { throw Self.secondUpdate }
     let both = old + row + values

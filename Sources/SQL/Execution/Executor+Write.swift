@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -218,7 +219,7 @@ struct RowMaker {
     let descriptor = table.columns[column]
     let values = try await executor.dataPlane.nextValues(of: sequence, count: missing.count)
     guard values.count == missing.count else { throw SQLError(.internalError, "too few sequence values") }
-    if let last = values.last { executor.sequenceValues.took(last, of: sequence) }
+    if let last = values.last, Rule.defaultsSetLastValue.holds { executor.sequenceValues.took(last, of: sequence) }
     for (index, value) in zip(missing, values) {
       guard let datum = Datum.int8(value).exactly(as: descriptor.type) else {
         throw SQLError(.numericValueOutOfRange, "\(TypeCatalog.format(descriptor.type)) out of range")

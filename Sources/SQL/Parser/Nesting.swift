@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 /// Bounds how deep the C parser's tree can get, before it builds it.
@@ -8,7 +9,7 @@ import Values
 /// operand; commas, AND, OR and the branches of CASE begin anew, as the grammar flattens those.
 struct Nesting {
   /// Levels of brackets and chained operators together.
-  static let tokenDepthMax = 1_000
+  static let tokenDepthMax = Rule.chainsMayBeLong.holds ? 1_000 : 250
   /// Levels of the typed tree, which our own recursion walks. A thread of 8 MiB has room for some 2,500 (measured).
   static let treeDepthMax = 1_000
   /// What a query inside of another counts for: binding and planning it takes more of the stack.

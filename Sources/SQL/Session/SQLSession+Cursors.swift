@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 // Cursors: portals that SQL makes and reads. They end with their transaction unless they are held, and go forward only unless they are
@@ -107,7 +108,7 @@ extension SQLSession {
   }
 
   func keepOpenRows(writing: Bool) async throws(SQLError) {
-    guard let data = transaction?.data, !portals.isEmpty else { return }
+    guard let data = transaction?.data, !portals.isEmpty, Rule.cursorsAreSnapshots.holds else { return }
     let memoryMax = limits.execution.memoryBytesMax
     var size = 0
     for (name, portal) in portals.sorted(by: { $0.value.number < $1.value.number }) {

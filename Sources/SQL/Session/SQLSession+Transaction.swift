@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Schema
 import Values
 
@@ -243,6 +244,7 @@ extension SQLSession {
       try requireBlock("SAVEPOINT")
       try requireRoom(for: "The savepoint", SessionTransaction.bytesPerSavepoint)
       // The data plane's transaction begins with a query: until then its level can still be chosen.
+      if !Rule.levelIsChosenLate.holds { _ = try beginData() }
       let savepoint = SessionTransaction.Savepoint(
         name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount, settings: settings,
         portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),

@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 /// A session's settings: what `SET`, `SHOW`, `RESET` and `set_config` see, and what execution needs of it ready to use.
@@ -96,7 +97,7 @@ struct Settings: Sendable {
 
   private func requireRoom(for value: String, as key: String) throws(SQLError) {
     let others = bytes - (values[key].map { key.utf8.count + $0.utf8.count } ?? 0)
-    guard others + key.utf8.count + value.utf8.count > Self.bytesMax else { return }
+    guard others + key.utf8.count + value.utf8.count > Self.bytesMax, Rule.boundsSettings.holds else { return }
     throw SQLError(
       .configurationLimitExceeded, "the settings of this session take more than \(Self.bytesMax >> 10) kB",
       hint: "RESET those that are not needed any more, or keep large values in a table.")
@@ -318,13 +319,13 @@ struct Settings: Sendable {
       guard case .interval(let offset) = parsed, offset.months == 0, offset.days == 0 else { return nil }
       return timeZone(secondsEast: Double(offset.microseconds) / 1e6)
     }
-    if let hours = Double(text) { return timeZone(secondsEast: hours * 3600) }
+    if let hours = Double(text) { return timeZone(secondsEast: hours * (Rule.zoneHoursCountEast.holds ? 3600 : -3600)) }
     return TimeZoneRule(named: text)
   }
 
   /// Nil for a week or more, and for what is no number.
   private static func timeZone(secondsEast: Double) -> TimeZoneRule? {
-    guard secondsEast.magnitude < 168 * 3600 else { return nil }
+    guard secondsEast.magnitude < 168 * 3600 || !Rule.checksZoneOffsets.holds else { return nil }
     return TimeZoneRule(secondsEast: Int(secondsEast))
   }
 

@@ -24,6 +24,8 @@ import CRocksDB
   nonisolated(unsafe) private let environment: OpaquePointer
   private let settings: Settings
   package let rows: RowCache
+  /// The size of a memtable's bloom filter, as a share of the write buffer.
+  private static let memtableFilterShare = 1.0 / 256
 
   package init(_ settings: Settings = Settings()) {
     self.settings = settings
@@ -55,7 +57,8 @@ import CRocksDB
     let isNew = !StoreDirectory(directory).hasStore
     if isNew { try StoreDirectory(directory).requireRoom(bytes: settings.freeBytesMin) }
     let store = try RocksDBStore(
-      unsafe RocksDBHandle(open: directory, options: native), retention: retention, rows: rows.part())
+      unsafe RocksDBHandle(open: directory, options: native), retention: retention, rows: rows.part(),
+      filterBytes: Int(Double(options.writeBufferBytes) * Self.memtableFilterShare))
     if isNew { try StoreDirectory(directory).syncName() }
     return store
   }
@@ -97,6 +100,8 @@ import CRocksDB
     // Memtables: small blocks, a backstop size, and no stall before several of them wait to be flushed.
     unsafe rocksdb_options_set_write_buffer_size(base, options.writeBufferBytes)
     unsafe rocksdb_options_set_arena_block_size(base, options.arenaBlockBytes)
+    // A bloom filter of 128 KiB spares most reads of other documents their search in the memtable.
+    unsafe rocksdb_options_set_memtable_prefix_bloom_size_ratio(base, Self.memtableFilterShare)
     unsafe rocksdb_options_set_max_write_buffer_number(base, 6)
     unsafe rocksdb_options_set_allow_concurrent_memtable_write(base, 0)
     unsafe rocksdb_options_set_enable_write_thread_adaptive_yield(base, 0)
@@ -144,14 +149,14 @@ import CRocksDB
 
     // The C interface has no functions for these. Closing must not flush, since the caller decides what is durable.
     // Neighbours come one after the other (a batch is in key order), so a memtable starts looking for a key's place where
-    // it put the last one of the family. A store's manifest is small, and gets no 4 MiB ahead of its content: a node with many
+    // it put the last one of the relation. A store's manifest is small, and gets no 4 MiB ahead of its content: a node with many
     // stores has to start on a disk that is nearly full.
     let native = unsafe rocksdb_options_create()!
     do {
       try StorageError.check {
         unsafe rocksdb_get_options_from_string(
           base,
-          "avoid_flush_during_shutdown=true;memtable_insert_with_hint_prefix_extractor=fixed:1;"
+          "avoid_flush_during_shutdown=true;memtable_insert_with_hint_prefix_extractor=capped:9;"
             + "manifest_preallocation_size=65536", native, $0)
       }
     } catch {

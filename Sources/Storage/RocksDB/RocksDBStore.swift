@@ -26,8 +26,12 @@ final class RocksDBStore: Store {
   /// Held across a write, so that frontier and data cannot be paired wrongly.
   private let writer = Mutex(())
   let rows: RowCache.Part
+  private let filterBytes: Int
 
-  init(_ database: RocksDBHandle, retention: SharedRetention, rows: RowCache.Part) throws(StorageError) {
+  init(_ database: RocksDBHandle, retention: SharedRetention, rows: RowCache.Part, filterBytes: Int)
+    throws(StorageError)
+  {
+    self.filterBytes = filterBytes
     let frontier = try Self.read(Self.frontierKey, from: database).map { bytes throws(StorageError) in
       try Frontier(decoding: bytes)
     }
@@ -132,7 +136,8 @@ final class RocksDBStore: Store {
     }
   }
 
-  var memtableBytes: Int { property("rocksdb.cur-size-all-mem-tables") }
+  /// Without the bloom filter, which an empty memtable has, too.
+  var memtableBytes: Int { max(0, property("rocksdb.cur-size-all-mem-tables") - filterBytes) }
   var approximateSize: Int { property("rocksdb.live-sst-files-size") }
 
   func approximateSize(lower: [UInt8], upper: [UInt8]) -> Int {

@@ -29,6 +29,11 @@ package struct LockTable: Sendable {
       self.keys = keys
       self.strength = strength
     }
+
+    /// Whether the span from its first key to its last overlaps another one.
+    fileprivate func meets(_ first: [UInt8], through last: [UInt8]) -> Bool {
+      !keys.isEmpty && !KeyRange.isLess(last, keys[0]) && !KeyRange.isLess(keys[keys.count - 1], first)
+    }
   }
 
   private struct Holder: Sendable {
@@ -87,12 +92,14 @@ package struct LockTable: Sendable {
   private var waiting: [Owner: [RequestNumber]] = [:]
   /// The keys of all requests that wait, and how many want each.
   private var wished: [[UInt8]: Int] = [:]
+  /// By owner: many keys under one lock, from the first of them to the last (`acquireRange`).
+  private var ranges: [Owner: Wish] = [:]
 
   package init() {}
 
-  package var isEmpty: Bool { locks.isEmpty }
+  package var isEmpty: Bool { locks.isEmpty && ranges.isEmpty }
   /// Keys that somebody holds.
-  package var lockedCount: Int { locks.count }
+  package var lockedCount: Int { ranges.values.reduce(locks.count) { $0 + $1.keys.count } }
   /// About how many bytes the locks take: each key is in three tables.
   package var memoryEstimate: Int { locks.count * 300 }
   package func heldCount(of owner: Owner) -> Int { held[owner]?.count ?? 0 }
@@ -121,6 +128,29 @@ package struct LockTable: Sendable {
     // What it gave back before it waits was free a moment ago, so nobody waits for it.
     precondition(granted.isEmpty, "lock request \(request) let others run while it asked")
     return isDone
+  }
+
+  /// Takes one lock for many keys, if no key between the first and the last is held or wished for. That is so in a load.
+  /// The owner has no other locks, and `dissolveRanges` was called for the wish.
+  /// - Returns: whether it has the lock. If not, nothing has changed.
+  package mutating func acquireRange(_ wish: Wish, owner: Owner) -> Bool {
+    guard wish.keys.count >= max(Self.rangeKeysMin, locks.count + wished.count),
+      !locks.keys.contains(where: { wish.meets($0, through: $0) }),
+      !wished.keys.contains(where: { wish.meets($0, through: $0) })
+    else { return false }
+    ranges[owner] = wish
+    return true
+  }
+
+  private static let rangeKeysMin = 8
+
+  /// Turns the range locks that a wish meets into locks of their keys. It comes before every other question about the wish.
+  package mutating func dissolveRanges(meeting wish: Wish) {
+    guard !ranges.isEmpty, let first = wish.keys.first, let last = wish.keys.last else { return }
+    for (owner, range) in ranges where range.meets(first, through: last) {
+      ranges[owner] = nil
+      for key in range.keys { take(key, range.strength, owner, nil) }
+    }
   }
 
   /// The keys among the wished ones that the owner holds, or could have at once: what `SKIP LOCKED` leaves over.
@@ -211,6 +241,7 @@ package struct LockTable: Sendable {
 
   /// Lets go of everything that `owner` holds or waits for. Returns the requests that have all their locks now, in order.
   package mutating func release(_ owner: Owner) -> [RequestNumber] {
+    if ranges.removeValue(forKey: owner) != nil { return [] }
     var granted: [RequestNumber] = []
     let own = waiting[owner] ?? []
     for number in own {

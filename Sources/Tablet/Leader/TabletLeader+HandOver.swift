@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Mutants
 import Raft
 
 /// A planned end of a leadership, which costs no transaction ("A planned change of leaders" on the module's page).
@@ -68,7 +69,9 @@ extension TabletLeader {
       handOver?.phase = .offered
       _ = tablet.raft.transferLeadership(to: current.heir, effects: &tablet.effects)
     case .offered:
-      guard !tablet.raft.isTransferring, let index = propose([]) else { return }
+      guard !tablet.raft.isTransferring, let index = Rule.voidsFailedHandOvers.holds ? propose([]) : .zero else {
+        return
+      }
       probe("a leader goes on after a hand-over failed")
       handOver?.phase = .resuming(index)
     case .resuming(let index): if tablet.raft.appliedIndex >= index { handOver = nil }

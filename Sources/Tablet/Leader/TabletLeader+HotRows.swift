@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Mutants
 import Schema
 
 /// Row locks are handed on as soon as their holder's commit is proposed (see "Hot rows" on the module's page).
@@ -93,7 +94,7 @@ extension TabletLeader {
 
   /// Answers an operation once the commits of those who had its locks before are applied (I-HOT).
   func completeInOrder(_ operation: WriteOperation, _ answer: TabletAnswer<MutateAnswer>) {
-    guard operation.answeredAfter > tablet.raft.appliedIndex.raw, environment.runtime.faults.holds(.answersInOrder)
+    guard operation.answeredAfter > tablet.raft.appliedIndex.raw, Rule.answersInOrder.holds
     else {
       return finish(operation, answer)
     }

@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Mutants
 import Schema
 
 /// Whom a statement waits for.
@@ -38,7 +39,8 @@ extension TabletLeader {
   func mustAwaitSnapshot(of operation: WriteOperation, _ wish: LockTable.Wish) -> Bool {
     guard let context = operation.request.transaction, context.isolation == .repeatableRead,
       let snapshot = context.readTime, locks.holders(against: wish, for: operation.owner) != nil,
-      meansRows(operation) || operation.ignoresDuplicates, safeReadTime(wanted: snapshot) == nil
+      meansRows(operation) || operation.ignoresDuplicates, safeReadTime(wanted: snapshot) == nil,
+      Rule.unseenRowsBlockNothing.holds
     else { return false }
     probe("a statement waits until its snapshot is safe")
     askForHorizon(above: snapshot)

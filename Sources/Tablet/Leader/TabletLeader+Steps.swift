@@ -1,11 +1,15 @@
 import Keys
 import MVCC
+import Mutants
 import Schema
 import Values
 
 /// The steps by which a transaction as a whole ends: prepare, commit, resolve, abort.
 extension TabletLeader {
   func begin(_ request: TransactionRequest, token: RequestToken) {
+    guard hasPossibleTimes(request) else {
+      return turns.answer(token, .step(.failed(SQLError(.internalError, "a transaction cannot commit at that time"))))
+    }
     let known = transactions[request.transaction].flatMap { $0.epoch == request.epoch ? $0 : nil }
     known?.lastHeard = now
     switch request.step {
@@ -44,6 +48,21 @@ extension TabletLeader {
       turns.answer(token, .step(.done(.done)))
     case .status: turns.answer(token, .step(.done(.status(status(of: request.transaction)))))
     }
+  }
+
+  /// A time from outside goes into the log and moves the clock, so it is checked first. The frame that brought it has moved
+  /// this node's clock behind the sender's.
+  private func hasPossibleTimes(_ request: TransactionRequest) -> Bool {
+    let (after, time): (HybridTime, HybridTime?)
+    switch request.step {
+    case .commit(let commit): (after, time) = (commit.after, commit.time)
+    case .resolve(let commitTime): (after, time) = (.zero, commitTime)
+    default: return true
+    }
+    if let time, let staged = tablet.ledger.staged[request.transaction], time < staged.prepareTime ?? .max {
+      return false
+    }
+    return max(after, time ?? .zero) <= environment.clock.latest().adding(microseconds: 3_600_000_000)
   }
 
   /// Only of a tablet whose relation is gone, or has its rows elsewhere now.
@@ -334,7 +353,7 @@ extension TabletLeader {
     of id: TransactionID, _ selections: [KeySelection], after: HybridTime, through: HybridTime
   ) -> TabletAnswer<TransactionAnswer>? {
     guard let store = tablet.store else { return .notReady }
-    guard environment.runtime.faults.holds(.validatesReads) else { return nil }
+    guard Rule.validatesReads.holds else { return nil }
     guard after >= tablet.historyCutoff else { return .failed(.snapshotTooOld) }
     let catalog = environment.catalog.current
     do throws(MVCCError) {

@@ -1,5 +1,6 @@
 import Keys
 import MVCC
+import Mutants
 import Schema
 import Values
 
@@ -34,7 +35,7 @@ extension TabletLeader {
     let timeout = context.lockTimeoutMilliseconds
     let operation = WriteOperation(
       request: request, owner: transaction.owner, transaction: transaction, lockRequest: drawNumber(),
-      lockDeadline: timeout == 0 ? .max : now + timeout * 1_000_000, token: token)
+      lockDeadline: timeout == 0 ? .max : now + min(timeout, UInt64(UInt32.max)) * 1_000_000, token: token)
     transaction.running[request.id] = operation
     transaction.newestStatement = max(transaction.newestStatement, context.statement)
     lock(operation, found: found)
@@ -159,7 +160,9 @@ extension TabletLeader {
   /// A transaction that has spilled keeps all of its locks: the intents stand for them, also those of statements that were
   /// taken back (`adoptLocksOfIntents`).
   private func giveBackLocks(of transaction: OpenTransaction, takenAfter statement: UInt32) {
-    guard !transaction.hasSpilled, locks.hasTaken(transaction.owner, after: statement) else { return }
+    guard !transaction.hasSpilled, locks.hasTaken(transaction.owner, after: statement),
+      Rule.savepointsReleaseLocks.holds
+    else { return }
     let granted = locks.release(transaction.owner, takenAfter: statement)
     transaction.forgetLocks(notIn: locks)
     probe("a transaction that goes back gives locks back")

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import MVCC
+import Mutants
 import Raft
 import Schema
 import Storage
@@ -67,6 +68,7 @@ extension TabletLeader {
           operation, .failed(.noMemory(for: "the row locks of a transaction", environment.runtime.memory)))
       }
     }
+    locks.dissolveRanges(meeting: wish)
     let adopted: [AdoptedLock]
     do { adopted = try adoptLocksOfIntents(on: wish.keys, for: operation.owner) } catch {
       return complete(operation, tablet.answer(for: .storage(error)))
@@ -94,6 +96,7 @@ extension TabletLeader {
       }
     }
     operation.keys = wish.keys
+    if operation.transaction == nil, locks.acquireRange(wish, owner: operation.owner) { return evaluate(operation) }
     let statement = operation.transaction?.hasSpilled == false ? operation.request.transaction?.statement : nil
     let isGranted = locks.acquire(
       wish, request: operation.lockRequest, owner: operation.owner, holdsWhileWaiting: operation.transaction != nil,
@@ -264,7 +267,7 @@ extension TabletLeader {
     _ overlay: OverlayView?
   ) throws(MVCCError) {
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
-    for key in keys where try reader.hasMoved(key, after: time) {
+    for key in keys where try reader.hasMoved(key, after: time) && Rule.followsMovedRows.holds {
       probe("a row that a statement found has moved")
       throw .statement(.rowMoved(evaluator.codec.table.name))
     }

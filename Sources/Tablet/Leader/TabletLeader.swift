@@ -60,6 +60,7 @@ final class TabletLeader {
   /// Answers that wait until an entry is applied with which their locks were handed on.
   var late: [(index: UInt64, operation: WriteOperation, answer: TabletAnswer<MutateAnswer>)] = []
   var readWaiters: [ReadWaiter] = []
+  var spares = SpareFollowers()
 
   /// A cut that this leader is about to make.
   var splitting: Splitting?

@@ -1,3 +1,4 @@
+import Foundation
 import PostgresClient
 import TestSupport
 import Testing
@@ -5,22 +6,31 @@ import Testing
 extension ClusterTests {
   /// Steps of two or three sessions, drawn at random: what they answer, who waits for whom, and what is left in the tables is
   /// the same as with PostgreSQL, where the schedule is made.
-  @Test("Random schedules of several sessions go as with PostgreSQL", arguments: Seed.sample(5))
-  func interleavings(seed: Seed) throws {
-    let nodes = try SharedCluster.running().targets
-    let reference = [try ReferenceServer.running()]
-    for level in ["READ COMMITTED", "REPEATABLE READ"] {
-      let name = "interleaving_" + level.lowercased().replacing(" ", with: "_")
-      try Self.compare(
-        at: level, seed: seed, nodes: try nodes.inDatabase(name), reference: try reference.inDatabase(name))
+  @Test("300 random schedules of several sessions go as with PostgreSQL")
+  func interleavings() throws {
+    let (nodes, reference) = (try SharedCluster.running().targets, [try ReferenceServer.running()])
+    let first = ProcessInfo.processInfo.environment["SEED"].flatMap { UInt64($0) } ?? 1
+    let levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
+    let series = try (levels + levels).enumerated().map { number, level in
+      let name = "interleaving_\(number)"
+      let own = try nodes.inDatabase(name)
+      for statement in RandomSteps.setup { try PostgresConnection(own[0]).execute(statement) }
+      return (level, Seed(first + UInt64(number)), own, try reference.inDatabase(name))
+    }
+    // Schedules mostly wait, so the series run side by side.
+    for case let difference? in try onThreads(series, { try Self.compare(at: $0, seed: $1, nodes: $2, reference: $3) })
+    {
+      Issue.record("\(difference)")
     }
   }
 
+  /// - Returns: the first difference that is not meant.
   private static func compare(
     at level: String, seed: Seed, nodes: [PostgresConnection.Target], reference: [PostgresConnection.Target]
-  ) throws {
+  ) throws -> String? {
+    var equalCount = 0
     var random = seed
-    for number in 1...10 {
+    for number in 1...50 {
       var draw = RandomSteps(at: level, &random)
       let made = try Schedule(after: RandomSteps.setup, at: level, on: reference, expected: nil, watchSeconds: 0.1)
       defer { made.end() }
@@ -31,18 +41,22 @@ extension ClusterTests {
       }
       let played = try Schedule(after: RandomSteps.setup, at: level, on: nodes, expected: made.transcript)
       defer { played.end() }
-      for step in steps where !played.isWaiting(step.session) { try played.take(step) }
+      // Behind a difference the two have nothing in common.
+      for step in steps where comparable(made.transcript).starts(with: comparable(played.transcript)) {
+        if !played.isWaiting(step.session) { try played.take(step) }
+      }
       let (ours, theirs) = (comparable(played.transcript), comparable(made.transcript))
-      if ours != theirs, !mayDiffer(ours, theirs) {
-        Issue.record(
-          """
+      if ours == theirs {
+        equalCount += 1
+      } else if !mayDiffer(ours, theirs, isSerializable: level == "SERIALIZABLE") {
+        return """
           \(seed), schedule \(number) at \(level)
           PostgreSQL: \(theirs.joined(separator: "\n"))
           Apus: \(ours.joined(separator: "\n"))
-          """)
-        return
+          """
       }
     }
+    return equalCount >= 35 ? nil : "\(seed): only \(equalCount) of 50 schedules at \(level) are equal to their end"
   }
 
   /// Of errors the code counts.
@@ -57,7 +71,9 @@ extension ClusterTests {
   /// - A statement that waits for one of its rows has locked others than PostgreSQL's, which takes one after the other.
   /// - An INSERT of a key that is taken says so at once, or waits for the transaction that holds the row: which of the two
   ///   depends on how the row is held, and differs.
-  private static func mayDiffer(_ ours: [String], _ theirs: [String]) -> Bool {
+  /// - At `SERIALIZABLE` another statement, or another transaction, may get the 40001. And a statement locks the keys that it
+  ///   names and does not change.
+  private static func mayDiffer(_ ours: [String], _ theirs: [String], isSerializable: Bool) -> Bool {
     if (ours + theirs).contains(where: { $0.contains("40P01") }) { return true }
     guard let place = zip(ours, theirs).enumerated().first(where: { $1.0 != $1.1 })?.offset else { return false }
     var step = ""
@@ -67,6 +83,8 @@ extension ClusterTests {
       if line == "  waits" { waiting.insert(step.prefix(1)) }
       if line.hasPrefix("  "), line.dropFirst(3).hasPrefix(": ") { waiting.remove(line.dropFirst(2).prefix(1)) }
     }
+    let meetsLock = ours[place] == "  waits" || ours[place].hasSuffix("55P03") || step.hasSuffix("SKIP LOCKED")
+    if isSerializable, meetsLock || (ours[place] + theirs[place]).contains("40001") { return true }
     return !waiting.isEmpty || step.contains(": INSERT") && [ours[place], theirs[place]].contains("  waits")
   }
 }
@@ -80,6 +98,8 @@ private struct RandomSteps {
     "INSERT INTO children VALUES (1, 3)",
   ]
   private var left = 12
+  /// They are read at the end.
+  private var tables = ["children", "parents"]
   private var inBlock: [String: Bool]
   private let level: String
   /// Sessions whose block has not read anything.
@@ -96,7 +116,9 @@ private struct RandomSteps {
     let free = inBlock.keys.sorted().filter { !isWaiting($0) }
     left -= 1
     if left < 0 {
-      guard let last = free.first(where: { inBlock[$0] == true }) else { return nil }
+      guard let last = free.first(where: { inBlock[$0] == true }) else {
+        return tables.popLast().map { IsolationScript.Step(session: "z", statement: "SELECT * FROM \($0) ORDER BY id") }
+      }
       inBlock[last] = false
       return IsolationScript.Step(session: last, statement: Bool.random(using: &random) ? "COMMIT" : "ROLLBACK")
     }

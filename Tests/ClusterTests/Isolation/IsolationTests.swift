@@ -12,13 +12,14 @@ extension ClusterTests {
   /// Such a script has a twin, "… after a read", where the snapshot was shown and 40001 must come.
   ///
   /// `APUS_ISOLATION_TARGET=host:port:user:database` runs them on any server; with `APUS_REWRITE_SCRIPTS=1` what it says
-  /// goes into the files: what PostgreSQL says, and of Apus the texts of its own.
+  /// goes into the files: what PostgreSQL says, and of Apus the texts of its own. `APUS_ISOLATION_SCRIPT` names one file.
   @Suite("Isolation levels")
   struct IsolationTests {
     static let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
       .appendingPathComponent("Scripts")
     static let scripts =
-      ((try? FileManager.default.contentsOfDirectory(atPath: directory.path)) ?? []).filter { $0.hasSuffix(".txt") }
+      ProcessInfo.processInfo.environment["APUS_ISOLATION_SCRIPT"].map { [$0] }
+      ?? ((try? FileManager.default.contentsOfDirectory(atPath: directory.path)) ?? []).filter { $0.hasSuffix(".txt") }
       .sorted()
 
     @Test("Sessions get in each other's way as their levels say", arguments: scripts)

@@ -14,6 +14,8 @@ final class Schedule {
 
   /// How long an answer may take that is expected, and how long until a session is seen to wait.
   private static let patienceSeconds = 15.0
+  /// How long a session may wait for a lock where an answer is expected: a deadlock or a `lock_timeout` ends sooner.
+  private static let unexpectedLockSeconds = 4.0
   /// How long others are watched that may go on, where nobody knows whether they will.
   private let watchSeconds: Double
 
@@ -46,7 +48,7 @@ final class Schedule {
     session.send(step.statement == "BEGIN" ? "BEGIN ISOLATION LEVEL \(level)" : step.statement)
     // A moment's wait, as for a commit that is on its way to a row, is none where an answer is expected.
     let mayWait = expected.map { $0.count > transcript.count && $0[transcript.count] == "  waits" } ?? true
-    if let answer = try mayWait ? answer(of: session) : session.answer(within: Self.patienceSeconds) {
+    if let answer = try answer(of: session, lockSeconds: mayWait ? 0.1 : Self.unexpectedLockSeconds) {
       transcript += answer.map { "  " + $0 }
     } else {
       transcript.append("  waits")
@@ -55,15 +57,19 @@ final class Schedule {
     for other in waiting where other !== session {
       let isDue = expected.map { $0.count > transcript.count && $0[transcript.count].hasPrefix("  \(other.name): ") }
       // One that goes on too early is seen at the next step at the latest.
-      let patience = isDue.map { $0 ? Self.patienceSeconds : 0 } ?? watchSeconds
-      guard let answer = other.answer(within: patience) else { continue }
+      let said =
+        isDue == false
+        ? other.answer(within: 0)
+        : try answer(of: other, lockSeconds: isDue == nil ? watchSeconds : Self.unexpectedLockSeconds)
+      guard let answer = said else { continue }
       transcript += answer.map { "  \(other.name): \($0)" }
       waiting.removeAll { $0 === other }
     }
   }
 
   /// What a session says to its statement; nil once the server says that it waits for a lock.
-  private func answer(of session: ScriptedSession) throws -> [String]? {
+  /// - Parameter lockSeconds: how long it is watched after that.
+  private func answer(of session: ScriptedSession, lockSeconds: Double) throws -> [String]? {
     let deadline = ContinuousClock.now + .seconds(Self.patienceSeconds)
     repeat {
       if let answer = session.answer(within: 0.02) { return answer }
@@ -74,7 +80,7 @@ final class Schedule {
         WHERE pid = \(process) AND (wait_event_type = 'Lock' OR wait_event = 'SchemaChange')
         """)
       // It may have waited for a moment only, and gone on since.
-      if waits.rows == [["1"]] { return session.answer(within: 0.1) }
+      if waits.rows == [["1"]] { return session.answer(within: lockSeconds) }
     } while ContinuousClock.now < deadline
     return nil
   }

@@ -1,0 +1,17 @@
+import Glibc
+
+extension Rule {
+  /// Whether the code keeps the rule: always, unless this process is a mutant.
+  package var holds: Bool { self != Self.broken }
+
+  /// The ending of the file name of a program that breaks this rule.
+  package var mutantSuffix: String { ".mutant-\(rawValue)" }
+
+  /// No setting, option or variable breaks a rule. Only a program's file name does.
+  private static let broken: Rule? = {
+    guard let path = realpath("/proc/self/exe", nil) else { return nil }
+    defer { free(path) }
+    let program = String(cString: path)
+    return allCases.first { program.hasSuffix($0.mutantSuffix) }
+  }()
+}

@@ -1,0 +1,99 @@
+/// A rule that a test can switch off, to show that other tests notice (mutation testing).
+package enum Rule: String, CaseIterable, Sendable {
+  // MARK: Acknowledged data stays
+
+  /// An operation is answered when the entry that handed it its locks is applied (I-HOT).
+  case answersInOrder
+  /// A replica that lost its data takes no part in its group before it is rebuilt.
+  case rebuildsLostReplicas
+  /// A second process does not start on a data folder.
+  case locksDataFolder
+  /// The router settles a request whose answer was lost before it reports a failure (I-ONCE).
+  case settlesLostRequests
+  /// A row that `ON CONFLICT` skips is in the way of no later row.
+  case skippedRowsTakeNoKeys
+  /// `ON CONFLICT` takes no NULL for a duplicate.
+  case nullsNeverConflict
+  /// A start finishes the installation of a checkpoint that a crash has interrupted.
+  case finishesCheckpoints
+  /// A late report of a wait takes back nothing of a statement that was answered.
+  case keepsAnsweredStatements
+  /// A leader whose hand-over failed says so in the log before it serves again (I-HANDOVER).
+  case voidsFailedHandOvers
+
+  // MARK: Answers are right
+
+  /// A read of rows that may be committed before its time waits for the decision.
+  case readsAwaitDecisions
+  /// A snapshot is no earlier than any commit that a client was told of (I-SNAPSHOT).
+  case snapshotsAskOthers
+  /// What a serializable transaction has read is unchanged when it commits.
+  case validatesReads
+  /// A savepoint does not fix the isolation level.
+  case levelIsChosenLate
+  /// A cursor sees no later write of its transaction.
+  case cursorsAreSnapshots
+  /// A waiting statement does not miss a row whose key has changed.
+  case followsMovedRows
+  /// A snapshot keeps its rows across another session's `TRUNCATE` or `DROP`.
+  case snapshotsKeepEmptiedTables
+  /// The first query fixes the snapshot, whether it reads a table or not.
+  case firstQueryFixesSnapshot
+  /// `*` tells columns of the same name apart.
+  case starsGoByPosition
+  /// `SET TIME ZONE -7` is west of Greenwich.
+  case zoneHoursCountEast
+  /// `TRUNCATE … RESTART IDENTITY` restarts sequences.
+  case restartsIdentity
+  /// A part of a `json` value keeps its spelling.
+  case jsonStaysAsWritten
+  /// `to_char` shows no more digits than a float has.
+  case floatsKeepTheirPrecision
+  /// `\d` matches 0 to 9 only.
+  case digitsAreASCII
+  /// A serial default sets `lastval` and `currval`.
+  case defaultsSetLastValue
+
+  // MARK: Statements do not fail without need
+
+  /// A snapshot does not need the clock of a node that is down.
+  case snapshotsNeedNoDeadNode
+  /// A change of a table waits for its writers, and ends none of them.
+  case schemaChangesWait
+  /// `ROLLBACK TO` releases the row locks of the statements that it takes back.
+  case savepointsReleaseLocks
+  /// A statement waits for no row outside of its snapshot.
+  case unseenRowsBlockNothing
+  /// A literal in `INSERT … SELECT` takes the type of its column.
+  case literalsTakeColumnTypes
+  /// Hundreds of operators may be chained.
+  case chainsMayBeLong
+
+  // MARK: Damage is repaired
+
+  /// A damaged store is rebuilt from its peers, and does not end the node.
+  case rebuildsDamagedStores
+  /// A node whose folder was set back to an older copy does not go on with it.
+  case refusesOlderCopies
+  /// A change of the schema does not wait for a node whose disk is full.
+  case schemaChangesPassFullDisks
+  /// The logs that replicas keep in memory have one bound together.
+  case boundsLogTails
+
+  // MARK: No client and no frame stops a node
+
+  /// A query ends at its next batch when it is cancelled.
+  case queriesStopWhenTold
+  /// A time zone that is no number is refused before it is converted.
+  case checksZoneOffsets
+  /// A computed value has a greatest size.
+  case boundsValues
+  /// The settings of a session have a greatest size together.
+  case boundsSettings
+  /// A session takes no more memory than its budget has.
+  case boundsMemory
+  /// No message moves the term out of reach.
+  case boundsTerms
+  /// A refused handshake does not tell the cluster's id.
+  case keepsClusterIDSecret
+}

@@ -1,0 +1,84 @@
+import Foundation
+import LiveWorkloads
+import Mutants
+import Testing
+
+/// Tests of the tests: each rule is broken in a process of its own, and a test that passes otherwise has to fail there.
+@Suite("A broken rule", .serialized)
+struct MutantTests {
+  private enum Finder {
+    /// The tests that a filter selects.
+    case test(String)
+    /// A script of `IsolationTests`, on real nodes.
+    case isolation(String)
+    /// Some seed of a workload.
+    case simulation(String)
+  }
+
+  private static func finder(of rule: Rule) -> Finder {
+    switch rule {
+    case .answersInOrder: .simulation("guard")
+    case .rebuildsLostReplicas: .test("DataFolderTests/lostData")
+    case .locksDataFolder: .test("DataFolderTests/startedTwice")
+    case .settlesLostRequests: .simulation("range")
+    case .skippedRowsTakeNoKeys, .nullsNeverConflict, .starsGoByPosition, .zoneHoursCountEast, .restartsIdentity,
+      .jsonStaysAsWritten, .floatsKeepTheirPrecision, .digitsAreASCII, .defaultsSetLastValue, .literalsTakeColumnTypes,
+      .checksZoneOffsets, .boundsValues:
+      .test("PastMistakeTests/answers")
+    case .finishesCheckpoints: .test("CheckpointCrashTests")
+    case .keepsAnsweredStatements: .test("InterruptTests")
+    case .voidsFailedHandOvers: .test("ReplicaStoryTests/failedHandOver")
+    case .readsAwaitDecisions: .simulation("bank")
+    case .snapshotsAskOthers: .test("SnapshotTests")
+    case .validatesReads: .simulation("predicate")
+    case .levelIsChosenLate: .isolation("level-after-savepoint")
+    case .cursorsAreSnapshots: .test("cursorAmongOwnWrites")
+    case .followsMovedRows: .isolation("row-moves")
+    case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")
+    case .firstQueryFixesSnapshot: .isolation("snapshot-without-table")
+    case .snapshotsNeedNoDeadNode: .test("SnapshotTests/besideWriters")
+    case .schemaChangesWait: .isolation("schema-change-waits")
+    case .savepointsReleaseLocks: .test("ReplicaStoryTests/handsOver")
+    case .unseenRowsBlockNothing: .test("ReplicaStoryTests/unseenRow")
+    case .chainsMayBeLong: .test("LimitTests/longChains")
+    case .rebuildsDamagedStores: .test("DataFolderTests/damagedInUse")
+    case .refusesOlderCopies: .test("DataFolderTests/olderCopy")
+    case .schemaChangesPassFullDisks: .test("FullDiskTests/schemaChanges")
+    case .boundsLogTails: .test("MemoryTests/logTails")
+    case .queriesStopWhenTold: .test("PastMistakeTests/longQuery")
+    case .boundsSettings: .test("LimitTests/customSettings")
+    case .boundsMemory: .test("SessionMemoryTests")
+    case .boundsTerms: .test("extremeTerm")
+    case .keepsClusterIDSecret: .test("HandshakeTests/secret")
+    }
+  }
+
+  @Test("is found", arguments: Rule.allCases)
+  func found(rule: Rule) throws {
+    let programs = [SharedCluster.binary, URL(fileURLWithPath: "/proc/self/exe")].map {
+      $0.resolvingSymlinksInPath().path
+    }
+    let (apus, tests) = (programs[0] + rule.mutantSuffix, programs[1] + rule.mutantSuffix)
+    defer { for mutant in [apus, tests] { unlink(mutant) } }
+    for program in programs {
+      unlink(program + rule.mutantSuffix)
+      try #require(link(program, program + rule.mutantSuffix) == 0)
+    }
+    var variables = ["APUS_BINARY": apus, "SWIFT_BACKTRACE": "enable=no"]
+    let filter: String
+    switch Self.finder(of: rule) {
+    case .simulation(let workload):
+      let output = try Program.run(apus, ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100"])
+      #expect(output.status == 1 && output.text.contains("--seed "), "\(output.text.suffix(500))")
+      return
+    case .test(let name): filter = name
+    case .isolation(let script): (filter, variables["APUS_ISOLATION_SCRIPT"]) = ("IsolationTests", script + ".txt")
+    }
+    let output = try Program.run(
+      tests, ["--testing-library", "swift-testing", "--no-parallel", "--filter", filter], variables)
+    // A test fails, or the code traps in the middle of the run.
+    let hasTrapped = output.text.contains("started.") && !output.text.contains("Test run with")
+    #expect(
+      output.status != 0 && (output.text.contains("recorded an issue") || hasTrapped), "\(output.text.suffix(500))")
+  }
+}
