@@ -72,6 +72,7 @@ package struct SimulationRun {
     cluster.tuneTablets = { tablets in
       tablets.splitPauseNanoseconds = 300_000_000
       tablets.takenBytesMax = 200
+      if seed % 3 == 0 { (tablets.horizonIdleTicks, tablets.restTicks) = (2, 4) }
       if forgetsSoon {
         // Longer than any transaction of a workload, and far shorter than a run.
         tablets.historyMicroseconds = 10_000_000

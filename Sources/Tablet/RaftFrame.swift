@@ -4,9 +4,9 @@ import Raft
 
 /// The Raft messages of all tablets that leave for one node in one turn.
 ///
-/// Format: version byte `1` · count · for each: tablet · from (8) · to (8) · message (length-prefixed).
+/// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · whether the sender rests.
 enum RaftFrame {
-  private static let formatVersion: UInt8 = 1
+  private static let formatVersion: UInt8 = 2
 
   static func encode(_ envelopes: [TurnOutput.Envelope]) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
@@ -17,6 +17,7 @@ enum RaftFrame {
       writer.writeFixed(envelope.from.raw)
       writer.writeFixed(envelope.to.raw)
       envelope.message.encode(into: &writer)
+      writer.write(envelope.senderRests)
     }
     return writer.bytes
   }
@@ -28,7 +29,8 @@ enum RaftFrame {
       let tablet = TabletID(try reader.readVarint())
       let from = ReplicaID(try reader.readFixed())
       let to = ReplicaID(try reader.readFixed())
-      return TurnOutput.Envelope(tablet: tablet, from: from, to: to, message: try Message(from: &reader))
+      return TurnOutput.Envelope(
+        tablet: tablet, from: from, to: to, message: try Message(from: &reader), senderRests: try reader.readBool())
     }
   }
 }

@@ -73,6 +73,8 @@ package struct TabletSettings: Sendable {
   package var horizonMicroseconds: UInt64 = 400_000
   /// Ticks without a request after which a leader lets its horizon rest; the next read waits for a round of its own.
   package var horizonIdleTicks = 10
+  /// Ticks without a request after which the whole group rests.
+  package var restTicks = 150
   /// Ticks between two looks at the sizes of memtables; asking the engine costs microseconds for each tablet.
   package var flushTicks = 2
   /// Ticks between two looks for documents of relations that were dropped.

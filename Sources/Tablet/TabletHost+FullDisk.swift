@@ -44,6 +44,7 @@ extension TabletReplica {
   func handOverInTime() {
     ticksFull += 1
     guard raft.role == .leader else { return }
+    wake()
     let heirs = raft.progress().filter { $0.isActive && !$0.isLearner && $0.id != replica }
     guard let heir = heirs.max(by: { ($0.match, $1.id.raw) < ($1.match, $0.id.raw) }) else { return }
     if let tried = handOverTried {

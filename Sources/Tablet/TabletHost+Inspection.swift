@@ -10,6 +10,7 @@ extension TabletHost {
     package var tablet: TabletID
     package var replica: UInt64
     package var isServing: Bool
+    package var hasLease: Bool
     /// What the replica is and has, in words, for a failure's message.
     package var summary: String
     package var term: UInt64
@@ -35,6 +36,7 @@ extension TabletHost {
       let first = max(LogIndex(seen(replica.id)).next, raft.basePosition.index.next)
       return ReplicaView(
         tablet: replica.id, replica: replica.replica.raw, isServing: isServing(replica.id),
+        hasLease: raft.leaseIsValid(now: replica.now),
         summary: summary(of: replica), term: raft.term.raw,
         commitIndex: raft.commitIndex.raw, appliedIndex: raft.appliedIndex.raw, servedLast: replica.servedLast,
         horizon: HybridTime(rawValue: raft.knownHorizon),

@@ -187,7 +187,7 @@ extension TabletHost {
     if leads { replica.campaign() }
     // Some may be for a replica that this node had before.
     for envelope in early.removeValue(forKey: replica.id) ?? [] where envelope.to == replica.replica {
-      replica.receive(envelope.message, from: envelope.from)
+      replica.receive(envelope)
     }
     turns.mark(replica)
   }

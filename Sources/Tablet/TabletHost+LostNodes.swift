@@ -7,7 +7,7 @@ extension TabletHost {
   /// Nothing relies on the node being gone. If it is alive, it keeps what it leads, and a heartbeat saves its transactions.
   func disconnected(from node: NodeID) {
     if isStopped { return }
-    for replica in replicas.values { replica.disconnected(from: node) }
+    for id in replicas.keys.sorted() { replicas[id]?.disconnected(from: node) }
     let lastWord = environment.runtime.clock.monotonicNanoseconds() + Self.lastWordNanoseconds
     loop.schedule(after: environment.settings.lostGatewayNanoseconds) { [weak self] in
       self?.assumeIsolated { $0.expireTransactions(of: node, silentSince: lastWord) }
@@ -26,11 +26,5 @@ extension TabletHost {
       }
       leader.expireTransactions()
     }
-  }
-}
-
-extension TabletReplica {
-  func disconnected(from node: NodeID) {
-    if let leader = raft.leader, leader.node == node { raft.disconnected(from: leader) }
   }
 }

@@ -175,7 +175,7 @@ package actor TabletHost {
     for envelope in envelopes {
       if let replica = replicas[envelope.tablet] {
         guard replica.replica == envelope.to, !mustDecline(envelope.message) else { continue }
-        replica.receive(envelope.message, from: envelope.from)
+        replica.receive(envelope)
       } else if rebuilds[envelope.tablet] == nil {
         keepEarly(envelope)
       }
@@ -309,9 +309,9 @@ package actor TabletHost {
     }
   }
 
-  /// Whether this node's replica of the tablet leads and can serve.
+  /// Whether this node's replica of the tablet leads, and can serve or rests.
   package func isServing(_ tablet: TabletID) -> Bool {
-    replicas[tablet].map { $0.refusal(Void.self) == nil } ?? false
+    replicas[tablet].map { $0.isResting && $0.leads || $0.obstacle(Void.self) == nil } ?? false
   }
 
   /// When this node's replica began to lead the tablet, in monotonic nanoseconds; nil where it does not lead.

@@ -11,6 +11,7 @@ package struct TurnOutput {
     package var from: ReplicaID
     package var to: ReplicaID
     package var message: Message
+    package var senderRests: Bool
   }
   package struct Persisted: Sendable {
     package var tablet: TabletID
@@ -86,6 +87,7 @@ extension TabletReplica {
               "leader": "\(leader?.node.description ?? "none")",
             ])
           self.leader.take()?.resign()
+          isResting = false
         case .sendSnapshot(let to): turns.add(.sendCheckpoint(id, to: to))
         case .readReady(let context, let index): catchUps.leaderAnswered(context, index: index)
         case .readRefused(let context): catchUps.refused(context)
@@ -104,7 +106,7 @@ extension TabletReplica {
   private func post(_ messages: [(to: ReplicaID, message: Message)], into output: inout TurnOutput) {
     for (to, message) in messages {
       output.messages[to.node, default: []].append(
-        TurnOutput.Envelope(tablet: id, from: replica, to: to, message: message))
+        TurnOutput.Envelope(tablet: id, from: replica, to: to, message: message, senderRests: isResting))
     }
   }
 

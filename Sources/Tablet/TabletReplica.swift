@@ -93,6 +93,9 @@ package final class TabletReplica {
   var isCompacting = false
   /// Ticks since this replica was last asked for a read or a write.
   var ticksUnused = 0
+  /// Ticks since it was last needed for anything, and whether its Raft group gets none any more.
+  var ticksAwake = 0
+  var isResting = false
   /// Whether a checkpoint is being copied to this node. The replica goes on meanwhile, as far as its log takes it: it may even be
   /// elected.
   var isCopying = false
@@ -135,6 +138,12 @@ package final class TabletReplica {
 
   /// Why this replica cannot serve as leader now; nil if it can. Nothing of what it refuses has any effect.
   func refusal<Value>(_ type: Value.Type = Value.self) -> TabletAnswer<Value>? {
+    wake()
+    return obstacle(type)
+  }
+
+  /// The same for an observer: a replica that rests goes on resting.
+  func obstacle<Value>(_ type: Value.Type) -> TabletAnswer<Value>? {
     if isRemoved { return .unknownTablet }
     guard raft.role == .leader else {
       return refusesWrites && leaderNode == nil ? .noRoom : .notLeader(hint: leaderNode)
@@ -167,7 +176,8 @@ package final class TabletReplica {
     catchUps.refuseAll()
   }
 
-  package func receive(_ message: Message, from sender: ReplicaID) {
+  package func receive(_ envelope: TurnOutput.Envelope) {
+    let (message, sender) = (envelope.message, envelope.from)
     switch message.body {
     case .appendReply(let reply): leader?.spares.acknowledged(reply.match, by: sender, in: raft.configuration)
     case .append(let append) where isOutOfReach(append.horizon): return
@@ -176,6 +186,7 @@ package final class TabletReplica {
     default: break
     }
     raft.receive(message, from: sender, now: now, effects: &effects)
+    heard(from: sender, whichRests: envelope.senderRests)
     turns.mark(self)
   }
 
@@ -186,15 +197,21 @@ package final class TabletReplica {
   }
 
   package func tick() {
+    if unwritten != nil || dueFork != nil {
+      applyCommitted()
+      turns.mark(self)
+    }
+    if isResting { return }
+    isResting = mayRest
+    ticksAwake += 1
     leader?.spares.raceAgain()
     let time = now
-    if raft.role == .leader, ticksUnused < environment.settings.horizonIdleTicks {
+    if raft.role == .leader {
+      if ticksUnused < environment.settings.horizonIdleTicks { refreshHorizon() }
       ticksUnused += 1
-      refreshHorizon()
     }
     raft.tick(now: time, effects: &effects)
     leader?.expireWaiters(now: time)
-    if unwritten != nil || dueFork != nil { applyCommitted() }
     turns.mark(self)
   }
 

@@ -111,11 +111,12 @@ private struct HostileFrames {
     ])
     var writer = ByteWriter()
     // The format's version, and one message.
-    writer.writeRaw([1, 1])
+    writer.writeRaw([2, 1])
     writer.writeVarint(tablet.id.rawValue)
     writer.writeFixed(pick(tablet.replicas.map(\.replica) + [number()]))
     writer.writeFixed(replica.replica)
     Message(term: Term(number()), body: body).encode(into: &writer)
+    writer.write(pick([true, false]))
     return writer.bytes
   }
 }

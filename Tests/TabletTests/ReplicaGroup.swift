@@ -98,7 +98,7 @@ final class ReplicaGroup {
     runTurns()
     while !messages.isEmpty {
       let next = messages.removeFirst()
-      if !loses(next) { replicas[Int(next.to.raw) - 1].receive(next.message, from: next.from) }
+      if !loses(next) { replicas[Int(next.to.raw) - 1].receive(next) }
       runTurns()
     }
   }

@@ -62,6 +62,20 @@ struct ReplicaStoryTests {
     #expect(group.result(group.step(.resolve(commitTime: .max), of: a)) == "XX000")
   }
 
+  @Test("sends nothing while its group is idle, and serves again only with a new lease")
+  func rests() throws {
+    group.tick(160)
+    var count = 0
+    group.loses = { _ in
+      count += 1
+      return false
+    }
+    group.tick(100)
+    #expect(count == 0)
+    #expect(group.result(try group.increase(1)) == "notReady")
+    #expect(group.result(try group.increase(1)) == "1")
+  }
+
   @Test("runs a request once, however often and of whichever leader it is asked")
   func once() throws {
     let first = try group.increase(1)

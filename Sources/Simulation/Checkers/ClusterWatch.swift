@@ -69,7 +69,7 @@ package final class ClusterWatch {
         if let last = view.entries.last { seen[key] = max(seen[key] ?? 0, last.index.raw) }
         if let problem = logs.add(view.entries, of: view.tablet, from: look.node) { throw cluster.failed(problem) }
         if let problem = logs.served(view.servedLast, of: view.tablet) { throw cluster.failed(problem) }
-        guard view.isServing else { continue }
+        guard view.isServing, view.hasLease else { continue }
         if let other = serving.nodes[view.tablet], other != look.node {
           throw cluster.failed(
             "nodes \(other) and \(look.node) serve \(view.tablet) at the same time, \(look.time / 1_000_000) ms (I-LEASE)"

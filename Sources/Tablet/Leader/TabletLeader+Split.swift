@@ -27,7 +27,7 @@ extension TabletLeader {
   var noTransaction: TransactionID { TransactionID(start: .zero, client: 0, gateway: environment.node) }
 
   /// Whether nothing is in this leader's memory, or on its way, that would have to be cut, too.
-  private var isQuiet: Bool {
+  var isQuiet: Bool {
     transactions.isEmpty && operations.isEmpty && tablet.ledger.staged.isEmpty && settling.isEmpty && slicing.isEmpty
       && postponed.isEmpty && queue.isEmpty && inFlight.isEmpty && late.isEmpty
   }

@@ -1,0 +1,45 @@
+import Keys
+import Raft
+
+/// An idle group stops its clocks: it sends nothing and writes nothing ("An idle group" on the module's page).
+extension TabletReplica {
+  /// Whether this leader's next heartbeat may be its last one for now.
+  var mayRest: Bool {
+    let settings = environment.settings
+    guard let leader, id != .catalog, ticksUnused >= settings.restTicks, ticksAwake > settings.raft.electionTicks,
+      leader.isQuiet, leader.splitting == nil, leader.handOver == nil, ledger.isEmpty, raft.membershipIsSettled,
+      obstacle(Void.self) == nil
+    else { return false }
+    return raft.progress().allSatisfy { $0.isActive && $0.match == raft.appliedIndex }
+  }
+
+  /// Starts the clock again. A leader sends a round at once, for a new lease.
+  func wake() {
+    ticksAwake = 0
+    guard isResting else { return }
+    isResting = false
+    probe("a replica wakes")
+    raft.tick(now: now, effects: &effects)
+    turns.mark(self)
+  }
+
+  /// A follower rests with its leader, and any message of a replica that is awake wakes the receiver.
+  func heard(from sender: ReplicaID, whichRests rests: Bool) {
+    if rests, sender == raft.leader {
+      isResting = true
+    } else if !rests, isResting {
+      wake()
+    }
+  }
+
+  /// The connection to a node broke, or the node fell silent. In a group that rests, no missing heartbeat shows that.
+  func disconnected(from node: NodeID) {
+    if leads, raft.configuration.members.contains(where: { $0.node == node }) { return wake() }
+    guard let leader = raft.leader, leader.node == node else { return }
+    raft.disconnected(from: leader)
+    guard isResting else { return }
+    wake()
+    // It has heard no heartbeat for long, and need not wait for a whole election timeout again.
+    for _ in 1..<environment.settings.raft.electionTicks { tick() }
+  }
+}
