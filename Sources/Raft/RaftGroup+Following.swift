@@ -4,6 +4,8 @@ struct Following: Hashable, Sendable {
   var verified: LogIndex = .zero
   /// The greatest match reported in this term.
   var reported: LogIndex = .zero
+  /// The horizon that the last answer confirmed.
+  var confirmed: UInt64 = 0
   /// The greatest round heard in this term.
   var round: UInt64 = 0
   /// An answer waits until the term is durable.
@@ -98,7 +100,9 @@ extension RaftGroup {
 
   /// Acknowledges what has become durable since the last answer.
   mutating func acknowledgeIfNews(effects: inout [Effect]) {
-    guard leader != nil, durableMatch > following.reported || following.owesAnswer else { return }
+    // After a quiet time a read waits for the horizon, whose ceiling had to be written first.
+    let isNews = durableMatch > following.reported || min(horizon, durable.horizon) > following.confirmed
+    guard leader != nil, isNews || following.owesAnswer else { return }
     acknowledge(effects: &effects)
   }
 
@@ -116,8 +120,9 @@ extension RaftGroup {
     }
     following.owesAnswer = false
     following.reported = durableMatch
+    following.confirmed = min(horizon, durable.horizon)
     let reply = AppendReply(
-      match: durableMatch, rejection: rejection, round: following.round, horizon: min(horizon, durable.horizon))
+      match: durableMatch, rejection: rejection, round: following.round, horizon: following.confirmed)
     send(.appendReply(reply), to: leader, effects: &effects)
   }
 }

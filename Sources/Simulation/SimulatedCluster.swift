@@ -125,7 +125,7 @@ package final class SimulatedCluster {
   /// Has the leaders of a node hand over, if it runs.
   package func handOver(from node: Int) {
     for host in registry.core(of: node)?.tablets.hosts ?? [] {
-      host.loop.spawn { await host.handOverAll(isLeaving: false) }
+      host.loop.spawn { await host.beginHandOvers() }
     }
   }
 

@@ -30,7 +30,7 @@ struct MutantTests {
     case .voidsFailedHandOvers: .test("ReplicaStoryTests/failedHandOver")
     case .readsAwaitDecisions: .simulation("bank")
     case .snapshotsAskOthers: .test("SnapshotTests")
-    case .validatesReads: .simulation("predicate")
+    case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")
     case .cursorsAreSnapshots: .test("cursorAmongOwnWrites")
     case .followsMovedRows: .isolation("row-moves")

@@ -18,6 +18,8 @@ struct HandOver {
   var end: UInt64
   /// Whether the leader then goes in any case, and its transactions are lost. Otherwise it stays.
   var isFinal: Bool
+  /// Whether its node stops. The leader then never resumes, so the winner of any election inherits.
+  var isLeaving = false
   var phase = Phase.draining
 }
 
@@ -63,13 +65,15 @@ extension TabletLeader {
     case .draining:
       if !(isDrained && logTransactions()) {
         guard now >= current.end else { return }
-        guard current.isFinal else { return handOver = nil }
+        guard current.isFinal || current.isLeaving else { return handOver = nil }
         if !transactions.isEmpty { probe("a hand-over costs transactions") }
       }
       handOver?.phase = .offered
       _ = tablet.raft.transferLeadership(to: current.heir, effects: &tablet.effects)
     case .offered:
-      guard !tablet.raft.isTransferring, let index = Rule.voidsFailedHandOvers.holds ? propose([]) : .zero else {
+      guard !tablet.raft.isTransferring, !current.isLeaving,
+        let index = Rule.voidsFailedHandOvers.holds ? propose([]) : .zero
+      else {
         return
       }
       probe("a leader goes on after a hand-over failed")
@@ -131,22 +135,4 @@ extension TabletReplica {
   /// Has another voter take the lead, if this replica has it.
   /// - Parameter isFinal: whether it goes even where that costs transactions.
   package func handOver(to heir: ReplicaID, isFinal: Bool) { leader?.beginHandOver(to: heir, isFinal: isFinal) }
-}
-
-extension TabletHost {
-  /// Gives away what this node leads.
-  /// - Parameter isLeaving: whether the node is about to stop, and so takes no lead back.
-  package func handOverAll(isLeaving: Bool = true) async {
-    if isLeaving { self.isLeaving = true }
-    for id in replicas.keys.sorted() {
-      guard let replica = replicas[id], let leader = replica.leader, let heir = leader.likelyHeir else { continue }
-      leader.beginHandOver(to: heir, isFinal: true)
-      let end = replica.now + environment.settings.drainNanoseconds + environment.settings.heirPatienceNanoseconds
-      while replica.leader?.handOver != nil, !isStopped {
-        // The others may be stopping, too.
-        if replica.now >= end { return }
-        await loop.sleep(nanoseconds: 2_000_000)
-      }
-    }
-  }
 }
