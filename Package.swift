@@ -241,7 +241,7 @@ let package = Package(
     .testTarget(name: "LiveWorkloadsTests", dependencies: ["LiveWorkloads", "Checkers"], swiftSettings: tests),
     .testTarget(
       name: "ClusterTests", dependencies: ["PostgresClient", "LiveWorkloads", "TestSupport"],
-      exclude: ["terminal.py", "Clients/Statements", "Isolation/Scripts"],
+      exclude: ["terminal.py", "Clients/Statements", "Differential/Scripts", "Isolation/Scripts"],
       swiftSettings: tests),
     .testTarget(name: "RepositoryTests", swiftSettings: tests),
   ]

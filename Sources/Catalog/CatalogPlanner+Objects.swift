@@ -34,7 +34,7 @@ extension CatalogPlanner {
     if object.partition != nil { try add(&object, to: &plan, counters: &counters) }
     plan.put(object)
     if let sequence = object.sequence {
-      plan.puts.append(.sequence(object.id, next: sequence.start))
+      plan.puts.append(.sequence(object.id, .before(sequence.start)))
     }
     return plan
   }
@@ -50,11 +50,11 @@ extension CatalogPlanner {
     counters.table += 1
     let id = TableID(counters.table)
     plan.put(new.descriptor(id, of: table.id, schema: table.schema, isIdentity: value.isIdentity))
-    plan.puts.append(.sequence(id, next: new.sequence.start))
+    plan.puts.append(.sequence(id, .before(new.sequence.start)))
     table.columns[position].defaultValue = value.taking(from: id)
   }
 
-  func restart(_ id: TableID, at next: Int64) throws(SQLError) -> Plan {
+  func restart(_ id: TableID, at position: SequencePosition) throws(SQLError) -> Plan {
     guard var sequence = catalog.tables[id], sequence.sequence != nil else {
       throw SQLError(.undefinedTable, "the sequence was dropped by another statement")
     }
@@ -62,7 +62,7 @@ extension CatalogPlanner {
     sequence.version += 1
     var plan = Plan()
     plan.put(sequence)
-    plan.puts.append(.sequence(id, next: next))
+    plan.puts.append(.sequence(id, position))
     return plan
   }
 
@@ -92,11 +92,6 @@ extension CatalogPlanner {
     }
     new.version += 1
     plan.put(new)
-    if let next = nextValue(new.id), let sequence = new.sequence, let former = old.sequence {
-      if sequence != former, let used = former.used(before: next) { try sequence.requireInside(used) }
-      let moved = sequence.next(after: former, next: next)
-      if moved != next { plan.puts.append(.sequence(new.id, next: moved)) }
-    }
     if new.isSchema, isMoved {
       for var member in catalog.objects(in: old.name) {
         member.schema = new.name
@@ -220,24 +215,5 @@ extension SQLError {
   static func changedMeanwhile(_ name: String) -> SQLError {
     SQLError(
       .objectNotInPrerequisiteState, "\"\(name)\" was changed by another statement", hint: "Run the statement again.")
-  }
-}
-
-extension SequenceDescriptor {
-  /// - Throws: 22023 for new bounds that leave out a value which was used, as PostgreSQL says it.
-  fileprivate func requireInside(_ used: Int64) throws(SQLError) {
-    if (minimum...maximum).contains(used) { return }
-    let bound = used > maximum ? "greater than MAXVALUE (\(maximum))" : "less than MINVALUE (\(minimum))"
-    throw SQLError(.invalidParameterValue, "RESTART value (\(used)) cannot be \(bound)")
-  }
-
-  /// What comes next with these options, where it was `next` with former ones. A new increment counts from the last value,
-  /// not from the one after it: clients that take each value for the end of a block of keys would get keys that are in use.
-  fileprivate func next(after former: SequenceDescriptor, next: Int64) -> Int64 {
-    let (step, isTooFar) = increment.subtractingReportingOverflow(former.increment)
-    // `next` may be the first value, with none before it. So a shorter step goes on there, and leaves a gap at most.
-    guard !isTooFar, step.signum() == increment.signum() else { return next }
-    let (moved, isOver) = next.addingReportingOverflow(step)
-    return isOver ? (step > 0 ? .max : .min) : moved
   }
 }

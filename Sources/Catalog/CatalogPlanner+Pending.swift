@@ -129,8 +129,8 @@ extension CatalogPlanner {
         let hidden = table.map { unread(of: base, once: $0) } ?? []
         // It counts from there at once, for the owner's own statements: nobody waits for a sequence.
         let isSet = plan.puts.contains { $0.key == .sequence(id) }
-        if isSet, entry.formerValue == nil, let next = nextValue(id) {
-          entry.formerValue = PendingTable.FormerValue(next: next, statement: owner.statement)
+        if isSet, entry.formerValue == nil, let position = sequencePosition(id) {
+          entry.formerValue = PendingTable.FormerValue(position: position, statement: owner.statement)
         }
         if catalog.pending[id] == nil || !hidden.isEmpty || isSet {
           // What others write was made for a version that is none any more, and so is what they read by such an index.
@@ -198,7 +198,7 @@ extension CatalogPlanner {
       if left.states.count == pending.states.count { continue }
       if let former = pending.formerValue, statement.map({ $0 < former.statement }) ?? true {
         left.formerValue = nil
-        plan.puts.append(.sequence(id, next: former.next))
+        plan.puts.append(.sequence(id, former.position))
       }
       var base = catalog.tables[id]
       if left.states.isEmpty, var restored = base {

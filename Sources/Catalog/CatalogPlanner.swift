@@ -10,8 +10,8 @@ package struct CatalogPlanner: Sendable {
   package var replicationFactor: Int
   /// What is planned now is written later.
   package var time: HybridTime
-  /// The next value of a sequence.
-  package var nextValue: @Sendable (TableID) -> Int64? = { _ in nil }
+  /// How far a sequence has counted.
+  package var sequencePosition: @Sendable (TableID) -> SequencePosition? = { _ in nil }
   /// Whether what is planned counts for one transaction until it commits.
   var isForTransaction = false
   /// Numbers that nodes have which may not be registered yet.
@@ -80,7 +80,7 @@ package struct CatalogPlanner: Sendable {
     case .createObject(let object): plan = try create(object, counters: &counters)
     case .redefine(let object): plan = try redefine(object)
     case .dropObjects(let ids, let cascade): plan = try drop(ids, cascade: cascade)
-    case .restartSequence(let id, let next): plan = try restart(id, at: next)
+    case .restartSequence(let id, let position): plan = try restart(id, at: position)
     case .describe(let id, let statistics): plan = describe(id, statistics)
     }
     if plan.isEmpty { return plan }

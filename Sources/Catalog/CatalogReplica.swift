@@ -14,7 +14,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var nodes: [NodeID: NodeDescriptor] = [:]
     var tables: [TableID: TableDescriptor] = [:]
     var tablets: [TabletID: TabletDescriptor] = [:]
-    var sequences: [TableID: Int64] = [:]
+    var sequences: [TableID: SequencePosition] = [:]
     var pending: [TableID: PendingTable] = [:]
     var tablespaces: [TableID: TablespaceDescriptor] = [:]
     var retired: [StorageID: RetiredRelation] = [:]
@@ -39,7 +39,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   }
 
   package var counters: CatalogCounters { state.withLock { $0.counters } }
-  package func nextValue(of sequence: TableID) -> Int64? { state.withLock { $0.sequences[sequence] } }
+  package func position(of sequence: TableID) -> SequencePosition? { state.withLock { $0.sequences[sequence] } }
 
   package func applied(_ batches: [[DocumentWrite]]) {
     let before = state.withLock { $0.version }
@@ -96,7 +96,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .node(let node): state.nodes[node.id] = node
       case .table(let table): state.tables[table.id] = table
       case .tablet(let tablet): state.tablets[tablet.id] = tablet
-      case .sequence(let id, let next): state.sequences[id] = next
+      case .sequence(let id, let position): state.sequences[id] = position
       case .pending(let id, let pending): state.pending[id] = pending
       case .tablespace(let tablespace): state.tablespaces[tablespace.id] = tablespace
       case .retired(let retired): state.retired[retired.relation.storage] = retired

@@ -122,7 +122,8 @@ package struct SequenceRange: Sendable, Hashable {
 /// Asks for the next values of a sequence.
 package struct SequenceRequest: Sendable {
   package var sequence: TableID
-  /// How many at least; 0 to hear which is the next.
+  /// How many at least; 0 takes none and asks for the position. The answer is then the value that was taken last, or an
+  /// empty range at the first value.
   package var count: Int64
 
   package init(sequence: TableID, count: Int64) {

@@ -102,7 +102,7 @@ package actor CatalogService {
       catalog: catalog, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
       time: host.hybridTime)
     planner.configuredNodes = members()
-    planner.nextValue = { [replica] in replica.nextValue(of: $0) }
+    planner.sequencePosition = { [replica] in replica.position(of: $0) }
     let plan: CatalogPlanner.Plan
     switch request.action {
     case .change(let change, let owner):
@@ -212,12 +212,15 @@ package actor CatalogService {
     guard let object = box.current.anyTable(request.sequence), let sequence = object.sequence else {
       return .failed(SQLError(.undefinedTable, "the sequence was dropped"))
     }
-    let first = replica.nextValue(of: object.id) ?? sequence.start
-    if request.count == 0 { return .done(SequenceRange(first: first, increment: sequence.increment, count: 0)) }
-    guard let taken = sequence.values(from: first, count: max(request.count, sequence.cache, 1)) else {
+    let position = replica.position(of: object.id) ?? .before(sequence.start)
+    if request.count == 0 {
+      return .done(
+        SequenceRange(first: position.value, increment: sequence.increment, count: position.isCalled ? 1 : 0))
+    }
+    guard let taken = sequence.values(from: position, count: max(request.count, sequence.cache, 1)) else {
       return .failed(sequence.ended(object.name))
     }
-    let record = CatalogRecord.sequence(object.id, next: taken.next)
+    let record = CatalogRecord.sequence(object.id, taken.position)
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     return await write([record.document], id: ticket.id, floor: ticket.floor).map { _ in

@@ -29,6 +29,7 @@ struct ColumnRun {
   private var readyCount = 0
   private var readySize = 0
   private var versionCount = 0
+  private var rowsRead = 0
   private var groupsSize = 0
   private var resumeKey: [UInt8]?
 
@@ -154,6 +155,7 @@ struct ColumnRun {
   /// Has filter and output look at the rows that were read.
   private mutating func flush() throws(MVCCError) {
     if rowCount == 0 { return }
+    rowsRead += rowCount
     defer {
       rowCount = 0
       rows.removeAll()
@@ -201,7 +203,8 @@ struct ColumnRun {
   }
 
   func finish() -> ReadBatch {
-    var result = ReadBatch(rows: [], resume: resumeKey.map { ResumeToken(key: $0, rowCount: 0).encoded })
+    var result = ReadBatch(
+      rows: [], resume: resumeKey.map { ResumeToken(key: $0, rowCount: 0).encoded }, rowsRead: rowsRead)
     if case .groups(let grouping) = output {
       result.rows = grouping.partialRows()
       return result

@@ -19,3 +19,9 @@ extension SQLError {
     "72000", "snapshot too old",
     hint: "The read began longer ago than the table's history is kept. Run the transaction again.")
 }
+
+extension MVCCError {
+  /// A read has reached `BatchLimits.versionsInAllMax`.
+  static let tooManyVersions = MVCCError.statement(
+    SQLError(.programLimitExceeded, "a read had more to look at than it was allowed to"))
+}

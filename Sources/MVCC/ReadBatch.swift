@@ -11,8 +11,11 @@ package struct ReadBatch: Sendable {
   /// Where the next call goes on, opaque; nil at the end. The batch may be empty and still have one, if it looked at many
   /// rows and kept none.
   package var resume: [UInt8]?
+  /// How many rows the call looked at.
+  package var rowsRead: Int
 
-  package init(rows: [Row], resume: [UInt8]?) {
+  package init(rows: [Row], resume: [UInt8]?, rowsRead: Int) {
+    self.rowsRead = rowsRead
     self.rows = rows
     self.resume = resume
   }
@@ -34,7 +37,7 @@ package struct BatchLimits: Sendable {
   package init() {}
 }
 
-/// What a resume token holds: the first key to look at, and how many rows the read has given.
+/// What a resume token holds: the key between what was read and what is left, and how many rows the read has given.
 struct ResumeToken {
   private static let format: UInt8 = 1
   var key: [UInt8]

@@ -20,7 +20,7 @@ package struct ReadExecutor: Sendable {
 
   /// Reads the next batch.
   ///
-  /// `.rows` come batch by batch in key order, until `limit` or the selection is exhausted; `.top` and `.groups` when all rows
+  /// `.rows` come batch by batch in key order or against it, until `limit` or the selection is exhausted; `.top` and `.groups` when all rows
   /// of the selection were seen, or as many as memory holds.
   /// - Parameter resume: of the batch before; nil for the first.
   /// - Throws: `statement` with 72000 below the history, 57014 when canceled, 53200 beyond `memoryMax`.
@@ -33,14 +33,16 @@ package struct ReadExecutor: Sendable {
     try reader.requireHistory(at: time)
     if resume == nil, let found = try lookUp(read, at: time) { return found }
 
-    var token = ResumeToken(key: bounds.first?.lower ?? [], rowCount: 0)
+    let (lower, upper) = (bounds.first?.lower ?? [], bounds.last?.upper ?? [])
+    var token = ResumeToken(key: read.isBackward ? upper : lower, rowCount: 0)
     if let resume {
       do { token = try ResumeToken(resume) } catch {
         throw .statement(SQLError(.protocolViolation, "a read goes on with bytes that no read gave"))
       }
     }
-    let rest = bounds.intersection(KeyRange(lower: token.key, upper: bounds.last?.upper ?? []))
-    if case .ranges(let ranges) = read.selection,
+    let rest = bounds.intersection(
+      read.isBackward ? KeyRange(lower: lower, upper: token.key) : KeyRange(lower: token.key, upper: upper))
+    if !read.isBackward, case .ranges(let ranges) = read.selection,
       var run = try ColumnRun(self, read, at: time, limits: limits, context)
     {
       try run.visit(ranges: ranges.flatMap { rest.intersection($0) })
@@ -68,8 +70,8 @@ package struct ReadExecutor: Sendable {
     guard bounds.contains(where: { $0.contains(keys[0]) }),
       let row = try reader.get(
         keys[0], at: time, columns: positions.count == 1 ? positions : read.pipeline.columnsUsed)
-    else { return ReadBatch(rows: [], resume: nil) }
-    return ReadBatch(rows: [positions.map { row[$0] }], resume: nil)
+    else { return ReadBatch(rows: [], resume: nil, rowsRead: 0) }
+    return ReadBatch(rows: [positions.map { row[$0] }], resume: nil, rowsRead: 1)
   }
 }
 

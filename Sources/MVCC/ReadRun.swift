@@ -10,12 +10,14 @@ struct ReadRun {
   private let limits: BatchLimits
   private let columns: [Int]
   private let isStreaming: Bool
+  private let isBackward: Bool
   /// Whether its output is merged with that of other tablets, and so with that of another batch.
   private let isMerged: Bool
   private let rowCountBefore: Int
   private var runner: PipelineRunner
   private var row: Row
   private var versionCount = 0
+  private var rowsRead = 0
   private var isDone = false
   private var resumeKey: [UInt8]?
   private var checksUntilCancellation = 0
@@ -27,6 +29,7 @@ struct ReadRun {
     reader = executor.reader
     self.time = time
     self.limits = limits
+    isBackward = read.isBackward
     rowCountBefore = token.rowCount
     let columnCount = reader.codec.columnCount
     columns = read.pipeline.columnsUsed
@@ -54,10 +57,11 @@ struct ReadRun {
     if isDone { return }
     if points.count == 1 { return try take(reader.get(points[0], at: time, columns: columns, into: &row)) }
     var cursor = try reader.documentCursor()
+    let points = isBackward ? points.reversed() : points
     for (index, key) in points.enumerated() {
       if isDone { return }
       if index > 0, isFull {
-        resumeKey = key
+        resumeKey = isBackward ? points[index - 1] : key
         return
       }
       try checkCancellation()
@@ -72,6 +76,7 @@ struct ReadRun {
 
   mutating func visit(ranges: [KeyRange]) throws(MVCCError) {
     let ranges = ranges.filter { !$0.isEmpty }
+    if isBackward { return try visitBackward(ranges) }
     // One cursor goes to all ranges, unless the transaction's own writes have to be looked for in each.
     if ranges.count > 1, reader.overlay == nil {
       let whole = KeyRange(lower: ranges[0].lower, upper: ranges[ranges.count - 1].upper)
@@ -89,6 +94,23 @@ struct ReadRun {
       var scan = try RowScan(
         reader.store, range, at: time, overlay: reader.overlay, versionsMax: limits.versionsInAllMax - before)
       if try !visit(&scan, countedBefore: before) { return }
+    }
+  }
+
+  private mutating func visitBackward(_ ranges: [KeyRange]) throws(MVCCError) {
+    for range in ranges.reversed() where !isDone {
+      let before = versionCount
+      var scan = try BackwardScan(reader, range, at: time)
+      while !isDone, let step = try scan.previous(columns: columns, into: &row) {
+        versionCount = before + scan.versionCount
+        guard versionCount < limits.versionsInAllMax else { throw .tooManyVersions }
+        if step.isRow { try push() }
+        if !isDone, isFull {
+          resumeKey = step.documentKey
+          return
+        }
+        try checkCancellation()
+      }
     }
   }
 
@@ -121,6 +143,7 @@ struct ReadRun {
 
   /// Hands the row that was read to the pipeline.
   private mutating func push() throws(MVCCError) {
+    rowsRead += 1
     do { isDone = try !runner.push(row) } catch { throw .statement(error) }
   }
 
@@ -144,8 +167,8 @@ struct ReadRun {
 
   mutating func finish() -> ReadBatch {
     let rows = runner.finish()
-    guard let resumeKey else { return ReadBatch(rows: rows, resume: nil) }
+    guard let resumeKey else { return ReadBatch(rows: rows, resume: nil, rowsRead: rowsRead) }
     let token = ResumeToken(key: resumeKey, rowCount: rowCountBefore + rows.count)
-    return ReadBatch(rows: rows, resume: token.encoded)
+    return ReadBatch(rows: rows, resume: token.encoded, rowsRead: rowsRead)
   }
 }

@@ -183,7 +183,7 @@ struct DocumentCursor: ~Copyable {
 }
 
 extension OverlayView {
-  fileprivate var hasIntents: Bool { spilled != nil || !committed.isEmpty }
+  var hasIntents: Bool { spilled != nil || !committed.isEmpty }
 
   fileprivate func hasIntents(of documentKey: [UInt8]) -> Bool {
     spilled?.range.contains(documentKey) == true || committed.contains { $0.range.contains(documentKey) }

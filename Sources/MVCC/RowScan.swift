@@ -101,7 +101,7 @@ struct RowScan: ~Copyable {
     } catch {
       throw .storage(error)
     }
-    throw .statement(SQLError(.programLimitExceeded, "a read had more to look at than it was allowed to"))
+    throw .tooManyVersions
   }
 
   /// Unpacks the row that `next` stopped at.

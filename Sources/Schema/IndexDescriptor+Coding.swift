@@ -14,6 +14,7 @@ extension ByteWriter {
       writer.write(key.expression)
       writer.write(key.sql)
       writer.write(key.isDescending)
+      writer.write(key.nullsFirst)
     }
     writeArray(index.includes) { $0.writeCount($1) }
     writeOptional(index.predicate) { writer, predicate in
@@ -46,7 +47,8 @@ extension ByteReader {
       isConstraint: try readBool(),
       keys: try readArray(minimumSize: 3) { reader throws(CodingError) in
         IndexKey(
-          expression: try reader.readExpression(), sql: try reader.readString(), isDescending: try reader.readBool())
+          expression: try reader.readExpression(), sql: try reader.readString(), isDescending: try reader.readBool(),
+          nullsFirst: try reader.readBool())
       },
       includes: try readArray { reader throws(CodingError) in try reader.readNarrow() },
       predicate: try readOptional { reader throws(CodingError) in

@@ -49,7 +49,10 @@ package struct IndexKey: Sendable {
   /// As `pg_get_indexdef` shows it.
   package var sql: String
   package var isDescending: Bool
-  package init(expression: Expression, sql: String, isDescending: Bool) {
+  /// As it was declared. Entries always treat NULL as the greatest value, and the planner goes by the entries.
+  package var nullsFirst: Bool
+  package init(expression: Expression, sql: String, isDescending: Bool, nullsFirst: Bool? = nil) {
+    self.nullsFirst = nullsFirst ?? isDescending
     self.expression = expression
     self.sql = sql
     self.isDescending = isDescending

@@ -17,11 +17,11 @@ package struct PendingTable: Sendable {
   package var formerValue: FormerValue?
 
   package struct FormerValue: Sendable {
-    package var next: Int64
+    package var position: SequencePosition
     /// The owner's first statement that set it.
     package var statement: UInt32
-    package init(next: Int64, statement: UInt32) {
-      self.next = next
+    package init(position: SequencePosition, statement: UInt32) {
+      self.position = position
       self.statement = statement
     }
   }
@@ -91,7 +91,7 @@ extension ByteWriter {
       writer.writeOptional(state.table) { $0.write($1) }
     }
     writeOptional(pending.formerValue) { writer, former in
-      writer.writeSigned(former.next)
+      writer.write(former.position)
       writer.writeVarint(UInt64(former.statement))
     }
   }
@@ -109,7 +109,7 @@ extension ByteReader {
         table: try reader.readOptional { reader throws(CodingError) in try reader.readTableDescriptor() })
     }
     let former = try readOptional { reader throws(CodingError) in
-      PendingTable.FormerValue(next: try reader.readSigned(), statement: try reader.readNarrow())
+      PendingTable.FormerValue(position: try reader.readSequencePosition(), statement: try reader.readNarrow())
     }
     guard !states.isEmpty else { throw .malformed(what: "pending table without a state") }
     var pending = PendingTable(owner: owner, states: states, lastVersion: lastVersion)

@@ -105,9 +105,7 @@ extension TabletHost {
       case .success(let batch) = slice.run(versionsMax: Self.inlineVersionsMax), batch.resume == nil
     else { return nil }
     replica.origins.count(origin ?? environment.node)
-    var answer = ReadAnswer(rows: batch.rows, resume: nil, time: time)
-    answer.columns = batch.columns
-    return answer
+    return ReadAnswer(batch, at: time, on: environment.node)
   }
 
   private func executor(
@@ -141,9 +139,7 @@ extension TabletHost {
   ) -> TabletAnswer<ReadAnswer> {
     switch result {
     case .success(let batch):
-      var answer = ReadAnswer(rows: batch.rows, resume: batch.resume, time: slice.time)
-      answer.columns = batch.columns
-      return .done(answer)
+      return .done(ReadAnswer(batch, at: slice.time, on: environment.node))
     case .failure(let error):
       if case .statement(let error) = error, error.state == .queryCanceled { replica.probe("read stopped half-way") }
       return replica.answer(for: error)

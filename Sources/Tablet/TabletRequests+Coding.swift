@@ -64,6 +64,7 @@ extension ReadRequest {
     writer.writeVarint(tablet.rawValue)
     writer.write(read)
     writer.write(read.wantsColumns)
+    writer.write(read.isBackward)
     writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
     writer.writeOptional(resume) { $0.write($1) }
     writer.writeCount(maxRows)
@@ -77,6 +78,7 @@ extension ReadRequest {
     tablet = TabletID(try reader.readVarint())
     read = try reader.readTableRead()
     read.wantsColumns = try reader.readBool()
+    read.isBackward = try reader.readBool()
     time = try reader.readOptional { reader throws(CodingError) in HybridTime(rawValue: try reader.readFixed()) }
     resume = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
     maxRows = Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 30))
@@ -89,6 +91,8 @@ extension ReadAnswer {
   package func write(to writer: inout ByteWriter) {
     writer.write(rows)
     writer.writeArray(columns) { $0.write($1) }
+    writer.writeCount(rowsRead)
+    writer.writeFixed(node.rawValue)
     writer.writeOptional(resume) { $0.write($1) }
     writer.writeFixed(time.rawValue)
   }
@@ -96,6 +100,8 @@ extension ReadAnswer {
   package init(from reader: inout ByteReader) throws(CodingError) {
     rows = try reader.readRows()
     columns = try reader.readArray { reader throws(CodingError) in try reader.readBatch() }
+    rowsRead = Int(clamping: try reader.readVarint())
+    node = NodeID(try reader.readFixed())
     resume = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
     time = HybridTime(rawValue: try reader.readFixed())
   }

@@ -105,10 +105,20 @@ package struct ReadAnswer: Sendable {
   package var resume: [UInt8]?
   /// The time that the batch was read at; further batches ask for the same.
   package var time: HybridTime
-  package init(rows: [Row], resume: [UInt8]?, time: HybridTime) {
-    self.rows = rows
-    self.resume = resume
+  /// How many rows the tablet looked at.
+  package var rowsRead: Int
+  /// The node that served the read.
+  package var node: NodeID
+
+  init(_ batch: ReadBatch, at time: HybridTime, on node: NodeID) {
+    (rows, columns, resume, rowsRead) = (batch.rows, batch.columns, batch.resume, batch.rowsRead)
     self.time = time
+    self.node = node
+  }
+
+  /// Adds its figures to those of its read.
+  package func count(in meter: ReadMeter?) {
+    meter?.countAnswer(of: node, rowsRead: rowsRead, rowsReturned: columns.reduce(rows.count) { $0 + $1.count })
   }
 }
 

@@ -34,7 +34,10 @@ extension Gateway {
     let request = ReadRequest(
       tablet: tablet, read: read, time: time, resume: nil, maxRows: router.settings.batchRowsMax,
       maxBytes: router.settings.batchBytesMax, transaction: transaction)
-    return host.assumeIsolated { $0.readAtOnce(request) }
+    guard let answer = host.assumeIsolated({ $0.readAtOnce(request) }) else { return nil }
+    read.meter?.countRoundTrip()
+    answer.count(in: read.meter)
+    return answer
   }
 }
 

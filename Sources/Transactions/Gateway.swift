@@ -239,12 +239,13 @@ package final class Gateway: DataPlane, Sendable {
     return values
   }
 
-  package func nextValue(of sequence: TableID) async throws(SQLError) -> Int64 {
+  package func position(of sequence: TableID) async throws(SQLError) -> SequencePosition {
     let version = catalog.anyTable(sequence)?.version ?? 0
-    let next = try await askCatalog(deadline: nil) { node, timeout in
+    let last = try await askCatalog(deadline: nil) { node, timeout in
       await self.services.takeSequence(node, SequenceRequest(sequence: sequence, count: 0), timeout)
-    }.first
-    return sequences.unused(of: sequence, version: version, before: next) ?? next
+    }
+    if last.count == 0 { return .before(last.first) }
+    return .after(sequences.lastUsed(of: sequence, version: version, upTo: last.first) ?? last.first)
   }
 
   /// Asks the catalog's leader for something that may as well be done twice.

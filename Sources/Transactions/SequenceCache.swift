@@ -43,13 +43,13 @@ final class SequenceCache: Sendable {
     }
   }
 
-  /// The first value that is still here of those that come before `next`; nil where the last of them are not here.
-  func unused(of sequence: TableID, version: UInt32, before next: Int64) -> Int64? {
+  /// The value that this node used last of the range that ends at `end`; nil where it holds no such range.
+  func lastUsed(of sequence: TableID, version: UInt32, upTo end: Int64) -> Int64? {
     stocks.withLock { stocks in
       guard let stock = stocks[sequence], stock.version == version, let last = stock.ranges.last,
-        last.next &+ last.increment &* last.left == next
+        last.next &+ last.increment &* (last.left - 1) == end
       else { return nil }
-      return last.next
+      return last.next &- last.increment
     }
   }
 }

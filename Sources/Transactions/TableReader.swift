@@ -94,15 +94,17 @@ actor TableReader: RowBatches {
       maxBytes: gateway.router.settings.batchBytesMax, transaction: transaction?.reference(in: share.tablet.id))
   }
 
-  /// Those that are asked next, all at the same time; the first alone, if the read is ordered.
+  /// Those that are asked next, all at the same time; one alone, if the read is ordered.
   private var openShares: [Int] {
-    Array(shares.indices.filter { !shares[$0].isFinished }.prefix(read.isOrdered ? 1 : Self.parallelMax))
+    let open = shares.indices.filter { !shares[$0].isFinished }
+    return Array(read.isBackward ? open.suffix(1) : open.prefix(read.isOrdered ? 1 : Self.parallelMax))
   }
 
   /// The next batch of each open share.
   private func nextBatches() async throws(SQLError) -> [Row] {
     try await begin()
     let (open, answers) = await nextAnswers()
+    read.meter?.countRoundTrip()
     var rows: [Row] = []
     var moved: [Int] = []
     for (index, answer) in zip(open, answers) {
@@ -111,6 +113,7 @@ actor TableReader: RowBatches {
         continue
       }
       let batch = try await understood(answer.get())
+      batch.count(in: read.meter)
       // Later batches of this read see the same state.
       time = batch.time
       shares[index].resume = batch.resume

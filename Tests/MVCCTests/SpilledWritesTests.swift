@@ -140,9 +140,10 @@ struct SpilledWritesTests {
       let expected = story.expected.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }
       let selections: [KeySelection] = [.ranges([story.table.wholeRange]), .points(keys)]
       for selection in selections {
-        let read = TableRead(
+        var read = TableRead(
           table: story.table.id, schemaVersion: 1, selection: selection,
           pipeline: RowPipeline(filter: nil, output: .rows(projection: [Make.a, Make.b], limit: nil)), isOrdered: true)
+        read.isBackward = .random(using: &random)
         var rows: [Row] = []
         var resume: [UInt8]?
         repeat {
@@ -153,7 +154,7 @@ struct SpilledWritesTests {
           rows += batch.rows
           resume = batch.resume
         } while resume != nil
-        #expect(show(rows) == expected, "\(seed)")
+        #expect(show(read.isBackward ? rows.reversed() : rows) == expected, "\(seed)")
       }
       let single = Int32.random(in: 0..<12, using: &random)
       let key = try story.table.documentKey(keyValues: [.int4(single)])

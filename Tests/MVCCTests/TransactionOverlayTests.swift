@@ -82,9 +82,10 @@ struct TransactionOverlayTests {
     let high = Int32.random(in: low...20, using: &random)
     let range = KeyRange(
       lower: try table.documentKey(keyValues: [.int4(low)]), upper: try table.documentKey(keyValues: [.int4(high)]))
-    let read = TableRead(
+    var read = TableRead(
       table: table.id, schemaVersion: 1, selection: .ranges([range]),
       pipeline: RowPipeline(filter: nil, output: .rows(projection: [Make.a, Make.b], limit: nil)), isOrdered: true)
+    read.isBackward = .random(using: &random)
     var rows: [Row] = []
     var resume: [UInt8]?
     repeat {
@@ -95,6 +96,6 @@ struct TransactionOverlayTests {
       resume = batch.resume
     } while resume != nil
     let expected = model.filter { $0.key >= low && $0.key < high }.sorted { $0.key < $1.key }
-    #expect(show(rows) == expected.map { "\($0.key) \($0.value)" }, "\(seed)")
+    #expect(show(read.isBackward ? rows.reversed() : rows) == expected.map { "\($0.key) \($0.value)" }, "\(seed)")
   }
 }

@@ -85,6 +85,16 @@ struct SpillTests {
     try await space.becomesEmpty()
   }
 
+  @Test("EXPLAIN shows what went through files")
+  func explained() async throws {
+    let space = try Space()
+    let session = try await space.session()
+    let said = await session.transcript(
+      "EXPLAIN (ANALYZE, BUFFERS) SELECT g FROM generate_series(1, 5000) g ORDER BY -g")
+    #expect(said.contains("Buffers: temp read=") && said.contains("Spilled Bytes: "))
+    try await space.becomesEmpty()
+  }
+
   @Test("Files of queries that fail, stop early or are cancelled go as well")
   func ends() async throws {
     let space = try Space()

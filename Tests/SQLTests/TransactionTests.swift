@@ -38,6 +38,20 @@ import Values
       "\(said)")
   }
 
+  @Test(
+    "A statement that reads a table again and again does so in one transaction, at one snapshot",
+    arguments: [
+      "SELECT (SELECT count(*) FROM t WHERE id > g) FROM generate_series(1, 3) g",
+      "SELECT * FROM generate_series(1, 3) g, LATERAL (SELECT n FROM t WHERE id > g LIMIT 1) l",
+      "WITH RECURSIVE r (i) AS (SELECT 1 UNION SELECT id + 1 FROM r JOIN t ON id = i) SELECT * FROM r",
+      "COPY (SELECT * FROM t a JOIN t b USING (id)) TO STDOUT",
+    ])
+  func repeatedReads(_ sql: String) async throws {
+    let test = try await filled()
+    _ = await test.transcript(sql)
+    #expect(test.plane.takeCalls().hasPrefix("statement, read"))
+  }
+
   @Test("The data plane hears of level, mode, lock timeout and read time")
   func options() async throws {
     let test = try await filled()

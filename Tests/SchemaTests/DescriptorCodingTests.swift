@@ -128,14 +128,15 @@ import Values
   @Test("A sequence ends at its bounds, or begins again")
   func sequences() {
     let up = SequenceDescriptor(start: 1, increment: 3, minimum: 1, maximum: 8)
-    #expect(up.values(from: 1, count: 2)! == (1, 2, 7))
-    #expect(up.values(from: 7, count: 5)! == (7, 1, 10))
-    #expect(up.values(from: 10, count: 1) == nil)
+    #expect(up.values(from: .before(1), count: 2)! == (1, 2, .after(4)))
+    #expect(up.values(from: .after(4), count: 5)! == (7, 1, .after(7)))
+    #expect(up.values(from: .after(7), count: 1) == nil)
     var down = SequenceDescriptor(start: -1, increment: -1, minimum: -2, maximum: -1)
-    #expect(down.values(from: -1, count: 100)! == (-1, 2, -3))
+    #expect(down.values(from: .before(-1), count: 100)! == (-1, 2, .after(-2)))
     down.isCyclic = true
-    #expect(down.values(from: -3, count: 1)! == (-1, 1, -2))
-    let all = SequenceDescriptor()
-    #expect(all.values(from: .max, count: 9)! == (.max, 1, .min) && all.values(from: .min, count: 1) == nil)
+    #expect(down.values(from: .after(-2), count: 1)! == (-1, 1, .after(-1)))
+    let all = SequenceDescriptor(minimum: .min)
+    #expect(all.values(from: .before(.max), count: 9)! == (.max, 1, .after(.max)))
+    #expect(all.values(from: .after(.max), count: 1) == nil)
   }
 }

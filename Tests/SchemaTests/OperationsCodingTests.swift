@@ -93,7 +93,7 @@ private enum Sample {
             ViewDefinition(
               sql: "SELECT 1", dependencies: [ViewDefinition.Dependency(relation: TableID(7), columns: [1, 3])])),
           id: TableID(8), schema: "public", name: "v")),
-      .dropObjects([TableID(7), TableID(8)], cascade: true), .restartSequence(TableID(9), next: -5),
+      .dropObjects([TableID(7), TableID(8)], cascade: true), .restartSequence(TableID(9), .after(-5)),
       .node(NodeID(2), isLeaving: true), .removeNode(NodeID(2)), .joinNode(NodeID(2), rpcAddress: "a:1"),
       .joinNode(nil, rpcAddress: "a:1"),
     ] + alterations.map { .alterTable(TableID(7), $0) }

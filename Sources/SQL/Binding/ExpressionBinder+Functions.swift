@@ -318,7 +318,7 @@ extension ExpressionBinder {
     subqueries?.append(
       SubqueryPlan(
         kind: .call(source.with(arguments: given)), query: nothing, outer: outer, type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate))
+        isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
     return .column(SubqueryPlan.valueBase + number, type)
   }
 }

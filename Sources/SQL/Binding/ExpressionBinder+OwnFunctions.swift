@@ -102,7 +102,7 @@ extension ExpressionBinder {
     subqueries?.append(
       SubqueryPlan(
         kind: .scalar, query: query, whole: whole, outer: outer, type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate))
+        isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
     return try coerce(.column(SubqueryPlan.valueBase + number, type), to: function.result, .assignment, at: nil)
   }
 }

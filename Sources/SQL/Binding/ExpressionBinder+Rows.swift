@@ -7,6 +7,12 @@ extension ExpressionBinder {
   mutating func rowComparison(
     _ name: String, _ operands: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression? {
+    if operands.count == 2, case .row = operands[0], case .subquery(var query) = operands[1], case .scalar = query.kind
+    {
+      // Its writing has the query alone, not what that is compared with.
+      (query.kind, query.writing) = (.quantified(name, test: operands[0], isAll: false), [])
+      return try subquery(query, isSingleRow: true)
+    }
     // Rows that are values already compare as a whole: NULLs are equal to each other there.
     guard operands.count == 2, case .row(let left, _) = operands[0], case .row(let right, _) = operands[1] else {
       return nil
@@ -79,7 +85,7 @@ extension ExpressionBinder {
 
   // MARK: - Column by column
 
-  private struct RowOperand {
+  struct RowOperand {
     var values: [Expression]
     var syntax: [ExpressionSyntax]
     init(_ values: [Expression], _ syntax: [ExpressionSyntax]) { (self.values, self.syntax) = (values, syntax) }
@@ -89,7 +95,7 @@ extension ExpressionBinder {
     SQLError(.syntaxError, "unequal number of entries in row expressions", at: location)
   }
 
-  private mutating func compared(
+  mutating func compared(
     _ name: String, _ left: RowOperand, _ right: RowOperand, at location: Int?
   ) throws(SQLError) -> Expression {
     guard left.values.count == right.values.count else { throw Self.unequalRows(at: location) }

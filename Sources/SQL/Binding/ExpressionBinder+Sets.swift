@@ -35,7 +35,12 @@ extension ExpressionBinder {
         hint: "Name the column, as in (\(call.name.last ?? "f")(…)).\(outputs[0].name), or call it in FROM.",
         at: call.location)
     }
-    setCalls = outer + [SetCall(call: expression, column: place, type: type)]
+    let written = grouping?.overInput(expression) ?? expression
+    if let known = outer.firstIndex(where: { $0.isInKey && $0.column == place && $0.call.isSame(as: written) }) {
+      // Outside of its key the value is not there any more.
+      return seen(.column(SetCall.valueBase + known, type), named: call.name.last ?? "", at: call.location)
+    }
+    setCalls = outer + [SetCall(call: expression, column: place, type: type, isInKey: clause == "GROUP BY")]
     return .column(SetCall.valueBase + outer.count, type)
   }
 

@@ -3,7 +3,8 @@ import Values
 
 extension ExpressionBinder {
   /// Binds a query inside of an expression; its value becomes a column that is numbered apart (see `SubqueryPlan`).
-  mutating func subquery(_ syntax: SubquerySyntax) throws(SQLError) -> Expression {
+  /// - Parameter isSingleRow: whether it is compared as a row, as in `(a, b) < (SELECT …)`.
+  mutating func subquery(_ syntax: SubquerySyntax, isSingleRow: Bool = false) throws(SQLError) -> Expression {
     guard subqueries != nil else {
       throw SQLError(.featureNotSupported, "cannot use subquery in \(clause)", at: syntax.location)
     }
@@ -15,7 +16,8 @@ extension ExpressionBinder {
         tests = [try bindUnsettled(test)]
       }
     }
-    let (query, whole, outer) = try bindQuery(syntax.query)
+    var (query, whole, outer) = try bindQuery(syntax.query)
+    query.isSingleRow = isSingleRow
     let kind: SubqueryPlan.Kind
     var type = SQLType.boolean
     switch syntax.kind {
@@ -51,7 +53,7 @@ extension ExpressionBinder {
     subqueries?.append(
       SubqueryPlan(
         kind: kind, query: query, whole: whole, outer: outer, type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing))
+        isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow))
     return .column(SubqueryPlan.valueBase + number, type)
   }
 
@@ -106,29 +108,39 @@ extension ExpressionBinder {
   private mutating func comparison(
     _ name: String, _ tests: [Expression], with types: [SQLType], _ syntax: ExpressionSyntax, at location: Int?
   ) throws(SQLError) -> Expression {
-    guard tests.count == 1 || name == "=" || name == "<>" else {
-      throw .unsupported("comparing rows by \(name)", hint: "Compare the columns one by one.", at: location)
+    let columns = types.enumerated().map { Expression.column(SubqueryPlan.resultBase + $0.offset, $0.element) }
+    guard tests.count == 1 else {
+      let written = tests.map { _ in syntax }
+      return try compared(name, RowOperand(tests, written), RowOperand(columns, written), at: location)
     }
-    var parts: [Expression] = []
-    for (index, test) in tests.enumerated() {
-      let column = Expression.column(SubqueryPlan.resultBase + index, types[index])
-      let part = try operation(name, left: test, right: column, operands: [syntax], at: location)
-      guard part.type.kind == .boolean else {
-        throw SQLError(.datatypeMismatch, "operator \(name) must return type boolean", at: location)
-      }
-      parts.append(part)
+    let test = try operation(name, left: tests[0], right: columns[0], operands: [syntax], at: location)
+    guard test.type.kind == .boolean else {
+      throw SQLError(.datatypeMismatch, "operator \(name) must return type boolean", at: location)
     }
-    return parts.count == 1 ? parts[0] : name == "=" ? .and(parts) : .or(parts)
+    return test
+  }
+
+  /// Keeps the subqueries in a branch of CASE or COALESCE from running for rows that take another branch: they might fail.
+  /// - Parameters:
+  ///   - skipped: the conditions of the branches before it.
+  ///   - taken: its own condition, if it has one.
+  mutating func guardSubqueries(in branch: Expression, skipped: ArraySlice<Expression>, taken: Expression? = nil) {
+    guard subqueries?.isEmpty == false, let asked = subqueries?.asked(by: branch.columnsUsed), !asked.isEmpty else {
+      return
+    }
+    let guards = skipped.map { Expression.not(.isBool($0, expected: true)) } + (taken.map { [$0] } ?? [])
+    // A guard is computed twice, and before any window function.
+    guard !guards.contains(where: \.isVolatile) else { return }
+    let last = guards.flatMap(\.columnsUsed).max() ?? 0
+    for number in asked where last < SubqueryPlan.valueBase + number {
+      subqueries?[number].guards.insert(contentsOf: guards, at: 0)
+    }
   }
 }
 
 extension SubqueryPlan {
   /// Brings what it reads of a group's row to the places of that row.
   mutating func settle(by grouping: GroupingBinder) {
-    guard isOverGroups else { return }
-    for index in outer.indices { outer[index].value = grouping.settled(outer[index].value) }
-    if case .quantified(let comparison, let isAll) = kind {
-      kind = .quantified(grouping.settled(comparison), isAll: isAll)
-    }
+    if isOverGroups { self = mappingInputs(grouping.settled) }
   }
 }

@@ -51,6 +51,8 @@ struct ExpressionBinder {
   var dependsOnTime = false
   /// Statements with many rows may not use functions that are computed once.
   var rowsAreMany = false
+  /// Whether the expression is computed before its query has a row (`SubqueryPlan.runsFirst`).
+  var hasNoRow = false
   /// The queries inside of the expressions that were bound; nil where none are allowed.
   var subqueries: [SubqueryPlan]?
   /// The window functions that were bound; nil where none are allowed.
@@ -216,6 +218,8 @@ struct ExpressionBinder {
       return try caseWhen(operand, clauses, otherwise, at: at)
     case .coalesce(let operands, let at):
       let (bound, type) = try unified(operands, "COALESCE", at: at)
+      let found = bound.map { Expression.not(.isNull($0)) }
+      for place in bound.indices { guardSubqueries(in: bound[place], skipped: found[..<place]) }
       return .coalesce(bound, type)
     case .extremum(let operands, let isGreatest, let at):
       let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
@@ -520,6 +524,11 @@ struct ExpressionBinder {
     locations.insert(otherwise?.location, at: 0)
     let (unifiedResults, type) = try unified(results, locations, "CASE", at: location)
     let whens = zip(conditions, unifiedResults.dropFirst()).map { WhenClause(condition: $0, result: $1) }
+    for (place, clause) in whens.enumerated() {
+      guardSubqueries(in: clause.condition, skipped: conditions[..<place])
+      guardSubqueries(in: clause.result, skipped: conditions[..<place], taken: clause.condition)
+    }
+    guardSubqueries(in: unifiedResults[0], skipped: conditions[...])
     let result = Expression.when(whens, otherwise: otherwise == nil ? nil : unifiedResults[0], type)
     return operand == nil ? result : try bounded(result, at: location)
   }

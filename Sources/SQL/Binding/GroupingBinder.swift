@@ -52,13 +52,18 @@ struct GroupingBinder {
   mutating func replacement(for bound: Expression, ungroupedBefore: Int) -> Expression? {
     if case .constant = bound { return nil }
     // The whole goes before its parts, which may be keys themselves: `GROUP BY ROLLUP (a, a + 1)`.
-    let written = bound.replacing { node in
-      guard case .column(let place, _) = node, place >= Self.keyBase, place < Self.aggregateBase else { return nil }
-      return keys[place - Self.keyBase]
-    }
+    let written = overInput(bound)
     guard let key = keys.firstIndex(where: { $0.isSame(as: written) }) else { return nil }
     ungrouped.removeSubrange(ungroupedBefore...)
     return .column(Self.keyBase + key, bound.type)
+  }
+
+  /// The expression with what its keys stand for in their places.
+  func overInput(_ bound: Expression) -> Expression {
+    bound.replacing { node in
+      guard case .column(let place, _) = node, place >= Self.keyBase, place < Self.aggregateBase else { return nil }
+      return keys[place - Self.keyBase]
+    }
   }
 
   mutating func add(_ call: AggregateCall) -> Expression {

@@ -80,10 +80,7 @@ extension CommonTable {
   /// All rows of a table.
   fileprivate static func rows(of table: TableDescriptor) -> CommonTable {
     let query = SelectPlan(
-      source: .table(table, .whole), filter: nil,
-      shape: .plain(table.columns.enumerated().map { .column($0.offset, $0.element.type) }), sort: [],
-      isDistinct: false, limit: nil, offset: nil, visibleCount: table.columns.count,
-      columns: table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
+      allOf: .table(table, .whole), table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
     return CommonTable(
       name: table.name, columns: table.columns.map { ScopeColumn(name: $0.name, type: $0.type) }, rows: .query(query),
       isMaterialized: true)

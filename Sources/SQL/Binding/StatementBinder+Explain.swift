@@ -32,10 +32,13 @@ extension StatementBinder {
     }
     let statement = try plan(inner)
     let isAnalyze = switches["analyze"] ?? false
+    for name in ["wal", "timing"] where switches[name] == true && !isAnalyze {
+      throw SQLError(.invalidParameterValue, "EXPLAIN option \(name.uppercased()) requires ANALYZE")
+    }
     let plan = ExplainPlan(
       statement: statement, format: format, isAnalyze: isAnalyze, isVerbose: switches["verbose"] ?? false,
       showsCosts: switches["costs"] ?? true, showsTiming: switches["timing"] ?? isAnalyze,
-      showsSummary: switches["summary"] ?? isAnalyze)
+      showsSummary: switches["summary"] ?? isAnalyze, showsBuffers: switches["buffers"] ?? false)
     return (plan, [ResultColumn(name: "QUERY PLAN", type: format == .json ? .json : .text)])
   }
 

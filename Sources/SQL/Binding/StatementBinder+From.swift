@@ -197,7 +197,10 @@ extension StatementBinder {
   private mutating func bindFunctions(
     _ functions: [ExpressionSyntax], _ hasOrdinality: Bool, alias: String?, columnAliases: [String]
   ) throws(SQLError) -> (RowSource, Scope) {
-    var binder = self.binder(Scopes(outer: outer), clause: "FROM")
+    let around = subqueries
+    subqueries = []
+    defer { subqueries = around }
+    var binder = rowFreeBinder(clause: "FROM")
     var sources: [FunctionSource] = []
     var columns: [ScopeColumn] = []
     // unnest of several arrays is that of each, side by side.
@@ -229,7 +232,12 @@ extension StatementBinder {
     if hasOrdinality { columns.append(ScopeColumn(name: "ordinality", type: .int8)) }
     var scope = Scope(name: alias ?? sources[0].name, columns: columns)
     try scope.rename(columnAliases, at: nil)
-    return (.functions(sources, hasOrdinality: hasOrdinality), scope)
+    let source = RowSource.functions(sources, hasOrdinality: hasOrdinality)
+    guard let own = subqueries, !own.isEmpty else { return (source, scope) }
+    // Subqueries in the arguments need a query that runs them.
+    var query = SelectPlan(allOf: source, columns.map { ResultColumn(name: $0.name, type: $0.type) })
+    query.subqueries = own
+    return (.subquery(query), scope)
   }
 
   // MARK: - Joins

@@ -69,6 +69,8 @@ extension StatementBinder {
         plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
         output += table.columns.enumerated().map { .column(leaf.offset + $0.offset, $0.element.type) }
       case .view, .functions, .values, .nothing: continue
+      // The clause does not reach into the tables of WITH.
+      case .common(let table) where names.isEmpty && context.commonTables[table.name] === table: continue
       default:
         throw .unsupported(
           "\(locking.strength.clause) over a subquery among several relations",

@@ -57,8 +57,8 @@ extension StatementBinder {
       || items.contains { scopes.findAggregate(in: $0.value) }
       || syntax.orderBy.contains { scopes.findAggregate(in: $0.expression) }
 
-    let (keys, keyPlaces, keysOfItems) =
-      isGrouped ? try bindGroupKeys(syntax.groupBy, items, scopes) : ([], [], [:])
+    let (keys, keyPlaces, keysOfItems, keyCalls) =
+      isGrouped ? try bindGroupKeys(syntax.groupBy, items, scopes) : ([], [], [:], [])
     let sets = syntax.groupingSets.map { sets in
       let places = sets.map { Set($0.map { keyPlaces[$0] }) }
       return GroupingSets(places, keyCount: keys.count, isDistinct: syntax.isGroupDistinct)
@@ -66,7 +66,7 @@ extension StatementBinder {
     var binder = self.binder(scopes, clause: "SELECT")
     binder.rowsAreMany = hasFrom
     if isGrouped { binder.grouping = GroupingBinder(keys: keys, sets: sets) }
-    (binder.windowCalls, binder.windows, binder.setCalls) = ([], syntax.windows, [])
+    (binder.windowCalls, binder.windows, binder.setCalls) = ([], syntax.windows, keyCalls)
 
     var output: [Expression] = []
     var columns: [ResultColumn] = []
@@ -117,7 +117,7 @@ extension StatementBinder {
         projection: output.map { grouping.settled($0) })
       for index in (subqueries ?? []).indices { subqueries?[index].settle(by: grouping) }
       windows = windows.map { $0.mapped { grouping.settled($0) } }
-      setCalls = setCalls.map { $0.mapped { grouping.settled($0) } }
+      setCalls = setCalls.map { $0.isInKey ? $0 : $0.mapped { grouping.settled($0) } }
     } else {
       shape = .plain(output)
     }
@@ -171,13 +171,13 @@ extension StatementBinder {
     return SelectPlan(
       source: .values(rows), filter: nil, shape: .plain(output), sort: sort, isDistinct: false,
       limit: try bindCount(syntax.limit, "LIMIT"), offset: try bindCount(syntax.offset, "OFFSET"),
-      visibleCount: columns.count, columns: columns)
+      visibleCount: columns.count, columns: columns, subqueries: subqueries ?? [])
   }
 
   /// The rows of VALUES, each column brought to one type.
   mutating func bindValueRows(_ rows: [[ExpressionSyntax]]) throws(SQLError) -> ([[Expression]], [SQLType]) {
     let width = rows.first?.count ?? 0
-    var binder = self.binder(clause: "VALUES")
+    var binder = rowFreeBinder(clause: "VALUES")
     var bound: [[Expression]] = []
     for row in rows {
       guard row.count == width else {
@@ -198,11 +198,12 @@ extension StatementBinder {
 
   // MARK: - GROUP BY, ORDER BY, LIMIT
 
-  /// - Returns: each key once, for each item which it is, and which of the targets are keys.
+  /// - Returns: each key once, for each item which it is, which of the targets are keys, and the keys' set-returning calls.
   private mutating func bindGroupKeys(
     _ items: [ExpressionSyntax], _ targets: [TargetSyntax], _ scopes: Scopes
-  ) throws(SQLError) -> ([Expression], [Int], [Int: Int]) {
+  ) throws(SQLError) -> ([Expression], [Int], [Int: Int], [SetCall]) {
     var binder = self.binder(scopes, clause: "GROUP BY")
+    binder.setCalls = []
     var (keys, places, keysOfTargets): ([Expression], [Int], [Int: Int]) = ([], [], [:])
     for item in items {
       var syntax = item
@@ -224,13 +225,17 @@ extension StatementBinder {
       }
       let bound = try binder.bind(syntax)
       let key = binder.withFirstSubqueries(bound)
+      if !key.isSame(as: bound) {
+        // A subquery that now stands for others, too, has to run for their rows.
+        for number in binder.subqueries?.asked(by: key.columnsUsed) ?? [] { binder.subqueries?[number].guards = [] }
+      }
       let known = keys.firstIndex { $0.isSame(as: key) }
       places.append(known ?? keys.count)
       if let chosen { keysOfTargets[chosen] = known ?? keys.count }
       if known == nil { keys.append(key) }
     }
     absorb(binder)
-    return (keys, places, keysOfTargets)
+    return (keys, places, keysOfTargets, binder.setCalls ?? [])
   }
 
   private func target(
@@ -302,8 +307,10 @@ extension StatementBinder {
 
   mutating func bindCount(_ syntax: ExpressionSyntax?, _ clause: String) throws(SQLError) -> Expression? {
     guard let syntax else { return nil }
-    var binder = self.binder(clause: clause)
-    if case .column(_, let at) = syntax {
+    var binder = rowFreeBinder(clause: clause)
+    if case .column(let names, let at) = syntax, context.arguments?.number(of: names) == nil,
+      (try? binder.scopes.resolve(names, at: at)) == nil
+    {
       throw SQLError(.invalidColumnReference, "argument of \(clause) must not contain variables", at: at)
     }
     let bound = try binder.bindUnsettled(syntax)

@@ -6,7 +6,7 @@ extension StatementBinder {
   mutating func bindWith(_ with: WithSyntax) throws(SQLError) {
     context.noteSharedTables(of: with.tables.compactMap(\.change))
     var names: Set<String> = []
-    for syntax in with.tables {
+    for syntax in try with.tablesInOrder() {
       guard names.insert(syntax.name).inserted else {
         throw SQLError(
           SQLState(code: "42712"), "WITH query name \"\(syntax.name)\" specified more than once", at: syntax.location)
@@ -15,17 +15,15 @@ extension StatementBinder {
         context.commonTables[syntax.name] = try bindChange(syntax)
         continue
       }
-      if with.isRecursive, let operation = query.setOperation, operation.kind == .union,
-        operation.branches.count == 2, operation.branches[1].reads(syntax.name)
-      {
-        context.commonTables[syntax.name] = try bindRecursion(syntax, query, operation)
+      if with.isRecursive, query.reads(syntax.name) {
+        context.commonTables[syntax.name] = try bindRecursion(syntax, query)
         continue
       }
       let plan = try bindSelect(query)
       let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
       context.commonTables[syntax.name] = CommonTable(
         name: syntax.name, columns: scope.columns, rows: .query(plan), isMaterialized: syntax.isMaterialized,
-        isCorrelated: !parameters.outerReferences.isEmpty)
+        isCorrelated: !parameters.outerReferences.isEmpty || plan.readsWorkingTable)
     }
   }
 
@@ -47,32 +45,6 @@ extension StatementBinder {
     changes.append(table)
     context.read(beforeChanging: body.changedTables(in: context.catalog))
     return table
-  }
-
-  private mutating func bindRecursion(
-    _ syntax: CommonTableSyntax, _ query: SelectSyntax, _ operation: SetOperationSyntax
-  ) throws(SQLError) -> CommonTable {
-    if !query.orderBy.isEmpty || query.limit != nil || query.offset != nil {
-      let clause = !query.orderBy.isEmpty ? "ORDER BY" : query.limit != nil ? "LIMIT" : "OFFSET"
-      throw .unsupported("\(clause) in a recursive query", at: syntax.location)
-    }
-    let first = try bindSelect(operation.branches[0])
-    let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: first)
-    let working = CommonTable(name: syntax.name, columns: scope.columns, rows: .working, isMaterialized: true)
-    context.commonTables[syntax.name] = working
-    let next = try bindSelect(operation.branches[1])
-    guard next.visibleCount == first.visibleCount else { throw Self.differentWidths("UNION") }
-    for (index, (a, b)) in zip(first.columns, next.columns).enumerated() where a.type.kind != b.type.kind {
-      throw SQLError(
-        .datatypeMismatch,
-        "recursive query \"\(syntax.name)\" column \(index + 1) has type \(TypeCatalog.format(a.type)) in non-recursive "
-          + "term but type \(TypeCatalog.format(b.type)) overall",
-        hint: "Cast the output of the non-recursive term to the correct type.", at: syntax.location)
-    }
-    return CommonTable(
-      name: syntax.name, columns: scope.columns,
-      rows: .recursion(first: first, next: next, working: working, isAll: operation.isAll), isMaterialized: true,
-      isCorrelated: !parameters.outerReferences.isEmpty)
   }
 
   static func differentWidths(_ name: String) -> SQLError {
@@ -136,13 +108,23 @@ extension StatementBinder {
       source: .setOperation(
         SetOperationPlan(kind: operation.kind, isAll: operation.isAll, branches: branches, types: types)),
       filter: nil, shape: .plain(output), sort: sort, isDistinct: false, limit: try bindCount(syntax.limit, "LIMIT"),
-      offset: try bindCount(syntax.offset, "OFFSET"), visibleCount: width, columns: columns)
+      offset: try bindCount(syntax.offset, "OFFSET"), visibleCount: width, columns: columns,
+      subqueries: subqueries ?? [])
   }
 }
 
 extension SelectPlan {
+  /// Whether it reads the last step of a recursion around it, and so has other rows in each step.
+  var readsWorkingTable: Bool {
+    if case .common(let table) = source {
+      if case .working = table.rows { return true }
+      if case .recursion(let first, _, _, _) = table.rows { return first.readsWorkingTable }
+    }
+    return inner.contains(where: \.readsWorkingTable)
+  }
+
   /// The same rows with columns of these types.
-  fileprivate func converted(to types: [SQLType], _ binder: ExpressionBinder) throws(SQLError) -> SelectPlan {
+  func converted(to types: [SQLType], _ binder: ExpressionBinder) throws(SQLError) -> SelectPlan {
     if zip(columns, types).allSatisfy({ $0.type == $1 }) { return self }
     var binder = binder
     var output: [Expression] = []
@@ -152,25 +134,5 @@ extension SelectPlan {
     return SelectPlan(
       source: .subquery(self), filter: nil, shape: .plain(output), sort: [], isDistinct: false, limit: nil, offset: nil,
       visibleCount: types.count, columns: zip(columns, types).map { ResultColumn(name: $0.name, type: $1) })
-  }
-}
-
-extension SelectSyntax {
-  /// Whether a relation of this name is read anywhere in it.
-  func reads(_ name: String) -> Bool {
-    if with?.tables.contains(where: { $0.name == name }) ?? false { return false }
-    return from.contains { $0.reads(name) } || (setOperation?.branches.contains { $0.reads(name) } ?? false)
-      || (with?.tables.contains { $0.query?.reads(name) ?? false } ?? false)
-  }
-}
-
-extension FromSyntax {
-  fileprivate func reads(_ name: String) -> Bool {
-    switch self {
-    case .relation(let relation): relation.schema == nil && relation.name == name
-    case .subquery(let select, _, _, _): select.reads(name)
-    case .join(let join): join.left.reads(name) || join.right.reads(name)
-    case .functions, .unsupported: false
-    }
   }
 }

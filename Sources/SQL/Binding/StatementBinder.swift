@@ -59,7 +59,7 @@ struct StatementBinder {
   private func utility(_ syntax: StatementSyntax, columns: [ResultColumn]?) -> StatementPlan {
     StatementPlan(
       body: .utility(syntax), parameterTypes: [], userParameterCount: 0, slots: [], columns: columns,
-      isReusable: false)
+      isReusable: columns == nil)
   }
 
   /// INSERT, UPDATE or DELETE, with the tables of WITH in its reach.
@@ -114,6 +114,13 @@ struct StatementBinder {
     var binder = ExpressionBinder(context: context, scopes: scopes, parameters: parameters)
     binder.clause = clause
     binder.subqueries = subqueries
+    return binder
+  }
+
+  /// For expressions that are computed before their query has a row. They can read the queries around it.
+  func rowFreeBinder(clause: String) -> ExpressionBinder {
+    var binder = self.binder(Scopes(outer: outer), clause: clause)
+    binder.hasNoRow = true
     return binder
   }
 

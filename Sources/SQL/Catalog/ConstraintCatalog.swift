@@ -39,7 +39,7 @@ enum ConstraintCatalog {
           }),
         oids(keys.map { OperatorClass.standard(for: $0.type.kind) }),
         // DESC and NULLS FIRST.
-        vector(keys.map { $0.isDescending ? 3 : 0 }),
+        vector(keys.map(\.option)),
         expressions.isEmpty ? .null : .text(expressions.joined(separator: ", ")),
         listed.index?.predicate.map { .text($0.sql) } ?? .null,
       ]

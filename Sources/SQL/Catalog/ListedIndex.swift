@@ -22,18 +22,28 @@ struct ListedIndex {
     var type: SQLType
     var sql: String
     var isDescending: Bool
+    var nullsFirst: Bool
+
+    var order: String {
+      isDescending ? (nullsFirst ? " DESC" : " DESC NULLS LAST") : nullsFirst ? " NULLS FIRST" : ""
+    }
+    /// `pg_index.indoption`.
+    var option: Int { (isDescending ? 1 : 0) | (nullsFirst ? 2 : 0) }
   }
 
   var keys: [Key] {
     if let index {
       return index.userKeys(of: table).map {
-        Key(column: $0.column, type: $0.expression.type, sql: $0.sql, isDescending: $0.isDescending)
+        Key(
+          column: $0.column, type: $0.expression.type, sql: $0.sql, isDescending: $0.isDescending,
+          nullsFirst: $0.nullsFirst)
       }
     }
     return table.primaryKey.columns.filter { $0.column != table.partitionPosition }.map { key in
       let column = table.columns[key.column]
       return Key(
-        column: key.column, type: column.type, sql: Deparser.quoted(column.name), isDescending: key.descending)
+        column: key.column, type: column.type, sql: Deparser.quoted(column.name), isDescending: key.descending,
+        nullsFirst: key.descending)
     }
   }
 
@@ -41,7 +51,7 @@ struct ListedIndex {
   /// - Parameter tableName: nil for the full one.
   func definition(isPretty: Bool = false, tableName: String? = nil) -> String {
     let keys = keys.enumerated().map { place, key in
-      key.sql + (place < hashColumnCount ? " HASH" : key.isDescending ? " DESC" : "")
+      key.sql + (place < hashColumnCount ? " HASH" : key.order)
     }
     var text = "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(Deparser.quoted(name)) ON "
     text += tableName ?? "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"

@@ -84,10 +84,8 @@ extension SQLSession {
 
   /// The last value that a sequence has given, and 1; or the first that it will give, and 0.
   func state(ofSequence oid: UInt32) async throws(SQLError) -> (value: Int64, isCalled: Bool)? {
-    guard let sequence = catalog.tables[TableID(oid)]?.sequence else { return nil }
-    let next = try await dataPlane.nextValue(of: TableID(oid))
-    let (last, isOver) = next.subtractingReportingOverflow(sequence.increment)
-    let isCalled = next != sequence.start && !isOver && (sequence.minimum...sequence.maximum).contains(last)
-    return (isCalled ? last : next, isCalled)
+    guard catalog.tables[TableID(oid)]?.sequence != nil else { return nil }
+    let position = try await dataPlane.position(of: TableID(oid))
+    return (position.value, position.isCalled)
   }
 }

@@ -26,7 +26,7 @@ extension SQLSession {
   private func copyOut(
     _ copy: CopySyntax, _ options: CopyOptions, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> Int {
-    let plan = try outputPlan(copy)
+    let (plan, parameterCount) = try outputPlan(copy)
     for column in plan.columns where column.type.kind == .void {
       throw .unsupported("COPY of a column of type void")
     }
@@ -36,11 +36,10 @@ extension SQLSession {
       }
     }
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
-    var executor = execution.executor
-    executor.transaction = try dataTransaction(
-      for: plan.innermostLocking != nil ? .several : plan.readsTable ? .single : .none, writes: false)
+    var executor = execution.executor.with(parameters: Row(repeating: .null, count: parameterCount))
+    executor.transaction = try dataTransaction(for: plan.rowAccess, writes: false)
     executor.transaction?.beginStatement()
-    let cursor = try await executor.open(plan)
+    let cursor = QueryThreadCursor(plan, executor, on: queryLoop)
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
     if options.header != .none || options.format == .binary {
       var bytes: [UInt8] = []
@@ -64,17 +63,13 @@ extension SQLSession {
     return count
   }
 
-  private func outputPlan(_ copy: CopySyntax) throws(SQLError) -> SelectPlan {
+  private func outputPlan(_ copy: CopySyntax) throws(SQLError) -> (SelectPlan, parameterCount: Int) {
     var binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
     guard let relation = copy.relation else {
       guard case .select(let select) = copy.query else {
         throw .unsupported("COPY of a statement other than SELECT", hint: "Copy the table afterwards.")
       }
-      let plan = try binder.bindSelect(select)
-      guard binder.parameters.slots.isEmpty else {
-        throw .unsupported("functions of the session in COPY", hint: "Call them in a statement of their own.")
-      }
-      return plan
+      return try outputPlan(select, &binder)
     }
     var select = SelectSyntax()
     select.from = [.relation(relation)]
@@ -87,7 +82,18 @@ extension SQLSession {
         throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist")
       }
     }
-    return try binder.bindSelect(select)
+    return try outputPlan(select, &binder)
+  }
+
+  /// - Returns: the plan, and how many parameters its correlated subqueries have.
+  private func outputPlan(
+    _ select: SelectSyntax, _ binder: inout StatementBinder
+  ) throws(SQLError) -> (SelectPlan, parameterCount: Int) {
+    let plan = try binder.bindSelect(select)
+    guard binder.parameters.slots.allSatisfy({ if case .outerColumn = $0 { true } else { false } }) else {
+      throw .unsupported("functions of the session in COPY", hint: "Call them in a statement of their own.")
+    }
+    return (plan, binder.parameters.slots.count)
   }
 
   // MARK: - FROM STDIN

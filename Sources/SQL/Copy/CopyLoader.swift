@@ -60,7 +60,11 @@ final class CopyLoader {
     self.isFinal = isFinal
     self.nextTransaction = nextTransaction
     let binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-    table = try binder.table(relation)
+    var relation = relation
+    let partition = context.replacePartition(&relation)
+    var target = try binder.table(relation)
+    if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
+    table = target
     self.executor = executor
     var targets: [Int] = []
     for name in copy.columns {
@@ -94,7 +98,7 @@ final class CopyLoader {
     }
     self.sources = sources
     if let condition = copy.filter {
-      let scope = try Scope(table: table, alias: nil, at: relation.location)
+      let scope = try Scope(table: table, alias: relation.alias, at: relation.location)
       var binder = binder.binder(Scopes([scope]), clause: "WHERE")
       filter = try binder.bindCondition(condition)
     } else {

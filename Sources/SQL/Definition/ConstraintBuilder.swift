@@ -48,18 +48,14 @@ struct ConstraintBuilder {
     var hashCount = 0
     let at = syntax.relation.location
     for (position, key) in syntax.keys.enumerated() {
-      if let nullsFirst = key.nullsFirst, nullsFirst != key.isDescending {
-        throw .unsupported(
-          "NULLS \(nullsFirst ? "FIRST" : "LAST") in this direction",
-          hint: "NULL is greater than every value: last in ascending order, first in descending.", at: at)
-      }
       if key.isHashed {
         guard hashCount == position else {
           throw SQLError(.invalidTableDefinition, "hashed columns must come first in an index", at: at)
         }
         hashCount += 1
       }
-      let made = try self.key(key, at: at)
+      var made = try self.key(key, at: at)
+      made.nullsFirst = key.nullsFirst ?? key.isDescending
       keys.append(made)
       names.append(made.column.map { table.columns[$0].name } ?? key.expression.columnName ?? "expr")
     }

@@ -305,8 +305,11 @@ extension SQLSession {
         table.columns[position].defaultValue = .identity(always: always, sequence: id)
       }
     }
-    if builder.sequence != old { try await changes.redefine(id) { $0.sequences = [builder.sequence] } }
-    if let next = builder.restart { try await changes.change(.restartSequence(id, next: next)) }
+    if builder.sequence != old {
+      try await builder.requireInside(positionOf: id, dataPlane)
+      try await changes.redefine(id) { $0.sequences = [builder.sequence] }
+    }
+    if let next = builder.restart { try await changes.change(.restartSequence(id, .before(next))) }
   }
 
   /// A generated column becomes one like any other, and keeps its values.

@@ -160,15 +160,14 @@ extension SQLSession {
           .featureNotSupported, "cannot change ownership of identity sequence",
           detail: "Sequence \"\(found.name)\" is linked to a column that is an identity.")
       }
-      // New bounds need not have values that were used before the sequence begins again.
-      if let next = builder.restart { try await changes.change(.restartSequence(found.id, next: next)) }
+      try await builder.requireInside(positionOf: found.id, dataPlane)
       let owner = builder.ownedBy == nil ? found.sequenceOwner : try owner(builder.ownedBy, schema: found.schema)
       try await changes.redefine(found.id) { sequence throws(SQLError) in
         sequence.sequences = [builder.sequence]
         sequence.kind = .sequence(owner: owner)
       }
     }
-    if let next = builder.restart { try await changes.change(.restartSequence(found.id, next: next)) }
+    if let next = builder.restart { try await changes.change(.restartSequence(found.id, .before(next))) }
   }
 
   // MARK: - Finding

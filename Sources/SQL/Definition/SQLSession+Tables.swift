@@ -113,7 +113,7 @@ extension SQLSession {
     try await changes.change(.truncate(tables))
     guard restartsIdentity else { return }
     for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
-      try await changes.change(.restartSequence(sequence.id, next: sequence.sequence?.start ?? 1))
+      try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
     }
   }
 

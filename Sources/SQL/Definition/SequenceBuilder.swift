@@ -1,3 +1,4 @@
+import Keys
 import Schema
 import Values
 
@@ -93,6 +94,11 @@ struct SequenceBuilder {
     if let other = options.first(where: { !known.contains($0.name) }) {
       throw .unsupported("the sequence option \(other.name)", at: other.location)
     }
+  }
+
+  /// - Throws: 22023 where the new bounds leave out the value at which the sequence goes on.
+  func requireInside(positionOf id: TableID, _ dataPlane: any DataPlane) async throws(SQLError) {
+    if restart == nil { try requireInside(try await dataPlane.position(of: id).value, "RESTART") }
   }
 
   private func requireInside(_ value: Int64, _ name: String) throws(SQLError) {

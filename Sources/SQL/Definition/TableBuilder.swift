@@ -164,7 +164,8 @@ struct TableBuilder {
     guard like.options.contains(.indexes) else { return }
     for index in source.indexes where index.state.isReadable {
       let keys = index.userKeys(of: source).map {
-        IndexKey(expression: moved($0.expression), sql: $0.sql, isDescending: $0.isDescending)
+        IndexKey(
+          expression: moved($0.expression), sql: $0.sql, isDescending: $0.isDescending, nullsFirst: $0.nullsFirst)
       }
       let hashCount = context.catalog.tables[index.relation]?.primaryKey.hashColumnCount ?? 0
       let names = keys.map { key in key.column.map { made[$0].name } ?? "expr" }.joined(separator: "_")

@@ -7,6 +7,7 @@ import Values
 /// The rows of the tables of WITH that several places of a statement read: computed by the first, kept for the others.
 final class CommonRows: Sendable {
   private let rows = Mutex<[ObjectIdentifier: KeptRows]>([:])
+  private let recursions = Mutex<[ObjectIdentifier: Recursion]>([:])
   /// Those of the query around a subquery, whose rows do not change with the subquery's parameters.
   private let around: CommonRows?
   let sharedWrites = Mutex(SharedWrites())
@@ -18,6 +19,11 @@ final class CommonRows: Sendable {
     set { rows.withLock { $0[ObjectIdentifier(table)] = newValue } }
   }
 
+  subscript(recursion table: CommonTable) -> Recursion? {
+    get { recursions.withLock { $0[ObjectIdentifier(table)] } ?? around?[recursion: table] }
+    set { recursions.withLock { $0[ObjectIdentifier(table)] = newValue } }
+  }
+
   /// Where rows are kept that no parameter of a subquery changes.
   var outermost: CommonRows { around?.outermost ?? self }
 }
@@ -26,52 +32,30 @@ extension Executor {
   func open(_ table: CommonTable) async throws(SQLError) -> any RowCursor {
     if let plan = table.inlined { return try await open(plan) }
     if let rows = commonRows[table] { return rows.cursor }
-    let rows: KeptRows
+    let owner = table.isCorrelated ? commonRows : commonRows.outermost
     switch table.rows {
     case .query(let plan):
       var keeper = RowKeeper("WITH \(table.name)", limits)
       let cursor = try await open(plan)
       while let more = try await cursor.next() { try await keeper.append(more) }
-      rows = try await keeper.finish()
+      let rows = try await keeper.finish()
+      owner[table] = rows
+      return rows.cursor
     case .recursion(let first, let next, let working, let isAll):
-      rows = try await recursion(table, first, next, working, isAll: isAll)
+      let recursion =
+        commonRows[recursion: table]
+        ?? Recursion(table, first: first, next: next, working: working, isAll: isAll, limits)
+      owner[recursion: table] = recursion
+      return RecursionCursor(recursion, self)
     case .working: throw SQLError(.internalError, "the rows of a recursion's last step are missing")
     case .change: throw SQLError(.internalError, "a change of WITH \(table.name) did not run")
     }
-    let keeper = table.isCorrelated ? commonRows : commonRows.outermost
-    keeper[table] = rows
-    return rows.cursor
   }
 
-  /// Runs the second query over the rows that were new in the step before, until there are none.
-  private func recursion(
-    _ table: CommonTable, _ first: SelectPlan, _ next: SelectPlan, _ working: CommonTable, isAll: Bool
-  ) async throws(SQLError) -> KeptRows {
-    let what = "WITH RECURSIVE \(table.name)"
-    let types = table.columns.map(\.type.kind)
-    var (known, knownSize): (Set<GroupKey>, Int) = ([], 0)
-    var copy = self
-    copy.commonRows = CommonRows(around: commonRows)
-    let memory = limits.share()
-    var all = RowKeeper(what, limits)
-    var cursor = try await open(first)
-    while true {
-      var latest = RowKeeper(what, limits)
-      while var rows = try await cursor.next() {
-        try await Pace.breathe()
-        if !isAll {
-          rows = rows.filter { known.insert(GroupKey(zip($0, types).map { $0.groupable(as: $1) })).inserted }
-          for row in rows { knownSize += row.sizeEstimate }
-          guard memory.holds(knownSize) else { throw .tooMuchMemory(what, memory) }
-        }
-        try await latest.append(rows)
-        try await all.append(rows)
-      }
-      let new = try await latest.finish()
-      if new.isEmpty { return try await all.finish() }
-      copy.commonRows[working] = new
-      cursor = try await copy.open(next)
-    }
+  /// Computes all rows of a table of WITH now, before the statement changes what they come from.
+  func complete(_ table: CommonTable) async throws(SQLError) {
+    let cursor = try await open(table)
+    if case .recursion = table.rows { while try await cursor.next() != nil {} }
   }
 
   // MARK: - UNION, INTERSECT, EXCEPT

@@ -55,10 +55,10 @@ extension Executor {
   private func readAtOnce(_ plan: SelectPlan, _ pipeline: RowPipeline) throws(SQLError) -> [Row]? {
     let read: TableRead?
     switch plan.source {
-    case .table(let table, let keys): read = try tableRead(table, keys, pipeline, isOrdered: plan.isSortedBySource)
+    case .table(let table, let keys): read = try tableRead(table, keys, pipeline, direction: plan.direction)
     case .indexOnly(let path, _):
       try requireReadable(path.index)
-      read = try tableRead(path.relation, path.keys, pipeline, isOrdered: plan.isSortedBySource)
+      read = try tableRead(path.relation, path.keys, pipeline, direction: plan.direction)
     default: return nil
     }
     return read.flatMap { readAtOnce($0) }

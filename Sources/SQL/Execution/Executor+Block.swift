@@ -49,6 +49,7 @@ extension Executor {
     if !isGrouped {
       for expression in windows.flatMap(\.expressions) + sets.map(\.call) { read.formUnion(expression.columnsUsed) }
     }
+    for set in sets where set.isInKey { read.formUnion(set.call.columnsUsed) }
     read = read.filter { $0 < types.count }
     let relations = types.count - applied.count
     // One that reads the value of another reads what that one does.
@@ -90,7 +91,17 @@ extension Executor {
       }
       stages = computing(second, over: stages, kinds, mayEnd: mayEnd)
     }
-    return try await output(of: shape, (windows, sets), plan, over: stages, types.map(\.kind))
+    let (inKeys, kinds) = (sets.filter(\.isInKey), types.map(\.kind))
+    if inKeys.isEmpty { return try await output(of: shape, (windows, sets), plan, over: stages, kinds) }
+    // The values of set-returning functions in GROUP BY become columns of the rows that are grouped.
+    let all = kinds + inKeys.map(\.type.kind)
+    stages = RelationStage(SetStage(WholeRows(stages, kinds), inKeys, evaluation), at: Array(all.indices), types: all)
+    func place(_ column: Int) -> Int {
+      let number = column - SetCall.valueBase
+      return number < 0 ? column : number < inKeys.count ? kinds.count + number : column - inKeys.count
+    }
+    return try await output(
+      of: shape.mapped { $0.mapColumns(place) }, (windows, sets.filter { !$0.isInKey }), plan, over: stages, all)
   }
 
   /// Adds the values of subqueries: for many rows at a time where that can be, else row by row.
@@ -262,8 +273,7 @@ extension [SubqueryPlan] {
   func asked(by columns: Set<Int>) -> Set<Int> {
     var columns = columns
     for (number, subquery) in enumerated().reversed() where columns.contains(SubqueryPlan.valueBase + number) {
-      for outer in subquery.outer { columns.formUnion(outer.value.columnsUsed) }
-      if case .quantified(let comparison, _) = subquery.kind { columns.formUnion(comparison.columnsUsed) }
+      for input in subquery.inputs { columns.formUnion(input.columnsUsed) }
     }
     return Set(
       columns.filter { $0 >= SubqueryPlan.valueBase && $0 < SubqueryPlan.resultBase }.map {
@@ -273,16 +283,7 @@ extension [SubqueryPlan] {
 
   /// With what is known of them in the place of their values.
   func putting(_ results: [Expression?]) -> [SubqueryPlan] {
-    map { subquery in
-      var subquery = subquery
-      for place in subquery.outer.indices {
-        subquery.outer[place].value = subquery.outer[place].value.putting(results)
-      }
-      if case .quantified(let comparison, let isAll) = subquery.kind {
-        subquery.kind = .quantified(comparison.putting(results), isAll: isAll)
-      }
-      return subquery
-    }
+    map { $0.mappingInputs { $0.putting(results) } }
   }
 }
 

@@ -15,8 +15,8 @@ extension Executor {
   /// there, the whole query runs again on a newer snapshot, and keeps the locks that it has.
   func openLocked(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
     guard let transaction else { throw SQLError(.internalError, "row locks without a transaction") }
-    let limit = try count(bound.limit, "LIMIT")
-    let offset = try count(bound.offset, "OFFSET") ?? 0
+    let slice = try slice(of: bound.subqueries.contains(where: \.runsFirst) ? try await resolved(bound) : bound)
+    let (limit, offset) = (slice.limit, slice.offset)
     guard case .plain(let output) = bound.shape else { throw SQLError(.internalError, "locks of grouped rows") }
     var plan = bound
     plan.joinLocks = []
@@ -197,7 +197,7 @@ extension Executor {
   ) async throws(SQLError) {
     for table in changes {
       guard case .change(let body, let returned) = table.rows else {
-        _ = try await open(table)
+        try await complete(table)
         continue
       }
       let outcome: WriteOutcome

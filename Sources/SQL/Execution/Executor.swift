@@ -30,7 +30,7 @@ struct Executor: Sendable {
   let registry: SessionRegistry
   var evaluation: EvaluationContext
   let deadline: Deadline?
-  let limits: ExecutionLimits
+  var limits: ExecutionLimits
   var sequenceValues = SequenceValues()
   /// What reads and writes belong to; nil where each is a transaction of its own.
   var transaction: (any Transaction)?
@@ -58,6 +58,9 @@ struct Executor: Sendable {
     counters.map { CountingCursor(cursor, $0, part + step, evaluation.clock) } ?? cursor
   }
 
+  /// Counts the reads of this part's scan for EXPLAIN ANALYZE.
+  var meter: ReadMeter? { counters?.meter(of: part + PlanStep.scan) }
+
   /// The same execution with more parameters.
   func with(parameters: [Datum]) -> Executor {
     var copy = self
@@ -70,6 +73,7 @@ struct Executor: Sendable {
   // MARK: - The cluster's rows
 
   func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
+    if locking != nil { counters?.countWrite() }
     if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
     guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
     return try await dataPlane.read(read, deadline: deadline)
@@ -80,6 +84,7 @@ struct Executor: Sendable {
   }
 
   func mutate(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
+    counters?.countWrite()
     if let transaction { return try await transaction.mutate(mutation, deadline: deadline) }
     return try await dataPlane.mutate(mutation, options: transactionOptions, deadline: deadline)
   }
@@ -94,6 +99,7 @@ struct Executor: Sendable {
   // MARK: - Queries
 
   func open(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
+    if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
     if !bound.joinLocks.isEmpty { return try await openLocked(bound) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
     let plan = try await resolved(bound)
@@ -119,7 +125,7 @@ struct Executor: Sendable {
       types = projection.map(\.type)
       cursor = try await read(
         plan.source, RowPipeline(filter: filter, output: output(of: projection, in: plan, needed: needed)),
-        isOrdered: plan.isSortedBySource, locking: plan.locking)
+        direction: plan.direction, locking: plan.locking)
     case .grouped(let keys, let aggregates, let having, let projection):
       let keys = keys.map { $0.foldConstants(evaluation) }
       let aggregates = aggregates.map { folded($0) }
@@ -180,15 +186,26 @@ struct Executor: Sendable {
 
   /// The read of a table's rows at these keys; nil where no row can match.
   func tableRead(
-    _ table: TableDescriptor, _ keys: KeyPlan, _ pipeline: RowPipeline, isOrdered: Bool, isLocking: Bool = false
+    _ table: TableDescriptor, _ keys: KeyPlan, _ pipeline: RowPipeline, direction: ScanDirection?,
+    isLocking: Bool = false
   ) throws(SQLError) -> TableRead? {
     guard !(pipeline.filter?.isNeverTrue ?? false), let selection = try keys.selection(in: table, evaluation) else {
       return nil
     }
     var pipeline = pipeline
     if !isLocking { pipeline.filter = try keys.rest(of: pipeline.filter, in: table, evaluation) }
-    return TableRead(
-      table: table.id, schemaVersion: table.version, selection: selection, pipeline: pipeline, isOrdered: isOrdered)
+    return tableRead(table, selection, pipeline, direction: direction)
+  }
+
+  /// - Parameter direction: nil where the order of the rows does not matter.
+  func tableRead(
+    _ table: TableDescriptor, _ selection: KeySelection, _ pipeline: RowPipeline, direction: ScanDirection?
+  ) -> TableRead {
+    var read = TableRead(
+      table: table.id, schemaVersion: table.version, selection: selection, pipeline: pipeline,
+      isOrdered: direction != nil)
+    (read.isBackward, read.meter) = (direction == .backward, meter)
+    return read
   }
 
   /// A LIMIT up to this many rows is kept at the tablets in a heap; a greater one is a sort.
@@ -212,24 +229,23 @@ struct Executor: Sendable {
   }
 
   private func read(
-    _ source: RowSource, _ pipeline: RowPipeline, isOrdered: Bool = false, locking: RowLocking? = nil
+    _ source: RowSource, _ pipeline: RowPipeline, direction: ScanDirection? = nil, locking: RowLocking? = nil
   ) async throws(SQLError) -> any RowCursor {
     let input: any RowCursor
     switch source {
     case .index(let path):
       guard !(pipeline.filter?.isNeverTrue ?? false),
-        let rows = try await open(path, pipeline, isOrdered: isOrdered, locking: locking)
+        let rows = try await open(path, pipeline, direction: direction, locking: locking)
       else { return try PipelineCursor(ListCursor([]), pipeline, evaluation, memoryMax: limits.memoryBytesMax) }
       return counted(rows, as: PlanStep.scan)
     case .indexOnly(let path, _):
       try requireReadable(path.index)
-      return try await read(.table(path.relation, path.keys), pipeline, isOrdered: isOrdered)
+      return try await read(.table(path.relation, path.keys), pipeline, direction: direction)
     case .table(let table, let keys):
-      guard let read = try tableRead(table, keys, pipeline, isOrdered: isOrdered, isLocking: locking != nil) else {
+      guard let read = try tableRead(table, keys, pipeline, direction: direction, isLocking: locking != nil) else {
         // A grouping without keys still has its one row.
         return try PipelineCursor(ListCursor([]), pipeline, evaluation, memoryMax: limits.memoryBytesMax)
       }
-      counters?.tableReads += 1
       let rows: any RowCursor =
         if locking == nil, let found = readAtOnce(read) {
           ListCursor(found)

@@ -15,7 +15,7 @@ final class IndexCursor: RowCursor {
   private let pipeline: RowPipeline
   private let locking: RowLocking?
   private let deadline: Deadline?
-  private let counters: ExecutionCounters?
+  private let meter: ReadMeter?
   /// Set where the transaction ends with this cursor.
   private let isOwner: Bool
   private let visibleCount: Int?
@@ -30,9 +30,9 @@ final class IndexCursor: RowCursor {
 
   /// - Parameter entries: the primary keys of the rows, in index order.
   init(
-    _ entries: any RowBatches, of table: TableDescriptor, _ pipeline: RowPipeline, isOrdered: Bool,
+    _ entries: any RowBatches, of table: TableDescriptor, _ pipeline: RowPipeline, direction: ScanDirection?,
     in transaction: any Transaction, isOwner: Bool, locking: RowLocking?, deadline: Deadline?,
-    counters: ExecutionCounters?
+    meter: ReadMeter?
   ) {
     self.transaction = transaction
     self.isOwner = isOwner
@@ -40,8 +40,9 @@ final class IndexCursor: RowCursor {
     self.table = table
     self.locking = locking
     self.deadline = deadline
-    self.counters = counters
+    self.meter = meter
     var pipeline = pipeline
+    let isOrdered = direction != nil
     left = .max
     if case .rows(let projection, let limit) = pipeline.output {
       left = limit ?? .max
@@ -80,10 +81,10 @@ final class IndexCursor: RowCursor {
   }
 
   private func rows(at keys: [[UInt8]]) async throws(SQLError) -> [Row] {
-    let read = TableRead(
+    var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .points(keys.sorted(by: KeyRange.isLess)),
       pipeline: pipeline, isOrdered: false)
-    counters?.tableReads += 1
+    read.meter = meter
     let batches = try await transaction.read(read, locking: locking, deadline: deadline)
     var rows: [Row] = []
     while let batch = try await batches.next() { rows += batch }
@@ -111,7 +112,7 @@ extension Executor {
 
   /// The rows that an index leads to, at one snapshot.
   func open(
-    _ path: IndexPath, _ pipeline: RowPipeline, isOrdered: Bool, locking: RowLocking? = nil
+    _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil
   ) async throws(SQLError) -> (any RowCursor)? {
     try requireReadable(path.index)
     guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
@@ -124,11 +125,10 @@ extension Executor {
     var limit: Int?
     if case .rows(_, let rows?) = pipeline.output, path.isWholeCondition { limit = rows }
     let entries = try await transaction.read(
-      entryRead(path, selection, limit: limit, isOrdered: isOrdered), locking: nil, deadline: deadline)
-    counters?.tableReads += 1
+      entryRead(path, selection, limit: limit, direction: direction), locking: nil, deadline: deadline)
     return IndexCursor(
-      entries, of: path.table, pipeline, isOrdered: isOrdered, in: transaction, isOwner: isOwner, locking: locking,
-      deadline: deadline, counters: counters)
+      entries, of: path.table, pipeline, direction: direction, in: transaction, isOwner: isOwner, locking: locking,
+      deadline: deadline, meter: meter)
   }
 
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are
@@ -136,7 +136,7 @@ extension Executor {
   func keys(of path: IndexPath) async throws(SQLError) -> KeySelection? {
     try requireReadable(path.index)
     guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
-    let entries = try await read(entryRead(path, selection, limit: nil, isOrdered: false))
+    let entries = try await read(entryRead(path, selection, limit: nil, direction: nil))
     var keys: [[UInt8]] = []
     while let batch = try await entries.next() {
       for values in batch { keys.append(try path.table.documentKey(keyValues: values)) }
@@ -146,14 +146,14 @@ extension Executor {
   }
 
   private func entryRead(
-    _ path: IndexPath, _ selection: KeySelection, limit: Int?, isOrdered: Bool
+    _ path: IndexPath, _ selection: KeySelection, limit: Int?, direction: ScanDirection?
   ) -> TableRead {
     let layout = path.index.layout(of: path.table)
     let projection = layout.primaryKeyPositions.map { Expression.column($0, layout.columns[$0].type) }
-    return TableRead(
-      table: path.relation.id, schemaVersion: path.relation.version, selection: selection,
-      pipeline: RowPipeline(
+    return tableRead(
+      path.relation, selection,
+      RowPipeline(
         filter: path.entryFilter?.foldConstants(evaluation), output: .rows(projection: projection, limit: limit)),
-      isOrdered: isOrdered)
+      direction: direction)
   }
 }

@@ -10,9 +10,8 @@ extension Executor {
   ///
   /// As in PostgreSQL, a row that changed between the sort and the lock keeps its old place in the order.
   func openLockingFirst(_ plan: SelectPlan) async throws(SQLError) -> (any RowCursor)? {
-    guard case .plain(let projection) = plan.shape, let locking = plan.locking,
-      let limit = try count(plan.limit, "LIMIT")
-    else { return nil }
+    guard case .plain(let projection) = plan.shape, let locking = plan.locking else { return nil }
+    let limit = try count(plan.limit, "LIMIT") ?? .max
     let table: TableDescriptor
     switch plan.source {
     case .table(let source, _): table = source
@@ -25,16 +24,14 @@ extension Executor {
     let output = projection.map { $0.foldConstants(evaluation) }
     let keyColumns = table.primaryKey.columns.map { Expression.column($0.column, table.columns[$0.column].type) }
     let pipeline = RowPipeline(filter: filter, output: .rows(projection: output + keyColumns, limit: nil))
-    func read(_ selection: KeySelection, isOrdered: Bool) -> TableRead {
-      TableRead(
-        table: table.id, schemaVersion: table.version, selection: selection, pipeline: pipeline, isOrdered: isOrdered)
+    func read(_ selection: KeySelection, direction: ScanDirection?) -> TableRead {
+      tableRead(table, selection, pipeline, direction: direction)
     }
     var candidates: any RowCursor
     if case .index(let path) = plan.source {
-      candidates = try await open(path, pipeline, isOrdered: plan.isSortedBySource) ?? ListCursor([])
+      candidates = try await open(path, pipeline, direction: plan.direction) ?? ListCursor([])
     } else if case .table(_, let keys) = plan.source, let selection = try keys.selection(in: table, evaluation) {
-      counters?.tableReads += 1
-      candidates = TabletCursor(try await self.read(read(selection, isOrdered: plan.isSortedBySource)))
+      candidates = TabletCursor(try await self.read(read(selection, direction: plan.direction)))
     } else {
       return ListCursor([])
     }
@@ -47,11 +44,10 @@ extension Executor {
     let locked = LockingCursor(
       candidates, wanted: isOverflow ? .max : wanted, table: table, keyOffset: output.count
     ) { keys throws(SQLError) in
-      self.counters?.tableReads += 1
       // In READ COMMITTED the newest versions are locked, and tested again: they may be newer than the snapshot that
       // found them, which a queue's workers would otherwise fail on whenever another one took a row.
       self.transaction?.beginStatement()
-      return try await self.read(read(.points(keys), isOrdered: false), locking: locking)
+      return try await self.read(read(.points(keys), direction: nil), locking: locking)
     }
     return SliceCursor(locked, offset: offset, limit: limit, visibleCount: plan.visibleCount)
   }

@@ -13,31 +13,29 @@ final class AppliedSubquery {
   let executor: Executor
   private let parameters: [CompiledExpression]
   private let premises: [CompiledExpression]
+  private let isVolatile: Bool
   private var known: [GroupKey: SubqueryResult] = [:]
   private var knownSize = 0
   private let memory: MemoryShare
 
   /// - Parameter settle: brings what its parameters read to the places of the row.
   init(_ plan: SubqueryPlan, at place: Int, _ executor: Executor, _ settle: (Expression) -> Expression) {
-    var plan = plan
-    for index in plan.outer.indices {
-      plan.outer[index].value = settle(plan.outer[index].value.foldConstants(executor.evaluation))
-    }
-    if case .quantified(let comparison, let isAll) = plan.kind {
-      plan.kind = .quantified(settle(comparison), isAll: isAll)
-    }
+    let plan = plan.mappingInputs { settle($0.foldConstants(executor.evaluation)) }
+    isVolatile = plan.isVolatile
     self.plan = plan
     self.place = place
     self.executor = executor
     memory = executor.limits.share()
     parameters = plan.outer.map { CompiledExpression($0.value) }
     let outer = Dictionary(plan.outer.map { ($0.parameter, $0.value) }) { first, _ in first }
-    premises = plan.premises.map { premise in
-      CompiledExpression(
-        premise.replacing { node in
-          if case .parameter(let number, _) = node { outer[number] } else { nil }
-        }.foldConstants(executor.evaluation))
-    }
+    premises =
+      plan.guards.map { CompiledExpression($0) }
+      + plan.premises.map { premise in
+        CompiledExpression(
+          premise.replacing { node in
+            if case .parameter(let number, _) = node { outer[number] } else { nil }
+          }.foldConstants(executor.evaluation))
+      }
   }
 
   var type: TypeKind { plan.type.kind }
@@ -60,12 +58,7 @@ final class AppliedSubquery {
 
   /// The columns of the outer row that it reads.
   var columnsUsed: Set<Int> {
-    var used: Set<Int> = []
-    for value in plan.outer { used.formUnion(value.value.columnsUsed) }
-    if case .quantified(let comparison, _) = plan.kind {
-      used.formUnion(comparison.columnsUsed.filter { $0 < SubqueryPlan.valueBase })
-    }
-    return used
+    Set(plan.inputs.flatMap(\.columnsUsed).filter { $0 < SubqueryPlan.valueBase })
   }
 
   func value(for row: Row) async throws(SQLError) -> Datum {
@@ -75,7 +68,7 @@ final class AppliedSubquery {
     }
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
-    if plan.isVolatile { return try await executor.run(plan, with: values).value(for: row, executor.evaluation) }
+    if isVolatile { return try await executor.run(plan, with: values).value(for: row, executor.evaluation) }
     let key = GroupKey(values)
     let result: SubqueryResult
     if let found = known[key] {
@@ -195,13 +188,7 @@ extension Executor {
     let cursor = try await copy.open(query)
     switch subquery.kind {
     case .exists: return .value(.bool(try await cursor.next() != nil))
-    case .scalar:
-      var value: Datum?
-      while let rows = try await cursor.next() {
-        if value != nil || rows.count > 1 { throw .moreThanOneRow }
-        value = rows[0][0]
-      }
-      return .value(value ?? .null)
+    case .scalar: return .value(try await cursor.onlyRow()?[0] ?? .null)
     case .array:
       let rows = try await copy.all(of: cursor, "A subquery")
       let array = Expression.call(.array, rows.map { .constant($0[0], query.columns[0].type) }, subquery.type)
@@ -212,6 +199,13 @@ extension Executor {
       return .rows(try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation))
     case .call: throw SQLError(.internalError, "a function is no query")
     }
+  }
+
+  /// The row of a row subquery.
+  func singleRow(of plan: SelectPlan) async throws(SQLError) -> Row {
+    var query = plan
+    query.isSingleRow = false
+    return try await open(query).onlyRow() ?? Row(repeating: .null, count: plan.visibleCount)
   }
 
   /// All rows of a cursor, as far as memory goes.
@@ -235,50 +229,72 @@ extension Executor {
   /// condition with one can go to the tablets, and choose a key.
   func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
     guard !plan.subqueries.isEmpty else { return plan }
-    let results = try await results(of: plan.subqueries)
+    let results = try await results(of: plan.subqueries, mayPostpone: true)
     var plan = plan
     func put(_ expression: Expression) -> Expression { expression.putting(results) }
     plan.filter = plan.filter.map(put)
     plan.shape = plan.shape.mapped(put)
     plan.windows = plan.windows.map { $0.mapped(put) }
     plan.sets = plan.sets.map { $0.mapped(put) }
-    if case .joined(let tree) = plan.source { plan.source = .joined(tree.mapped(put)) }
+    (plan.limit, plan.offset) = (plan.limit.map(put), plan.offset.map(put))
+    switch plan.source {
+    case .joined(let tree): plan.source = .joined(tree.mapped(put))
+    case .values(let rows): plan.source = .values(rows.map { $0.map(put) })
+    case .functions(var functions, let hasOrdinality):
+      for index in functions.indices { functions[index].call = put(functions[index].call) }
+      plan.source = .functions(functions, hasOrdinality: hasOrdinality)
+    default: break
+    }
     plan.subqueries = plan.subqueries.putting(results)
     return plan.improved(in: catalog)
   }
 
   /// What stands for the value of each subquery; nil where it differs from row to row, or is too large to be written out.
-  func results(of subqueries: [SubqueryPlan]) async throws(SQLError) -> [Expression?] {
+  /// - Parameter mayPostpone: whether a guarded subquery that fails is left to the rows that ask for its value.
+  func results(of subqueries: [SubqueryPlan], mayPostpone: Bool = false) async throws(SQLError) -> [Expression?] {
     // What they read, and what the statement around them reads or searches, is of one time.
     if subqueries.readTables { try await transaction?.takeSnapshot() }
     var results: [Expression?] = []
     for subquery in subqueries {
-      guard !subquery.isCorrelated else {
-        results.append(nil)
-        continue
-      }
-      guard case .quantified(let comparison, let isAll) = subquery.kind else {
-        guard case .value(let value) = try await within(PlanStep.expression).run(subquery, with: []) else { continue }
-        results.append(.constant(value, subquery.type))
-        continue
-      }
-      let cursor = try await within(PlanStep.expression).open(subquery.query)
-      var rows: [Row] = []
-      while rows.count <= Self.listedMax, let more = try await cursor.next() { rows += more }
-      // What it compares may have the value of a subquery that stands before it.
-      let settled = comparison.putting(results)
-      if rows.count <= Self.listedMax {
-        results.append(settled.written(over: rows, isAll: isAll))
-      } else if settled.columnsUsed.allSatisfy({ $0 >= SubqueryPlan.resultBase }) {
-        // It reads nothing of a row, and so it is one value.
-        rows += try await all(of: cursor, "A subquery")
-        let compared = try ComparedRows(rows, settled.foldConstants(evaluation), isAll: isAll, evaluation)
-        results.append(.constant(try compared.holds(for: [], evaluation), .boolean))
-      } else {
+      // It may read the values of subqueries that stand before it.
+      let subquery = subquery.mappingInputs { $0.putting(results) }
+      do throws(SQLError) {
+        results.append(try await within(PlanStep.expression).result(of: subquery))
+      } catch {
+        let isOfValues = error.state.code.hasPrefix("21") || error.state.code.hasPrefix("22")
+        guard mayPostpone, isOfValues, !subquery.guards.isEmpty, !subquery.runsFirst else { throw error }
         results.append(nil)
       }
     }
     return results
+  }
+
+  private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+    if subquery.runsFirst {
+      return .constant(try await AppliedSubquery(subquery, at: 0, self) { $0 }.value(for: []), subquery.type)
+    }
+    if subquery.isCorrelated { return nil }
+    guard case .quantified(let comparison, let isAll) = subquery.kind else {
+      return .constant(try await run(subquery, with: []).value(for: [], evaluation), subquery.type)
+    }
+    let cursor = try await open(subquery.query)
+    var rows: [Row] = []
+    while rows.count <= Self.listedMax, let more = try await cursor.next() { rows += more }
+    if rows.count <= Self.listedMax { return comparison.written(over: rows, isAll: isAll) }
+    guard comparison.columnsUsed.allSatisfy({ $0 >= SubqueryPlan.resultBase }) else { return nil }
+    // It reads nothing of a row, and so it is one value.
+    rows += try await all(of: cursor, "A subquery")
+    let compared = try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation)
+    return .constant(try compared.holds(for: [], evaluation), .boolean)
+  }
+}
+
+extension RowCursor {
+  /// - Throws: 21000 where there are several.
+  fileprivate func onlyRow() async throws(SQLError) -> Row? {
+    guard let rows = try await next() else { return nil }
+    guard rows.count == 1, try await next() == nil else { throw .moreThanOneRow }
+    return rows[0]
   }
 }
 

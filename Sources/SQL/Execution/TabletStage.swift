@@ -46,10 +46,8 @@ extension Executor {
     else { return nil }
     let pipeline = RowPipeline(
       filter: filter, output: .rows(projection: projection.map { $0.foldConstants(evaluation) }, limit: nil))
-    var read = TableRead(
-      table: table.id, schemaVersion: table.version, selection: selection, pipeline: pipeline, isOrdered: false)
+    var read = tableRead(table, selection, pipeline, direction: nil)
     read.wantsColumns = true
-    counters?.tableReads += 1
     return try await self.read(read)
   }
 }

@@ -1,5 +1,6 @@
 import Batches
 import Executor
+import Schema
 import Synchronization
 import Values
 
@@ -14,13 +15,24 @@ final class ExecutionCounters: Sendable {
     var total: UInt64 = 0
   }
 
-  private let reads = Atomic(0)
+  /// All reads of the statement.
+  let reads = ReadMeter()
+  let spills = SpillMeter()
+  private let writes = Atomic(0)
   private let steps = Mutex<[String: Step]>([:])
+  private let meters = Mutex<[String: ReadMeter]>([:])
 
-  /// Reads sent to the data plane.
-  var tableReads: Int {
-    get { reads.load(ordering: .relaxed) }
-    set { reads.store(newValue, ordering: .relaxed) }
+  /// How often the statement asked the data plane to change or lock rows.
+  var writeCount: Int { writes.load(ordering: .relaxed) }
+  func countWrite() { writes.add(1, ordering: .relaxed) }
+
+  /// The reads of one step.
+  func meter(of step: String) -> ReadMeter {
+    meters.withLock { meters in
+      let meter = meters[step] ?? ReadMeter(partOf: reads)
+      meters[step] = meter
+      return meter
+    }
   }
 
   /// Nil for a step that did not run.

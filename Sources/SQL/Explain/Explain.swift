@@ -1,36 +1,38 @@
+import Schema
+import Synchronization
 import Values
 
 extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
-  func explain(_ plan: ExplainPlan, _ executor: Executor) async throws(SQLError) -> [Row] {
+  func explain(_ plan: ExplainPlan, _ execution: Execution) async throws(SQLError) -> [Row] {
+    let executor = execution.executor
     var root = PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
-    var elapsed = 0.0
-    var summary: [(name: String, value: String)] = []
+    var summary: [ExplainNode.Detail] = [
+      .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
+    ]
     if plan.isAnalyze {
       var counted = executor
       let counters = ExecutionCounters()
       counted.counters = counters
+      counted.limits.spillSpace?.meter = counters.spills
       let start = clock.monotonicNanoseconds()
       let rows = try await count(plan.statement, counted)
-      elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
+      let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
       root.fill(from: counters)
       root.actual = ExecutionCounters.Step(
         rows: rows, runs: 1, first: root.actual?.first ?? 0, total: UInt64(max(0, elapsed * 1_000)))
-      summary.append(("Storage Read Requests", "\(counters.tableReads)"))
+      if plan.showsBuffers { root.details += counters.spills.buffers(isText: plan.format == .text) }
+      summary += counters.totals + [.init(name: "Execution Time", value: .milliseconds(elapsed))]
     }
     let writer = ExplainWriter(
       showsCosts: plan.showsCosts, isAnalyze: plan.isAnalyze, showsTiming: plan.showsTiming)
-    let time = ExplainWriter.fixed(elapsed, 3)
-    if plan.format != .text, plan.showsSummary { summary.append(("Execution Time", time)) }
+    if !plan.showsSummary { summary = [] }
     let document = writer.document(root, summary: summary)
     switch plan.format {
     case .json: return [[.json(document.json)]]
     case .yaml: return [[.text(document.yaml)]]
     case .xml: return [[.text(document.xml)]]
-    case .text:
-      var lines = writer.text(root) + summary.map { "\($0.name): \($0.value)" }
-      if plan.showsSummary { lines.append("Execution Time: \(time) ms") }
-      return lines.map { [.text($0)] }
+    case .text: return (writer.text(root) + summary.map(\.line)).map { [.text($0)] }
     }
   }
 
@@ -60,5 +62,28 @@ extension SQLSession {
       return try await executor.write(plan).returned.count
     case .explain, .utility, .routine: return 0
     }
+  }
+}
+
+extension ExecutionCounters {
+  /// The figures of the whole statement.
+  fileprivate var totals: [ExplainNode.Detail] {
+    let others = [("Storage Write Requests", writeCount), ("Spilled Bytes", spills.written.load(ordering: .relaxed))]
+    return reads.figures.details + others.filter { $0.1 > 0 }.map { .init(name: $0.0, value: .number($0.1)) }
+  }
+}
+
+extension SpillMeter {
+  /// What BUFFERS shows: temporary files, in PostgreSQL's blocks of 8 KiB. Tables have no shared buffers here.
+  fileprivate func buffers(isText: Bool) -> [ExplainNode.Detail] {
+    func blocks(_ bytes: Int) -> Int { (bytes + 8_191) / 8_192 }
+    let (read, written) = (blocks(read.load(ordering: .relaxed)), blocks(written.load(ordering: .relaxed)))
+    if isText {
+      return written == 0 ? [] : [.init(name: "Buffers", value: .text("temp read=\(read) written=\(written)"))]
+    }
+    return [
+      .init(name: "Temp Read Blocks", value: .number(read)),
+      .init(name: "Temp Written Blocks", value: .number(written)),
+    ]
   }
 }

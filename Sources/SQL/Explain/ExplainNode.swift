@@ -1,3 +1,5 @@
+import Keys
+import Schema
 import Values
 
 /// One node of a plan as EXPLAIN shows it.
@@ -23,10 +25,29 @@ struct ExplainNode {
     enum Value {
       case text(String)
       case number(Int)
+      case milliseconds(Double)
       case list([String])
     }
     var name: String
     var value: Value
+
+    var line: String {
+      switch value {
+      case .text(let text): "\(name): \(text)"
+      case .number(let number): "\(name): \(number)"
+      case .milliseconds(let time): "\(name): \(ExplainWriter.fixed(time, 3)) ms"
+      case .list(let items): "\(name): \(items.joined(separator: ", "))"
+      }
+    }
+
+    var member: (name: String, value: ExplainDocument.Value) {
+      switch value {
+      case .text(let text): (name, .text(text))
+      case .number(let number): (name, .literal(String(number)))
+      case .milliseconds(let time): (name, .literal(ExplainWriter.fixed(time, 3)))
+      case .list(let items): (name, .list(items))
+      }
+    }
   }
 
   /// The cost of a row, by which clients compare plans of this server with one another.
@@ -44,10 +65,34 @@ extension ExplainNode {
     title += " \(Deparser.quoted(alias))"
   }
 
+  /// Shows that a scan of an index goes against its order.
+  mutating func turnBackward() {
+    guard let place = members.firstIndex(where: { $0.name == "Scan Direction" }) else { return }
+    members[place].value = "Backward"
+    title.replace("Scan using", with: "Scan Backward using", maxReplacements: 1)
+  }
+
   /// Takes over what the steps gave.
   mutating func fill(from counters: ExecutionCounters) {
-    if let step { actual = counters[step] ?? ExecutionCounters.Step() }
+    if let step {
+      actual = counters[step] ?? ExecutionCounters.Step()
+      details += counters.meter(of: step).figures.details
+    }
     for index in children.indices { children[index].fill(from: counters) }
+  }
+}
+
+extension ReadMeter.Figures {
+  /// Sums over all runs; nothing where no tablet was read.
+  var details: [ExplainNode.Detail] {
+    if requests == 0 { return [] }
+    return [
+      .init(name: "Storage Nodes", value: .list(nodes.map(\.rawValue).sorted().map { "\($0)" })),
+      .init(name: "Storage Round Trips", value: .number(roundTrips)),
+      .init(name: "Storage Read Requests", value: .number(requests)),
+      .init(name: "Storage Rows Read", value: .number(rowsRead)),
+      .init(name: "Storage Rows Returned", value: .number(rowsReturned)),
+    ]
   }
 }
 
@@ -93,13 +138,7 @@ struct ExplainWriter {
     lines.append(line)
     let below = isRoot ? 2 : start + 6
     let indent = String(repeating: " ", count: below)
-    for detail in node.details {
-      switch detail.value {
-      case .text(let text): lines.append("\(indent)\(detail.name): \(text)")
-      case .number(let number): lines.append("\(indent)\(detail.name): \(number)")
-      case .list(let items): lines.append("\(indent)\(detail.name): \(items.joined(separator: ", "))")
-      }
-    }
+    lines += node.details.map { indent + $0.line }
     // PostgreSQL has what runs first above, and what runs for each row below.
     let first = node.children.filter { $0.subplan?.relationship == "InitPlan" }
     let others = node.children.filter { $0.subplan?.relationship != "InitPlan" }
@@ -108,10 +147,10 @@ struct ExplainWriter {
 
   // MARK: - For programs
 
-  /// - Parameter summary: what is said of the whole statement; the values are numbers.
-  func document(_ node: ExplainNode, summary: [(name: String, value: String)]) -> ExplainDocument {
+  /// - Parameter summary: what is said of the whole statement.
+  func document(_ node: ExplainNode, summary: [ExplainNode.Detail]) -> ExplainDocument {
     ExplainDocument(
-      members: [("Plan", .plan(members(of: node)))] + summary.map { ($0.name, .literal($0.value)) })
+      members: [("Plan", .plan(members(of: node)))] + summary.map(\.member))
   }
 
   private func members(of node: ExplainNode) -> ExplainDocument.Members {
@@ -135,13 +174,7 @@ struct ExplainWriter {
       }
       members += [("Actual Rows", .literal("\(actual.rowsOfRun)")), ("Actual Loops", .literal("\(actual.runs)"))]
     }
-    for detail in node.details {
-      switch detail.value {
-      case .text(let text): members.append((detail.name, .text(text)))
-      case .number(let number): members.append((detail.name, .literal(String(number))))
-      case .list(let items): members.append((detail.name, .list(items)))
-      }
-    }
+    members += node.details.map(\.member)
     if !node.children.isEmpty { members.append(("Plans", .plans(node.children.map { self.members(of: $0) }))) }
     return members
   }

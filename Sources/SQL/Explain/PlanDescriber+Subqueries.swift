@@ -22,7 +22,7 @@ extension PlanDescriber {
   /// - Returns: their plans.
   mutating func nameSubqueries(of plan: SelectPlan, _ part: String?) -> [ExplainNode] {
     subqueryNames = [:]
-    let asked = plan.subqueriesAsked.sorted()
+    let asked = plan.subqueriesAsked.union(plan.subqueries.indices.filter { plan.subqueries[$0].runsFirst }).sorted()
     var nodes: [ExplainNode] = []
     for number in asked {
       let subquery = plan.subqueries[number]

@@ -81,9 +81,10 @@ struct PlanDescriber {
 
   private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {
     let (way, filter, rest) = way(to: plan)
-    let (source, names) = describe(way, filter: filter, part)
+    let (source, names) = describe(way, filter: filter, isOrdered: plan.isSortedBySource, part)
     let deparser = if case .joined = plan.source { self.deparser(verbatim: names) } else { self.deparser(names) }
     var node = source
+    if plan.direction == .backward { node.turnBackward() }
     if let rest { node.details.append(.init(name: "Filter", value: .text(deparser.text(rest)))) }
     node.children += subplans
     func step(_ name: String) -> String? { part.map { $0 + name } }
@@ -197,13 +198,13 @@ struct PlanDescriber {
   }
 
   private func describe(
-    _ source: RowSource, filter: Expression?, _ part: String?
+    _ source: RowSource, filter: Expression?, isOrdered: Bool, _ part: String?
   ) -> (ExplainNode, names: [String]) {
     var node: ExplainNode
     var names: [String] = []
     switch source {
     case .table(let table, let keys):
-      node = scan(table, keys, filter: filter)
+      node = scan(table, keys, filter: filter, isOrdered: isOrdered)
       node.step = part.map { $0 + PlanStep.scan }
       return (node, table.columns.map(\.name))
     case .index(let path):
@@ -368,13 +369,15 @@ struct PlanDescriber {
   }
 
   /// A read of a table's rows, with all that its tablets do.
-  private func scan(_ table: TableDescriptor, _ keys: KeyPlan, filter: Expression?) -> ExplainNode {
+  private func scan(_ table: TableDescriptor, _ keys: KeyPlan, filter: Expression?, isOrdered: Bool = false)
+    -> ExplainNode
+  {
     let name = shownName(table)
     let selection = selection(of: keys, table)
     let deparser = self.deparser(table.columns.map(\.name))
     var node: ExplainNode
     var conditions: [String] = []
-    if keys.isWhole || selection == .ranges([table.wholeRange]) {
+    if !isOrdered, keys.isWhole || selection == .ranges([table.wholeRange]) {
       node = ExplainNode(
         title: "Seq Scan on \(name)",
         members: [("Node Type", "Seq Scan"), ("Relation Name", table.name), ("Alias", table.name)],
@@ -386,7 +389,7 @@ struct PlanDescriber {
         members: [
           ("Node Type", "Index Scan"), ("Scan Direction", "Forward"), ("Index Name", table.primaryKey.constraintName),
           ("Relation Name", table.name), ("Alias", table.name),
-        ], details: [.init(name: "Index Cond", value: .text(conditions.shown))],
+        ], details: conditions.isEmpty ? [] : [.init(name: "Index Cond", value: .text(conditions.shown))],
         rows: 0, width: width(of: table))
     }
     node.addFilter("Storage Filter", filter, besides: conditions, deparser)

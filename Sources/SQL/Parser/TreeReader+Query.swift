@@ -75,6 +75,9 @@ extension TreeReader {
     var tables: [CommonTableSyntax] = []
     for item in clause.list("ctes") {
       guard let table = item["CommonTableExpr"] else { continue }
+      guard table["search_clause"] == nil, table["cycle_clause"] == nil else {
+        throw .unsupported("SEARCH or CYCLE in WITH", hint: "Carry the path in an array column.", at: table.location)
+      }
       let isMaterialized: Bool? =
         switch table.string("ctematerialized") {
         case "CTEMaterializeAlways": true

@@ -6,8 +6,7 @@ extension SelectPlan {
   func contains(where test: (Expression) -> Bool) -> Bool {
     ownExpressions.contains { $0.contains(where: test) } || source.contains(where: test)
       || subqueries.contains { subquery in
-        subquery.outer.contains { $0.value.contains(where: test) }
-          || subquery.comparison?.contains(where: test) ?? false
+        subquery.inputs.contains { $0.contains(where: test) }
           || subquery.query.contains(where: test)
       }
   }

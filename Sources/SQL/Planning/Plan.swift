@@ -121,6 +121,9 @@ struct SetOperationPlan: Sendable {
   var types: [SQLType]
 }
 
+/// In key order, or against it.
+enum ScanDirection: Sendable { case forward, backward }
+
 struct SelectPlan: Sendable {
   var source: RowSource
   /// Over the source's row.
@@ -133,11 +136,14 @@ struct SelectPlan: Sendable {
   var offset: Expression?
   /// `FETCH … WITH TIES`: rows that the order puts beside the last one come, too.
   var hasTies = false
+  /// Of a row subquery: no row counts as a row of NULLs, and a second one is an error.
+  var isSingleRow = false
   /// How many of the output columns the client sees; the rest is there to sort by.
   var visibleCount: Int
   var columns: [ResultColumn]
-  /// The source yields rows in the order asked for.
-  var isSortedBySource = false
+  /// The direction in which the source yields rows in the order asked for; nil where it does in neither.
+  var direction: ScanDirection?
+  var isSortedBySource: Bool { direction != nil }
   /// How the rows of the table that is its source are locked.
   var locking: RowLocking?
   /// Where it has several relations, whose rows are locked.
@@ -263,6 +269,7 @@ struct ExplainPlan: Sendable {
   var showsCosts: Bool
   var showsTiming: Bool
   var showsSummary: Bool
+  var showsBuffers: Bool
 }
 
 extension RowSource {
@@ -289,6 +296,14 @@ extension RowSource {
 }
 
 extension SelectPlan {
+  /// All columns of all rows of a source.
+  init(allOf source: RowSource, _ columns: [ResultColumn]) {
+    self.init(
+      source: source, filter: nil, shape: .plain(columns.enumerated().map { .column($0.offset, $0.element.type) }),
+      sort: [],
+      isDistinct: false, limit: nil, offset: nil, visibleCount: columns.count, columns: columns)
+  }
+
   /// The queries below this one: those that its rows come from, and those in its expressions.
   var inner: [SelectPlan] { source.queries + subqueries.map(\.query) }
 
@@ -302,8 +317,24 @@ extension SelectPlan {
   /// How many reads of tables it takes; where it is more than one, they are of one snapshot.
   private var readCount: Int {
     let own = if case .index = source { 2 } else { source.isTable ? 1 : 0 }
-    return inner.reduce(own) { $0 + $1.readCount }
+    let below = inner.reduce(0) { $0 + $1.readCount }
+    return own + min(2, repeatsQueries ? 2 * below : below)
   }
+
+  /// Whether a query below it may run more than once: for each row, or for each step of a recursion.
+  private var repeatsQueries: Bool {
+    if !subqueries.isEmpty { return true }
+    switch source {
+    case .joined(let tree): return tree.leaves.contains { !$0.lateral.isEmpty }
+    case .common(let table): return if case .recursion = table.rows { true } else { false }
+    default: return false
+    }
+  }
+
+  var rowAccess: StatementPlan.RowAccess {
+    innermostLocking != nil || readsInSteps ? .several : readsTable ? .single : .none
+  }
+
   var readsInSteps: Bool { readCount > 1 }
 }
 
@@ -333,8 +364,7 @@ extension StatementPlan.Body {
   fileprivate var rowAccess: StatementPlan.RowAccess {
     switch self {
     case .joinedWrite: return .several
-    case .select(let plan):
-      return plan.innermostLocking != nil || plan.readsInSteps ? .several : plan.readsTable ? .single : .none
+    case .select(let plan): return plan.rowAccess
     case .insert(let plan):
       switch (plan.source, plan.arbiter) {
       case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several

@@ -28,7 +28,7 @@ enum SelectPlanner {
       for: plan.filter,
       // Only the first rows are worth a way through the rows in another order.
       isSorted: { relation, keys, translation in
-        query.limit != nil && isSorted(query, relation, keys, translation)
+        query.limit != nil && direction(query, relation, keys, translation) != nil
       },
       // Of rows that are to be locked, the entries are not enough: others wait for the rows.
       covers: { query.locking == nil && translated(query, $0) != nil })
@@ -36,10 +36,10 @@ enum SelectPlanner {
     case .table(let keys, let filter):
       plan.source = .table(table, keys)
       plan.filter = filter
-      plan.isSortedBySource = isSorted(plan, table, keys, nil)
+      plan.direction = direction(plan, table, keys, nil)
     case .index(let path):
       let translation = IndexTranslation(path.index, of: table)
-      plan.isSortedBySource = isSorted(plan, path.relation, path.keys, translation)
+      plan.direction = direction(plan, path.relation, path.keys, translation)
       plan.source = .index(path)
       if plan.locking == nil, let covered = translated(plan, translation) {
         plan.source = .indexOnly(path, instead: plan)
@@ -74,27 +74,31 @@ enum SelectPlanner {
     }
   }
 
-  /// Whether reading in key order is the order asked for: the sort keys are the key columns behind those that have one
-  /// value, in the same directions, with NULLs where keys put them (last ascending, first descending).
-  private static func isSorted(
+  /// The direction in which keys have the order asked for: the sort keys are the key columns behind those that have one value,
+  /// all in their directions or all against them, with NULLs where keys put them (last ascending, first descending).
+  private static func direction(
     _ plan: SelectPlan, _ relation: TableDescriptor, _ keys: KeyPlan, _ translation: IndexTranslation?
-  ) -> Bool {
-    guard !plan.sort.isEmpty, !plan.isDistinct, case .plain(let projection) = plan.shape else { return false }
+  ) -> ScanDirection? {
+    guard !plan.sort.isEmpty, !plan.isDistinct, case .plain(let projection) = plan.shape else { return nil }
     var next = 0
     while next < keys.candidates.count, keys.candidates[next].isOneValue { next += 1 }
     // Hashed columns order rows by hash, unless each has one value.
-    guard next >= relation.primaryKey.hashColumnCount else { return false }
+    guard next >= relation.primaryKey.hashColumnCount else { return nil }
+    var direction: ScanDirection?
     for key in plan.sort {
       let output = projection[key.column]
       let expression = if let translation { translation(output) } else { Optional(output) }
-      guard next < relation.primaryKey.columns.count, case .column(let column, _)? = expression else { return false }
+      guard next < relation.primaryKey.columns.count, case .column(let column, _)? = expression else { return nil }
       let keyColumn = relation.primaryKey.columns[next]
-      guard keyColumn.column == column, keyColumn.descending == key.descending, key.nullsFirst == key.descending else {
-        return false
+      let needed: ScanDirection = keyColumn.descending == key.descending ? .forward : .backward
+      guard keyColumn.column == column, key.nullsFirst == key.descending, direction ?? needed == needed else {
+        return nil
       }
+      direction = needed
       next += 1
     }
-    return true
+    // A step backward costs more than a step forward and its share of a sort, so it pays for the first rows only.
+    return direction == .backward && plan.limit == nil ? nil : direction
   }
 }
 
@@ -168,6 +172,7 @@ extension SelectPlan {
       merged.windows = windows.map { $0.mapped(overTables) }
       merged.sets = sets.map { $0.mapped(overTables) }
     case .grouped(let keys, let aggregates, let having, let projection):
+      merged.sets = sets.map { $0.isInKey ? $0.mapped(overTables) : $0 }
       // What comes behind the groups is over their rows.
       let calls = aggregates.map { call in
         var call = call

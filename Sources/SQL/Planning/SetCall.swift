@@ -11,6 +11,8 @@ struct SetCall: Sendable {
   /// Which column of the function's rows it is.
   var column: Int
   var type: SQLType
+  /// Whether GROUP BY has it, so that it runs before the rows are grouped. Such calls stand first in the list.
+  var isInKey = false
 
   func mapped(_ map: (Expression) -> Expression) -> SetCall {
     var copy = self

@@ -34,6 +34,7 @@ struct SubqueryBatch {
   init?(_ subquery: SubqueryPlan, behind width: Int, _ context: EvaluationContext) {
     guard subquery.isCorrelated, let whole = subquery.whole, whole.isPlain(for: subquery.kind) else { return nil }
     query = whole
+    premises = subquery.guards
     query.isUnplanned = false
     let outer = Dictionary(subquery.outer.map { ($0.parameter, $0.value) }) { first, _ in first }
     func readsOuter(_ expression: Expression) -> Bool {

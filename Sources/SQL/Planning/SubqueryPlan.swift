@@ -33,6 +33,21 @@ struct SubqueryPlan: Sendable {
   var isOverGroups: Bool
   /// The same for two that are written alike; empty for a function.
   var writing: [UInt8] = []
+  /// Whether it stands where there is no row: in VALUES, LIMIT or a function of FROM. It runs before the query around it.
+  var runsFirst = false
+  /// Conditions over the row around it, under which CASE or COALESCE asks for its value. It does not run for other rows.
+  var guards: [Expression] = []
+
+  /// All that it computes over the row around it.
+  var inputs: [Expression] { guards + outer.map(\.value) + (comparison.map { [$0] } ?? []) }
+
+  func mappingInputs(_ map: (Expression) -> Expression) -> SubqueryPlan {
+    var copy = self
+    copy.guards = guards.map(map)
+    for index in outer.indices { copy.outer[index].value = map(outer[index].value) }
+    if case .quantified(let comparison, let isAll) = kind { copy.kind = .quantified(map(comparison), isAll: isAll) }
+    return copy
+  }
 
   var isCorrelated: Bool { !outer.isEmpty }
 
@@ -52,7 +67,9 @@ struct SubqueryPlan: Sendable {
   var isQuantified: Bool { if case .quantified = kind { true } else { false } }
 
   /// Whether the same row may give another value the next time.
-  var isVolatile: Bool { if case .call(let source) = kind { source.isVolatile } else { false } }
+  var isVolatile: Bool {
+    if case .call(let source) = kind { source.isVolatile } else { isCorrelated && query.contains(where: \.isVolatile) }
+  }
 }
 
 /// A parameter of an inner query, and its value over the row of the outer one.

@@ -1,4 +1,5 @@
 import Keys
+import Runtime
 import Values
 
 /// One statement of a text, with its plan once it has one. Lives on its session's loop.
@@ -9,6 +10,8 @@ final class CachedStatement {
   /// Types that the client gave for parameters.
   let given: [SQLType]
   private(set) var plan: StatementPlan?
+  /// How long it took to make the plan.
+  private(set) var planningNanoseconds: UInt64 = 0
   private var briefPlan: BriefPlan?
   /// Whether it is the query of a view, whose rows are written down.
   var isStored = false
@@ -39,9 +42,10 @@ final class CachedStatement {
   /// - Throws: what binding throws; 0A000 if a prepared statement's result changed since the client saw it.
   func plan(
     in context: @autoclosure () -> BindingContext, catalogVersion: UInt64, viewOf: TransactionID?,
-    settingsGeneration: Int
+    settingsGeneration: Int, clock: any Clock
   ) throws(SQLError) -> StatementPlan {
     if let plan, isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
+    let start = clock.monotonicNanoseconds()
     var context = context()
     (context.isStored, context.arguments) = (isStored, arguments)
     var given = given
@@ -58,6 +62,7 @@ final class CachedStatement {
       throw SQLError(.featureNotSupported, "cached plan must not change result type")
     }
     plan = made
+    planningNanoseconds = clock.monotonicNanoseconds() &- start
     briefPlan = statement.readTime == nil ? BriefPlan(made) : nil
     self.catalogVersion = context.catalog.version
     self.viewOf = viewOf

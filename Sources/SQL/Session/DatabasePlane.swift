@@ -138,8 +138,8 @@ final class DatabasePlane: DataPlane {
     try await outer.nextValues(of: sequence, count: count)
   }
 
-  func nextValue(of sequence: TableID) async throws(SQLError) -> Int64 {
-    try await outer.nextValue(of: sequence)
+  func position(of sequence: TableID) async throws(SQLError) -> SequencePosition {
+    try await outer.position(of: sequence)
   }
 
   func clusterStatus() async -> ClusterStatus { await outer.clusterStatus() }

@@ -71,7 +71,7 @@ extension SQLSession {
     let data = transaction?.data
     return try statement.plan(
       in: bindingContext(), catalogVersion: catalog.version,
-      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: settings.generation)
+      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: settings.generation, clock: clock)
   }
 
   /// An error as the user sees it, with the names of types that the catalog has.
@@ -224,7 +224,7 @@ extension SQLSession {
       try requireWritable("DELETE")
       return try await result(try await executor.delete(plan), plan.table, execution, .delete)
     case .explain(let plan):
-      let lines = try await explain(plan, executor)
+      let lines = try await explain(plan, execution)
       return .rows(ListCursor(lines), columns: execution.plan.columns, .explain, count: nil)
     case .utility, .routine: throw SQLError(.internalError, "a plan for a statement that needs none")
     }
@@ -421,8 +421,7 @@ extension SQLSession {
         "setval: value \(value) is out of bounds for sequence \"\(object.name)\" (\(sequence.minimum)..\(sequence.maximum))"
       )
     }
-    let after = sequence.values(from: value, count: 1)?.next ?? value
-    let change = CatalogChange.restartSequence(object.id, next: isCalled ? after : value)
+    let change = CatalogChange.restartSequence(object.id, isCalled ? .after(value) : .before(value))
     if let transaction = transaction?.data, dataPlane.catalog.pending[object.id]?.owner == transaction.id {
       _ = try await transaction.change(change, deadline: statementDeadline())
     } else {

@@ -59,10 +59,10 @@ extension ByteWriter {
       write(UInt8(13))
       writeArray(objects) { $0.writeVarint(UInt64($1.rawValue)) }
       write(cascade)
-    case .restartSequence(let sequence, let next):
+    case .restartSequence(let sequence, let position):
       write(UInt8(14))
       writeVarint(UInt64(sequence.rawValue))
-      writeSigned(next)
+      write(position)
     case .joinNode(let node, let address):
       write(UInt8(20))
       writeOptional(node) { $0.writeVarint(UInt64($1.rawValue)) }
@@ -175,7 +175,7 @@ extension ByteReader {
     case 13:
       return .dropObjects(
         try readArray { reader throws(CodingError) in try reader.readTableID() }, cascade: try readBool())
-    case 14: return .restartSequence(try readTableID(), next: try readSigned())
+    case 14: return .restartSequence(try readTableID(), try readSequencePosition())
     case 16: return .preferLeader(of: TabletID(try readVarint()), NodeID(try readNarrow()))
     case 17: return .splitTablet(TabletID(try readVarint()), .plan(key: try readBytes()))
     case 18:

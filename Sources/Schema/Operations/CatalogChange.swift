@@ -43,8 +43,8 @@ package enum CatalogChange: Sendable {
   case preferLeader(of: TabletID, NodeID)
   case splitTablet(TabletID, TabletSplit)
   case mergeTablets(TabletMerge)
-  /// The value that a sequence yields next, on all nodes.
-  case restartSequence(TableID, next: Int64)
+  /// Sets the position of a sequence, on all nodes.
+  case restartSequence(TableID, SequencePosition)
   /// What ANALYZE found in a table's rows. It changes nothing for statements that run.
   case describe(TableID, TableStatistics)
 

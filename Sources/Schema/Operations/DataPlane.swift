@@ -58,8 +58,8 @@ package protocol DataPlane: Sendable {
   /// Takes the next values of a sequence from this node's cached range, or fetches a new range.
   func nextValues(of sequence: TableID, count: Int) async throws(SQLError) -> [Int64]
 
-  /// The value that a sequence yields next, or a later one: other nodes may have values that they have not used.
-  func nextValue(of sequence: TableID) async throws(SQLError) -> Int64
+  /// The position of a sequence, or a later one: other nodes may have values that they have not used.
+  func position(of sequence: TableID) async throws(SQLError) -> SequencePosition
 
   /// Facts for the views of schema `sys`; asks all live nodes, skips those that do not answer in time.
   func clusterStatus() async -> ClusterStatus

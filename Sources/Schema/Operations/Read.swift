@@ -28,6 +28,11 @@ package struct TableRead: Sendable {
   package var isOrdered: Bool
   /// Whether the rows are wanted column by column (`RowBlock.columns`).
   package var wantsColumns = false
+  /// Whether an ordered read goes from the last key to the first. Not for reads that lock.
+  package var isBackward = false
+  /// Counts what the read costs. It stays at the gateway.
+  package var meter: ReadMeter?
+
   package init(
     table: TableID, schemaVersion: UInt32, selection: KeySelection, pipeline: RowPipeline, isOrdered: Bool
   ) {

@@ -3,7 +3,7 @@ import PostgresClient
 import Testing
 
 extension ClusterTests {
-  /// Random queries over random tables, on a PostgreSQL 15 and here: the same rows, or the same SQLSTATE.
+  /// Random queries over random tables, on a PostgreSQL 15 and here: the same columns and rows, or the same SQLSTATE.
   ///
   /// `SEED=n` plays one set of tables and its queries; `APUS_QUERIES=n` as many queries as are wished for, from a seed that is
   /// printed.
@@ -23,62 +23,55 @@ extension ClusterTests {
 
     @Test("give what PostgreSQL gives")
     func queries() throws {
-      let cluster = try SharedCluster.running()
-      let (own, postgres) = (try PostgresConnection(cluster.targets[0]), try ReferenceServer.connect())
-      var failures: [String] = []
-      var failed = 0
-      for seed in Self.seeds {
+      let trial = try Trial(schema: "random_queries")
+      defer { trial.end() }
+      var (failed, different) = (0, 0)
+      for seed in Self.seeds where different < 3 {
         var random = RandomQuery(seed: seed)
-        let (definition, changes) = (random.definition(), random.changes())
-        func execute(_ statements: [String]) throws {
-          for statement in statements {
-            try own.execute(statement)
-            try postgres.execute(statement)
-          }
-        }
-        try execute(definition)
+        let (definition, changes) = (random.definition(), ["BEGIN"] + random.changes())
+        try trial.begin(with: definition)
         for number in 0..<Self.queriesOfSeed {
           let isInBlock = number >= Self.queriesOfSeed * 2 / 3
-          if number == Self.queriesOfSeed * 2 / 3 { try execute(["BEGIN"] + changes) }
+          if number == Self.queriesOfSeed * 2 / 3 { try trial.execute(changes) }
           let query = random.next()
-          let isUndone = !query.then.isEmpty
-          if isUndone { try execute([isInBlock ? "SAVEPOINT undone" : "BEGIN"]) }
-          let (said, expected) = (answer(own, query), answer(postgres, query))
-          if isUndone { try execute([isInBlock ? "ROLLBACK TO undone" : "ROLLBACK"]) }
-          if expected.hasPrefix("ERROR") { failed += 1 }
-          if isInBlock, expected.hasPrefix("ERROR") || said.hasPrefix("ERROR") {
-            try execute(["ROLLBACK", "BEGIN"] + changes)
-          }
-          if said != expected {
-            let statements =
-              definition + (isInBlock || isUndone ? ["BEGIN"] : []) + (isInBlock ? changes : [])
-              + [query.text + (query.parameters.isEmpty ? "" : " -- \(query.parameters)")] + query.then
-            failures.append(
-              "SEED=\(seed)\n\(statements.joined(separator: ";\n"));\nPostgreSQL: \(expected.prefix(400))\n"
-                + "Apus: \(said.prefix(400))")
-          }
+          let answers = try trial.askAndUndo(query, isInBlock: isInBlock)
+          if answers.reference.hasPrefix("ERROR") { failed += 1 }
+          guard answers.differ else { continue }
+          different += 1
+          Issue.record("SEED=\(seed)\n\(trial.shrunk(query, after: definition + (isInBlock ? changes : []), answers))")
+          break
         }
-        try execute(["ROLLBACK"])
       }
-      #expect(failures.isEmpty, "\(failures.count) queries differ:\n\(failures.prefix(3).joined(separator: "\n\n"))")
       // A generator whose queries fail compares nothing.
       #expect(failed * 10 < Self.seeds.count * Self.queriesOfSeed, "\(failed) queries failed on both")
     }
 
-    /// The rows, as a multiset where their order is open, or the error's SQLSTATE.
-    private func answer(_ connection: PostgresConnection, _ query: RandomQuery.Query) -> String {
-      do throws(PostgresError) {
-        var answers: [String] = []
-        for (number, text) in ([query.text] + query.then).enumerated() {
-          let isFirst = number == 0
-          let result = try connection.execute(text, isFirst ? query.parameters.map { Optional($0) } : [])
-          let rows = result.rows.map { $0.map { $0 ?? "NULL" }.joined(separator: "|") }
-          answers.append((query.isOrdered ? rows : rows.sorted()).joined(separator: "\n"))
+    @Test("fail as they fail with PostgreSQL")
+    func errors() throws {
+      let trial = try Trial(schema: "random_errors")
+      defer { trial.end() }
+      try trial.begin(with: RandomFault.definition)
+      var states: Set<String> = []
+      for seed in Self.seeds {
+        var random = RandomFault(seed: seed)
+        for _ in 0..<Self.queriesOfSeed / 2 {
+          let query = random.next()
+          let answers = try trial.askAndUndo(query, isInBlock: false)
+          if answers.reference.hasPrefix("ERROR") { states.insert(answers.reference) }
+          if answers.differ { Issue.record("SEED=\(seed)\n\(query.text);\n\(answers)") }
         }
-        return answers.joined(separator: "\n;\n")
-      } catch {
-        return "ERROR \(error.sqlState ?? error.message)"
       }
+      #expect(states.count >= min(20, Self.seeds.count), "too few kinds of errors")
+    }
+
+    @Test("are shrunk where they differ")
+    func shrinking() throws {
+      let trial = try Trial(schema: "shrinking")
+      defer { trial.end() }
+      let setup = ["CREATE TABLE a (k int)", "CREATE TABLE b (k int)", "INSERT INTO a VALUES (1), (2), (3)"]
+      let query = RandomQuery.Query(text: "SELECT a.k, (1 + 2), version() FROM a LEFT JOIN b ON true WHERE a.k > 1")
+      try trial.begin(with: setup)
+      #expect(trial.shrunk(query, after: setup, trial.ask(query)).hasPrefix("SELECT version() ;\nPostgreSQL"))
     }
   }
 }

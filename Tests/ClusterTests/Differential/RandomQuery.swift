@@ -1,4 +1,4 @@
-/// Makes random queries over a few small tables and views with NULLs and duplicates, one of them empty. Few of them fail, as a
+/// Makes random queries over a random schema (`RandomTable`) and views of it. Few of them fail, as a
 /// scalar subquery does with several rows, and every result is a multiset, or in an order that leaves nothing open.
 ///
 /// Numbers are integers and halves, whatever their type: so sums are exact, and equal values look the same.
@@ -13,7 +13,7 @@ struct RandomQuery {
     var parameters: [String] = []
   }
 
-  private enum Kind { case number, text, date, array, json }
+  private typealias Kind = RandomTable.Kind
 
   /// A column of the query's input: how it is named, and what it holds.
   private struct Column {
@@ -22,15 +22,6 @@ struct RandomQuery {
   }
   private typealias Columns = [Column]
 
-  private static let tables: [(name: String, columns: [(name: String, type: String, kind: Kind)])] = [
-    ("f1", [("a", "int", .number), ("b", "int", .number), ("t", "text", .text)]),
-    ("f2", [("a", "bigint", .number), ("c", "int", .number), ("t", "varchar(5)", .text)]),
-    ("f3", [("k", "int PRIMARY KEY", .number), ("b", "numeric", .number), ("z", "int", .number)]),
-    ("f4", [("a", "int", .number)]),
-    ("f5", [("a", "smallint", .number), ("x", "float8", .number), ("s", "char(3)", .text), ("d", "date", .date)]),
-    ("f6", [("k", "int PRIMARY KEY", .number), ("g", "int[]", .array), ("j", "jsonb", .json)]),
-    ("f7", [("a", "int", .number), ("r", "int", .number), ("m", "timestamp", .date)]),
-  ]
   private static let views: [(name: String, query: String, columns: [(name: String, kind: Kind)])] = [
     ("v1", "SELECT a, t FROM f1 WHERE b > 1", [("a", .number), ("t", .text)]),
     ("v2", "SELECT a, count(*) c, max(c) m FROM f2 GROUP BY a", [("a", .number), ("c", .number), ("m", .number)]),
@@ -43,32 +34,21 @@ struct RandomQuery {
   /// What the query's WITH has, if it has one.
   private var common: Columns = []
 
-  init(seed: UInt64) { random = SplitMix(state: seed) }
+  private let tables: [RandomTable]
+
+  init(seed: UInt64) {
+    var random = SplitMix(state: seed)
+    tables = RandomTable.schema(using: &random)
+    self.random = random
+  }
 
   // MARK: - Tables
 
   /// The statements that make and fill the tables.
   mutating func definition() -> [String] {
-    var statements = ["DROP VIEW IF EXISTS \(Self.views.map(\.name).joined(separator: ", "))"]
-    for (name, columns) in Self.tables {
-      statements.append("DROP TABLE IF EXISTS \(name)")
-      let list = columns.map { "\($0.name) \($0.type)" }.joined(separator: ", ")
-      statements.append("CREATE TABLE \(name) (\(list))\(name == "f7" ? " PARTITION BY LIST (r)" : "")")
-      if name == "f7" {
-        statements += [
-          "CREATE TABLE f7a PARTITION OF f7 FOR VALUES IN (1, 2, 3)", "CREATE TABLE f7b PARTITION OF f7 DEFAULT",
-        ]
-      }
-      let rows = (0..<(name == "f4" ? 0 : below(12) + 3)).map { row in
-        let values = columns.map { column in
-          column.type.contains("KEY") ? "\(row)" : below(5) == 0 ? "NULL" : constant(column.kind, column.type)
-        }
-        return "(\(values.joined(separator: ", ")))"
-      }
-      if !rows.isEmpty { statements.append("INSERT INTO \(name) VALUES \(rows.joined(separator: ", "))") }
-    }
-    statements += Self.views.map { "CREATE VIEW \($0.name) AS \($0.query)" }
-    return statements + ["CREATE INDEX ON f1 (a)", "CREATE INDEX ON f2 (a, c)", "CREATE INDEX ON f5 (s, x)"]
+    var statements: [String] = []
+    for table in tables { statements += table.definition(using: &random) }
+    return statements + Self.views.map { "CREATE VIEW \($0.name) AS \($0.query)" }
   }
 
   /// Statements of a transaction whose queries then see what it has written itself.
@@ -80,15 +60,7 @@ struct RandomQuery {
     ]
   }
 
-  private mutating func constant(_ kind: Kind, _ type: String = "") -> String {
-    switch kind {
-    case .number: "\(below(7))\(type == "float8" && below(2) == 0 ? ".5" : "")"
-    case .text: pick(["'x'", "'y'", "'xx'", "''"])
-    case .date: "'2024-02-\(27 + below(3))'"
-    case .array: pick(["'{1,2}'", "'{}'", "'{3,NULL}'", "'{2}'"])
-    case .json: pick(["'{\"a\":1}'", "'[1,2,\"x\"]'", "'3'", "'{\"a\":{\"b\":[2]},\"c\":null}'", "'null'"])
-    }
-  }
+  private mutating func constant(_ kind: Kind) -> String { kind.constant(using: &random) }
 
   // MARK: - Queries
 
@@ -116,7 +88,7 @@ struct RandomQuery {
 
   /// A statement that changes a table, and what is in it then.
   private mutating func change() -> Query {
-    let table = pick(Self.tables.filter { $0.name != "f6" })
+    let table = pick(tables.filter { $0.name != "f6" })
     let own = table.columns.map { Column(name: "\(table.name).\($0.name)", kind: $0.kind) }
     // Keys, and what partitions go by, cannot be changed from other relations.
     let free = table.columns.filter { $0.kind == .number && !$0.type.contains("KEY") && $0.name != "r" }
@@ -341,7 +313,7 @@ struct RandomQuery {
       return ("\(view.name) \(alias)", view.columns.map { Column(name: "\(alias).\($0.name)", kind: $0.kind) })
     default: break
     }
-    let table = pick(Self.tables)
+    let table = pick(tables)
     return ("\(table.name) \(alias)", table.columns.map { Column(name: "\(alias).\($0.name)", kind: $0.kind) })
   }
 
@@ -449,8 +421,8 @@ struct RandomQuery {
 
   // MARK: - Choices
 
-  private mutating func below(_ bound: Int) -> Int { Int.random(in: 0..<bound, using: &random) }
-  private mutating func pick<T>(_ all: [T]) -> T { all[below(all.count)] }
+  private mutating func below(_ bound: Int) -> Int { random.below(bound) }
+  private mutating func pick<T>(_ all: [T]) -> T { random.pick(all) }
   private mutating func any(_ columns: Columns) -> Column { pick(columns) }
   private mutating func number(_ columns: Columns) -> String? {
     columns.filter { $0.kind == .number }.randomElement(using: &random)?.name
@@ -467,4 +439,7 @@ struct SplitMix: RandomNumberGenerator {
     mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
     return mixed ^ (mixed >> 31)
   }
+
+  mutating func below(_ bound: Int) -> Int { Int.random(in: 0..<bound, using: &self) }
+  mutating func pick<T>(_ all: [T]) -> T { all[below(all.count)] }
 }

@@ -314,3 +314,32 @@ DROP TABLE spans;
 ----
 DROP TABLE
 
+# The last rows of a key or an index are read backward, and no others.
+CREATE TABLE feed (id int PRIMARY KEY, author int, at int, body text);
+----
+?
+
+CREATE INDEX ON feed (author, at);
+----
+?
+
+INSERT INTO feed SELECT g, g % 5, g / 2, 'x' FROM generate_series(1, 200) g;
+----
+?
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER BY id DESC LIMIT 3;
+----
+?
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed WHERE author = 2 ORDER BY at DESC LIMIT 3;
+----
+?
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER BY author, at DESC LIMIT 3;
+----
+?
+
+EXPLAIN (TIMING) SELECT 1;
+----
+?
+

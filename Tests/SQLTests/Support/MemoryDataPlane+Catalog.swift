@@ -37,7 +37,7 @@ extension MemoryDataPlane.State {
     var planner = CatalogPlanner(
       catalog: catalog, counters: counters, liveNodes: Set(MemoryDataPlane.nodes.map(\.id)), replicationFactor: 3,
       time: .zero)
-    planner.nextValue = { [sequences = self.sequences] in sequences[$0] }
+    planner.sequencePosition = { [sequences = self.sequences] in sequences[$0] }
     let plan = try planner.plan(change)
     apply(plan)
     return plan

@@ -14,7 +14,7 @@ final class MemoryDataPlane: DataPlane {
     var rows: [StorageID: [[UInt8]: Row]] = [:]
     var counters = CatalogCounters.initial
     /// What each yields next.
-    var sequences: [TableID: Int64] = [:]
+    var sequences: [TableID: SequencePosition] = [:]
     /// Selections of the reads so far, for tests that look at plans.
     var reads: [TableRead] = []
     var readsAtOnce = false
@@ -62,11 +62,17 @@ final class MemoryDataPlane: DataPlane {
       let matching = rows(of: table, read.selection).filter { part.range.contains($0.key) }
       if matching.isEmpty { continue }
       var runner = try PipelineRunner(read.pipeline, context())
-      for row in matching where try !runner.push(row.value) { break }
+      var rowsRead = 0
+      for row in read.isBackward ? matching.reversed() : matching {
+        rowsRead += 1
+        if try !runner.push(row.value) { break }
+      }
       let output = runner.finish()
+      read.meter?.countAnswer(of: NodeID(1), rowsRead: rowsRead, rowsReturned: output.count)
       if !output.isEmpty { batches.append(output) }
     }
-    return batches
+    read.meter?.countRoundTrip()
+    return read.isBackward ? batches.reversed() : batches
   }
 
   /// Where a test has it so.
@@ -242,18 +248,18 @@ final class MemoryDataPlane: DataPlane {
       }
       var values: [Int64] = []
       while values.count < count {
-        guard let taken = sequence.values(from: state.sequences[id] ?? sequence.start, count: 1) else {
+        guard let taken = sequence.values(from: state.sequences[id] ?? .before(sequence.start), count: 1) else {
           throw sequence.ended(object.name)
         }
         values.append(taken.first)
-        state.sequences[id] = taken.next
+        state.sequences[id] = taken.position
       }
       return values
     }
   }
 
-  func nextValue(of id: TableID) async throws(SQLError) -> Int64 {
-    state.withLock { $0.sequences[id] ?? $0.catalog.tables[id]?.sequence?.start ?? 1 }
+  func position(of id: TableID) async throws(SQLError) -> SequencePosition {
+    state.withLock { $0.sequences[id] ?? .before($0.catalog.tables[id]?.sequence?.start ?? 1) }
   }
 
   /// Each row is said to take 100 bytes.

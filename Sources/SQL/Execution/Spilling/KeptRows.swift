@@ -27,7 +27,9 @@ struct RowKeeper {
   private let what: String
   private let limits: ExecutionLimits
   private let memory: MemoryShare
-  private var (rows, size): ([Row], Int) = ([], 0)
+  /// Those in memory: all, until they go to a file.
+  private(set) var rows: [Row] = []
+  private var size = 0
   private var spilled: SpilledRows?
 
   /// - Parameter what: takes them, for the error where there is no room for files.

@@ -7,7 +7,7 @@ import Values
 /// Where queries put the rows that their memory does not hold: files in a folder of the node.
 ///
 /// Nothing in it outlives its query, so nothing is synced, and the folder is emptied when the node starts.
-package final class SpillSpace: Sendable {
+package struct SpillSpace: Sendable {
   private let files: any FileSystem
   private let directory: String
   private let loop: any Loop
@@ -16,11 +16,13 @@ package final class SpillSpace: Sendable {
   private let byteCountMax: Int
   /// Room on the disk that they leave to the data, without which the node cannot take part.
   private let freeByteCountMin: Int
-  private let state = Mutex(State())
+  private let use = Use()
+  /// Counts what goes through this copy of the space.
+  var meter: SpillMeter?
 
-  private struct State {
-    var filesMade = 0
-    var byteCount = 0
+  /// What all copies share.
+  private final class Use: Sendable {
+    let state = Mutex((filesMade: 0, byteCount: 0))
   }
 
   /// - Parameter loop: where the worker's answers go.
@@ -43,10 +45,10 @@ package final class SpillSpace: Sendable {
   }
 
   /// Bytes that queries have there now.
-  package var byteCount: Int { state.withLock(\.byteCount) }
+  package var byteCount: Int { use.state.withLock(\.byteCount) }
 
   func newPath() -> String {
-    let number = state.withLock { state in
+    let number = use.state.withLock { state in
       state.filesMade += 1
       return state.filesMade
     }
@@ -56,7 +58,8 @@ package final class SpillSpace: Sendable {
   /// Appends to a file, which is made if it is not open yet.
   /// - Throws: 53100 where the disk has little room left.
   func append(_ bytes: [UInt8], to file: (any AppendFile)?, at path: String) async throws(SQLError) -> any AppendFile {
-    try await run { [files, directory, freeByteCountMin] in
+    meter?.written.add(bytes.count, ordering: .relaxed)
+    return try await run { [files, directory, freeByteCountMin] in
       guard try files.freeByteCount(directory) >= UInt64(freeByteCountMin + bytes.count) else { throw Self.fullDisk }
       let file = try file ?? files.openForAppend(path)
       try file.append(bytes)
@@ -65,13 +68,14 @@ package final class SpillSpace: Sendable {
   }
 
   func read(_ path: String, offset: Int, count: Int) async throws(SQLError) -> [UInt8] {
-    try await run { [files] in try files.read(path, offset: UInt64(offset), count: count) }
+    meter?.read.add(count, ordering: .relaxed)
+    return try await run { [files] in try files.read(path, offset: UInt64(offset), count: count) }
   }
 
   /// Counts what is about to be written.
   /// - Throws: 53100 where queries have as much there as they may.
   func reserve(_ byteCount: Int) throws(SQLError) {
-    let fits = state.withLock { state in
+    let fits = use.state.withLock { state in
       guard state.byteCount + byteCount <= byteCountMax else { return false }
       state.byteCount += byteCount
       return true
@@ -110,7 +114,13 @@ package final class SpillSpace: Sendable {
       try files.remove(path)
     } completion: { [self] _ in
       // It may not be there: the disk was full when it was to be made.
-      state.withLock { $0.byteCount -= byteCount }
+      use.state.withLock { $0.byteCount -= byteCount }
     }
   }
+}
+
+/// The bytes that one statement wrote to its files and read from them, for EXPLAIN ANALYZE.
+final class SpillMeter: Sendable {
+  let written = Atomic(0)
+  let read = Atomic(0)
 }

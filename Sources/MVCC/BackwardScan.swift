@@ -1,0 +1,112 @@
+import Keys
+import Storage
+import Values
+
+/// Walks the documents of a key range from the last to the first, as a read at one time sees them.
+///
+/// Going backward, a cursor meets the versions of a document oldest first, so the last one that is not too new counts. A document
+/// with many versions, an intent or a write of the reading transaction is looked up by its key instead.
+struct BackwardScan: ~Copyable {
+  private static let stepsBeforeLookup = 4
+
+  private let reader: RowReader
+  private let time: HybridTime
+  private var ownWrites: ArraySlice<DocumentWrite>
+  /// Nil where the read sees no intents.
+  private let intents: Place?
+  private let versions: Place
+  /// Versions looked at, for budgets.
+  private(set) var versionCount = 0
+
+  init(_ reader: RowReader, _ range: KeyRange, at time: HybridTime) throws(MVCCError) {
+    // First the intents: a write that is resolved in between is then met twice, never missed.
+    let intents = reader.overlay?.hasIntents == true ? try Place.last(of: .intents, in: range, reader.store) : nil
+    let versions = try Place.last(of: .regular, in: range, reader.store)
+    self.reader = reader
+    self.time = time
+    self.intents = intents
+    self.versions = versions
+    ownWrites = reader.overlay?.writes(in: range) ?? []
+  }
+
+  /// Moves to the previous document, and unpacks its row if the read sees one. Nil at the start of the range.
+  mutating func previous(columns: [Int], into row: inout Row) throws(MVCCError) -> (documentKey: [UInt8], isRow: Bool)?
+  {
+    let overlaid = Self.greater(ownWrites.last?.documentKey, intents?.document)
+    guard let key = Self.greater(overlaid, versions.document) else { return nil }
+    do throws(StorageError) {
+      if key != overlaid, let isRow = try stepOver(key, columns: columns, into: &row) { return (key, isRow) }
+      if ownWrites.last?.documentKey == key { ownWrites.removeLast() }
+      try intents?.leave(key)
+      try versions.leave(key)
+    } catch {
+      throw .storage(error)
+    }
+    versionCount += 1
+    return (key, try reader.get(key, at: time, columns: columns, into: &row))
+  }
+
+  /// - Returns: whether the read sees a row; nil where the document has too many versions to step over.
+  private mutating func stepOver(_ key: [UInt8], columns: [Int], into row: inout Row) throws(StorageError) -> Bool? {
+    var seen: [UInt8]?
+    var steps = 0
+    while versions.document == key {
+      if steps == Self.stepsBeforeLookup { return nil }
+      steps += 1
+      versionCount += 1
+      if versions.time <= time { seen = versions.value }
+      try versions.stepBack()
+    }
+    guard let seen else { return false }
+    do { return try reader.codec.unpack(seen.span, columns: columns, into: &row) } catch {
+      throw .corruptRow(at: key, error)
+    }
+  }
+
+  private static func greater(_ a: [UInt8]?, _ b: [UInt8]?) -> [UInt8]? {
+    guard let a, let b else { return a ?? b }
+    return KeyRange.isLess(a, b) ? b : a
+  }
+}
+
+/// A cursor that goes backward, with the version that it stands on.
+private final class Place {
+  private var cursor: Cursor
+  /// Nil before the first key.
+  private(set) var document: [UInt8]?
+  private(set) var time = HybridTime.zero
+
+  private init(_ cursor: consuming Cursor) { self.cursor = cursor }
+
+  static func last(of family: ColumnFamily, in range: KeyRange, _ store: any Store) throws(MVCCError) -> Place {
+    do throws(StorageError) {
+      let place = Place(try store.cursor(family, lower: range.lower, upper: range.upper, pointPrefix: nil))
+      try place.cursor.seekToLast()
+      try place.land()
+      return place
+    } catch {
+      throw .storage(error)
+    }
+  }
+
+  var value: [UInt8] { cursor.value }
+
+  func stepBack() throws(StorageError) {
+    try cursor.previous()
+    try land()
+  }
+
+  /// Goes before all versions of a document, if it stands on one of them.
+  func leave(_ key: [UInt8]) throws(StorageError) {
+    guard document == key else { return }
+    try cursor.seek(before: key)
+    try land()
+  }
+
+  private func land() throws(StorageError) {
+    document = nil
+    guard cursor.isValid else { return }
+    guard let version = VersionedKey.split(cursor.key) else { throw .corrupt("a version's key is too short") }
+    (document, time) = (version.document, version.time)
+  }
+}

@@ -1,0 +1,43 @@
+import Coding
+
+/// How far a sequence has counted: PostgreSQL's `last_value` and `is_called`.
+package struct SequencePosition: Hashable, Sendable {
+  package var value: Int64
+  /// Whether `value` was handed out. If not, it comes next.
+  package var isCalled: Bool
+
+  package static func before(_ value: Int64) -> Self { Self(value: value, isCalled: false) }
+  package static func after(_ value: Int64) -> Self { Self(value: value, isCalled: true) }
+}
+
+extension SequenceDescriptor {
+  /// The next values of a sequence, as many as are asked for and are left.
+  /// - Returns: the values, and the position behind them; nil at the end.
+  package func values(
+    from position: SequencePosition, count: Int64
+  ) -> (first: Int64, count: Int64, position: SequencePosition)? {
+    var (first, isOver) = position.value.addingReportingOverflow(position.isCalled ? increment : 0)
+    if isOver || !(minimum...maximum).contains(first) {
+      guard isCyclic else { return nil }
+      first = increment > 0 ? minimum : maximum
+    }
+    // Distances between two Int64 fit UInt64.
+    let room = UInt64(bitPattern: increment > 0 ? maximum &- first : first &- minimum) / increment.magnitude
+    let steps = Int64(min(UInt64(clamping: count) - 1, room))
+    // The last value is within the bounds, so the sum is right even where the product wraps.
+    return (first, steps + 1, .after(first &+ increment &* steps))
+  }
+}
+
+extension ByteWriter {
+  package mutating func write(_ position: SequencePosition) {
+    writeSigned(position.value)
+    write(position.isCalled)
+  }
+}
+
+extension ByteReader {
+  package mutating func readSequencePosition() throws(CodingError) -> SequencePosition {
+    SequencePosition(value: try readSigned(), isCalled: try readBool())
+  }
+}

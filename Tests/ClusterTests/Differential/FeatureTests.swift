@@ -1,0 +1,23 @@
+import Foundation
+import Testing
+
+extension ClusterTests {
+  /// The files of `Scripts`, with one statement on each line, on a PostgreSQL 15 and here. A statement that is meant to fail ends
+  /// in `-- fails`, and one whose rows have to come in order in `-- ordered`.
+  @Suite("Scripts of features")
+  struct FeatureTests {
+    @Test("get PostgreSQL's answers", arguments: ["queries", "changes", "types", "definitions"])
+    func script(_ name: String) throws {
+      let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
+      let trial = try Trial(schema: "feature_\(name)")
+      defer { trial.end() }
+      try trial.begin(with: ["SET statement_timeout = '20s'"])
+      for line in try String(contentsOf: file, encoding: .utf8).split(separator: "\n") where !line.hasPrefix("--") {
+        let answers = trial.ask(RandomQuery.Query(text: String(line), isOrdered: line.hasSuffix("-- ordered")))
+        if answers.differ || answers.reference.hasPrefix("ERROR") != line.hasSuffix("-- fails") {
+          Issue.record("\(line)\n\(answers)")
+        }
+      }
+    }
+  }
+}

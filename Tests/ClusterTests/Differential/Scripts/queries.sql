@@ -1,0 +1,80 @@
+CREATE TABLE a (id int PRIMARY KEY, g int, t text);
+CREATE TABLE b (id int PRIMARY KEY, a int, n numeric);
+CREATE INDEX ON a (g, id);
+INSERT INTO a SELECT i, nullif(i % 4, 0), 't' || i % 3 FROM generate_series(1, 12) i;
+INSERT INTO b SELECT i * 2, nullif(i % 5, 0), i * 1.5 FROM generate_series(1, 9) i;
+-- Joins
+SELECT * FROM a NATURAL FULL JOIN b;
+SELECT j.id, t FROM a RIGHT JOIN b USING (id) AS j;
+SELECT j.* FROM (a JOIN b USING (id)) j;
+SELECT * FROM (a CROSS JOIN b) j (p, q, r, s) WHERE p = s;
+SELECT a.id, l.* FROM a LEFT JOIN LATERAL (SELECT n FROM b WHERE b.a = a.id ORDER BY id DESC LIMIT 1) l ON true;
+SELECT id, v FROM a, LATERAL (VALUES (id), (g)) x (v);
+SELECT a.id FROM a JOIN b ON b.a = a.id FOR UPDATE OF a FOR SHARE OF b;
+SELECT * FROM (SELECT * FROM a WHERE id < 3) s FOR UPDATE OF s;
+SELECT a.id FROM a LEFT JOIN b ON b.a = a.id FOR UPDATE OF b; -- fails
+-- Subqueries
+SELECT id FROM a WHERE (id, g) = (SELECT id, a + 1 FROM b WHERE id = 2);
+SELECT id FROM a WHERE (id, g) < (SELECT 3, 4);
+SELECT id FROM a WHERE (id, g) NOT IN (SELECT id, a FROM b);
+SELECT id, ARRAY(SELECT n FROM b WHERE b.a = a.g ORDER BY n) FROM a;
+SELECT id FROM a ORDER BY (SELECT max(n) FROM b WHERE b.a = a.id), id; -- ordered
+SELECT id FROM a ORDER BY id LIMIT (SELECT count(*) FROM b) OFFSET (SELECT 2); -- ordered
+SELECT (SELECT count(*) FROM b WHERE b.a = a.g), count(*) FROM a GROUP BY 1;
+SELECT g, sum((SELECT max(n) FROM b WHERE b.a = a.id)) FROM a GROUP BY g;
+SELECT g FROM a GROUP BY g HAVING EXISTS (SELECT FROM b WHERE b.id = max(a.id));
+SELECT (SELECT max(a.id)) FROM a;
+SELECT * FROM generate_series(1, (SELECT count(*) FROM b));
+SELECT id, x FROM a, unnest(ARRAY(SELECT n FROM b WHERE b.a = a.id)) x;
+VALUES ((SELECT max(id) FROM a)), (2);
+SELECT id, sum(id) OVER (PARTITION BY (SELECT count(*) FROM b WHERE b.a = a.g)) FROM a;
+SELECT CASE WHEN id < 0 THEN (SELECT id FROM b) END FROM a;
+SELECT CASE WHEN g IS NULL THEN (SELECT id FROM b WHERE b.a = a.g) END FROM a;
+SELECT coalesce(id, (SELECT 1 / (a.id - 1))) FROM a;
+SELECT id, (SELECT array_agg(id) FROM (SELECT id FROM b ORDER BY id LIMIT a.g) s) FROM a;
+-- WITH
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT * FROM r LIMIT 5;
+WITH RECURSIVE f (x, y) AS (SELECT 1, 1 UNION ALL SELECT y, x + y FROM f) SELECT x FROM f LIMIT 45;
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT n + 1 FROM r) SELECT EXISTS (SELECT FROM r WHERE n = 9), (SELECT n FROM r OFFSET 20 LIMIT 1);
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 4) SELECT * FROM r x, r y;
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT 2 UNION ALL SELECT n + 2 FROM r WHERE n < 6) SELECT * FROM r;
+WITH RECURSIVE r (n) AS (SELECT 1 UNION (WITH w AS (SELECT * FROM r) SELECT x.n + y.n FROM w x, w y WHERE x.n < 9)) SELECT * FROM r;
+WITH RECURSIVE x AS (SELECT * FROM y), y AS (SELECT 1 n) SELECT * FROM x;
+WITH RECURSIVE r (n) AS (SELECT 1::bigint UNION SELECT id + 1 FROM r JOIN a ON id = n) SELECT * FROM r;
+WITH RECURSIVE r (n, p) AS (SELECT 1, 1 UNION SELECT 2, NULL FROM r) SELECT * FROM r;
+WITH RECURSIVE r (n) AS (WITH s AS (SELECT 3 m) SELECT 1 UNION SELECT n + 1 FROM r, s WHERE n < m) SELECT * FROM r;
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT x.n FROM r x, r y) SELECT * FROM r; -- fails
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT max(n) FROM r) SELECT * FROM r; -- fails
+WITH RECURSIVE r (n) AS (SELECT n FROM r UNION SELECT 1) SELECT * FROM r; -- fails
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT n FROM a LEFT JOIN r ON n = id) SELECT * FROM r; -- fails
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT 1.5 FROM r) SELECT * FROM r; -- fails
+-- Sets, groups and windows
+(SELECT g FROM a EXCEPT ALL SELECT a FROM b) UNION ALL (VALUES (7), (8) ORDER BY 1 DESC LIMIT 1);
+TABLE b INTERSECT TABLE b;
+SELECT g, t, grouping(g, t), count(*) FROM a GROUP BY DISTINCT ROLLUP (g, t), CUBE (g);
+SELECT id, t, count(*) FROM a GROUP BY id;
+SELECT percentile_cont(ARRAY[0.25, 0.5]) WITHIN GROUP (ORDER BY id), percentile_disc(0.5) WITHIN GROUP (ORDER BY t DESC), mode() WITHIN GROUP (ORDER BY g) FROM a;
+SELECT DISTINCT ON (g) * FROM a ORDER BY g, id DESC; -- ordered
+SELECT id, count(*) FILTER (WHERE g > 1) OVER (w ORDER BY id), lag(t, 2, '-') OVER (w ORDER BY id) FROM a WINDOW w AS (PARTITION BY t);
+SELECT id, count(*) OVER (ORDER BY date '2024-01-01' + id RANGE '2 days' PRECEDING) FROM a;
+SELECT g, sum(sum(id)) OVER (ORDER BY g) FROM a GROUP BY ROLLUP (g);
+-- Functions that return sets, and whole rows
+SELECT * FROM unnest(ARRAY[1, 2], ARRAY['x']) WITH ORDINALITY;
+SELECT * FROM ROWS FROM (generate_series(1, 3), jsonb_each('{"a": 1}')) WITH ORDINALITY;
+SELECT id, generate_series(1, g), unnest(ARRAY[5, 6]) FROM a;
+SELECT generate_series(1, generate_series(1, 3));
+SELECT unnest(ARRAY[g, 1]) u, count(*) FROM a GROUP BY u;
+SELECT (jsonb_each('{"a": 1}')).*;
+SELECT a::text, to_jsonb(a), (a).t, row_to_json(a.*), a IS NOT NULL FROM a;
+SELECT count(b), count(DISTINCT b), jsonb_agg(b ORDER BY a.id) FROM a LEFT JOIN b USING (id);
+SELECT (x).* FROM a x JOIN a y ON x = y ORDER BY x; -- ordered
+-- The last rows of a key or an index
+SELECT * FROM a WHERE id < 9 ORDER BY id DESC LIMIT 3 OFFSET 1; -- ordered
+SELECT * FROM a WHERE id IN (2, 5, 7, 40) ORDER BY id DESC LIMIT 2; -- ordered
+SELECT * FROM a WHERE g IN (1, 3) ORDER BY g DESC, id DESC LIMIT 5; -- ordered
+BEGIN;
+UPDATE a SET id = id + 10 WHERE id IN (5, 12);
+SELECT g, id FROM a ORDER BY g DESC, id DESC LIMIT 5; -- ordered
+SELECT * FROM a ORDER BY id DESC LIMIT 4 FOR UPDATE; -- ordered
+SELECT * FROM a ORDER BY id DESC LIMIT NULL FOR UPDATE; -- ordered
+ROLLBACK;
