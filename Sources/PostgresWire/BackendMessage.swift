@@ -24,8 +24,9 @@ package enum BackendMessage: Sendable {
   case copyInResponse(DataFormat, columnCount: Int)
   case copyOutResponse(DataFormat, columnCount: Int)
   case copyDone
-  case error(SQLError, ErrorSeverity)
-  case notice(SQLError, NoticeSeverity)
+  // Errors are large, and would make every message slow to copy.
+  indirect case error(SQLError, ErrorSeverity)
+  indirect case notice(SQLError, NoticeSeverity)
   case notification(ChannelMessage)
 }
 
@@ -53,7 +54,7 @@ extension BackendMessage {
       }
     case .backendKeyData(let key):
       out.writeMessage("K") { $0.writeMultipleIntegers(key.processID, key.secret) }
-    case .readyForQuery(let status): out.writeMessage("Z") { $0.writeInteger(status.rawValue) }
+    case .readyForQuery(let status): out.writeMultipleIntegers(UInt8(ascii: "Z"), 5 as UInt32, status.rawValue)
     case .parseComplete: out.writeEmptyMessage("1")
     case .bindComplete: out.writeEmptyMessage("2")
     case .closeComplete: out.writeEmptyMessage("3")
@@ -133,9 +134,8 @@ extension ByteBuffer {
   /// Writes type byte, length, and the body that `body` writes.
   @inline(__always)
   mutating func writeMessage(_ kind: Unicode.Scalar, _ body: (inout ByteBuffer) -> Void) {
-    writeInteger(UInt8(ascii: kind))
-    let start = writerIndex
-    writeInteger(0 as UInt32)
+    let start = writerIndex + 1
+    writeEmptyMessage(kind)
     body(&self)
     setInteger(UInt32(truncatingIfNeeded: writerIndex - start), at: start)
   }

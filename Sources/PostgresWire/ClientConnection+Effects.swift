@@ -130,14 +130,39 @@ extension ClientConnection {
       guard let columns = session.describeAtOnce(portal: name) else { return false }
       machine.finished(.describePortal(columns), effects: &effects)
     case .execute(let portal, let maxRows):
-      // Where the client does not keep up with its results, the statement waits.
-      guard out.readableBytes < services.settings.flushBytes, socket.isWritable,
+      guard hasRoomForResults,
         let result = session.executeAtOnce(portal: portal, maxRows: maxRows, syncFollows: decoder.isSyncNext),
         write(result)
       else { return false }
       machine.finished(.execute(.complete(tag: result.tag)), effects: &effects)
     case .parse, .describe(.statement), .close: return false
     }
+    return true
+  }
+
+  /// Where the client does not keep up with its results, a statement waits.
+  private var hasRoomForResults: Bool { out.readableBytes < services.settings.flushBytes && socket.isWritable }
+
+  /// Answers Bind, Describe, Execute and Sync of a read by key in one step. The machine is ready before and after such a round.
+  /// - Returns: false, with nothing done, for anything else.
+  func answerRound(of bind: BindRequest) -> Bool {
+    guard isBetweenTransactions, case .ready = machine.phase, bind.portal.isEmpty, hasRoomForResults,
+      let rest = decoder.restOfRound,
+      let result = session?.lookUpAtOnce(
+        statement: bind.statement, parameters: bind.parameters, parameterFormats: bind.parameterFormats,
+        resultFormats: bind.resultFormats)
+    else { return false }
+    let start = out.writerIndex
+    send(.bindComplete)
+    if rest.describes { send(.rowDescription(result.columns)) }
+    guard write(result) else {
+      out.moveWriterIndex(to: start)
+      return false
+    }
+    send(.commandComplete(tag: result.tag))
+    decoder.skip(rest)
+    counters.messagesReceived &+= rest.describes ? 3 : 2
+    sendReady(.idle)
     return true
   }
 
@@ -173,11 +198,15 @@ extension ClientConnection {
 
   private func report(_ readiness: SessionReadiness) {
     for changed in readiness.changedSettings { send(.parameterStatus(name: changed.name, value: changed.value)) }
-    isBetweenTransactions = readiness.status == .idle
-    if isBetweenTransactions { sendHeard() }
-    send(.readyForQuery(readiness.status))
-    flushSoon()
+    sendReady(readiness.status)
     if let limit = readiness.idleLimit { limitIdleness(limit) }
+  }
+
+  private func sendReady(_ status: TransactionStatus) {
+    isBetweenTransactions = status == .idle
+    if isBetweenTransactions { sendHeard() }
+    send(.readyForQuery(status))
+    flushSoon()
   }
 
   private func cancel(_ key: CancelKey) {

@@ -50,6 +50,7 @@ package actor ClientConnection {
   /// The socket is closed, or about to be: nothing is read or written any more.
   var isOver = false
   private var ending: SQLError?
+  private var isEnding = false
   private var isEndingUrgent = false
   /// Runs while a transaction waits for the client's next message.
   private var idleTimer: (any ScheduledWork)?
@@ -88,10 +89,14 @@ package actor ClientConnection {
   /// Deals with what has arrived, as far as nothing has to wait.
   /// - Returns: false where something has to: it stands in `effects`.
   private func serveAtOnce() -> Bool {
-    while carryOutAtOnce() {
+    while effects.isEmpty || carryOutAtOnce() {
       guard !isOver, !mustEnd, let message = takeMessage() else { return true }
       idleTimer.take()?.cancel()
-      machine.received(message, effects: &effects)
+      if case .request(.bind(let bind)) = message, answerRound(of: bind) {
+        if decoder.bufferedBytes == 0 { return true }
+      } else {
+        machine.received(message, effects: &effects)
+      }
     }
     return false
   }
@@ -122,6 +127,12 @@ package actor ClientConnection {
 
 extension ClientConnection {
   package func received(_ bytes: ByteBuffer) {
+    serve(bytes)
+    sendAnswers()
+  }
+
+  /// Answers what needs no waiting, and wakes the task for the rest. `sendAnswers` has to follow.
+  func serve(_ bytes: ByteBuffer) {
     guard !isOver else { return }
     counters.bytesReceived &+= bytes.readableBytes
     decoder.append(bytes)
@@ -133,12 +144,16 @@ extension ClientConnection {
       if isMuch { setReading(false) }
       return
     }
-    if isBetweenMessages, serveAtOnce(), !mustEnd, !isOver {
-      if isFlushDue { flush() }
-      publish()
-      if socket.isWritable { return }
-    }
+    if isBetweenMessages, serveAtOnce(), !mustEnd, !isOver { return }
     inputWaiter.take()?.resume()
+  }
+
+  func sendAnswers() {
+    // A task that is awake sends them itself.
+    guard inputWaiter != nil else { return }
+    if isFlushDue { flush() }
+    publish()
+    if !socket.isWritable { inputWaiter.take()?.resume() }
   }
 
   package func writabilityChanged() {
@@ -168,6 +183,7 @@ extension ClientConnection {
   }
 
   func sendHeard() {
+    if heard.isEmpty { return }
     for message in heard { send(.notification(message)) }
     (heard, heardBytes) = ([], 0)
   }
@@ -198,7 +214,8 @@ extension ClientConnection {
 
   /// Ends the connection with FATAL when nothing of it is under way, or, urgently, as soon as no statement runs.
   func end(_ error: SQLError, urgently: Bool) {
-    if ending == nil { ending = error }
+    if !isEnding { ending = error }
+    isEnding = true
     if urgently { isEndingUrgent = true }
     inputWaiter.take()?.resume()
   }
@@ -256,7 +273,7 @@ extension ClientConnection {
 
   /// False when the connection is over, and ends it where that was only waiting for the last statement to finish.
   private func mayGoOn() -> Bool {
-    if let ending, mustEnd {
+    if mustEnd, let ending {
       var effects: [ConnectionMachine.Effect] = []
       machine.ended(ending, effects: &effects)
       carryOutSending(effects)
@@ -264,7 +281,7 @@ extension ClientConnection {
     return !isOver
   }
 
-  private var mustEnd: Bool { ending != nil && (isEndingUrgent || machine.isIdle) }
+  private var mustEnd: Bool { isEnding && (isEndingUrgent || machine.isIdle) }
 
   private func violated(_ violation: WireViolation) {
     counters.protocolViolations += 1

@@ -6,12 +6,16 @@ final class ConnectionHandler: ChannelInboundHandler, Sendable {
   typealias InboundIn = ByteBuffer
 
   private let connection: ClientConnection
+  private let batch: ArrivalBatch
 
-  init(_ connection: ClientConnection) { self.connection = connection }
+  init(_ connection: ClientConnection, in batch: ArrivalBatch) {
+    self.connection = connection
+    self.batch = batch
+  }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = unwrapInboundIn(data)
-    connection.assumeIsolated { $0.received(bytes) }
+    batch.assumeIsolated { $0.add(bytes, for: connection) }
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
@@ -27,49 +31,5 @@ final class ConnectionHandler: ChannelInboundHandler, Sendable {
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     // A reset or a timeout of the network: `channelInactive` follows.
     context.close(promise: nil)
-  }
-}
-
-/// A NIO channel as a connection sees it.
-struct ChannelSocket: ClientSocket {
-  private let channel: any Channel
-  let peer: ClientAddress
-
-  init(_ channel: any Channel) {
-    self.channel = channel
-    peer = ClientAddress(channel.remoteAddress)
-  }
-
-  var isWritable: Bool { channel.isWritable || !channel.isActive }
-
-  func send(_ bytes: ByteBuffer) { channel.writeAndFlush(bytes, promise: nil) }
-
-  func setReading(_ isOn: Bool) {
-    // Fails only on a closed channel, which does not read either.
-    try? channel.syncOptions?.setOption(.autoRead, value: isOn)
-  }
-
-  func close() {
-    // A client that does not read must not keep the channel for ever: what has not left by then is lost.
-    let deadline = channel.eventLoop.scheduleTask(in: .seconds(5)) { [channel] in channel.close(promise: nil) }
-    channel.writeAndFlush(ByteBuffer()).whenComplete { [channel] _ in
-      deadline.cancel()
-      channel.close(promise: nil)
-    }
-  }
-
-  func abort() { channel.close(promise: nil) }
-}
-
-extension ClientAddress {
-  init(_ address: SocketAddress?) {
-    switch address {
-    case .v4(let address):
-      let first = UInt8(truncatingIfNeeded: UInt32(bigEndian: address.address.sin_addr.s_addr) >> 24)
-      self.init(host: address.host, isLoopback: first == 127)
-    case .v6: self.init(host: address?.ipAddress ?? "", isLoopback: address?.ipAddress == "::1")
-    case .unixDomainSocket: self.init(host: "", isLoopback: true)
-    case nil: self.init(host: "", isLoopback: false)
-    }
   }
 }

@@ -40,7 +40,7 @@ package struct ConnectionMachine: Sendable {
     case flush
     case cancel(CancelKey)
     /// Decide whether this client may come in; then `authenticated` or `refused`.
-    case authenticate(StartupRequest)
+    indirect case authenticate(StartupRequest)
     /// Ask the session. The answers are `finished` and `failed`.
     case query(String)
     case request(ExtendedRequest)
@@ -49,7 +49,7 @@ package struct ConnectionMachine: Sendable {
     case ready
     case copyBytes([UInt8])
     case copyEnd
-    case copyFail(SQLError)
+    indirect case copyFail(SQLError)
     case close
   }
 

@@ -33,6 +33,28 @@ package struct FrontendDecoder: Sendable {
       && buffer.getInteger(at: buffer.readerIndex + 1, as: UInt32.self) == 4
   }
 
+  /// What drivers send behind a Bind of the unnamed portal: perhaps Describe, then Execute for all rows, then Sync.
+  struct RestOfRound {
+    var describes: Bool
+    fileprivate var bytes: StaticString {
+      describes
+        ? "D\0\0\0\u{6}P\0E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}" : "E\0\0\0\u{9}\0\0\0\0\0S\0\0\0\u{4}"
+    }
+  }
+
+  /// Nil unless exactly these messages come next, and have all arrived.
+  var restOfRound: RestOfRound? {
+    buffer.withUnsafeReadableBytes { next in
+      let rest = RestOfRound(describes: next.first == MessageKind.describe.rawValue)
+      return rest.bytes.withUTF8Buffer { next.starts(with: $0) } ? rest : nil
+    }
+  }
+
+  mutating func skip(_ rest: RestOfRound) {
+    buffer.moveReaderIndex(forwardBy: rest.bytes.utf8CodeUnitCount)
+    releaseIfEmpty()
+  }
+
   package mutating func append(_ bytes: ByteBuffer) {
     if buffer.readableBytes == 0 {
       buffer = bytes

@@ -16,7 +16,7 @@ package enum FrontendMessage: Hashable, Sendable {
   /// Type `p`: a password or a SASL message; which one depends on what was asked.
   case password([UInt8])
   /// A whole message whose body cannot be read. The stream is still in sync behind it.
-  case unreadable(MessageKind, SQLError)
+  indirect case unreadable(MessageKind, SQLError)
 }
 
 /// The requests of the extended query protocol that end with an answer of their own.

@@ -43,6 +43,7 @@ struct MessageReader {
     var length = 0
     while length < bytes.count, bytes[length] != 0 { length += 1 }
     guard length < bytes.count else { throw unterminated }
+    if length == 0 { return (0, "") }
     var text: String?
     do { text = String(copying: try UTF8Span(validating: bytes.extracting(..<length))) } catch {}
     return (length, text)
@@ -54,6 +55,7 @@ struct MessageReader {
   mutating func formats() throws(SQLError) -> [DataFormat] {
     let count = try count()
     guard count * 2 <= bytesLeft else { throw Self.tooShort }
+    if count == 0 { return [] }
     var formats: [DataFormat] = []
     formats.reserveCapacity(count)
     for _ in 0..<count {

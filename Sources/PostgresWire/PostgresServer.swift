@@ -79,9 +79,10 @@ package final class PostgresServer: Sendable {
   }
 
   private func listen(host: String, port: Int, on loop: NIOLoop, isShared: Bool) async throws {
+    let batch = ArrivalBatch(on: loop)
     let listener = try await bootstrap(on: loop, isShared: isShared)
       .childChannelInitializer { channel in
-        channel.eventLoop.makeCompletedFuture { try self.accept(channel, on: loop) }
+        channel.eventLoop.makeCompletedFuture { try self.accept(channel, on: loop, batch) }
       }
       .bind(host: host, port: port).get()
     listeners.withLock { $0.append(listener) }
@@ -156,12 +157,12 @@ package final class PostgresServer: Sendable {
   // MARK: - Connections
 
   /// On the channel's own loop.
-  private func accept(_ channel: any Channel, on loop: NIOLoop) throws {
+  private func accept(_ channel: any Channel, on loop: NIOLoop, _ batch: ArrivalBatch) throws {
     let socket = ChannelSocket(channel)
     let refusal = services.arrive(from: socket.peer)
     if refusal != nil, !services.admit({ $0.keepRefused() }) { return socket.close() }
     let connection = ClientConnection(loop: loop, services: services, socket: socket, refusal: refusal)
-    try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection))
+    try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection, in: batch))
     let id = ObjectIdentifier(connection)
     let isStopping = state.withLock { state in
       state.connections[id] = Client(connection: connection, channel: channel)

@@ -32,10 +32,16 @@ import Values
     }
     let unknown = functions.filter { $0.value.refused && !$0.value.known }.keys.sorted()
     let partial = functions.filter { $0.value.refused && $0.value.known }.keys.sorted()
+    var relations: [String] = []
+    for name in Set(CatalogTable.relations.rows { "\($0.text()).\($0.text())" }).sorted() where !name.contains("._") {
+      if await session.transcript("SELECT FROM \(name) LIMIT 0").hasPrefix("ERROR: 0A000") {
+        relations.append(name.replacing("pg_catalog.", with: ""))
+      }
+    }
     let text = """
       # What is missing
 
-      Types and functions of PostgreSQL 15 that this database refuses by name, with SQLSTATE 0A000. A test asks for each of them and writes
+      Types, functions and system relations of PostgreSQL 15 that this database refuses by name, with SQLSTATE 0A000. A test asks for each of them and writes
       this page. What is missing among statements is in the README.
 
       ## Types
@@ -47,6 +53,10 @@ import Values
       \(Self.listed(unknown))
 
       Of these, only some forms are missing: \(Self.listed(partial))
+
+      ## System relations
+
+      \(Self.listed(relations))
 
       """
     if ProcessInfo.processInfo.environment["APUS_REWRITE_SCRIPTS"] != nil {

@@ -7,7 +7,8 @@ enum ActivityView {
     schema: "pg_catalog", name: "pg_stat_activity", oid: 12_222,
     columns: [
       ("datid", .oid), ("datname", SQLType(.name)), ("pid", .int4), ("leader_pid", .int4), ("usesysid", .oid),
-      ("usename", SQLType(.name)), ("application_name", .text), ("client_addr", .text), ("client_hostname", .text),
+      ("usename", SQLType(.name)), ("application_name", .text), ("client_addr", SQLType(.inet)),
+      ("client_hostname", .text),
       ("client_port", .int4), ("backend_start", .timestampTZ), ("xact_start", .timestampTZ),
       ("query_start", .timestampTZ), ("state_change", .timestampTZ), ("wait_event_type", .text), ("wait_event", .text),
       ("state", .text), ("backend_xid", .text), ("backend_xmin", .text), ("query_id", .int8), ("query", .text),
@@ -33,9 +34,12 @@ enum ActivityView {
         } else {
           nil
         }
+      let address = session.clientAddress.flatMap {
+        try? TextFormat.parse($0, as: SQLType(.inet), settings: .standard, now: 0)
+      }
       return [
         .oid(5), .text(session.database), .int4(session.processID), .null, .oid(10), .text(session.user),
-        .text(session.applicationName), session.clientAddress.map { .text($0) } ?? .null, .null, .null,
+        .text(session.applicationName), address ?? .null, .null, .null,
         time(session.start), time(session.transactionStart), time(session.queryStart), time(session.stateChange),
         event.map { .text($0.type) } ?? .null, event.map { .text($0.name) } ?? .null, .text(session.state),
         transaction.map { .text("\($0.id)") } ?? .null, .null, .null, .text(session.query), .text("client backend"),

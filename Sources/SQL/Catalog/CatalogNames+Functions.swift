@@ -15,7 +15,7 @@ extension CatalogNames {
     case "pg_get_expr": return expression(arguments)
     case "pg_get_indexdef": return indexDefinition(oid, arguments)
     case "pg_get_constraintdef":
-      guard let constraint = listings.constraints[oid] else {
+      guard let constraint = listedConstraint(oid) else {
         let checks = catalog.tables.values.lazy.compactMap { object in
           object.domain?.checks.first { object.partIDs[.constraint($0.name)] == oid }
         }
@@ -54,7 +54,7 @@ extension CatalogNames {
       return object?.function.map { .text(naming($0.definition(schema: object?.schema ?? ""))) } ?? .null
     // PostgreSQL's number for a relation's file; here it says only that there are rows.
     case "pg_relation_filenode":
-      if let index = listings.indexes[oid] { return .oid(index.oid) }
+      if let index = listedIndex(oid) { return .oid(index.oid) }
       return catalog.tables[TableID(oid)]?.fileNumber.map { .oid($0) } ?? .null
     case "pg_relation_is_publishable": return .bool(catalog.tables[TableID(oid)]?.isTable ?? false)
     default: break
@@ -116,7 +116,7 @@ extension CatalogNames {
 
   /// The whole definition, or that of one column.
   private func indexDefinition(_ oid: UInt32, _ arguments: [Datum]) -> Datum {
-    guard let index = listings.indexes[oid] else { return .null }
+    guard let index = listedIndex(oid) else { return .null }
     guard arguments.count > 1, case .int4(let number) = arguments[1], number != 0 else {
       let isPretty = arguments.flag(2)
       let table = isPretty ? name(of: index.table.id.rawValue, as: .regclass) : nil
@@ -159,7 +159,7 @@ extension CatalogNames {
       else { return .null }
       return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
     }
-    guard !ofColumn, let constraint = listings.constraints[oid] else { return .null }
+    guard !ofColumn, let constraint = listedConstraint(oid) else { return .null }
     return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null
   }
 

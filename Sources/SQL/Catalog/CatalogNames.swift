@@ -13,10 +13,10 @@ final class CatalogNames: ObjectNames.Source {
   private let known = Mutex<Listings?>(nil)
 
   /// Objects that have no descriptor of their own, by their ids.
-  struct Listings: Sendable {
-    var indexes: [UInt32: ListedIndex]
-    var constraints: [UInt32: ListedConstraint]
-    var primaryKeys: [CatalogSnapshot.QualifiedName: UInt32]
+  private struct Listings: Sendable {
+    /// The table that each belongs to.
+    var owners: [UInt32: TableID] = [:]
+    var primaryKeys: [CatalogSnapshot.QualifiedName: UInt32] = [:]
   }
 
   init(catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts) {
@@ -26,21 +26,31 @@ final class CatalogNames: ObjectNames.Source {
   }
 
   /// Made at first use.
-  var listings: Listings {
+  private var listings: Listings {
     known.withLock { known in
       if let known { return known }
-      let indexes = catalog.listedIndexes
-      let made = Listings(
-        indexes: Dictionary(indexes.map { ($0.oid, $0) }, uniquingKeysWith: { first, _ in first }),
-        constraints: Dictionary(
-          catalog.listedConstraints.map { ($0.oid, $0) }, uniquingKeysWith: { first, _ in first }),
-        primaryKeys: Dictionary(
-          indexes.filter { $0.index == nil }.map {
-            (CatalogSnapshot.QualifiedName(schema: $0.table.schema, name: $0.name), $0.oid)
-          }, uniquingKeysWith: { first, _ in first }))
+      var made = Listings()
+      for table in catalog.tables.values where table.isTable && !table.isOfOtherDatabase {
+        for oid in table.partIDs.values { made.owners[oid] = table.id }
+        guard table.hasUserKey else { continue }
+        let name = CatalogSnapshot.QualifiedName(schema: table.schema, name: table.primaryKey.constraintName)
+        made.primaryKeys[name] = table.partIDs[.primaryKeyIndex]
+      }
       known = made
       return made
     }
+  }
+
+  private func owner(of oid: UInt32) -> TableDescriptor? {
+    (catalog.tables[TableID(oid)]?.indexedTable ?? listings.owners[oid]).flatMap { catalog.tables[$0] }
+  }
+
+  func listedIndex(_ oid: UInt32) -> ListedIndex? {
+    owner(of: oid).flatMap { catalog.listedIndexes(of: $0).first { $0.oid == oid } }
+  }
+
+  func listedConstraint(_ oid: UInt32) -> ListedConstraint? {
+    owner(of: oid).flatMap { catalog.listedConstraints(of: $0).first { $0.oid == oid } }
   }
 
   // MARK: - From ids to names
@@ -80,7 +90,7 @@ final class CatalogNames: ObjectNames.Source {
   private func relation(_ oid: UInt32) -> (schema: String, name: String)? {
     if let view = views.table(oid: oid) { return (view.schema, view.name) }
     if let object = catalog.tables[TableID(oid)] { return object.isRelation ? (object.schema, object.name) : nil }
-    return listings.indexes[oid].map { ($0.table.schema, $0.name) }
+    return listedIndex(oid).map { ($0.table.schema, $0.name) }
   }
 
   /// Nil for what is no relation.

@@ -14,14 +14,14 @@ enum ConstraintCatalog {
   }
 
   static let index = VirtualTable(
-    "pg_index",
+    "pg_index", owner: "indrelid",
     [
       "indexrelid", "indrelid", "indnatts", "indnkeyatts", "indisunique", "indnullsnotdistinct", "indisprimary",
       "indimmediate", "indisvalid", "indisready", "indislive", "indkey", "indcollation", "indclass", "indoption",
       "indexprs", "indpred",
     ]
   ) { input in
-    input.catalog.listedIndexes.map { listed in
+    input.tables.flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
       let keys = listed.keys
       let expressions = keys.filter { $0.column == nil }.map(\.sql)
       let state = listed.index?.state ?? .ready

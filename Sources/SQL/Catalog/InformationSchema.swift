@@ -6,6 +6,7 @@ import Values
 enum InformationSchema {
   static let all =
     [catalogName, tables, columns, schemata, views, sequences, enabledRoles] + InformationSchemaConstraints.all
+    + InformationSchemaObjects.all
 
   static func text(_ value: String?) -> Datum { value.map { .text($0) } ?? .null }
   static func yes(_ isSo: Bool) -> Datum { .text(isSo ? "YES" : "NO") }
@@ -39,34 +40,25 @@ enum InformationSchema {
     "columns", in: schema,
     [
       "table_catalog", "table_schema", "table_name", "column_name", "ordinal_position", "dtd_identifier",
-      "is_nullable", "data_type", "udt_catalog", "udt_schema", "udt_name", "is_self_referencing", "is_identity",
-      "identity_cycle", "is_generated", "is_updatable", "character_maximum_length", "character_octet_length",
-      "numeric_precision", "numeric_precision_radix", "numeric_scale", "datetime_precision", "column_default",
+      "is_nullable", "is_self_referencing", "is_identity",
+      "identity_cycle", "is_generated", "is_updatable", "column_default",
       "generation_expression", "identity_generation", "identity_start", "identity_increment", "identity_maximum",
       "identity_minimum",
-    ]
+    ] + typeColumns + lengthColumns
   ) { input in
     func row(
       _ schema: String, _ table: String, _ name: String, _ number: Int, _ type: SQLType, isNotNull: Bool = false,
       isUpdatable: Bool = false, _ defaults: Row? = nil, identity: SequenceDescriptor? = nil, isGenerated: Bool = false
     ) -> Row {
-      let shape = TypeShape(type)
-      let entry = TypeCatalog.entry(type.kind)
-      let isArray = type.kind.element != nil && !type.kind.isVector
-      let own = type.kind.ownEnumeration.flatMap { input.catalog.tables[TableID($0)] }
       let names: Row = [
         .text(input.facts.database), .text(schema), .text(table), .text(name), .int4(Int32(number)),
-        .text(String(number)), yes(!isNotNull), .text(isArray ? "ARRAY" : own == nil ? entry.sqlName : "USER-DEFINED"),
-        .text(input.facts.database),
-        .text(own?.schema ?? "pg_catalog"), .text(own.map { (isArray ? "_" : "") + $0.name } ?? entry.internalName),
-        yes(false), yes(identity != nil),
+        .text(String(number)), yes(!isNotNull), yes(false), yes(identity != nil),
         yes(identity?.isCyclic ?? false), .text(isGenerated ? "ALWAYS" : "NEVER"), yes(isUpdatable),
       ]
-      let lengths: Row = [shape.length, shape.octets, shape.precision, shape.radix, shape.scale, shape.fraction]
       let bounds: Row = [identity?.start, identity?.increment, identity?.maximum, identity?.minimum].map {
         text($0.map { String($0) })
       }
-      return names + lengths + (defaults ?? [.null, .null, .null]) + bounds
+      return names + (defaults ?? [.null, .null, .null]) + bounds + typeNames(type, input) + lengths(type)
     }
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     func relation(_ oid: UInt32) -> String {
@@ -100,6 +92,30 @@ enum InformationSchema {
       }
     }
     return rows
+  }
+
+  static let typeColumns = ["data_type", "udt_catalog", "udt_schema", "udt_name"]
+  static let lengthColumns = [
+    "character_maximum_length", "character_octet_length", "numeric_precision", "numeric_precision_radix",
+    "numeric_scale",
+    "datetime_precision",
+  ]
+
+  /// The values of `typeColumns`.
+  static func typeNames(_ type: SQLType, _ input: VirtualTables.Input) -> Row {
+    let entry = TypeCatalog.entry(type.kind)
+    let isArray = type.kind.element != nil && !type.kind.isVector
+    let own = type.kind.ownEnumeration.flatMap { input.catalog.tables[TableID($0)] }
+    return [
+      .text(isArray ? "ARRAY" : own == nil ? entry.sqlName : "USER-DEFINED"), .text(input.facts.database),
+      .text(own?.schema ?? "pg_catalog"), .text(own.map { (isArray ? "_" : "") + $0.name } ?? entry.internalName),
+    ]
+  }
+
+  /// The values of `lengthColumns`.
+  static func lengths(_ type: SQLType) -> Row {
+    let shape = TypeShape(type)
+    return [shape.length, shape.octets, shape.precision, shape.radix, shape.scale, shape.fraction]
   }
 
   /// What the columns about lengths and digits say of a type.
@@ -184,7 +200,7 @@ enum InformationSchema {
 
 extension TableDescriptor {
   /// Whether `information_schema` lists it and its columns. Materialized views are not in the standard.
-  fileprivate var isInInformationSchema: Bool {
+  var isInInformationSchema: Bool {
     (isTable || view != nil || partition != nil) && !isMaterializedView
   }
 }

@@ -99,7 +99,7 @@ enum RelationCatalog {
   }
 
   static let attributes = VirtualTable(
-    "pg_attribute",
+    "pg_attribute", owner: "attrelid",
     [
       "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
       "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
@@ -126,12 +126,12 @@ enum RelationCatalog {
       ("ctid", 27), ("xmin", 28), ("cmin", 29), ("xmax", 28), ("cmax", 29), ("tableoid", 26),
     ]
     var rows: [Row] = []
-    for view in input.views.tables {
+    for view in input.chosen == nil ? input.views.tables : [] {
       for (place, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
         rows.append(row(view.oid, column.name, column.type, place + 1))
       }
     }
-    for object in input.catalog.sortedObjects {
+    for object in input.chosen ?? input.catalog.sortedObjects {
       let table = object.partition.flatMap { input.catalog.tables[$0.table] } ?? object
       for (place, column) in table.columns.enumerated() where column.isListed {
         var (identity, generated) = ("", "")
@@ -173,8 +173,8 @@ enum RelationCatalog {
     return rows
   }
 
-  static let defaults = VirtualTable("pg_attrdef", ["oid", "adrelid", "adnum", "adbin"]) { input in
-    input.catalog.sortedTables.flatMap { table in
+  static let defaults = VirtualTable("pg_attrdef", owner: "adrelid", ["oid", "adrelid", "adnum", "adbin"]) { input in
+    input.tables.flatMap { table in
       table.columns.enumerated().compactMap { place, column -> Row? in
         guard !column.isHidden, let sql = column.defaultValue?.stored else { return nil }
         return [

@@ -57,7 +57,7 @@ final class RowCache: Sendable {
 
   /// - Parameter filter: rows for which it does not hold may be missing.
   func rows(for input: VirtualTables.Input, where filter: Expression?, _ make: () -> [Row]) -> [Row] {
-    if source == .moment { return make() }
+    if source == .moment || input.chosen != nil { return make() }
     let choice = filter?.conjuncts.lazy.compactMap(\.listedValues).first
     func chosen(_ entry: inout Entry) -> [Row] {
       choice.flatMap { entry.rows(with: $0.values, in: $0.column) } ?? entry.rows
@@ -73,6 +73,24 @@ final class RowCache: Sendable {
     let rows = chosen(&new)
     entry.withLock { [new] in $0 = new }
     return rows
+  }
+}
+
+extension VirtualTables.Input {
+  /// The few tables to which the filter restricts a column; nil where it leaves more, or other objects. Their rows are made
+  /// alone, so that a look at one table after a change of the catalog does not make the rows of all.
+  func tables(namedBy column: Int) -> [TableDescriptor]? {
+    guard let values = filter?.conjuncts.compactMap(\.listedValues).first(where: { $0.column == column })?.values,
+      values.count <= 4
+    else { return nil }
+    var tables: [TableDescriptor] = []
+    for value in values {
+      guard case .oid(let oid) = value, let table = catalog.tables[TableID(oid)], table.isTable,
+        !table.isOfOtherDatabase
+      else { return nil }
+      if !tables.contains(where: { $0.id == table.id }) { tables.append(table) }
+    }
+    return tables.sorted { $0.id < $1.id }
   }
 }
 

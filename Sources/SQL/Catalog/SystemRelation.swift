@@ -80,8 +80,10 @@ extension VirtualTable {
   /// A relation of PostgreSQL's, with all columns that it has there.
   /// - Parameters:
   ///   - filled: the columns that `rows` yields, in its order; all others have their standard value.
+  ///   - owner: the column with the table that a row is about, where `rows` can go by `Input.chosen`.
   init(
-    _ name: String, in schema: String = "pg_catalog", from source: Source = .catalog, _ filled: [String] = [],
+    _ name: String, in schema: String = "pg_catalog", from source: Source = .catalog, owner: String? = nil,
+    _ filled: [String] = [],
     rows: @escaping @Sendable (VirtualTables.Input) -> [Row] = { _ in [] }
   ) {
     guard let relation = SystemRelation.named(name, in: schema) else {
@@ -101,8 +103,11 @@ extension VirtualTable {
     var columns: [(name: String, type: SQLType)] = relation.columns.map { ($0.name, $0.type) }
     if hasTableOID { columns.append((name: "tableoid", type: .oid)) }
     let cache = RowCache(source)
+    let ownerPlace = relation.columns.firstIndex { $0.name == owner }
     self.init(schema: schema, name: name, oid: relation.oid, columns: columns) { input in
-      cache.rows(for: input, where: input.filter) {
+      var input = input
+      input.chosen = ownerPlace.flatMap { input.tables(namedBy: $0) }
+      return cache.rows(for: input, where: input.filter) {
         rows(input).map { values in
           var row = standard
           for (place, value) in zip(places, values) { row[place] = value }

@@ -26,6 +26,10 @@ struct VirtualTables: Sendable {
     var views: VirtualTables
     /// Rows for which it does not hold are not needed.
     var filter: Expression?
+    /// Set where only the rows about these tables are needed.
+    var chosen: [TableDescriptor]?
+
+    var tables: [TableDescriptor] { chosen ?? catalog.sortedTables }
   }
 
   let tables: [VirtualTable]

@@ -3,7 +3,7 @@ enum BriefPlan: Sendable {
   /// The row at a key.
   case lookup(RowLookup)
   /// A few rows of one table.
-  case query(SelectPlan)
+  indirect case query(SelectPlan)
 
   /// Nil for every other statement.
   init?(_ plan: StatementPlan) {

@@ -49,6 +49,37 @@ extension SQLSession {
 
   package nonisolated func readyAtOnce() -> SessionReadiness? { assumeIsolated { $0.ready() } }
 
+  package nonisolated func lookUpAtOnce(
+    statement name: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
+    resultFormats: [DataFormat]
+  ) -> ImmediateResult? {
+    assumeIsolated { try? $0.lookUp(name, parameters, parameterFormats, resultFormats) }
+  }
+
+  private func lookUp(
+    _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], _ resultFormats: [DataFormat]
+  ) throws(SQLError) -> ImmediateResult? {
+    guard transaction == nil, let statement = prepared[name], readsThePresent,
+      case .lookup(let lookup)? = statement.briefPlan(
+        catalogVersion: catalog.version, viewOf: nil, settingsGeneration: settings.generation),
+      let plan = statement.plan
+    else { return nil }
+    try requireNotFailed(statement)
+    messageCame(statement.text)
+    let format = formatSettings
+    let values = try plan.values(of: parameters, parameterFormats, named: name, format, now: statementTime)
+    guard let columns = try plan.columns?.formatted(resultFormats), let read = try lookup.read(values),
+      let rows = dataPlane.readAtOnce(read)
+    else { return nil }
+    counts.commits += 1
+    activity.becameIdle(.idle, at: clock.wallMicroseconds(), counts)
+    return ImmediateResult(rows: rows, columns: columns, settings: format, tag: rows.isEmpty ? "SELECT 0" : "SELECT 1")
+  }
+
+  private var readsThePresent: Bool {
+    readTime == nil && settings.stalenessMilliseconds == 0 && dataPlane.catalogIsCurrent
+  }
+
   /// Runs a plain `BEGIN` outside of a block.
   private func beginBlock(_ portal: Portal) -> ImmediateResult? {
     guard transaction == nil, !advisoryLocks.areLost, portal.statement.statement.readTime == nil,
@@ -63,9 +94,7 @@ extension SQLSession {
 
   /// Runs a query of a few rows, alone or in a block.
   private func answer(_ portal: Portal, isLast: Bool) -> ImmediateResult? {
-    guard transaction == nil ? isLast : transaction?.phase == .block, readTime == nil,
-      settings.stalenessMilliseconds == 0, dataPlane.catalogIsCurrent
-    else { return nil }
+    guard transaction == nil ? isLast : transaction?.phase == .block, readsThePresent else { return nil }
     let data = transaction?.data
     guard
       let plan = portal.statement.briefPlan(

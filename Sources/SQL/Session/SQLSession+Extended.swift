@@ -103,37 +103,9 @@ extension SQLSession {
       return
     }
     let plan = try plan(of: statement)
-    guard parameters.count == plan.userParameterCount else {
-      throw SQLError(
-        .protocolViolation,
-        "bind message supplies \(parameters.count) parameters, but prepared statement \"\(name)\" requires "
-          + "\(plan.userParameterCount)")
-    }
-    guard parameterFormats.count <= 1 || parameterFormats.count == parameters.count else {
-      throw SQLError(
-        .protocolViolation,
-        "bind message has \(parameterFormats.count) parameter formats but \(parameters.count) parameters")
-    }
-    var values: [Datum] = []
-    values.reserveCapacity(parameters.count + plan.slots.count)
-    let (settings, now) = (formatSettings, now())
-    for (index, parameter) in parameters.enumerated() {
-      let format = parameterFormats.isEmpty ? .text : parameterFormats[min(index, parameterFormats.count - 1)]
-      values.append(try Self.value(parameter, plan.parameterTypes[index], format, settings, now))
-    }
+    let values = try plan.values(of: parameters, parameterFormats, named: name, formatSettings, now: now())
     let memory = try memory(for: parameters)
-    var columns = columns(of: statement, plan)
-    if let count = columns?.count {
-      guard resultFormats.count <= 1 || resultFormats.count == count else {
-        throw SQLError(
-          .protocolViolation, "bind message has \(resultFormats.count) result formats but query has \(count) columns")
-      }
-      for index in 0..<count where !resultFormats.isEmpty {
-        let format = resultFormats[min(index, resultFormats.count - 1)]
-        // Mostly it is the plan's own, and the list can be shared.
-        if columns?[index].format != format { columns?[index].format = format }
-      }
-    }
+    let columns = try columns(of: statement, plan)?.formatted(resultFormats)
     let made = Portal(statement: statement, parameters: values, columns: columns)
     made.parameterMemory = memory
     add(made, as: portal)
@@ -159,16 +131,6 @@ extension SQLSession {
   private func columns(of statement: CachedStatement, _ plan: StatementPlan) -> [ResultColumn]? {
     guard case .fetch(let fetch) = statement.statement.syntax, !fetch.isMove else { return plan.columns }
     return portals[fetch.cursor]?.columns
-  }
-
-  private static func value(
-    _ bytes: ArraySlice<UInt8>?, _ type: SQLType, _ format: DataFormat, _ settings: FormatSettings, _ now: Int64
-  ) throws(SQLError) -> Datum {
-    guard let bytes else { return .null }
-    switch format {
-    case .binary: return try BinaryFormat.parse(bytes, as: type, settings: settings)
-    case .text: return try TextFormat.parse(TextFormat.utf8Text(bytes), as: type, settings: settings, now: now)
-    }
   }
 
   package func describe(statement name: String) async throws(SQLError) -> StatementDescription {

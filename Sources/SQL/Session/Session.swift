@@ -55,6 +55,10 @@ package protocol Session: AnyObject, Sendable {
   nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult?
   nonisolated func syncAtOnce() -> Bool
   nonisolated func readyAtOnce() -> SessionReadiness?
+  /// Bind, Execute and Sync of a read by key between two transactions, without a portal. The session is idle afterwards.
+  nonisolated func lookUpAtOnce(
+    statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
+  ) -> ImmediateResult?
 }
 
 /// A session that always takes its time.
@@ -67,6 +71,9 @@ extension Session {
   package nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? { nil }
   package nonisolated func syncAtOnce() -> Bool { false }
   package nonisolated func readyAtOnce() -> SessionReadiness? { nil }
+  package nonisolated func lookUpAtOnce(
+    statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
+  ) -> ImmediateResult? { nil }
 }
 
 /// All that a statement yields.

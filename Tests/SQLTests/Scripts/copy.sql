@@ -150,3 +150,30 @@ COPY missing FROM STDIN;
 ERROR: 42P01: relation "missing" does not exist
 POSITION: 6
 
+# COPY into a partition by its name, as pg_dump writes it.
+CREATE TABLE whole (k int, r int) PARTITION BY LIST (r);
+----
+?
+
+CREATE TABLE part1 PARTITION OF whole FOR VALUES IN (1);
+----
+?
+
+CREATE TABLE part2 PARTITION OF whole FOR VALUES IN (2);
+----
+?
+
+COPY part1 (k, r) FROM STDIN;
+<7	1
+----
+?
+
+COPY part1 FROM STDIN;
+<8	2
+----
+?
+
+COPY (SELECT k, (SELECT count(*) FROM part1 p WHERE p.k >= whole.k) FROM whole) TO STDOUT;
+----
+?
+

@@ -76,3 +76,7 @@ SELECT pg_get_functiondef('above'::regproc);
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'b'::regclass;
 SELECT column_name, data_type, column_default, is_nullable, generation_expression FROM information_schema.columns WHERE table_schema = current_schema AND table_name = 'a';
 SELECT pg_try_advisory_lock(14), pg_advisory_unlock(14), pg_try_advisory_xact_lock_shared(1, 4);
+SELECT routine_name, routine_type, is_deterministic FROM information_schema.routines WHERE routine_schema = current_schema;
+SELECT view_name, table_name, column_name FROM information_schema.view_column_usage WHERE view_schema = current_schema;
+SELECT table_name, privilege_type FROM information_schema.table_privileges WHERE table_schema = current_schema;
+SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = current_schema;

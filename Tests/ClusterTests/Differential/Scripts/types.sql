@@ -20,3 +20,6 @@ SELECT numrange(1, 2) -|- numrange(2, 3), daterange('2024-01-01', '2024-01-05', 
 SELECT network('10.1.2.3/16'), '10.0.0.1'::inet + 5, '10.1/16'::cidr;
 SELECT md5('a'), sha256('a'), format_type(1700, 655366);
 SELECT array_length('{1}', 1); -- fails
+SELECT domain_name, data_type, domain_default, numeric_precision FROM information_schema.domains WHERE domain_schema = current_schema;
+SELECT domain_name, table_name, column_name FROM information_schema.column_domain_usage WHERE table_schema = current_schema;
+SELECT collection_type_identifier, data_type, udt_name FROM information_schema.element_types WHERE object_schema = current_schema;

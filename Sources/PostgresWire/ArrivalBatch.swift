@@ -1,0 +1,34 @@
+import NIOCore
+import Runtime
+
+/// What the clients of one loop have sent since it last looked at its sockets.
+///
+/// The loop reads from all of them, then serves all, then writes to all. The code of one such step fits the processor's caches
+/// and branch predictor; that of all three does not, and runs much slower when it is taken client by client.
+actor ArrivalBatch {
+  nonisolated let unownedExecutor: UnownedSerialExecutor
+  private let loop: any Loop
+  private var arrivals: [(connection: ClientConnection, bytes: ByteBuffer)] = []
+  private var lastSender: ObjectIdentifier?
+
+  init(on loop: any Loop) {
+    self.loop = loop
+    unownedExecutor = loop.asUnownedSerialExecutor()
+  }
+
+  func add(_ bytes: ByteBuffer, for connection: ClientConnection) {
+    if arrivals.isEmpty {
+      // A client that sends twice in a row is probably alone.
+      if lastSender == ObjectIdentifier(connection) { return connection.assumeIsolated { $0.received(bytes) } }
+      loop.execute { self.assumeIsolated { $0.serve() } }
+    }
+    lastSender = ObjectIdentifier(connection)
+    arrivals.append((connection, bytes))
+  }
+
+  private func serve() {
+    let batch = exchange(&arrivals, with: [])
+    for (connection, bytes) in batch { connection.assumeIsolated { $0.serve(bytes) } }
+    for (connection, _) in batch { connection.assumeIsolated { $0.sendAnswers() } }
+  }
+}

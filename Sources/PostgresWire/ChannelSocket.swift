@@ -1,0 +1,64 @@
+import Glibc
+import NIOCore
+import Synchronization
+
+/// A NIO channel as a connection sees it.
+final class ChannelSocket: ClientSocket {
+  private let channel: any Channel
+  /// The channel's socket, for as long as the channel is active.
+  private let descriptor: CInt?
+  /// Writes that the channel has not finished.
+  private let queuedCount = Atomic(0)
+  let peer: ClientAddress
+
+  init(_ channel: any Channel) {
+    self.channel = channel
+    descriptor = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 }
+    peer = ClientAddress(channel.remoteAddress)
+  }
+
+  var isWritable: Bool { queuedCount.load(ordering: .relaxed) == 0 || channel.isWritable || !channel.isActive }
+
+  /// Writes straight to the socket: the pipeline has no handler that changes bytes. The channel queues what the socket does not
+  /// take, and meets its errors.
+  func send(_ bytes: ByteBuffer) {
+    var sent = 0
+    if let descriptor, queuedCount.load(ordering: .relaxed) == 0, channel.isActive {
+      sent = bytes.withUnsafeReadableBytes { Glibc.send(descriptor, $0.baseAddress, $0.count, CInt(MSG_NOSIGNAL)) }
+      if sent == bytes.readableBytes { return }
+    }
+    var rest = bytes
+    rest.moveReaderIndex(forwardBy: max(0, sent))
+    queuedCount.add(1, ordering: .relaxed)
+    channel.writeAndFlush(rest).whenComplete { _ in self.queuedCount.subtract(1, ordering: .relaxed) }
+  }
+
+  func setReading(_ isOn: Bool) {
+    // Fails only on a closed channel, which does not read either.
+    try? channel.syncOptions?.setOption(.autoRead, value: isOn)
+  }
+
+  func close() {
+    // A client that does not read must not keep the channel for ever: what has not left by then is lost.
+    let deadline = channel.eventLoop.scheduleTask(in: .seconds(5)) { [channel] in channel.close(promise: nil) }
+    channel.writeAndFlush(ByteBuffer()).whenComplete { [channel] _ in
+      deadline.cancel()
+      channel.close(promise: nil)
+    }
+  }
+
+  func abort() { channel.close(promise: nil) }
+}
+
+extension ClientAddress {
+  init(_ address: SocketAddress?) {
+    switch address {
+    case .v4(let address):
+      let first = UInt8(truncatingIfNeeded: UInt32(bigEndian: address.address.sin_addr.s_addr) >> 24)
+      self.init(host: address.host, isLoopback: first == 127)
+    case .v6: self.init(host: address?.ipAddress ?? "", isLoopback: address?.ipAddress == "::1")
+    case .unixDomainSocket: self.init(host: "", isLoopback: true)
+    case nil: self.init(host: "", isLoopback: false)
+    }
+  }
+}
