@@ -31,7 +31,7 @@ package struct ReadExecutor: Sendable {
     guard read.table == table.id else { throw .wrongTablet }
     guard read.schemaVersion == table.version else { throw .schemaChanged(current: table.version) }
     try reader.requireHistory(at: time)
-    if resume == nil, let found = try lookUp(read, at: time) { return found }
+    if resume == nil, let found = try reader.lookUp(read, within: bounds, at: time) { return found }
 
     let (lower, upper) = (bounds.first?.lower ?? [], bounds.last?.upper ?? [])
     var token = ResumeToken(key: read.isBackward ? upper : lower, rowCount: 0)
@@ -55,20 +55,23 @@ package struct ReadExecutor: Sendable {
     }
     return run.finish()
   }
+}
 
+extension RowReader {
   /// Plain columns of the row at one key, which is what most reads want; nil for any other read.
-  private func lookUp(_ read: TableRead, at time: HybridTime) throws(MVCCError) -> ReadBatch? {
+  package func lookUp(_ read: TableRead, within bounds: [KeyRange], at time: HybridTime) throws(MVCCError) -> ReadBatch?
+  {
     guard case .points(let keys) = read.selection, keys.count == 1, read.pipeline.filter == nil,
       case .rows(let projection, nil) = read.pipeline.output
     else { return nil }
     var positions: [Int] = []
     positions.reserveCapacity(projection.count)
     for expression in projection {
-      guard case .column(let position, _) = expression, position < reader.codec.columnCount else { return nil }
+      guard case .column(let position, _) = expression, position < codec.columnCount else { return nil }
       positions.append(position)
     }
     guard bounds.contains(where: { $0.contains(keys[0]) }),
-      let row = try reader.get(
+      let row = try get(
         keys[0], at: time, columns: positions.count == 1 ? positions : read.pipeline.columnsUsed)
     else { return ReadBatch(rows: [], resume: nil, rowsRead: 0) }
     return ReadBatch(rows: [positions.map { row[$0] }], resume: nil, rowsRead: 1)

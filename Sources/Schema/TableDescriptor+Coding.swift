@@ -37,6 +37,7 @@ extension ByteWriter {
     writeParts(table.partIDs) { $0.writeFixed($1) }
     writeParts(table.comments) { $0.write($1) }
     writeOptional(table.partitioning) { $0.write($1) }
+    write(table.skipsForeignKeys)
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -124,6 +125,7 @@ extension ByteReader {
     table.partIDs = try readParts { reader throws(CodingError) in try reader.readFixed() }
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
+    table.skipsForeignKeys = try readBool()
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")

@@ -39,9 +39,10 @@ extension TabletHost {
     _ request: ReadRequest, of known: RetiredRelation, _ held: TabletReplica.HeldRelation, at time: HybridTime,
     by replica: TabletReplica
   ) async -> TabletAnswer<ReadAnswer> {
-    switch slice(for: request, of: known, held, at: time, by: replica) {
+    switch reader(for: request, of: known, held, at: time, by: replica) {
     case .failure(let refusal): return refusal.answer
-    case .success(let slice):
+    case .success(let reader):
+      let slice = ReadSlice(request, by: reader, held, at: time, of: replica)
       if case .points(let keys) = request.read.selection, keys.count <= Self.inlinePointsMax {
         return finish(slice.run(), of: slice, at: replica)
       }
@@ -71,10 +72,10 @@ extension TabletHost {
   }
 
   /// All that a batch of a read sees.
-  private func slice(
+  private func reader(
     for request: ReadRequest, of known: RetiredRelation, _ held: TabletReplica.HeldRelation, at time: HybridTime,
     by replica: TabletReplica
-  ) -> Result<ReadSlice, Refusal> {
+  ) -> Result<RowReader, Refusal> {
     // Planned before the relation was dropped or emptied, and begun after: it would not see what happened with that. A read
     // that has begun goes on as it is.
     if request.resume == nil, time >= known.until { return .failure(Refusal(replica.mismatch(request.read.table))) }
@@ -90,7 +91,7 @@ extension TabletHost {
       return .failure(Refusal(.notReady))
     }
     if !committed.isEmpty { overlay = (overlay ?? OverlayView()).over(committed: committed) }
-    return .success(ReadSlice(executor: executor(for: held, store, of: replica, overlay), request: request, time: time))
+    return .success(RowReader(store: store, codec: held.codec, historyCutoff: replica.historyCutoff, overlay: overlay))
   }
 
   /// Serves a read if that needs no waiting and is soon over; nil if not, or if there is anything to say but rows: then `read`
@@ -101,20 +102,23 @@ extension TabletHost {
       let time = replica.leader?.readTimeAtOnce(request.time, of: request.read.selection, for: request.transaction?.id),
       let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
       let held = replica.held(known.relation),
-      case .success(let slice) = slice(for: request, of: known, held, at: time, by: replica),
-      case .success(let batch) = slice.run(versionsMax: Self.inlineVersionsMax), batch.resume == nil
+      case .success(let reader) = reader(for: request, of: known, held, at: time, by: replica)
     else { return nil }
+    let batch: ReadBatch
+    do throws(MVCCError) {
+      if request.resume == nil, let found = try reader.lookUp(request.read, within: held.bounds, at: time) {
+        try reader.requireUncollected(at: time)
+        batch = found
+      } else {
+        batch = try ReadSlice(request, by: reader, held, at: time, of: replica).run(versionsMax: Self.inlineVersionsMax)
+          .get()
+      }
+    } catch {
+      return nil
+    }
+    guard batch.resume == nil else { return nil }
     replica.origins.count(origin ?? environment.node)
     return ReadAnswer(batch, at: time, on: environment.node)
-  }
-
-  private func executor(
-    for held: TabletReplica.HeldRelation, _ store: any Store, of replica: TabletReplica, _ overlay: OverlayView?
-  ) -> ReadExecutor {
-    ReadExecutor(
-      reader: RowReader(
-        store: store, codec: held.codec, historyCutoff: replica.historyCutoff, overlay: overlay),
-      bounds: held.bounds, context: replica.evaluationContext)
   }
 
   private func run(
@@ -169,6 +173,17 @@ struct ReadSlice: Sendable {
     } catch {
       return .failure(error)
     }
+  }
+}
+
+extension ReadSlice {
+  fileprivate init(
+    _ request: ReadRequest, by reader: RowReader, _ held: TabletReplica.HeldRelation, at time: HybridTime,
+    of replica: TabletReplica
+  ) {
+    self.init(
+      executor: ReadExecutor(reader: reader, bounds: held.bounds, context: replica.evaluationContext), request: request,
+      time: time)
   }
 }
 

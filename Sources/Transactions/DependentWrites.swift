@@ -130,8 +130,8 @@ package struct DependentWrites {
   private func follow(_ changes: [RowChange], of table: TableDescriptor) async throws(SQLError) {
     if changes.isEmpty { return }
     try await followInIndexes(changes, of: table)
-    try await requireReferenced(changes, of: table)
-    for child in catalog.referencing(table.id) {
+    if !table.skipsForeignKeys { try await requireReferenced(changes, of: table) }
+    for child in catalog.referencing(table.id) where !table.skipsForeignKeys {
       for key in child.foreignKeys where key.referencedTable == table.id {
         try await follow(changes, of: table, in: child, by: key)
       }

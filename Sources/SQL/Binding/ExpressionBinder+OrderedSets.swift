@@ -26,10 +26,18 @@ extension ExpressionBinder {
       values = try coerce(values, to: SQLType(floats), .explicit, at: sorted.location)
       result = .float8
     }
-    var arguments = [values]
-    for fraction in call.arguments {
-      arguments.append(try coerce(try bindUnsettled(fraction), to: .float8, .implicit, at: fraction.location))
+    guard let written = call.arguments.first else { return .call(function, [values], result) }
+    func percentile(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
+      let fraction = try bindUnsettled(syntax)
+      guard fraction.type.kind.element == nil else {
+        throw .unsupported("\(name) of an array value", hint: "Write the fractions as ARRAY[…].", at: syntax.location)
+      }
+      return .call(function, [values, try coerce(fraction, to: .float8, .implicit, at: syntax.location)], result)
     }
-    return .call(function, arguments, result)
+    guard case .array(let fractions, _) = written, !fractions.isEmpty else { return try percentile(written) }
+    var each: [Expression] = []
+    for fraction in fractions { each.append(try percentile(fraction)) }
+    let all = WhenClause(condition: .not(.isNull(values)), result: .call(.array, each, values.type))
+    return .when([all], otherwise: nil, values.type)
   }
 }

@@ -13,25 +13,30 @@ extension ExpressionBinder {
         "a function that changes data or has several statements, as a part of a query",
         hint: "Call it alone: SELECT \(function.name)(…).", at: given.location)
     }
-    guard !function.returnsSet, function.columns.count <= 1 else {
+    guard function.columns.count <= 1, !function.returnsSet || function.result.kind.array != nil else {
       throw .unsupported(
         "a function of a user that yields rows, outside of FROM", hint: "Write SELECT … FROM \(function.name)(…).",
         at: given.location)
     }
     let body = try FunctionBody(function)
-    let value: Expression
+    var value: Expression
     do throws(SQLError) {
-      if let inlined = try inline(body, of: function, arguments) {
+      if !function.returnsSet, let inlined = try inline(body, of: function, arguments) {
         value = inlined
       } else {
         value = try subquery(body, of: function, arguments, at: given.location)
       }
     } catch { throw error.inside(function) }
-    guard function.isStrict, !arguments.isEmpty else { return value }
-    let hasNull = arguments.map { Expression.isNull($0) }
-    return .when(
-      [WhenClause(condition: hasNull.count == 1 ? hasNull[0] : .or(hasNull), result: .constant(.null, value.type))],
-      otherwise: value, value.type)
+    if function.isStrict, !arguments.isEmpty {
+      let hasNull = arguments.map { Expression.isNull($0) }
+      value = .when(
+        [WhenClause(condition: hasNull.count == 1 ? hasNull[0] : .or(hasNull), result: .constant(.null, value.type))],
+        otherwise: value, value.type)
+    }
+    guard function.returnsSet else { return value }
+    // The subquery gathers the set in an array.
+    let unnest = try FunctionCatalog.resolveFunction("unnest", [value.type], hasArrayOfRest: false)
+    return try setValue(try call(unnest, [value], syntax: []), unnest, column: nil, given)
   }
 
   /// The function that a call means, and its arguments with those that the call leaves out; nil where no function of a user has
@@ -91,19 +96,21 @@ extension ExpressionBinder {
     }
     var first = body.query
     // Of several rows the first counts.
-    if first.limit == nil { first.limit = .constant(.integer(1), at: nil) }
+    if first.limit == nil, !function.returnsSet { first.limit = .constant(.integer(1), at: nil) }
     let scope = FunctionBody.scope(of: function)
     let (query, whole, outer) = try bindQuery(first, over: (scope, arguments))
     guard query.visibleCount == 1 else {
       throw .returnMismatch(function, "Final statement must return exactly one column.")
     }
-    let type = query.columns[0].type
+    func gathered(_ type: SQLType) -> SQLType { function.returnsSet ? SQLType(type.kind.array ?? type.kind) : type }
+    let type = gathered(query.columns[0].type)
     let number = subqueries?.count ?? 0
     subqueries?.append(
       SubqueryPlan(
-        kind: .scalar, query: query, whole: whole, outer: outer, type: type,
+        kind: function.returnsSet ? .array : .scalar, query: query, whole: whole, outer: outer, type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
-    return try coerce(.column(SubqueryPlan.valueBase + number, type), to: function.result, .assignment, at: nil)
+    return try coerce(
+      .column(SubqueryPlan.valueBase + number, type), to: gathered(function.result), .assignment, at: nil)
   }
 }
 
@@ -128,7 +135,7 @@ extension BindingContext {
   /// An expression without columns, as definitions keep them.
   func value(sql: String, of type: SQLType) throws(SQLError) -> Expression {
     var binder = ExpressionBinder(context: self, parameters: ParameterTypes(count: 0, given: []))
-    let bound = try binder.bindUnsettled(try syntax(ofDefault: sql))
+    let bound = try binder.bindUnsettled(try syntax(of: sql))
     return try binder.coerce(bound, to: type, .assignment, at: nil)
   }
 }
@@ -154,7 +161,7 @@ extension FunctionCallSyntax {
         if let argument = places[place] {
           ordered.append(argument)
         } else if let sql = function.parameters[place].defaultValue {
-          ordered.append(try context.syntax(ofDefault: sql))
+          ordered.append(try context.syntax(of: sql))
         }
       }
       guard ordered.count == last + 1 else { continue }
@@ -200,7 +207,7 @@ extension FunctionCallSyntax {
       for (place, parameter) in function.parameters.enumerated() {
         let argument =
           place < arguments.count
-          ? arguments[place] : try context.syntax(ofDefault: parameter.defaultValue ?? "NULL")
+          ? arguments[place] : try context.syntax(of: parameter.defaultValue ?? "NULL")
         values.append(
           TargetSyntax(name: "$\(place + 1)", value: .cast(argument, TypeNameSyntax(parameter.type), at: location)))
       }
@@ -230,10 +237,11 @@ extension TypeNameSyntax {
 }
 
 extension BindingContext {
-  fileprivate func syntax(ofDefault sql: String) throws(SQLError) -> ExpressionSyntax {
+  /// An expression that the catalog keeps as SQL.
+  func syntax(of sql: String) throws(SQLError) -> ExpressionSyntax {
     guard case .select(let query)? = try SQLParser.parse("SELECT \(sql)").statements.first?.syntax,
       let item = query.items.first
-    else { throw SQLError(.internalError, "a default that is no expression") }
+    else { throw SQLError(.internalError, "stored SQL that is no expression") }
     return item.value
   }
 }

@@ -50,7 +50,7 @@ extension ExpressionBinder {
     }
   }
 
-  private mutating func record(_ values: [Expression], names: [String]) throws(SQLError) -> Expression {
+  mutating func record(_ values: [Expression], names: [String]) throws(SQLError) -> Expression {
     var arguments: [Expression] = [.constant(.array(ArrayValue(names.map { .text($0) }, of: .text)), .textArray)]
     for value in values {
       arguments.append(value.type.kind == .unknown ? try coerce(value, to: .text, .implicit, at: nil) : value)

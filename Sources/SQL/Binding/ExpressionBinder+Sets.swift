@@ -30,10 +30,9 @@ extension ExpressionBinder {
       }
       (place, type) = (found, SQLType(actual(outputs[found].type, in: expression)))
     } else if outputs.count > 1 {
-      throw .unsupported(
-        "a row value",
-        hint: "Name the column, as in (\(call.name.last ?? "f")(…)).\(outputs[0].name), or call it in FROM.",
-        at: call.location)
+      var fields: [Expression] = []
+      for output in outputs { fields.append(try setValue(expression, resolved, column: output.name, call)) }
+      return try record(fields, names: outputs.map(\.name))
     }
     let written = grouping?.overInput(expression) ?? expression
     if let known = outer.firstIndex(where: { $0.isInKey && $0.column == place && $0.call.isSame(as: written) }) {

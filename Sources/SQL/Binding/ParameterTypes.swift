@@ -129,6 +129,14 @@ enum SlotSource: Sendable {
     }
   }
 
+  /// Whether a view may have it: it changes nothing, and names no object by a text.
+  var mayBeStored: Bool {
+    switch self {
+    case .outerColumn, .fact, .currentSetting: true
+    default: false
+    }
+  }
+
   /// Whether it must not be computed once for many rows.
   var isVolatile: Bool {
     switch self {

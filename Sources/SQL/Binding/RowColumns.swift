@@ -16,14 +16,29 @@ extension SelectSyntax {
     var select = self
     select.items = items.flatMap { item -> [TargetSyntax] in
       guard case .call(let call) = item.value, call.window == nil, let function = call.name.last,
-        let outputs = FunctionCatalog.functions(named: function).first(where: \.returnsSet)?.outputs, outputs.count > 1
+        call.outputNames.count > 1
       else { return [item] }
-      return outputs.map { output in
+      return call.outputNames.map { output in
         TargetSyntax(
-          name: RowColumn.name(item.name ?? function, output.name),
-          value: .field(item.value, output.name, at: item.location), location: item.location)
+          name: RowColumn.name(item.name ?? function, output),
+          value: .field(item.value, output, at: item.location), location: item.location)
       }
     }
     return select
+  }
+}
+
+extension FunctionCallSyntax {
+  /// The columns of a built-in function that returns a set of rows; none for any other.
+  var outputNames: [String] {
+    FunctionCatalog.functions(named: name.last ?? "").first(where: \.returnsSet)?.outputs.map(\.name) ?? []
+  }
+}
+
+extension TargetSyntax {
+  /// `(f(x)).*` as one item for each column.
+  var spreadingStar: [TargetSyntax] {
+    guard case .field(.call(let call), "*", let at) = value, !call.outputNames.isEmpty else { return [self] }
+    return call.outputNames.map { TargetSyntax(name: $0, value: .field(.call(call), $0, at: at), location: location) }
   }
 }

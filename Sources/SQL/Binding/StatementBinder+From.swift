@@ -78,10 +78,15 @@ extension StatementBinder {
       }
       if functions.count == 1, case .call(let call) = functions[0],
         !call.isBuiltIn,
-        let rows = try call.ownRows(alias: alias, columnAliases: columnAliases, context)
+        let rows = try call.ownRows(alias: alias, columnAliases: hasOrdinality ? [] : columnAliases, context)
       {
-        if hasOrdinality { throw .unsupported("WITH ORDINALITY behind a function of a user", at: call.location) }
-        return try bindRelation(rows, behind: visible)
+        guard hasOrdinality else { return try bindRelation(rows, behind: visible) }
+        let number = FunctionCallSyntax(name: ["row_number"], arguments: [], window: WindowSyntax())
+        let items = [TargetSyntax(value: .star([], at: nil)), TargetSyntax(name: "ordinality", value: .call(number))]
+        let numbered = FromSyntax.subquery(
+          SelectSyntax(items: items, from: [rows]), alias: alias ?? call.name.last, columnAliases: columnAliases,
+          isLateral: true)
+        return try bindRelation(numbered, behind: visible)
       }
       return try lateral(behind: visible) { binder throws(SQLError) in
         try binder.bindFunctions(functions, hasOrdinality, alias: alias, columnAliases: columnAliases)
@@ -248,6 +253,10 @@ extension StatementBinder {
     let (left, leftScopes) = try bindItem(join.left, behind: visible, at: &width)
     let (right, rightScopes) = try bindItem(join.right, behind: visible + leftScopes, at: &width)
     try Self.requireDistinctNames(leftScopes, rightScopes)
+    if join.kind == .right || join.kind == .full, right.reads(left) {
+      throw SQLError(
+        .invalidColumnReference, "the right side of a RIGHT or FULL JOIN cannot read the left side", at: join.location)
+    }
     var binder = self.binder(Scopes(leftScopes + rightScopes, outer: outer), clause: "JOIN/ON")
     binder.rowsAreMany = true
     var names = join.using

@@ -34,6 +34,8 @@ struct ColumnTypeChange {
   /// The new value over the table's row; nil where stored values need not change.
   private(set) var rewrite: Expression?
   private(set) var indexes: [Index] = []
+  /// The checks that the new values have to pass, over the new type.
+  private(set) var checks: [CheckConstraint] = []
   /// Set where it is of the primary key: all rows get other keys. The new value over the table's row.
   private(set) var key: Expression?
 
@@ -111,7 +113,7 @@ struct ColumnTypeChange {
       key = if let rewrite { rewrite } else { try binder.coerce(own, to: type, .assignment, at: nil) }
       try requireReferable(position, table, catalog)
     }
-    try collectIndexes(position, table, catalog)
+    try collectIndexes(position, table, catalog, context)
     if case .nextValue? = old.defaultValue, ![.int2, .int4, .int8].contains(type.kind) {
       throw .unsupported(
         "type \(TypeCatalog.format(type)) for a column whose default is nextval",
@@ -144,7 +146,7 @@ struct ColumnTypeChange {
   }
 
   private mutating func collectIndexes(
-    _ position: Int, _ table: TableDescriptor, _ catalog: CatalogSnapshot
+    _ position: Int, _ table: TableDescriptor, _ catalog: CatalogSnapshot, _ context: BindingContext
   ) throws(SQLError) {
     for key in table.foreignKeys where key.columns.contains(position) {
       let referenced = catalog.tables[key.referencedTable]?.columns
@@ -156,17 +158,44 @@ struct ColumnTypeChange {
             + "\(TypeCatalog.format(column.type)) and \(target.map { TypeCatalog.format($0.type) } ?? "").")
       }
     }
-    for check in table.checks where check.expression.columnsUsed.contains(position) && rewrite != nil {
-      throw .unsupported(
-        "another type for a column that constraint \"\(check.name)\" reads", hint: "Drop the constraint first.")
-    }
-    for index in table.indexes where index.columnsUsed(of: table).contains(position) {
-      if index.keys.contains(where: { $0.column == nil && $0.expression.columnsUsed.contains(position) })
-        || index.predicate?.expression.columnsUsed.contains(position) ?? false
-      {
+    var (changed, context) = (table, context)
+    (changed.columns[position], context.isStored) = (column, true)
+    let (isKey, deparser) = (key != nil, Deparser(columns: table.columns.map(\.name)))
+    /// The same SQL may mean other operators and functions for the new type.
+    func rebound(_ sql: String, of owner: String, isCondition: Bool) throws(SQLError) -> Expression {
+      guard !isKey else {
         throw .unsupported(
-          "another type for a column that an expression of index \"\(index.name)\" reads", hint: "Drop the index first."
-        )
+          "another type for a key column that an expression of \"\(owner)\" reads", hint: "Drop \"\(owner)\" first.")
+      }
+      var binder = ExpressionBinder(
+        context: context, scopes: Scopes([try Scope(table: changed, alias: nil, at: nil)]),
+        parameters: ParameterTypes(count: 0, given: []))
+      do throws(SQLError) {
+        let syntax = try context.syntax(of: sql)
+        return isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
+      } catch {
+        // A place in that SQL is none in the statement.
+        throw SQLError(error.state, error.message, hint: error.hint)
+      }
+    }
+    for check in table.checks where check.expression.columnsUsed.contains(position) && rewrite != nil {
+      let condition = try rebound(check.condition, of: check.name, isCondition: true)
+      checks.append(
+        CheckConstraint(name: check.name, expression: condition, sql: "CHECK (\(deparser.text(condition)))"))
+    }
+    for var index in table.indexes where index.columnsUsed(of: table).contains(position) {
+      for (place, key) in index.keys.enumerated()
+      where key.column == nil && key.expression.columnsUsed.contains(position) {
+        let value = try rebound(key.sql, of: index.name, isCondition: false)
+        try ConstraintBuilder.requireImmutable(value, "index expression", at: nil)
+        try KeyEncoder.requireOrder(of: value.type)
+        index.keys[place].expression = value
+        index.keys[place].sql = deparser.text(value)
+      }
+      if let predicate = index.predicate, predicate.expression.columnsUsed.contains(position) {
+        let condition = try rebound(predicate.sql, of: index.name, isCondition: true)
+        try ConstraintBuilder.requireImmutable(condition, "index predicate", at: nil)
+        index.predicate = IndexPredicate(expression: condition, sql: deparser.text(condition))
       }
       if let (user, key) = catalog.foreignKey(on: index, of: table) {
         throw .unsupported(

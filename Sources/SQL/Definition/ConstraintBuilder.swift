@@ -145,7 +145,7 @@ struct ConstraintBuilder {
     binder.clause = "index expressions"
     binder.rowsAreMany = true
     let bound = try binder.bind(syntax.expression)
-    try requireImmutable(bound, "index expression", at: syntax.expression.location)
+    try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)
     do {
       try KeyEncoder.requireOrder(of: bound.type)
     } catch { throw error.at(syntax.expression.location) }
@@ -169,12 +169,12 @@ struct ConstraintBuilder {
     binder.clause = "index predicates"
     binder.rowsAreMany = true
     let bound = try binder.bindCondition(syntax)
-    try requireImmutable(bound, "index predicate", at: syntax.location)
+    try Self.requireImmutable(bound, "index predicate", at: syntax.location)
     return IndexPredicate(
       expression: bound, sql: Deparser(columns: table.columns.map(\.name)).text(bound))
   }
 
-  private func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
+  static func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
     guard bound.volatility == .immutable else {
       throw SQLError("42P17", "functions in \(what) must be marked IMMUTABLE", at: location)
     }

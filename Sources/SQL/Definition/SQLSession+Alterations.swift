@@ -172,6 +172,7 @@ extension SQLSession {
         try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice, sink)
         return
       }
+    case .skipForeignKeys(let skips): try await changes.redefine(table.id) { $0.skipsForeignKeys = skips }
     case .validateConstraint(let name): try await validateConstraint(name, of: table, changes, execution)
     case .addColumn(let column, let ifNotExists):
       if ifNotExists, table.column(named: column.name) != nil {

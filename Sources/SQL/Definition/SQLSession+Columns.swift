@@ -375,8 +375,10 @@ extension SQLSession {
         table.columns.removeLast()
         table.replaceColumn(at: position, by: change.column, id: added.id)
         table.retype(position, as: change.column.type)
+        table.checks = table.checks.map { old in change.checks.first { $0.name == old.name } ?? old }
       }
       if change.column.isNotNull { try await requireNoNulls(in: position, of: table.id, changes) }
+      for check in change.checks { try await requireAll(table.id, check, changes, execution) }
       for sequence in changes.catalog.sequences(of: table.id) where sequence.sequenceOwner?.column == change.column.id {
         try await changes.redefine(sequence.id) { sequence throws(SQLError) in
           guard case .sequence(var owner?) = sequence.kind else { return }

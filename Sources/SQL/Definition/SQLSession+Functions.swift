@@ -100,6 +100,10 @@ private struct FunctionBuilder {
     var columns: [FunctionDescriptor.Parameter] = []
     for parameter in syntax.parameters {
       let type = SQLType(try context.type(parameter.type).kind)
+      if TypeCatalog.entry(type.kind).internalName.hasPrefix("any") {
+        throw .unsupported(
+          "a polymorphic parameter", hint: "Write the function for each type.", at: parameter.type.location)
+      }
       var made = FunctionDescriptor.Parameter(name: parameter.name, type: type)
       if parameter.mode == .output || parameter.mode == .both || parameter.mode == .column {
         columns.append(

@@ -39,7 +39,7 @@ extension SQLSession {
           throw SQLError(.wrongObjectType, "\"\(replaced.name)\" is not a view")
         }
       }
-      guard binder.parameters.slots.isEmpty else {
+      guard binder.parameters.slots.allSatisfy(\.mayBeStored) else {
         throw .unsupported("a function of the session in a view", hint: "Call it in the query that reads the view.")
       }
       var made = TableDescriptor(

@@ -60,10 +60,6 @@ enum StoredQuery {
   ) -> String {
     guard let stored = try? parse(view.sql) else { return view.sql }
     let query = stored.naming(object.columns.filter { !$0.isHidden }.map(\.name))
-    // Of a single relation, names of columns need none in front.
-    let isPlain = query.from.count == 1 && query.with == nil && query.setOperation == nil
-    var single: String?
-    if isPlain, case .relation(let relation) = query.from[0] { single = relation.alias ?? relation.name }
     var writer = QueryWriter(
       relation: { relation in
         let known = id(of: relation).flatMap { catalog.tables[$0] }
@@ -77,10 +73,7 @@ enum StoredQuery {
         }
         return text
       },
-      column: { names, _ in
-        let shown = names.count == 2 && names[0] == single ? [names[1]] : names
-        return (shown.map(Deparser.quoted).joined(separator: "."), names.last ?? "")
-      },
+      column: { names, _ in (names.map(Deparser.quoted).joined(separator: "."), names.last ?? "") },
       star: { _, _ in nil })
     writer.isPretty = isPretty
     writer.ownFunction = { call in

@@ -149,6 +149,8 @@ struct JoinOpener {
       count += batch.count
       size += batch.sizeEstimate
       batches.append(batch)
+      // A recursion yields its rows a few at a time, perhaps without end.
+      if rowsMax.isFinite, batches.count >= Cost.gatheredBatchesMax { break }
     }
     return (batches, false)
   }

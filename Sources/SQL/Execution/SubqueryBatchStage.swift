@@ -127,10 +127,17 @@ final class SubqueryBatchStage: BatchCursor {
   private func partners(of rows: Batch) async throws(SQLError) -> [Batch] {
     var query = subquery.query
     let estimator = RowEstimator(catalog: executor.catalog, context: executor.evaluation)
+    /// A key of several columns is looked up for each combination of their values.
+    var combinations = 1
     for (key, source) in zip(subquery.keys, subquery.keySources) {
       let values = try executor.distinctValues(of: key.left, as: source.type, in: [rows], atMost: rows.count) ?? []
       var test = Expression.inList(source, values)
-      if let lookup = estimator.lookup(in: query.source, by: source), Double(values.count) > lookup.keysMax {
+      let keysMax = estimator.lookup(in: query.source, by: source)?.keysMax
+      // A column that leads to no rows alone may complete a key, if the combinations stay few.
+      let product = KeyPlan.product(combinations, values.count)
+      if keysMax.map({ Double(values.count) <= $0 }) ?? (product <= max(100, 2 * rows.count)) {
+        combinations = product
+      } else {
         // As a whole it is no condition on a key: there are too many to be looked up one by one.
         test = .isBool(test, expected: true)
       }

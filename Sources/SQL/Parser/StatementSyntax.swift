@@ -427,6 +427,8 @@ enum AlterationSyntax: Sendable {
   case addConstraint(ConstraintSyntax)
   case dropConstraint(String, ifExists: Bool, cascade: Bool)
   case validateConstraint(String)
+  /// `DISABLE TRIGGER ALL`, or `ENABLE`.
+  case skipForeignKeys(Bool)
   case addColumn(ColumnSyntax, ifNotExists: Bool)
   case dropColumn(String, ifExists: Bool, cascade: Bool)
   /// Nil drops the default.

@@ -162,17 +162,19 @@ extension TreeReader {
         text: body.string("comment").flatMap { $0.isEmpty ? nil : $0 }))
   }
 
-  private mutating func createTableAs(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
-    let into = body["into"]
+  /// Also `SELECT … INTO`.
+  mutating func createTableAs(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
+    let isSelect = body["intoClause"] != nil
+    let into = body["into"] ?? body["intoClause"]
     if into?.string("onCommit") == "ONCOMMIT_DELETE_ROWS" { return .unsupported("ON COMMIT DELETE ROWS", hint: nil) }
-    guard let query = body["query"]?["SelectStmt"] else {
+    guard let query = isSelect ? body : body["query"]?["SelectStmt"] else {
       return .unsupported("CREATE TABLE AS EXECUTE", hint: "Write the query out.")
     }
     return .createTableAs(
       CreateTableAsSyntax(
         relation: try newRelation(into?["rel"], "table"),
         isDroppedAtCommit: into?.string("onCommit") == "ONCOMMIT_DROP", columnNames: into?.names("colNames") ?? [],
-        query: try select(query),
+        query: try select(query, mayHaveInto: isSelect),
         isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
         isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW"))
   }
@@ -212,6 +214,8 @@ extension TreeReader {
       return .addConstraint(constraint)
     case "AT_DropConstraint": return .dropConstraint(name, ifExists: isMissingFine, cascade: isCascade(command))
     case "AT_ValidateConstraint": return .validateConstraint(name)
+    case "AT_DisableTrigAll": return .skipForeignKeys(true)
+    case "AT_EnableTrigAll": return .skipForeignKeys(false)
     case "AT_DropColumn": return .dropColumn(name, ifExists: isMissingFine, cascade: isCascade(command))
     case "AT_ColumnDefault": return .setDefault(column: name, try optional(definition))
     case "AT_SetNotNull": return .setNotNull(column: name, true)

@@ -3,7 +3,7 @@ import Values
 
 extension TreeReader {
   /// - Parameter body: the inside of a `SelectStmt` node.
-  mutating func select(_ body: ParseNode) throws(SQLError) -> SelectSyntax {
+  mutating func select(_ body: ParseNode, mayHaveInto: Bool = false) throws(SQLError) -> SelectSyntax {
     try enter(levels: Nesting.levelsOfQuery)
     defer { leave(levels: Nesting.levelsOfQuery) }
     var select = SelectSyntax()
@@ -12,7 +12,7 @@ extension TreeReader {
       select.unsupportedClause = what
       select.unsupportedLocation = location
     }
-    if body["intoClause"] != nil { refuse("SELECT INTO") }
+    if body["intoClause"] != nil, !mayHaveInto { refuse("SELECT INTO in this place") }
     select.hasTies = body.string("limitOption") == "LIMIT_OPTION_WITH_TIES"
     if select.hasTies, body["lockingClause"] != nil { refuse("FETCH … WITH TIES of locked rows") }
     if select.unsupportedClause != nil { return select }
@@ -20,7 +20,7 @@ extension TreeReader {
     if let clause = body["withClause"] { select.with = try with(clause) }
     select.setOperation = try setOperation(body)
     for row in body.list("valuesLists") { select.values.append(try expressions(row["List"]?.list("items") ?? [])) }
-    select.items = try targets(body.list("targetList"))
+    select.items = try targets(body.list("targetList")).flatMap(\.spreadingStar)
     for item in body.list("fromClause") { select.from.append(try fromItem(item)) }
     select.filter = try optional(body["whereClause"])
     try readGroups(body, into: &select)

@@ -4,6 +4,7 @@ extension TreeReader {
   mutating func statement(_ node: ParseNode) throws(SQLError) -> StatementSyntax {
     let (tag, body) = node.tagged
     switch tag {
+    case "SelectStmt" where body["intoClause"] != nil: return try createTableAs(body)
     case "SelectStmt": return .select(try select(body))
     case "InsertStmt": return .insert(try insert(body))
     case "UpdateStmt": return .update(try update(body))

@@ -113,6 +113,7 @@ struct TreeReader {
       guard let name = item["String"]?.string("sval") else {
         // `(t).*`
         if case .column(let names, let at) = value { return .star(names, at: at) }
+        if case .call(let call) = value, !call.outputNames.isEmpty { return .field(value, "*", at: at) }
         return .unsupported("the fields of a row value", at: at)
       }
       value = .field(value, name, at: at)

@@ -16,6 +16,7 @@ enum Cost {
 
   /// The side of a join that is read first is held in memory up to this many rows before the other side is opened.
   static let gatheredMax = 200_000.0
+  static let gatheredBatchesMax = 2_000
 }
 
 /// How a relation's rows are found by values of one of its columns.

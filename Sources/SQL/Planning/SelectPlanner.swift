@@ -116,7 +116,7 @@ extension SelectPlan {
   /// - Returns: the others.
   fileprivate mutating func taking(_ conditions: [Expression]) -> [Expression] {
     guard limit == nil, offset == nil, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty, locking == nil,
-      joinLocks.isEmpty
+      joinLocks.isEmpty, groupingSets == nil
     else { return conditions }
     if case .indexOnly = source { return conditions }
     let output: [Expression?]

@@ -15,7 +15,7 @@ struct RandomFault {
   private static let texts = [
     "''", "'x'", "'1'", "' 12 '", "'1.5'", "'99999999999'", "'2023-02-29'", "'2024-02-29'", "'25:00'", "'{1,2'",
     "'{1,2}'",
-    "'{{1},{2,3}}'", "'[3,1)'", "'[1,3)'", "'10.0.0.256'", "'abcd'", "'('",
+    "'{{a},{b,c}}'", "'[3,1)'", "'[1,3)'", "'10.0.0.256'", "'abcd'", "'('",
   ]
   private static let types = [
     "int2", "int4", "int8", "numeric(3,1)", "float4", "boolean", "date", "time", "uuid", "int[]", "int4range", "inet",
@@ -42,7 +42,7 @@ struct RandomFault {
     let value = "(\(expression()))"
     // In each of these places both servers have to compute the value.
     let places = [
-      "SELECT \(value) AS v FROM t", "SELECT k FROM t WHERE \(value)::text <> s",
+      "SELECT \(value) AS v FROM t", "SELECT k FROM parent WHERE k::text IN (SELECT \(value)::text FROM t)",
       "SELECT k FROM t ORDER BY \(value)::text",
       "WITH w AS (SELECT \(value) AS v FROM t) SELECT * FROM w",
       "SELECT \(value) AS v FROM t JOIN parent ON p = parent.k",

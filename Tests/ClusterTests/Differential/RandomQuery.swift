@@ -308,6 +308,8 @@ struct RandomQuery {
         "(WITH RECURSIVE r (v) AS (SELECT \(start) UNION SELECT v + 1 FROM r WHERE v < \(end)) SELECT v FROM r) \(alias)",
         number
       )
+    case 7...9 where depth < 2:
+      return ("(\(reshaped())) \(alias) (v, w)", number + [Column(name: "\(alias).w", kind: .number)])
     case 3...6:
       let view = pick(Self.views)
       return ("\(view.name) \(alias)", view.columns.map { Column(name: "\(alias).\($0.name)", kind: $0.kind) })
@@ -315,6 +317,20 @@ struct RandomQuery {
     }
     let table = pick(tables)
     return ("\(table.name) \(alias)", table.columns.map { Column(name: "\(alias).\($0.name)", kind: $0.kind) })
+  }
+
+  /// Two numbers from a query whose rows depend on each other, so that a condition around it must not simply move into it.
+  private mutating func reshaped() -> String {
+    let (from, own) = relation(depth: 2)
+    let (a, b) = (number(own) ?? "1", number(own) ?? "1")
+    return pick([
+      "SELECT \(a), count(*) FROM \(from) GROUP BY ROLLUP (1)", "SELECT \(a), max(\(b)) FROM \(from) GROUP BY 1",
+      "SELECT \(a), rank() OVER (ORDER BY \(b)) FROM \(from)",
+      "SELECT \(a), \(b) FROM \(from) ORDER BY 1 DESC, 2 DESC LIMIT 4",
+      "SELECT DISTINCT ON (1) \(a), \(b) FROM \(from) ORDER BY 1, 2", "SELECT \(a), generate_series(1, 2) FROM \(from)",
+      "SELECT \(a), 1 FROM \(from) ORDER BY 1 DESC LIMIT (SELECT 3)", "VALUES (1, (SELECT max(\(a)) FROM \(from)))",
+      "SELECT \(a), CASE WHEN \(b) > 2 THEN (SELECT count(*) FROM f1 WHERE f1.a = \(a)) END FROM \(from)",
+    ])
   }
 
   private mutating func relations(depth: Int, outer: Columns = []) -> (String, Columns) {

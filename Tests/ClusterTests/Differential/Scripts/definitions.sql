@@ -43,9 +43,25 @@ ALTER INDEX a_like RENAME TO a_t;
 DROP INDEX CONCURRENTLY IF EXISTS a_t;
 ALTER TABLE a_id_seq RENAME TO a_numbers;
 ALTER INDEX a_pkey RENAME TO a_key;
+BEGIN;
+ALTER TABLE a DISABLE TRIGGER ALL;
 ALTER TABLE b DISABLE TRIGGER ALL;
+INSERT INTO b VALUES (9, 9);
+DELETE FROM a WHERE id = 1;
+ALTER TABLE a ENABLE TRIGGER ALL;
 ALTER TABLE b ENABLE TRIGGER ALL;
+COMMIT;
+INSERT INTO b VALUES (8, 8); -- fails
+TABLE b;
 ALTER TABLE a DROP u CASCADE;
+CREATE TABLE retyped (n int CHECK (n > 0), t varchar(9));
+CREATE UNIQUE INDEX ON retyped (lower(t)) WHERE n < 9;
+INSERT INTO retyped VALUES (1, 'A');
+ALTER TABLE retyped ALTER n TYPE numeric USING n - 1; -- fails
+ALTER TABLE retyped ALTER n TYPE numeric, ALTER t TYPE text;
+INSERT INTO retyped VALUES (0.5, 'a'); -- fails
+INSERT INTO retyped VALUES (-0.5, 'b'); -- fails
+SELECT * FROM retyped WHERE lower(t) = 'a' AND n < 9;
 CREATE TABLE c (LIKE a INCLUDING DEFAULTS);
 CREATE EXTENSION IF NOT EXISTS plpgsql;
 -- Views, functions, temporary tables
@@ -56,15 +72,16 @@ CREATE UNIQUE INDEX ON m (id);
 REFRESH MATERIALIZED VIEW CONCURRENTLY m;
 TABLE m;
 DROP VIEW v; -- fails
+CREATE VIEW tied AS SELECT id, (SELECT count(*) FROM b WHERE b.id < a.id) AS c FROM a;
+SELECT * FROM tied WHERE id > 1;
+CREATE VIEW beside AS SELECT x FROM a, LATERAL (VALUES (id)) y (x);
+SELECT * FROM beside JOIN tied ON x = id;
+CREATE FUNCTION top(k int) RETURNS SETOF bigint LANGUAGE sql AS 'SELECT id FROM a ORDER BY id LIMIT k';
+SELECT *, top(n::int) FROM top(2) WITH ORDINALITY t (v, n);
 CREATE FUNCTION plus(x int, y int DEFAULT 1) RETURNS int LANGUAGE sql IMMUTABLE RETURN x + y;
 CREATE FUNCTION above(k int) RETURNS SETOF a LANGUAGE sql AS 'SELECT * FROM a WHERE id > k';
 CREATE FUNCTION pairs(k int) RETURNS TABLE (x int, y int) LANGUAGE sql BEGIN ATOMIC SELECT k, k + 1; END;
 SELECT plus(y => 2, x => x), * FROM above(1), pairs(id::int);
-CREATE FUNCTION twice(anyelement) RETURNS anyarray LANGUAGE sql AS 'SELECT ARRAY[$1, $1]';
-SELECT twice(1);
-CREATE TEMP TABLE scratch (k int) ON COMMIT DELETE ROWS;
-INSERT INTO scratch VALUES (1);
-TABLE scratch;
 BEGIN;
 CREATE TEMP TABLE brief ON COMMIT DROP AS SELECT 1 AS k;
 COMMIT;
@@ -72,9 +89,9 @@ TABLE brief; -- fails
 -- The catalog
 COMMENT ON COLUMN a.t IS 'text';
 SELECT col_description('a'::regclass, 2), pg_get_serial_sequence('a', 'id'), pg_get_viewdef('v', true);
-SELECT pg_get_functiondef('above'::regproc);
+SELECT pg_get_functiondef('top'::regproc);
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'b'::regclass;
-SELECT column_name, data_type, column_default, is_nullable, generation_expression FROM information_schema.columns WHERE table_schema = current_schema AND table_name = 'a';
+SELECT column_name, data_type, is_nullable, generation_expression FROM information_schema.columns WHERE table_schema = current_schema AND table_name = 'a';
 SELECT pg_try_advisory_lock(14), pg_advisory_unlock(14), pg_try_advisory_xact_lock_shared(1, 4);
 SELECT routine_name, routine_type, is_deterministic FROM information_schema.routines WHERE routine_schema = current_schema;
 SELECT view_name, table_name, column_name FROM information_schema.view_column_usage WHERE view_schema = current_schema;

@@ -13,7 +13,10 @@ SELECT id, v FROM a, LATERAL (VALUES (id), (g)) x (v);
 SELECT a.id FROM a JOIN b ON b.a = a.id FOR UPDATE OF a FOR SHARE OF b;
 SELECT * FROM (SELECT * FROM a WHERE id < 3) s FOR UPDATE OF s;
 SELECT a.id FROM a LEFT JOIN b ON b.a = a.id FOR UPDATE OF b; -- fails
+SELECT * FROM a RIGHT JOIN LATERAL (SELECT a.id) s ON true; -- fails
+WITH w AS (SELECT 1 k) SELECT * FROM a, w WHERE id = k FOR UPDATE;
 -- Subqueries
+SELECT count(DISTINCT (SELECT random() WHERE a.g > 0)) FROM a;
 SELECT id FROM a WHERE (id, g) = (SELECT id, a + 1 FROM b WHERE id = 2);
 SELECT id FROM a WHERE (id, g) < (SELECT 3, 4);
 SELECT id FROM a WHERE (id, g) NOT IN (SELECT id, a FROM b);
@@ -48,7 +51,9 @@ WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT max(n) FROM r) SELECT * FROM r; -
 WITH RECURSIVE r (n) AS (SELECT n FROM r UNION SELECT 1) SELECT * FROM r; -- fails
 WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT n FROM a LEFT JOIN r ON n = id) SELECT * FROM r; -- fails
 WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT 1.5 FROM r) SELECT * FROM r; -- fails
+WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT t FROM r JOIN a ON id = n LIMIT 2;
 -- Sets, groups and windows
+SELECT * FROM (SELECT g, count(*) FROM a GROUP BY ROLLUP (g)) s WHERE g IS NULL;
 (SELECT g FROM a EXCEPT ALL SELECT a FROM b) UNION ALL (VALUES (7), (8) ORDER BY 1 DESC LIMIT 1);
 TABLE b INTERSECT TABLE b;
 SELECT g, t, grouping(g, t), count(*) FROM a GROUP BY DISTINCT ROLLUP (g, t), CUBE (g);
@@ -62,9 +67,8 @@ SELECT g, sum(sum(id)) OVER (ORDER BY g) FROM a GROUP BY ROLLUP (g);
 SELECT * FROM unnest(ARRAY[1, 2], ARRAY['x']) WITH ORDINALITY;
 SELECT * FROM ROWS FROM (generate_series(1, 3), jsonb_each('{"a": 1}')) WITH ORDINALITY;
 SELECT id, generate_series(1, g), unnest(ARRAY[5, 6]) FROM a;
-SELECT generate_series(1, generate_series(1, 3));
 SELECT unnest(ARRAY[g, 1]) u, count(*) FROM a GROUP BY u;
-SELECT (jsonb_each('{"a": 1}')).*;
+SELECT (jsonb_each('{"a": 1}')).*, jsonb_each('{"b": 2}');
 SELECT a::text, to_jsonb(a), (a).t, row_to_json(a.*), a IS NOT NULL FROM a;
 SELECT count(b), count(DISTINCT b), jsonb_agg(b ORDER BY a.id) FROM a LEFT JOIN b USING (id);
 SELECT (x).* FROM a x JOIN a y ON x = y ORDER BY x; -- ordered

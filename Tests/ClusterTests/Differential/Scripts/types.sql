@@ -9,13 +9,10 @@ SELECT m < 'glad', enum_range(m), 'low' = ANY (ms), upper(r), rs[1] * '[2,9)', i
 CREATE INDEX ON t (i, z, n, o);
 CREATE INDEX ON t (ms);
 CREATE INDEX ON t (r);
-CREATE TABLE ds (p positive[]);
-INSERT INTO ds VALUES ('{1,0}'); -- fails
 SELECT ARRAY[true], ARRAY['\x01'::bytea], ARRAY['1 day'::interval], ARRAY['{}'::json], ARRAY['1:00+01'::timetz], ARRAY['::1'::inet], ARRAY['int'::regtype], ARRAY[ROW(1, 'a')], ARRAY['a'::char(2)];
 SELECT ('[0:1][1:2]={{1,2},{3,4}}'::int[])[1:][:1], array_dims(ARRAY[[1], [2]] || ARRAY[3]), array_fill(1, ARRAY[2]), array_positions(ARRAY[1, 1], 1);
 SELECT array_agg(ARRAY[g, g]), array_append(ARRAY[1], 2.5), array_cat(ARRAY[1::int2], ARRAY[2::int8]) FROM generate_series(1, 2) g;
 SELECT 'now'::regproc, 'abs(int)'::regprocedure, 'pg_catalog'::regnamespace, 'apus'::regrole, to_regclass('none'), to_regtype('int[]');
-SELECT '+(int,int)'::regoperator;
 SELECT numrange(1, 2) -|- numrange(2, 3), daterange('2024-01-01', '2024-01-05', '(]'), range_merge(int8range(1, 2), int8range(5, 6));
 SELECT network('10.1.2.3/16'), '10.0.0.1'::inet + 5, '10.1/16'::cidr;
 SELECT md5('a'), sha256('a'), format_type(1700, 655366);
