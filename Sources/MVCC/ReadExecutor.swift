@@ -20,7 +20,7 @@ package struct ReadExecutor: Sendable {
 
   /// Reads the next batch.
   ///
-  /// `.rows` come batch by batch in key order, until `limit` or the selection is exhausted; `.top` and `.groups` when all rows
+  /// `.rows` come batch by batch in key order or against it, until `limit` or the selection is exhausted; `.top` and `.groups` when all rows
   /// of the selection were seen, or as many as memory holds.
   /// - Parameter resume: of the batch before; nil for the first.
   /// - Throws: `statement` with 72000 below the history, 57014 when canceled, 53200 beyond `memoryMax`.
@@ -31,16 +31,18 @@ package struct ReadExecutor: Sendable {
     guard read.table == table.id else { throw .wrongTablet }
     guard read.schemaVersion == table.version else { throw .schemaChanged(current: table.version) }
     try reader.requireHistory(at: time)
-    if resume == nil, let found = try lookUp(read, at: time) { return found }
+    if resume == nil, let found = try reader.lookUp(read, within: bounds, at: time) { return found }
 
-    var token = ResumeToken(key: bounds.first?.lower ?? [], rowCount: 0)
+    let (lower, upper) = (bounds.first?.lower ?? [], bounds.last?.upper ?? [])
+    var token = ResumeToken(key: read.isBackward ? upper : lower, rowCount: 0)
     if let resume {
       do { token = try ResumeToken(resume) } catch {
         throw .statement(SQLError(.protocolViolation, "a read goes on with bytes that no read gave"))
       }
     }
-    let rest = bounds.intersection(KeyRange(lower: token.key, upper: bounds.last?.upper ?? []))
-    if case .ranges(let ranges) = read.selection,
+    let rest = bounds.intersection(
+      read.isBackward ? KeyRange(lower: lower, upper: token.key) : KeyRange(lower: token.key, upper: upper))
+    if !read.isBackward, case .ranges(let ranges) = read.selection,
       var run = try ColumnRun(self, read, at: time, limits: limits, context)
     {
       try run.visit(ranges: ranges.flatMap { rest.intersection($0) })
@@ -53,23 +55,26 @@ package struct ReadExecutor: Sendable {
     }
     return run.finish()
   }
+}
 
+extension RowReader {
   /// Plain columns of the row at one key, which is what most reads want; nil for any other read.
-  private func lookUp(_ read: TableRead, at time: HybridTime) throws(MVCCError) -> ReadBatch? {
+  package func lookUp(_ read: TableRead, within bounds: [KeyRange], at time: HybridTime) throws(MVCCError) -> ReadBatch?
+  {
     guard case .points(let keys) = read.selection, keys.count == 1, read.pipeline.filter == nil,
       case .rows(let projection, nil) = read.pipeline.output
     else { return nil }
     var positions: [Int] = []
     positions.reserveCapacity(projection.count)
     for expression in projection {
-      guard case .column(let position, _) = expression, position < reader.codec.columnCount else { return nil }
+      guard case .column(let position, _) = expression, position < codec.columnCount else { return nil }
       positions.append(position)
     }
     guard bounds.contains(where: { $0.contains(keys[0]) }),
-      let row = try reader.get(
+      let row = try get(
         keys[0], at: time, columns: positions.count == 1 ? positions : read.pipeline.columnsUsed)
-    else { return ReadBatch(rows: [], resume: nil) }
-    return ReadBatch(rows: [positions.map { row[$0] }], resume: nil)
+    else { return ReadBatch(rows: [], resume: nil, rowsRead: 0) }
+    return ReadBatch(rows: [positions.map { row[$0] }], resume: nil, rowsRead: 1)
   }
 }
 

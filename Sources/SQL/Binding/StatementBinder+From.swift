@@ -78,10 +78,15 @@ extension StatementBinder {
       }
       if functions.count == 1, case .call(let call) = functions[0],
         !call.isBuiltIn,
-        let rows = try call.ownRows(alias: alias, columnAliases: columnAliases, context)
+        let rows = try call.ownRows(alias: alias, columnAliases: hasOrdinality ? [] : columnAliases, context)
       {
-        if hasOrdinality { throw .unsupported("WITH ORDINALITY behind a function of a user", at: call.location) }
-        return try bindRelation(rows, behind: visible)
+        guard hasOrdinality else { return try bindRelation(rows, behind: visible) }
+        let number = FunctionCallSyntax(name: ["row_number"], arguments: [], window: WindowSyntax())
+        let items = [TargetSyntax(value: .star([], at: nil)), TargetSyntax(name: "ordinality", value: .call(number))]
+        let numbered = FromSyntax.subquery(
+          SelectSyntax(items: items, from: [rows]), alias: alias ?? call.name.last, columnAliases: columnAliases,
+          isLateral: true)
+        return try bindRelation(numbered, behind: visible)
       }
       return try lateral(behind: visible) { binder throws(SQLError) in
         try binder.bindFunctions(functions, hasOrdinality, alias: alias, columnAliases: columnAliases)
@@ -197,7 +202,10 @@ extension StatementBinder {
   private mutating func bindFunctions(
     _ functions: [ExpressionSyntax], _ hasOrdinality: Bool, alias: String?, columnAliases: [String]
   ) throws(SQLError) -> (RowSource, Scope) {
-    var binder = self.binder(Scopes(outer: outer), clause: "FROM")
+    let around = subqueries
+    subqueries = []
+    defer { subqueries = around }
+    var binder = rowFreeBinder(clause: "FROM")
     var sources: [FunctionSource] = []
     var columns: [ScopeColumn] = []
     // unnest of several arrays is that of each, side by side.
@@ -229,7 +237,12 @@ extension StatementBinder {
     if hasOrdinality { columns.append(ScopeColumn(name: "ordinality", type: .int8)) }
     var scope = Scope(name: alias ?? sources[0].name, columns: columns)
     try scope.rename(columnAliases, at: nil)
-    return (.functions(sources, hasOrdinality: hasOrdinality), scope)
+    let source = RowSource.functions(sources, hasOrdinality: hasOrdinality)
+    guard let own = subqueries, !own.isEmpty else { return (source, scope) }
+    // Subqueries in the arguments need a query that runs them.
+    var query = SelectPlan(allOf: source, columns.map { ResultColumn(name: $0.name, type: $0.type) })
+    query.subqueries = own
+    return (.subquery(query), scope)
   }
 
   // MARK: - Joins
@@ -240,6 +253,10 @@ extension StatementBinder {
     let (left, leftScopes) = try bindItem(join.left, behind: visible, at: &width)
     let (right, rightScopes) = try bindItem(join.right, behind: visible + leftScopes, at: &width)
     try Self.requireDistinctNames(leftScopes, rightScopes)
+    if join.kind == .right || join.kind == .full, right.reads(left) {
+      throw SQLError(
+        .invalidColumnReference, "the right side of a RIGHT or FULL JOIN cannot read the left side", at: join.location)
+    }
     var binder = self.binder(Scopes(leftScopes + rightScopes, outer: outer), clause: "JOIN/ON")
     binder.rowsAreMany = true
     var names = join.using

@@ -48,18 +48,14 @@ struct ConstraintBuilder {
     var hashCount = 0
     let at = syntax.relation.location
     for (position, key) in syntax.keys.enumerated() {
-      if let nullsFirst = key.nullsFirst, nullsFirst != key.isDescending {
-        throw .unsupported(
-          "NULLS \(nullsFirst ? "FIRST" : "LAST") in this direction",
-          hint: "NULL is greater than every value: last in ascending order, first in descending.", at: at)
-      }
       if key.isHashed {
         guard hashCount == position else {
           throw SQLError(.invalidTableDefinition, "hashed columns must come first in an index", at: at)
         }
         hashCount += 1
       }
-      let made = try self.key(key, at: at)
+      var made = try self.key(key, at: at)
+      made.nullsFirst = key.nullsFirst ?? key.isDescending
       keys.append(made)
       names.append(made.column.map { table.columns[$0].name } ?? key.expression.columnName ?? "expr")
     }
@@ -149,7 +145,7 @@ struct ConstraintBuilder {
     binder.clause = "index expressions"
     binder.rowsAreMany = true
     let bound = try binder.bind(syntax.expression)
-    try requireImmutable(bound, "index expression", at: syntax.expression.location)
+    try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)
     do {
       try KeyEncoder.requireOrder(of: bound.type)
     } catch { throw error.at(syntax.expression.location) }
@@ -173,12 +169,12 @@ struct ConstraintBuilder {
     binder.clause = "index predicates"
     binder.rowsAreMany = true
     let bound = try binder.bindCondition(syntax)
-    try requireImmutable(bound, "index predicate", at: syntax.location)
+    try Self.requireImmutable(bound, "index predicate", at: syntax.location)
     return IndexPredicate(
       expression: bound, sql: Deparser(columns: table.columns.map(\.name)).text(bound))
   }
 
-  private func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
+  static func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
     guard bound.volatility == .immutable else {
       throw SQLError("42P17", "functions in \(what) must be marked IMMUTABLE", at: location)
     }
