@@ -25,6 +25,7 @@ extension CatalogPlanner {
         parts.allSatisfy({ catalog.isCurrent($0) && $0.table == new.table })
       else { return plan }
       (new.lower, new.upper) = (parts[0].lower, parts[1].upper)
+      new.hasAutomaticStart = parts[0].hasAutomaticStart
       plan.puts = [.tablet(new)]
       for var part in parts {
         (part.lower, part.upper, part.split) = ([], [], nil)
@@ -55,8 +56,7 @@ extension CatalogPlanner {
     }
     let (first, second) = (try tablet(first), try tablet(second))
     let (left, right) = KeyRange.isLess(first.lower, second.lower) ? (first, second) : (second, first)
-    guard left.id != right.id, left.upper == right.lower, left.table == right.table,
-      catalog.owner(of: left)?.id == catalog.owner(of: right)?.id, leavesOthersAlone(left, right)
+    guard catalog.neighbour(after: left)?.id == right.id, leavesOthersAlone(left, right)
     else {
       throw SQLError(
         .objectNotInPrerequisiteState, "tablets \(left.id.rawValue) and \(right.id.rawValue) are not neighbours",

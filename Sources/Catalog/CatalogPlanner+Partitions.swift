@@ -50,16 +50,10 @@ extension CatalogPlanner {
     }
   }
 
-  /// Puts a partition into another tablespace; `ReplicaMover` does the rest.
-  func move(_ object: TableDescriptor, _ partition: Partition, to tablespace: TableID) throws(SQLError) -> Plan {
+  /// Puts a partition into another tablespace.
+  func move(partition object: TableDescriptor, to tablespace: TableID) -> Plan {
     var plan = Plan()
     if object.tablespace == tablespace { return plan }
-    guard partition.partitioning != nil || object.tablespace != TablespaceDescriptor.clusterID else {
-      throw SQLError(
-        .featureNotSupported,
-        "partition \"\(object.name)\" lies in a tablet with other tables, and cannot leave it yet",
-        hint: "Make a partition in the tablespace, and put the rows there.")
-    }
     var moved = object
     moved.tablespace = tablespace
     plan.put(moved)

@@ -9,12 +9,12 @@ extension CatalogPlanner {
     var plan = Plan()
     guard var tablet = catalog.tablets[id], tablet.successor == nil else { return plan }
     switch step {
-    case .plan(let key):
+    case .plan(let key, let isAutomatic):
       let isInside = KeyRange.isLess(tablet.lower, key) && KeyRange.isLess(key, tablet.upper)
       guard catalog.isCurrent(tablet), tablet.split?.key.isEmpty ?? true, isInside || key.isEmpty && tablet.split == nil
       else { return plan }
       counters.tablet += 1
-      tablet.split = PlannedSplit(key: key, child: TabletID(counters.tablet))
+      tablet.split = PlannedSplit(key: key, child: TabletID(counters.tablet), isAutomatic: isAutomatic)
       plan.puts = [.tablet(tablet)]
     case .giveUp(let child):
       guard let split = tablet.split, split.child == child, split.key.isEmpty else { return plan }
@@ -23,7 +23,7 @@ extension CatalogPlanner {
     case .renew(let child):
       guard let split = tablet.split, split.child == child else { return plan }
       counters.tablet += 1
-      tablet.split = PlannedSplit(key: split.key, child: TabletID(counters.tablet))
+      tablet.split?.child = TabletID(counters.tablet)
       plan.puts = [.tablet(tablet)]
     case .finish(let child, let replicas):
       guard let split = tablet.split, split.child == child else { return plan }
@@ -37,6 +37,7 @@ extension CatalogPlanner {
         replicas: sorted.map { ReplicaDescriptor(node: ReplicaDescriptor.node(of: $0), replica: $0) }
           + tablet.replicas.filter(\.isReader), founders: [])
       new.parent = id
+      new.hasAutomaticStart = split.isAutomatic
       tablet.upper = split.key
       tablet.split = nil
       plan.puts = [.tablet(tablet), .tablet(new)]

@@ -28,12 +28,12 @@ extension CatalogPlanner {
     return plan
   }
 
-  /// Puts a table into another tablespace, and the indexes that lay where it did. `ReplicaMover` does the rest.
+  /// Puts a table into another tablespace, and the indexes that lay where it did. `separate` and `ReplicaMover` do the rest.
   func move(_ id: TableID, to tablespace: TableID) throws(SQLError) -> Plan {
     guard let table = catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
     // Refused where the rule cannot be kept.
     _ = try placement.nodes(forTablets: 1, in: tablespace)
-    if let partition = table.partition { return try move(table, partition, to: tablespace) }
+    if table.partition != nil { return move(partition: table, to: tablespace) }
     var plan = Plan()
     if table.partitioning != nil {
       // That of partitions to come, as in PostgreSQL.
@@ -44,11 +44,6 @@ extension CatalogPlanner {
     }
     for var relation in ([id] + table.indexes.map(\.relation)).compactMap({ catalog.tables[$0] })
     where relation.tablespace == table.tablespace && relation.tablespace != tablespace {
-      guard catalog.parts(of: relation).allSatisfy({ $0.tablet.table != nil }) else {
-        throw SQLError(
-          .featureNotSupported, "\"\(relation.name)\" lies in a tablet with other tables, and cannot leave it yet",
-          hint: "Move its table, or create the index in the tablespace.")
-      }
       relation.tablespace = tablespace
       plan.put(relation)
     }

@@ -52,7 +52,7 @@ package struct CatalogPlanner: Sendable {
   }
 
   package func plan(_ change: CatalogChange) throws(SQLError) -> Plan {
-    var plan: Plan
+    let plan: Plan
     var counters = self.counters
     switch change {
     case .createTable(let table, let ifNotExists):
@@ -82,8 +82,15 @@ package struct CatalogPlanner: Sendable {
     case .dropObjects(let ids, let cascade): plan = try drop(ids, cascade: cascade)
     case .restartSequence(let id, let next): plan = try restart(id, at: next)
     case .describe(let id, let statistics): plan = describe(id, statistics)
+    case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])
     }
+    return completed(plan, counters: counters)
+  }
+
+  /// A plan with the ids that it has drawn, and the catalog's next version.
+  func completed(_ plan: Plan, counters: CatalogCounters) -> Plan {
     if plan.isEmpty { return plan }
+    var (plan, counters) = (plan, counters)
     plan.numberParts(&counters)
     if counters != self.counters { plan.puts.append(.counters(counters)) }
     plan.puts.append(.version(catalog.version + 1))
@@ -313,7 +320,8 @@ package struct CatalogPlanner: Sendable {
     emptied.storage = storage
     if catalog.isPartitioned(relation) {
       try addTablets(of: catalog.partitions(of: relation), for: emptied, to: &plan, counters: &counters)
-    } else if parts.contains(where: { $0.tablet.table != nil }) {
+    } else if relation.tablespace != TablespaceDescriptor.clusterID || parts.contains(where: { $0.tablet.table != nil })
+    {
       let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
       plan.puts += try makeTablets(
         for: relation.id, try TabletBounds.range(storage, splits: splits), in: relation.tablespace, counters: &counters

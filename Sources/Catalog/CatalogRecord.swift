@@ -20,6 +20,7 @@ package enum CatalogRecord: Sendable {
   case retired(RetiredRelation)
   case nodeNumber(NodeNumber)
   case statistics(TableID, TableStatistics)
+  case balance(isOn: Bool)
 
   package enum Key: Hashable, Sendable {
     case version
@@ -33,6 +34,7 @@ package enum CatalogRecord: Sendable {
     case retired(StorageID)
     case nodeNumber(NodeID)
     case statistics(TableID)
+    case balance
   }
 
   private static let prefix: [UInt8] = [0, 0, 0, 1]
@@ -50,6 +52,7 @@ package enum CatalogRecord: Sendable {
     case .retired(let retired): .retired(retired.relation.storage)
     case .nodeNumber(let number): .nodeNumber(number.id)
     case .statistics(let id, _): .statistics(id)
+    case .balance: .balance
     }
   }
 
@@ -71,6 +74,7 @@ package enum CatalogRecord: Sendable {
     case .retired(let retired): writer.write(retired)
     case .nodeNumber(let number): writer.write(number)
     case .statistics(_, let statistics): writer.write(statistics)
+    case .balance(let isOn): writer.write(isOn)
     }
     return writer.bytes
   }
@@ -93,6 +97,7 @@ package enum CatalogRecord: Sendable {
     case .retired: return .retired(try reader.readRetiredRelation())
     case .nodeNumber: return .nodeNumber(try reader.readNodeNumber())
     case .statistics(let id): return .statistics(id, try reader.readTableStatistics())
+    case .balance: return .balance(isOn: try reader.readBool())
     }
   }
 }
@@ -112,6 +117,7 @@ extension CatalogRecord.Key {
       case .retired(let storage): (9, storage.number)
       case .statistics(let id): (10, UInt64(id.rawValue))
       case .nodeNumber(let id): (11, UInt64(id.rawValue))
+      case .balance: (12, 0)
       }
     return CatalogRecord.keyBytes(kind: kind, id: id)
   }
@@ -134,6 +140,7 @@ extension CatalogRecord.Key {
         StorageID(table: UInt32(truncatingIfNeeded: id >> 32), index: UInt32(truncatingIfNeeded: id)))
     case 10: self = .statistics(TableID(UInt32(truncatingIfNeeded: id)))
     case 11: self = .nodeNumber(NodeID(UInt32(truncatingIfNeeded: id)))
+    case 12: self = .balance
     default: return nil
     }
   }

@@ -20,6 +20,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var retired: [StorageID: RetiredRelation] = [:]
     var nodeNumbers: [NodeID: NodeNumber] = [:]
     var statistics: [TableID: TableStatistics] = [:]
+    var isBalancing = true
     var waiters: [(version: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
   }
 
@@ -77,7 +78,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     do {
       guard let value else {
         switch key {
-        case .version, .counters: break
+        case .version, .counters, .balance: break
         case .node(let id): state.nodes[id] = nil
         case .table(let id): state.tables[id] = nil
         case .tablet(let id): state.tablets[id] = nil
@@ -102,6 +103,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .retired(let retired): state.retired[retired.relation.storage] = retired
       case .nodeNumber(let number): state.nodeNumbers[number.id] = number
       case .statistics(let id, let statistics): state.statistics[id] = statistics
+      case .balance(let isOn): state.isBalancing = isOn
       }
     } catch {
       // Going on would deny tables that exist. Other bytes than this program writes mean another version's data.
@@ -118,7 +120,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         drawn: DrawnIDs(
           table: state.counters.table, storage: state.counters.storage, tablet: state.counters.tablet,
           nodes: state.nodeNumbers),
-        statistics: state.statistics)
+        statistics: state.statistics, isBalancing: state.isBalancing)
       let version = state.version
       let ready = state.waiters.filter { $0.version <= version }.map(\.continuation)
       state.waiters.removeAll { $0.version <= version }

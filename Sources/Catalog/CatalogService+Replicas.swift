@@ -26,6 +26,7 @@ extension CatalogService {
       // I-PLACE, on the newest catalog.
       guard let place = box.current.nodes[node]?.place, box.current.admits(place, for: tablet, asReader: asReader)
       else { return nil }
+      if box.current.mustSplitBeforeMoving(tablet) { return nil }
       counters.replica += 1
       return tablet.replicas + [
         ReplicaDescriptor(number: counters.replica, on: node, isJoining: true, isReader: asReader)
@@ -48,5 +49,14 @@ extension CatalogService {
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     _ = await write(records.map(\.document), id: ticket.id, floor: ticket.floor)
+  }
+}
+
+extension CatalogSnapshot {
+  /// Whether a shared tablet has rows of a relation with another rule, which a new replica would copy. A move that has begun is
+  /// completed: the split waits for it.
+  func mustSplitBeforeMoving(_ tablet: TabletDescriptor) -> Bool {
+    tablet.table == nil && !tablet.replicas.contains { $0.isJoining && !$0.isReader }
+      && tables.values.contains { sharedTablets(toBeLeftBy: $0).contains { $0.id == tablet.id } }
   }
 }

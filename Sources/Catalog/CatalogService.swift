@@ -46,6 +46,8 @@ package actor CatalogService {
   /// Tablets that are to take over others, and those that were taken over.
   private var merging = TabletAges()
   private var merged = TabletAges()
+  /// The version of the catalog in which no relation had a step to take out of a shared tablet.
+  private var separatedVersion: UInt64 = 0
   private var isBusy = false
   private var queue: [CheckedContinuation<Void, Never>] = []
 
@@ -98,9 +100,7 @@ package actor CatalogService {
     // A cluster begins with all of its members, and each registers by itself: tablets are made for all of them.
     let gone = catalog.drawn.nodes.values.count { $0.state == .gone }
     guard catalog.nodes.count + gone >= min(replicationFactor, founderCount) else { return .notReady }
-    var planner = CatalogPlanner(
-      catalog: catalog, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
-      time: host.hybridTime)
+    var planner = self.planner
     planner.configuredNodes = members()
     planner.nextValue = { [replica] in replica.nextValue(of: $0) }
     let plan: CatalogPlanner.Plan
@@ -248,6 +248,7 @@ package actor CatalogService {
     await dropAbandoned()
     await takeBackUnfinished()
     await giveUpMerges()
+    await separateRelations()
     await removeTablets(isDrained)
     await forgetRetired()
   }
@@ -273,25 +274,44 @@ package actor CatalogService {
   }
 
   private func takeBack(_ relation: TableID) async {
-    await enter()
-    // Its statement may have finished it in the meantime.
-    let catalog = box.current
-    let planner = CatalogPlanner(
-      catalog: catalog, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
-      time: host.hybridTime)
-    guard let change = catalog.unfinishedRelations[relation], let plan = try? planner.plan(change) else {
-      return leave()
+    await carryOut { planner in
+      // Its statement may have finished it in the meantime.
+      guard let change = planner.catalog.unfinishedRelations[relation] else { return nil }
+      logger.notice(
+        "taking back what a statement left unfinished", metadata: ["relation": "\(relation)", "change": "\(change)"])
+      return try? planner.plan(change)
     }
-    logger.notice(
-      "taking back what a statement left unfinished", metadata: ["relation": "\(relation)", "change": "\(change)"])
+  }
+
+  /// Takes relations out of shared tablets that were put into other tablespaces.
+  private func separateRelations() async {
+    guard separatedVersion != box.current.version else { return }
+    await carryOut { planner in
+      let plan = planner.separate()
+      if plan.isEmpty { separatedVersion = planner.catalog.version }
+      return plan
+    }
+  }
+
+  private var planner: CatalogPlanner {
+    CatalogPlanner(
+      catalog: box.current, counters: replica.counters, liveNodes: liveNodes(), replicationFactor: replicationFactor,
+      time: host.hybridTime)
+  }
+
+  /// Writes a change that this service has decided on itself, planned on the newest catalog.
+  private func carryOut(_ decide: (CatalogPlanner) -> CatalogPlanner.Plan?) async {
+    await enter()
+    guard await host.isServing(.catalog), case let planner = self.planner, let plan = decide(planner), !plan.isEmpty
+    else { return leave() }
     let ticket = ids.next()
     let answer = await write(plan.documents, id: ticket.id, floor: ticket.floor)
     ids.finished(ticket.id)
     leave()
-    if case .done = answer { await settle(catalog.version + 1) }
+    if case .done = answer { await settle(planner.catalog.version + 1) }
   }
 
-  private func changeInBackground(_ action: CatalogChangeRequest.Action) async {
+  func changeInBackground(_ action: CatalogChangeRequest.Action) async {
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     _ = await change(CatalogChangeRequest(id: ticket.id, floor: ticket.floor, action: action))

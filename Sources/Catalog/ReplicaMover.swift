@@ -171,11 +171,19 @@ package actor ReplicaMover {
     for id: TabletID, _ states: [NodeID: PlacementNode.State]
   ) -> (tablet: TabletDescriptor, choice: VoterChoice)? {
     let catalog = self.catalog.current
-    guard let tablet = catalog.tablets[id], catalog.isCurrent(tablet), let tablespace = catalog.tablespace(of: tablet),
+    guard let tablet = catalog.tablets[id] else { return nil }
+    guard catalog.isCurrent(tablet) else {
+      // It was merged or dropped in the middle of a move, which would count against `movesMax` until the tablet goes. With no
+      // nodes to choose from, its learners are removed and its voters stay.
+      let nowhere = VoterChoice(rule: .anywhere(replicationFactor: 1, nodeCount: 1), nodes: [])
+      return tablet.replicas.contains(where: \.isJoining) ? (tablet, nowhere) : nil
+    }
+    guard let tablespace = catalog.tablespace(of: tablet),
       let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor)
     else { return nil }
     var choice = VoterChoice(rule: rule, nodes: placementNodes(of: catalog))
     choice.evensOutLeaders = false
+    choice.evensOutReplicas = catalog.isBalancing
     for position in choice.nodes.indices {
       choice.nodes[position].state = states[choice.nodes[position].id] ?? .silent
     }
@@ -203,7 +211,7 @@ package actor ReplicaMover {
     case .record(let replicas): await service.record(replicas, of: tablet)
     case .add(let node, let asReader):
       let moves = catalog.current.tablets.values.count { $0.id != id && $0.replicas.contains(where: \.isJoining) }
-      guard moves < settings.movesMax else { return .waiting }
+      guard moves < settings.movesMax, !catalog.current.mustSplitBeforeMoving(tablet) else { return .waiting }
       logger.info("a new replica", metadata: ["tablet": "\(id)", "node": "\(node)"])
       await service.addReplica(of: tablet, on: node, asReader: asReader)
     case .change(let change):

@@ -14,10 +14,12 @@ struct ReplicaPlacement {
   /// - Throws: 55000 with the reason where the rule cannot be kept.
   func nodes(forTablets count: Int, in tablespace: TableID) throws(SQLError) -> [[NodeID]] {
     let rule = try catalog.rule(of: tablespace, replicationFactor: replicationFactor)
-    var choice = VoterChoice(rule: rule, nodes: catalog.placementNodes.filter { liveNodes.contains($0.id) })
-    if choice.voters() == nil {
-      // A node that is away for a moment is still a fine home.
-      choice.nodes = catalog.placementNodes
+    let all = catalog.placementNodes
+    let staying = all.filter { catalog.nodes[$0.id]?.isLeaving == false }
+    var choice = VoterChoice(rule: rule, nodes: staying.filter { liveNodes.contains($0.id) })
+    // Where the rule needs them: a node that is drained, then one that is away for a moment.
+    for nodes in [all.filter { liveNodes.contains($0.id) }, staying, all] where choice.voters() == nil {
+      choice.nodes = nodes
     }
     var choices: [[NodeID]] = []
     for _ in 0..<count {

@@ -69,7 +69,8 @@ package enum ReplicaStep: Hashable, Sendable {
       return .record(replicas)
     case .step(.changeVoters(let nodes)):
       return .change(.vote(tablet.replicas.filter { nodes.contains($0.node) }.map(\.replica)))
-    case .step(.transferLeadership(let node)):
+    case .step(.transferLeadership(let successor)):
+      let node = choice.heir(for: successor, of: TabletReplicas(of: tablet, caughtUp: members.caughtUp))
       // Leadership goes to the replica that the catalog names first, when that one is well and no transaction is in the way.
       let first = tablet.replicas.filter { $0.node == node }
       return .record(first + tablet.replicas.filter { $0.node != node })

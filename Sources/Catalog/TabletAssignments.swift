@@ -24,6 +24,8 @@ package actor TabletAssignments {
   private let hasAllGroups: @Sendable () -> Void
   private var open: [TabletID: TabletDescriptor] = [:]
   private var failed: Set<TabletID> = []
+  /// Tablets that were split from others, and of which this node is known to have no files that it does not use.
+  private var swept: Set<TabletID> = []
   private var isReconciling = false
   private var wanted: CatalogSnapshot?
   /// Whether `wanted` has everything that was committed when this node started.
@@ -82,6 +84,7 @@ package actor TabletAssignments {
       await discardForks(of: id, in: catalog)
     }
     if isCurrent { await discardForgotten { own(catalog.tablets[$0])?.replica } }
+    if isCurrent { await discardUnopenedForks(in: catalog) }
     let early = isCurrent && mayMissReplicas ? [] : await tooEarly(in: catalog)
     if !early.isEmpty { lookAgain() }
     let missing = catalog.tablets.values.filter { tablet in
@@ -152,6 +155,14 @@ package actor TabletAssignments {
     where !tablet.replicas.contains(where: { $0.node == node }) {
       await directory.host(of: tablet.id).discardFork(tablet.id)
     }
+  }
+
+  /// The same where the old tablet stays on this node.
+  private func discardUnopenedForks(in catalog: CatalogSnapshot) async {
+    let elsewhere = Set(
+      catalog.tablets.values.filter { $0.parent != nil && !$0.replicas.contains { $0.node == node } }.map(\.id))
+    for tablet in elsewhere.subtracting(swept).sorted() { await directory.host(of: tablet).discardFork(tablet) }
+    swept = elsewhere
   }
 
   private func lookAgain(after nanoseconds: UInt64 = 20_000_000) {

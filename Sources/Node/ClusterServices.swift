@@ -1,6 +1,7 @@
 import Catalog
 import Coding
 import Keys
+import PlacementRules
 import Runtime
 import Schema
 import Tablet
@@ -68,7 +69,7 @@ final class ClusterServices: Sendable {
   private func ownStatus() async -> OwnStatus {
     OwnStatus(
       catalogVersion: catalog.current.version, replicas: await tablets.status(),
-      damagedCount: await tablets.rebuildCount)
+      damagedCount: await tablets.rebuildCount, load: await tablets.load)
   }
 
   // MARK: Asking
@@ -116,7 +117,7 @@ final class ClusterServices: Sendable {
   }
 
   /// Asks every live node for its replicas, at the same time, and puts the answers together.
-  private func clusterStatus() async -> ClusterStatus {
+  func clusterStatus() async -> ClusterStatus {
     let snapshot = catalog.current
     let peers = transport.peerStatus()
     let liveNodes = live.nodes
@@ -156,7 +157,8 @@ final class ClusterServices: Sendable {
         node: descriptor, isLive: answer != nil, silentMicroseconds: answer == nil ? silent / 1000 : 0,
         leaderCount: leaders.values.count { $0.node == descriptor.id },
         replicaCount: answer?.replicas.count ?? assigned[descriptor.id] ?? 1,
-        catalogVersion: answer?.catalogVersion ?? 0, damagedCount: answer?.damagedCount ?? 0)
+        catalogVersion: answer?.catalogVersion ?? 0, damagedCount: answer?.damagedCount ?? 0,
+        load: answer?.load ?? NodeLoad())
     }
     let current = snapshot.tablets.values.filter { snapshot.isCurrent($0) }
     let tablets = current.sorted { $0.id < $1.id }.map { descriptor in
@@ -166,6 +168,7 @@ final class ClusterServices: Sendable {
         commitIndex: leader?.status.commitIndex ?? 0, matchIndexes: leader?.status.matchIndexes ?? [:],
         sizeBytes: leader?.status.sizeBytes ?? 0)
       status.copies = copies[descriptor.id] ?? [:]
+      status.load = leader?.status.load ?? TabletLoad()
       return status
     }
     return ClusterStatus(nodes: nodes, tablets: tablets, cluster: "\(transport.identity.cluster)")
@@ -178,16 +181,19 @@ struct OwnStatus: Sendable {
   var replicas: [ReplicaStatus]
   /// Replicas that wait to be rebuilt.
   var damagedCount: Int
+  var load: NodeLoad
 
   func encoded() -> [UInt8] {
     var writer = ByteWriter()
     writer.writeVarint(catalogVersion)
     writer.writeArray(replicas) { $1.write(to: &$0) }
     writer.writeCount(damagedCount)
+    writer.write(load)
     return writer.bytes
   }
 
-  init(catalogVersion: UInt64, replicas: [ReplicaStatus], damagedCount: Int) {
+  init(catalogVersion: UInt64, replicas: [ReplicaStatus], damagedCount: Int, load: NodeLoad) {
+    self.load = load
     self.catalogVersion = catalogVersion
     self.replicas = replicas
     self.damagedCount = damagedCount
@@ -198,6 +204,7 @@ struct OwnStatus: Sendable {
     catalogVersion = try reader.readVarint()
     replicas = try reader.readArray(minimumSize: 8) { reader throws(CodingError) in try ReplicaStatus(from: &reader) }
     damagedCount = Int(clamping: try reader.readVarint())
+    load = try reader.readNodeLoad()
   }
 }
 

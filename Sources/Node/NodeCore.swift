@@ -39,6 +39,7 @@ package final class NodeCore: Sendable {
   package let assignments: TabletAssignments
   package let catalogService: CatalogService
   let mover: ReplicaMover
+  private let balancer: LoadBalancer
   package let gateway: Gateway
   let logger: Logger
   private let fatal: @Sendable (String) -> Void
@@ -177,7 +178,7 @@ package final class NodeCore: Sendable {
           post: { transport.post($1, channel: NodeChannel.raft.rawValue, to: $0) },
           call: { node, service, payload, timeout in
             try await transport.call(service.rawValue, payload, to: node, timeoutNanoseconds: timeout)
-          }, peers: peers, nodes: { members.nodes }), name: "\(number)")
+          }, peers: peers, nodes: { members.nodes }, processorTimes: configuration.processorTimes), name: "\(number)")
     }
     let tablets = TabletDirectory(hosts: hosts)
     self.tablets = tablets
@@ -190,6 +191,7 @@ package final class NodeCore: Sendable {
       hasAllGroups: { loop.spawn { await log.hasAllGroups() } }, logger: logger)
     self.assignments = assignments
     let replica = CatalogReplica(box: catalog, fatal: fatal) { snapshot in
+      configuration.catalogObserver?(snapshot)
       members.follow(snapshot)
       loop.spawn { await assignments.follow(snapshot) }
     }
@@ -230,6 +232,9 @@ package final class NodeCore: Sendable {
     let services = ClusterServices(
       node: configuration.node, router: router, service: catalogService, replica: replica, catalog: catalog,
       tablets: tablets, transport: transport, live: live)
+    balancer = LoadBalancer(
+      service: catalogService, windowNanoseconds: configuration.tablets.windowNanoseconds, logger: logger
+    ) { await services.clusterStatus() }
     gateway = Gateway(
       router: router, clock: clock,
       services: services.gatewayServices(members: members), commits: commits)
@@ -253,6 +258,7 @@ package final class NodeCore: Sendable {
     let gateway = gateway
     await catalogService.startSweeping { await gateway.isDrained($0) }
     await mover.start()
+    await balancer.start()
     runtime.loops[0].spawn { await self.keepFolderRecord() }
     if !reserve.isThere { runtime.loops[0].spawn { await self.regainReserve() } }
     runtime.loops[0].spawn {

@@ -1,6 +1,7 @@
 import Catalog
 import Keys
 import Runtime
+import Schema
 import Tablet
 import Transactions
 import Transport
@@ -35,6 +36,10 @@ package struct NodeCoreConfiguration: Sendable {
   package var transport = TransportSettings()
   package var router = RouterSettings()
   package var moves = ReplicaMover.Settings()
+  /// Asked on each event loop. A node whose loops never compute is never overloaded.
+  package var processorTimes: @Sendable () -> ProcessorTimes = { ProcessorTimes() }
+  /// Told of each catalog that this node gets, before its replicas follow it.
+  package var catalogObserver: (@Sendable (CatalogSnapshot) -> Void)?
 
   package init(
     node: NodeID, cluster: ClusterID, cloud: String, region: String, zone: String, dataDirectory: String,

@@ -6,6 +6,8 @@ package struct ClusterPlacement: Sendable {
   /// By tablespace.
   package var rules: [String: PlacementRule]
   package var tablets: [PlacedTablet]
+  /// Whether replicas move for balance, too.
+  package var isBalancing = true
 
   /// - Parameter nodes: their counts are taken from the tablets.
   package init(nodes: [PlacementNode], rules: [String: PlacementRule], tablets: [PlacedTablet]) {
@@ -24,6 +26,7 @@ package struct ClusterPlacement: Sendable {
     rules[tablespace].map { rule in
       var choice = VoterChoice(rule: rule, nodes: nodes)
       choice.evensOutLeaders = false
+      choice.evensOutReplicas = isBalancing
       return choice
     }
   }
@@ -47,18 +50,12 @@ package struct PlacedTablet: Hashable, Sendable {
 // MARK: - Where it leads
 
 extension ClusterPlacement {
-  /// Adds a tablet that is made anew, on the nodes that the catalog would choose.
-  package mutating func make(_ id: TabletID, in tablespace: String, byteCount: UInt64) {
-    guard var choice = choice(for: tablespace) else { return }
-    // A node that is away for a moment is still a fine home.
-    if choice.voters() == nil { for position in choice.nodes.indices { choice.nodes[position].state = .live } }
-    guard let voters = choice.voters() else { return }
-    let leader = choice.leadersByPreference(voters).first
-    tablets.append(
-      PlacedTablet(
-        id: id, tablespace: tablespace, replicas: TabletReplicas(voters: Set(voters), leader: leader),
-        byteCount: byteCount))
-    for voter in voters { count(voter, replicas: 1, leaders: voter == leader ? 1 : 0) }
+  /// Adds a tablet that is split from another one: it begins on the same nodes.
+  package mutating func split(_ parent: TabletID, into id: TabletID, in tablespace: String) {
+    guard var tablet = tablets.first(where: { $0.id == parent }) else { return }
+    (tablet.id, tablet.tablespace) = (id, tablespace)
+    tablets.append(tablet)
+    for node in tablet.replicas.all { count(node, replicas: 1, leaders: node == tablet.replicas.leader ? 1 : 0) }
   }
 
   /// Takes all steps that the rules ask for, as if each copy were complete at once.
@@ -100,7 +97,8 @@ extension ClusterPlacement {
       if let leader = replicas.leader, !voters.contains(leader) {
         replicas.leader = choice(for: tablets[position].tablespace)?.leadersByPreference(voters).first
       }
-    case .transferLeadership(let node): replicas.leader = node
+    case .transferLeadership(let node):
+      replicas.leader = choice(for: tablets[position].tablespace)?.heir(for: node, of: replicas)
     case .addReader(let node): replicas.readers[node] = true
     case .removeReader(let node): replicas.readers[node] = nil
     }

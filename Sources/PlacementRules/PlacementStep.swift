@@ -67,6 +67,15 @@ extension VoterChoice {
     return nodes.filter { voters.contains($0.id) }.sorted { rank($0) < rank($1) }.map(\.id)
   }
 
+  /// The replica that is to lead in the end, where a step names a successor. A leader whose replica moves within its region is
+  /// followed by the new replica there: its requests come from that region.
+  package func heir(for successor: NodeID, of replicas: TabletReplicas) -> NodeID {
+    func region(_ id: NodeID?) -> Place? { nodes.first { $0.id == id }.map { FailureDomain.region.around($0.place) } }
+    let home = region(replicas.leader)
+    if region(successor) == home { return successor }
+    return replicas.learners.keys.filter { region($0) == home }.min() ?? successor
+  }
+
   private func bestLeader(among voters: [NodeID]) -> NodeID? {
     leadersByPreference(voters).first { id in nodes.contains { $0.id == id && $0.state == .live } }
   }

@@ -35,6 +35,9 @@ extension VoterChoice {
 
   /// The same choice for the readers alone: they are spread by the same costs.
   private func choice(beside voters: Set<NodeID>) -> VoterChoice? {
-    rule.readers.map { VoterChoice(rule: $0.rule, nodes: nodes.filter { !voters.contains($0.id) }) }
+    guard let readers = rule.readers else { return nil }
+    var choice = self
+    (choice.rule, choice.nodes) = (readers.rule, nodes.filter { !voters.contains($0.id) })
+    return choice
   }
 }

@@ -15,6 +15,8 @@ package struct VoterChoice {
   package var nodes: [PlacementNode]
   /// Whether leadership moves just to even out how many tablets each node leads. It ends the transactions that a leader has.
   package var evensOutLeaders = true
+  /// Whether a replica moves just to even out how many replicas each node holds.
+  package var evensOutReplicas = true
 
   package init(rule: PlacementRule, nodes: [PlacementNode]) {
     self.rule = rule
@@ -25,7 +27,7 @@ package struct VoterChoice {
   package func voters(replacing replicas: TabletReplicas = .none) -> [NodeID]? {
     guard rule.replicaCount <= nodes.count else { return nil }
     var network = Network(rule: rule)
-    for node in nodes where node.mayHold(replicas) { network.add(node, cost: Self.cost(of: node, for: replicas)) }
+    for node in nodes where node.mayHold(replicas) { network.add(node, cost: cost(of: node, for: replicas)) }
     network.addBlocks()
     return network.solve()
   }
@@ -33,14 +35,15 @@ package struct VoterChoice {
   private static let loadMax = 1 << 20
 
   /// What it costs that a node has a replica. A move pays only if it evens out replica counts, so moves come to an end.
-  private static func cost(of node: PlacementNode, for replicas: TabletReplicas) -> Int {
+  private func cost(of node: PlacementNode, for replicas: TabletReplicas) -> Int {
     let isMember = replicas.isMember(node.id)
-    let others = min(node.replicaCount, loadMax) - (isMember ? 1 : 0)
+    let others = min(node.replicaCount, Self.loadMax) - (isMember ? 1 : 0)
     // A copy that has begun is not given up because counts changed a little meanwhile.
     let begun = replicas.learners[node.id] != nil ? 2 : 0
     // One that only reads is made a voter where no other node will do.
-    let reading = replicas.readers[node.id] != nil ? 4 * loadMax : 0
-    return 2 * others + (isMember ? 0 : 1) - begun + reading
+    let reading = replicas.readers[node.id] != nil ? 4 * Self.loadMax : 0
+    let copying = evensOutReplicas ? 1 : 2 * Self.loadMax
+    return 2 * others + (isMember ? 0 : copying) - begun + reading
   }
 }
 

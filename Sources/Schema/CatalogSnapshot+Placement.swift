@@ -22,6 +22,39 @@ extension CatalogSnapshot {
     tablespace(of: tablet) != nil && rule(for: tablet)?.admits(place, asReader: asReader) ?? !asReader
   }
 
+  /// The keys that follow the tablespace of a table, an index or a partition, each range with its relation. A partition has a
+  /// range in its table and one in each index; a partitioned relation has none of its own.
+  package func placedRanges(of object: TableDescriptor) -> [(relation: TableID, range: KeyRange)] {
+    guard let partition = object.partition else {
+      return object.isStored && !isPartitioned(object) ? [(object.id, object.wholeRange)] : []
+    }
+    guard partition.partitioning == nil, let table = anyTable(partition.table) else { return [] }
+    return ([table] + table.indexes.compactMap { tables[$0.relation] }).compactMap { relation in
+      (try? relation.keyRange(prefix: [.int2(partition.number)], lower: nil, upper: nil)).map { (relation.id, $0) }
+    }
+  }
+
+  /// The tablets that have keys of a range, in key order.
+  package func tablets(in range: KeyRange) -> [TabletDescriptor] {
+    map.parts(of: range).compactMap { tablets[$0.tablet] }
+  }
+
+  /// The shared tablets that a table, an index or a partition has yet to leave, since it was put into another tablespace.
+  package func sharedTablets(toBeLeftBy object: TableDescriptor) -> [TabletDescriptor] {
+    if object.tablespace == TablespaceDescriptor.clusterID { return [] }
+    return placedRanges(of: object).flatMap { tablets(in: $0.range) }.filter { $0.table == nil }
+  }
+
+  /// The tablet that one can be merged with at its end. Between two shared tablets may lie relations that have left them.
+  package func neighbour(after tablet: TabletDescriptor) -> TabletDescriptor? {
+    guard !tablet.bounds.isEmpty else { return nil }
+    let next = tablets.values.lazy.filter {
+      $0.table == tablet.table && !$0.bounds.isEmpty && !KeyRange.isLess($0.lower, tablet.upper)
+    }.min { KeyRange.isLess($0.lower, $1.lower) }
+    guard let next, tablet.table != nil else { return next }
+    return next.lower == tablet.upper && owner(of: next)?.id == owner(of: tablet)?.id ? next : nil
+  }
+
   /// Which node with the data of a tablet is the nearest to a node; of several, the one that `preferred` names.
   package func nearest(to node: NodeID, of replicas: [ReplicaDescriptor], preferred: NodeID?) -> NodeID? {
     guard let place = nodes[node]?.place else { return nil }

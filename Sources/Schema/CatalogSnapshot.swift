@@ -20,6 +20,8 @@ package final class CatalogSnapshot: Sendable {
   package let lastRetired: HybridTime
   package let drawn: DrawnIDs
   package let map: TabletMap
+  /// Whether replicas and leaders move for balance. Rules are kept, and replicas repaired, in any case.
+  package let isBalancing: Bool
   /// Voters of the tablet that has the fewest.
   package let fewestVoters: Int
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
@@ -49,8 +51,9 @@ package final class CatalogSnapshot: Sendable {
     version: UInt64, tables: [TableID: TableDescriptor], tablets: [TabletID: TabletDescriptor],
     nodes: [NodeID: NodeDescriptor], tablespaces: [TableID: TablespaceDescriptor] = [:],
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
-    drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:]
+    drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true
   ) {
+    self.isBalancing = isBalancing
     self.statistics = statistics
     self.tablespaces = tablespaces
     var tables = tables

@@ -184,9 +184,7 @@ extension CatalogSnapshot {
     if partition.partitioning != nil {
       return Set(leaves(of: relation).flatMap { tablets(of: $0) }).sorted { $0.id < $1.id }
     }
-    let own = tablets.values.filter { owner(of: $0)?.id == relation.id }.sorted { $0.id < $1.id }
-    guard own.isEmpty, let table = anyTable(partition.table) else { return own }
-    return map.tablet(of: table.wholeRange.lower).flatMap { tablets[$0] }.map { [$0] } ?? []
+    return Set(placedRanges(of: relation).flatMap { tablets(in: $0.range) }).sorted { $0.id < $1.id }
   }
 
   /// Whether a relation's keys are divided among partitions.

@@ -14,7 +14,9 @@ extension ByteWriter {
       writer.write(UInt8((replica.isJoining ? 1 : 0) | (replica.isReader ? 2 : 0)))
     }
     writeArray(tablet.founders) { $0.writeVarint($1) }
-    writeOptional(tablet.parent) { $0.writeVarint($1.rawValue) }
+    let flags = [tablet.parent != nil, tablet.hasAutomaticStart, tablet.split?.isAutomatic == true]
+    write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
+    if let parent = tablet.parent { writeVarint(parent.rawValue) }
     writeOptional(tablet.split) { writer, split in
       writer.write(split.key)
       writer.writeVarint(split.child.rawValue)
@@ -60,9 +62,12 @@ extension ByteReader {
         (replica.isJoining, replica.isReader) = (state & 1 != 0, state & 2 != 0)
         return replica
       }, founders: try readArray { reader throws(CodingError) in try reader.readVarint() })
-    tablet.parent = try readOptional { reader throws(CodingError) in TabletID(try reader.readVarint()) }
+    let flags = try readByte()
+    guard flags < 8 else { throw .malformed(what: "flags of a tablet") }
+    if flags & 1 != 0 { tablet.parent = TabletID(try readVarint()) }
+    tablet.hasAutomaticStart = flags & 2 != 0
     tablet.split = try readOptional { reader throws(CodingError) in
-      PlannedSplit(key: try reader.readBytes(), child: TabletID(try reader.readVarint()))
+      PlannedSplit(key: try reader.readBytes(), child: TabletID(try reader.readVarint()), isAutomatic: flags & 4 != 0)
     }
     return tablet
   }

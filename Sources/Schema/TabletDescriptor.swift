@@ -19,6 +19,8 @@ package struct TabletDescriptor: Sendable, Hashable {
   package var parent: TabletID?
   /// Where its leader is to cut it in two. At its end for one that is to be merged: see `successor`.
   package var split: PlannedSplit?
+  /// Whether the cluster has chosen where it begins, and may merge it with the tablet before it. A user's split stays.
+  package var hasAutomaticStart = false
 
   /// - Parameter founders: nil for a new tablet, whose replicas found it.
   package init(
@@ -47,7 +49,10 @@ package struct PlannedSplit: Sendable, Hashable {
   /// Empty until the tablet's leader has found where it is best cut.
   package var key: [UInt8]
   package var child: TabletID
-  package init(key: [UInt8], child: TabletID) {
+  /// Whether the cluster has decided on it, and no user.
+  package var isAutomatic: Bool
+  package init(key: [UInt8], child: TabletID, isAutomatic: Bool = false) {
+    self.isAutomatic = isAutomatic
     self.key = key
     self.child = child
   }

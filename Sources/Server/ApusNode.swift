@@ -60,6 +60,8 @@ package final class ApusNode: Sendable {
     core.tablets.spillBytes = configuration.transactionMebibytes << 20
     core.tablets.splitBytes = configuration.tabletSplitMebibytes << 20
     core.tablets.mergeBytes = configuration.tabletMergeMebibytes << 20
+    core.tablets.copyBytesPerSecond = configuration.copyMebibytesPerSecond << 20
+    core.processorTimes = ProcessFacts.processorTimes
     var engine = RocksDBEngine.Settings()
     engine.blockCacheBytes = configuration.blockCacheMebibytes << 20
     engine.rowCacheBytes = configuration.rowCacheMebibytes << 20
@@ -91,6 +93,7 @@ package final class ApusNode: Sendable {
     SessionServices.serve(sessions.registry, of: sql, on: node)
     let status = StatusPages(
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
+      spillSpace: limits.execution.spillSpace,
       started: runtime.clock.wallMicroseconds())
     let http = try await listening(for: "HTTP", setting: "http_port", on: core.httpAddress) {
       try await HTTPServer.start(

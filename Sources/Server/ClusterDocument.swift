@@ -183,6 +183,10 @@ extension ClusterDocument {
     for node in status.nodes where !node.live {
       alarms.append(Alarm(level: .warning, text: "node \(node.id) does not answer"))
     }
+    for table in status.tables where !table.tabletsToLeave.isEmpty {
+      let text = "\(table.qualifiedName) is not in \(table.tablespace) yet: a shared tablet has to be split first"
+      alarms.append(Alarm(level: .warning, text: text))
+    }
     for node in status.nodes where node.damaged > 0 {
       alarms.append(
         Alarm(level: .warning, text: "node \(node.id) has lost data of \(node.damaged) replicas, which are rebuilt"))

@@ -4,12 +4,6 @@ import PostgresWire
 import SQL
 import Tablet
 
-#if canImport(Glibc)
-  import Glibc
-#else
-  import Darwin
-#endif
-
 /// `/metrics` in Prometheus' text format (version 0.0.4). Per node; tablets only where asked for, and with a limit, since
 /// their number is not bounded.
 struct MetricsPage {
@@ -171,42 +165,5 @@ private struct Page {
     }
     sample("\(name)_sum", sum)
     sample("\(name)_count", Double(total))
-  }
-}
-
-/// What the operating system says of this process.
-struct ProcessFacts {
-  /// The machine's memory, or what a container has of it.
-  static var memoryBytesMax: Int {
-    let machine = Int(sysconf(Int32(_SC_PHYS_PAGES))) * Int(sysconf(Int32(_SC_PAGESIZE)))
-    guard let text = firstLine(of: "/sys/fs/cgroup/memory.max"), let container = Int(text) else { return machine }
-    return min(machine, container)
-  }
-
-  private static func firstLine(of path: String) -> String? {
-    guard let file = fopen(path, "r") else { return nil }
-    defer { fclose(file) }
-    var line = [CChar](repeating: 0, count: 256)
-    guard fgets(&line, Int32(line.count), file) != nil else { return nil }
-    let bytes = line.prefix { $0 != 0 && $0 != 10 }.map { UInt8(bitPattern: $0) }
-    return String(decoding: bytes, as: UTF8.self)
-  }
-
-  var cpuSeconds = 0.0
-  var residentBytes = 0
-
-  static func read() -> ProcessFacts {
-    var facts = ProcessFacts()
-    var usage = rusage()
-    if getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage) == 0 {
-      for time in [usage.ru_utime, usage.ru_stime] {
-        facts.cpuSeconds += Double(time.tv_sec) + Double(time.tv_usec) / 1e6
-      }
-      // The peak where the current figure is not to be had.
-      facts.residentBytes = usage.ru_maxrss * 1024
-    }
-    let fields = firstLine(of: "/proc/self/statm")?.split(separator: " ") ?? []
-    if fields.count > 1, let pages = Int(fields[1]) { facts.residentBytes = pages * Int(sysconf(Int32(_SC_PAGESIZE))) }
-    return facts
   }
 }

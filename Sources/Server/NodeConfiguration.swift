@@ -51,6 +51,8 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var tabletSplitMebibytes = TabletSettings().splitBytes >> 20
   /// Small neighbours without requests are merged if they have no more together, in MiB; 0 for none.
   package var tabletMergeMebibytes = TabletSettings().mergeBytes >> 20
+  /// What the node sends and fetches of checkpoints in a second, in MiB.
+  package var copyMebibytesPerSecond = TabletSettings().copyBytesPerSecond >> 20
   /// Clients at once.
   package var connectionsMax = 10_000
 
@@ -126,9 +128,12 @@ extension NodeConfiguration {
     },
     number(
       "tablet_merge_mib",
-      "Shared tablets that nobody uses are merged if two have no more together, in MiB; 0 for none.",
+      "Quiet neighbouring tablets are merged if two have no more together, in MiB; 0 for none.",
       0...16
     ) { $0.tabletMergeMebibytes = $1 },
+    number("copy_mib_per_second", "What the node sends and fetches of data for new replicas.", 1...65_536) {
+      $0.copyMebibytesPerSecond = $1
+    },
     number("connections_max", "SQL clients at once.", 1...1_000_000) { $0.connectionsMax = $1 },
   ]
 

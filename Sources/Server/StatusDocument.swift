@@ -21,6 +21,10 @@ package struct StatusDocument: Codable, Sendable {
     /// Replicas that lost data and wait to be rebuilt from other nodes.
     package var damaged: Int
     package var catalogVersion: UInt64
+    /// Of the time of its busiest event loop, in its last window of measurement.
+    package var busyPercent: Int
+    /// Idle time of its machine: 100 for each idle core.
+    package var idlePercent: Int
   }
 
   /// A rule for where replicas are. The cluster's own is listed only if it has one.
@@ -43,6 +47,8 @@ package struct StatusDocument: Codable, Sendable {
     package var tablespace: String
     package var tablets: Int
     package var tabletIDs: [UInt64]
+    /// Shared tablets that it has yet to be split from, since it was put into its tablespace.
+    package var tabletsToLeave: [UInt64]
     /// Nil where other tables are in the same tablet.
     package var bytes: UInt64?
   }
@@ -70,6 +76,7 @@ package struct StatusDocument: Codable, Sendable {
     package var term: UInt64
     package var commitIndex: UInt64
     package var bytes: UInt64
+    package var requestsPerSecond: Int
     /// First the one that is to lead.
     package var replicas: [Replica]
   }
@@ -87,6 +94,8 @@ package struct StatusDocument: Codable, Sendable {
   package var problem: String?
   /// How many replicas a tablet has where no rule says another number.
   package var replicationFactor: Int
+  /// Whether replicas and leaders move for balance.
+  package var balancing: Bool
   package var nodes: [Node]
   package var tablespaces: [Tablespace]
   package var tables: [Table]
@@ -97,13 +106,15 @@ package struct StatusDocument: Codable, Sendable {
     self.node = node.rawValue
     self.replicationFactor = replicationFactor
     catalogVersion = catalog.version
+    balancing = catalog.isBalancing
     nodes = cluster.nodes.map { status in
       Node(
         id: status.node.id.rawValue, cloud: status.node.cloud, region: status.node.region, zone: status.node.zone,
         sql: status.node.sqlAddress, rpc: status.node.rpcAddress, http: status.node.httpAddress, live: status.isLive,
         leaving: status.node.isLeaving,
         silentSeconds: Double(status.silentMicroseconds) / 1e6, leaders: status.leaderCount,
-        replicas: status.replicaCount, damaged: status.damagedCount, catalogVersion: status.catalogVersion)
+        replicas: status.replicaCount, damaged: status.damagedCount, catalogVersion: status.catalogVersion,
+        busyPercent: status.load.busyPercent, idlePercent: status.load.idlePercent)
     }
     tablespaces = catalog.tablespaces.values.sorted { $0.id < $1.id }.map { tablespace in
       Tablespace(name: tablespace.name, options: tablespace.options.map { .init(name: $0.name, value: $0.value) })
@@ -119,6 +130,7 @@ package struct StatusDocument: Codable, Sendable {
       return Table(
         id: table.id.rawValue, schema: table.schema, name: table.name, indexOf: table.indexedTable?.rawValue,
         tablespace: name(of: table.tablespace), tablets: tablets.count, tabletIDs: tablets.map(\.id.rawValue),
+        tabletsToLeave: Set(catalog.sharedTablets(toBeLeftBy: table).map(\.id.rawValue)).sorted(),
         bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) })
     }
     formerRows = catalog.retired.values.compactMap { retired in
@@ -135,7 +147,7 @@ package struct StatusDocument: Codable, Sendable {
           (catalog.owner(of: status.tablet) ?? catalog.tables[id]).map { "\($0.schema).\($0.name)" } ?? "?"
         },
         tablespace: name(of: catalog.tablespace(of: status.tablet)), leader: status.leader?.rawValue, term: status.term,
-        commitIndex: status.commitIndex, bytes: status.sizeBytes,
+        commitIndex: status.commitIndex, bytes: status.sizeBytes, requestsPerSecond: status.load.requestsPerSecond,
         replicas: status.tablet.replicas.map { replica in
           let lag = status.leader.map { _ in
             status.commitIndex - min(status.commitIndex, status.matchIndexes[replica.node] ?? 0)

@@ -12,6 +12,7 @@ struct StatusPages: Sendable {
   var sql: PostgresServer
   var sessions: SessionRegistry
   var standstills: Standstills
+  var spillSpace: SpillSpace?
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
@@ -33,7 +34,7 @@ struct StatusPages: Sendable {
     case "/status": return json(await statusDocument())
     case "/transactions": return await transactions()
     case "/cluster": return json(ClusterDocument(await statusDocument()))
-    case "/folder": return json(await FolderDocument.read(of: node))
+    case "/folder": return json(await FolderDocument.read(of: node, spillSpace: spillSpace))
     case "/": return HTTPResponse(status: 200, contentType: "text/html; charset=utf-8", body: ClusterPage.html)
     default: return HTTPResponse(status: 404, body: "no such page; see /\n")
     }

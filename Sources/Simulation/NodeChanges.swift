@@ -64,7 +64,8 @@ extension SimulatedCluster {
   /// - Returns: its number. It is a member once it has been let in, and `followChanges` was called.
   @discardableResult
   package func join() -> Int {
-    let node = changes.beginJoin(after: members.max() ?? 0)
+    // The number of a founder that has left is not free.
+    let node = changes.beginJoin(after: founderCount)
     let address = Self.address(of: node)
     insist { core throws(SQLError) in
       _ = try await core.gateway.change(.joinNode(NodeID(UInt32(node)), rpcAddress: "\(address)"), deadline: nil)
@@ -101,12 +102,23 @@ extension SimulatedCluster {
   /// Runs the world until all nodes that are to come or to leave have done so.
   package func awaitChanges(limitNanoseconds: UInt64 = 600_000_000_000) throws {
     let end = world.nowNanoseconds + limitNanoseconds
-    while changes.isJoining || changes.isLeaving {
-      guard world.nowNanoseconds < end else { throw failed("nodes do not come, or do not leave (L-QUIESCE)") }
+    for look in 0... {
+      if look % 20 == 0 || !changes.isLeaving { releaseLeavingNodes() }
+      guard changes.isJoining || changes.isLeaving else { return }
+      guard world.nowNanoseconds < end else {
+        throw failed("nodes do not come, or do not leave (L-QUIESCE)\(leftOnLeavingNodes)")
+      }
       world.advance(nanoseconds: 50_000_000)
       followChanges()
       if let failure = registry.firstFailure { throw failed(failure) }
     }
+  }
+
+  /// For the message of a failure.
+  private var leftOnLeavingNodes: String {
+    guard let catalog = registry.running.first.flatMap(registry.core)?.catalog.current else { return "" }
+    let left = catalog.tablets.values.filter { $0.replicas.contains { changes.isLeaving(Int($0.node.rawValue)) } }
+    return left.sorted { $0.id < $1.id }.map { "\n  \(catalog.isCurrent($0) ? "current" : "former") \($0)" }.joined()
   }
 
   private func insist<Value: Sendable>(

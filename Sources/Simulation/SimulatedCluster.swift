@@ -24,6 +24,9 @@ package final class SimulatedCluster {
   /// Whom nodes that came later were told of.
   private var introductions: [Int: [NodeID: Address]] = [:]
   let changes = NodeChanges()
+  let placement = PlacementWatch()
+  /// Simulated nodes compute in no time. A test of load says here what the processors of a node have done.
+  package var processorTimes: @Sendable (_ node: Int) -> ProcessorTimes = { _ in ProcessorTimes() }
   /// The nodes that run, for clients and for the driver.
   package let registry = NodeRegistry()
   /// Each node's stores outlive its crashes; what they lose is the engine's business.
@@ -82,6 +85,11 @@ package final class SimulatedCluster {
     configuration.tablets.flushTicks = 1
     chooseLimitsOfTransactions(&configuration)
     tuneTablets(&configuration.tablets)
+    configuration.processorTimes = { [processorTimes] in processorTimes(node) }
+    configuration.catalogObserver = { [placement, registry] catalog in
+      guard let problem = placement.problem(in: catalog) else { return }
+      registry.failed(node, "has catalog \(catalog.version), in which \(problem)")
+    }
     configuration.moves.intervalNanoseconds = 50_000_000
     // In half of the seeds the replicas of a node that is down are replaced before it is back.
     if founderCount > 3, seed % 2 == 0 { configuration.moves.nodeDeadAfterNanoseconds = 1_500_000_000 }

@@ -67,6 +67,9 @@ package struct SimulationRun {
     if settings.families == nil, settings.brokenRule == nil, chance.oneIn(2) {
       drawn.families += [.handOver, .handOver]
     }
+    if settings.families == nil, settings.brokenRule == nil, chance.oneIn(settings.nodes > 3 ? 2 : 6) {
+      drawn.families += [.merge, .ruleChange, .stepCrash]
+    }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     world.brokenRule = settings.brokenRule
@@ -75,11 +78,13 @@ package struct SimulationRun {
     cluster.tuneTablets = { tablets in
       tablets.splitPauseNanoseconds = 300_000_000
       tablets.takenBytesMax = 200
+      tablets.chunkBytes = 4 << 10
       if forgetsSoon {
         // Longer than any transaction of a workload, and far shorter than a run.
         tablets.historyMicroseconds = 10_000_000
         tablets.garbageBytesMin = 256
         tablets.dropTicks = 5
+        tablets.splitTicks = 5
       }
     }
     do {

@@ -16,6 +16,7 @@ extension ReplicaStatus {
       writer.writeVarint(match.value)
     }
     writer.writeOptional(copy) { $1.write(to: &$0) }
+    writer.write(load)
   }
 
   package init(from reader: inout ByteReader) throws(CodingError) {
@@ -33,5 +34,6 @@ extension ReplicaStatus {
       matchIndexes[node] = try reader.readVarint()
     }
     copy = try reader.readOptional { reader throws(CodingError) in try CopyProgress(from: &reader) }
+    load = try reader.readTabletLoad()
   }
 }

@@ -5,8 +5,8 @@ import Schema
 /// Counts where the requests of a tablet come from, so that its leader can be near them.
 struct RequestOrigins {
   private var counts: [NodeID: Int] = [:]
-  /// Fewer are not worth a move.
-  static let countMin = 300
+  /// Fewer are not worth a move. One client in a far region makes few more.
+  static let countMin = 100
   /// More than these are work: those of a look at the tablet now and then are not.
   private static let quietMax = 10
   /// How often in a row it was asked for no more.
@@ -14,12 +14,18 @@ struct RequestOrigins {
 
   mutating func count(_ node: NodeID) { counts[node, default: 0] += 1 }
 
-  /// Forgets what was counted.
-  /// - Returns: the nodes of the region that most requests came from, the busiest first; none where there is no such region.
-  mutating func take(in catalog: CatalogSnapshot) -> [NodeID] {
-    defer { counts = [:] }
-    let total = counts.values.reduce(0, +)
-    quietLooks = total <= Self.quietMax ? quietLooks + 1 : 0
+  var total: Int { counts.values.reduce(0, +) }
+
+  /// Begins to count anew.
+  /// - Parameter leads: a follower gets no requests, however busy its tablet is.
+  mutating func endWindow(leads: Bool) {
+    quietLooks = leads && total <= Self.quietMax ? quietLooks + 1 : 0
+    counts = [:]
+  }
+
+  /// The nodes of the region that most requests came from, the busiest first; none where there is no such region.
+  func mainRegion(in catalog: CatalogSnapshot) -> [NodeID] {
+    let total = total
     guard total >= Self.countMin else { return [] }
     let regions = Dictionary(grouping: counts.keys) { node in
       catalog.nodes[node].map { [$0.cloud, $0.region] } ?? []
@@ -34,9 +40,9 @@ extension TabletHost {
   /// well as here. Within a region there is nothing to be gained.
   func followWork() {
     let catalog = environment.catalog.current
-    guard let own = catalog.nodes[environment.node]?.place else { return }
+    guard catalog.isBalancing, let own = catalog.nodes[environment.node]?.place else { return }
     for (id, replica) in replicas.sorted(by: { $0.key < $1.key }) where id != .catalog {
-      let origins = replica.origins.take(in: catalog)
+      let origins = replica.origins.mainRegion(in: catalog)
       guard replica.leads, let main = origins.first.flatMap({ catalog.nodes[$0]?.place }),
         own.cloud != main.cloud || own.region != main.region, let tablet = catalog.tablets[id]
       else { continue }

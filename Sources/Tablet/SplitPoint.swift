@@ -46,8 +46,7 @@ package struct SplitPoint: Sendable {
     }
     // What a tablet keeps for itself, before all rows, stays with it.
     let start = [prefix, bounds.lower, [0, 0, 0, 1]].max(by: KeyRange.isLess) ?? prefix
-    let cursor = try store.cursor(.regular, lower: start, upper: bounds.upper, pointPrefix: nil)
-    return cursor.isValid ? VersionedKey.split(cursor.key)?.document : nil
+    return try store.firstDocument(in: KeyRange(lower: start, upper: bounds.upper))
   }
 
   private static let lengthMax = 32

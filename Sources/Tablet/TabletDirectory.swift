@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Logging
+import PlacementRules
 import Runtime
 import Schema
 import Transport
@@ -82,8 +83,7 @@ package struct TabletDirectory: Sendable {
     }
     transport.handle(NodeService.installCheckpoint.rawValue, on: loop) { _, bytes, _ in
       let offer = try CheckpointOffer(decoding: bytes)
-      try await self.host(of: offer.tablet).installCheckpoint(offer)
-      return []
+      return [try await self.host(of: offer.tablet).answer(offer).rawValue]
     }
     transport.handle(NodeService.rebuildReplica.rawValue, on: loop) { _, bytes, _ in
       let request = try RebuildRequest(decoding: bytes)
@@ -123,6 +123,15 @@ package struct TabletDirectory: Sendable {
         memory.transactions += own.transactions
       }
       return memory
+    }
+  }
+
+  /// That of the busiest event loop.
+  package var load: NodeLoad {
+    get async {
+      var loads: [NodeLoad] = []
+      for host in hosts { loads.append(await host.loopLoad) }
+      return loads.max { $0.busyPercent < $1.busyPercent } ?? NodeLoad()
     }
   }
 

@@ -32,6 +32,8 @@ package struct TabletEnvironment: Sendable {
   package var peers: TransactionPeers
   /// All nodes of the cluster that this one knows: any of them may lead the catalog's tablet.
   package var nodes: @Sendable () -> [NodeID]
+  /// Asked on the loop.
+  package var processorTimes: @Sendable () -> ProcessorTimes
   package let counters = TabletCounters()
 
   package init(
@@ -40,8 +42,9 @@ package struct TabletEnvironment: Sendable {
     logger: Logger,
     fatal: @escaping @Sendable (String) -> Void, post: @escaping @Sendable (NodeID, [UInt8]) -> Void,
     call: @escaping @Sendable (NodeID, NodeService, [UInt8], UInt64) async throws -> [UInt8], peers: TransactionPeers,
-    nodes: @escaping @Sendable () -> [NodeID]
+    nodes: @escaping @Sendable () -> [NodeID], processorTimes: @escaping @Sendable () -> ProcessorTimes
   ) {
+    self.processorTimes = processorTimes
     self.nodes = nodes
     self.peers = peers
     self.node = node
@@ -79,7 +82,7 @@ package struct TabletSettings: Sendable {
   package var dropTicks = 300
   /// Ticks between two looks for tablets whose preferred leader is well again.
   package var preferenceTicks = 15
-  /// Ticks over which a leader counts where its requests come from.
+  /// Ticks over which a leader counts its requests, and measures its load.
   package var workTicks = 150
   /// How long a preferred replica that did not take the lead is left alone, in nanoseconds.
   package var preferencePauseNanoseconds: UInt64 = 60_000_000_000
@@ -105,6 +108,10 @@ package struct TabletSettings: Sendable {
   package var logTailsBytesMax = 64 << 20
   /// Of one tablet, while a new replica copies the store.
   package var copiedTailBytes = 128 << 20
+  /// Bytes of checkpoints that the node sends and fetches in a second, together,
+  package var copyBytesPerSecond = 64 << 20
+  /// in pieces of this size.
+  package var chunkBytes = 1 << 20
   /// Writes that may wait at a leader, for locks or for consensus; above it, requests are told to come again.
   package var operationsMax = 20_000
   /// How long a leader tries to hand over what a full disk keeps it from writing before it refuses writes, in nanoseconds.
@@ -162,20 +169,20 @@ package struct TabletSettings: Sendable {
   package var decisionNanoseconds: UInt64 = 3_000_000_000
   /// A tablet with so many bytes on the disk is cut in two; 0 for none.
   package var splitBytes = 512 << 20
-  /// Ticks between two looks for such tablets.
+  /// Ticks between two looks for such tablets, and for stores that still have rows of other tablets.
   package var splitTicks = 50
   /// A tablet that is to be cut is flushed before if so much of it is in memory.
   package var splitMemtableBytesMax = 1 << 20
   /// How long a tablet that was too busy to be cut is left alone, in nanoseconds.
   package var splitPauseNanoseconds: UInt64 = 5_000_000_000
-  /// Neighbours that relations share are merged by themselves if they have no more than this together, in bytes; 0 for none.
-  package var mergeBytes = 0
+  /// Neighbours are merged by themselves if they have no more than this together, in bytes; 0 for none.
+  package var mergeBytes = 4 << 20
   /// And if its leader has had few requests for so many times `workTicks`.
   package var mergeQuietLooks: UInt64 = 20
   /// A tablet is taken over by another one if it has no more than this, in bytes: its rows go through that one's log,
   package var mergedBytesMax = 16 << 20
   /// so many bytes at a time.
-  package var takenBytesMax = 256 << 10
+  package var takenBytesMax = 512 << 10
   /// A command takes writes up to about this many bytes; the rest goes into the next entry.
   package var commandBytesMax = 1 << 20
 
@@ -188,6 +195,9 @@ package struct TabletSettings: Sendable {
 }
 
 extension TabletSettings {
+  /// The length of a window in which load is measured.
+  package var windowNanoseconds: UInt64 { UInt64(workTicks) * tickNanoseconds }
+
   /// The earliest time that may be read of a tablet whose last write was at `time`.
   func historyCutoff(asOf time: HybridTime) -> HybridTime {
     time.microseconds > historyMicroseconds

@@ -5,124 +5,18 @@ import Raft
 import Runtime
 import Schema
 import Storage
+import Transport
 import WriteAheadLog
 
-/// One checkpoint on its way to one follower.
-struct CheckpointKey: Hashable {
-  var tablet: TabletID
-  var follower: ReplicaID
-}
-
-struct OutgoingCheckpoint {
-  var directory: String
-}
-
-/// One checkpoint on its way to this node.
-struct CheckpointFetch {
-  var copiedBytes = 0
-  var totalBytes: Int
-  /// In monotonic nanoseconds.
-  var began: UInt64
-
-  func progress(now: UInt64) -> CopyProgress {
-    CopyProgress(
-      copiedBytes: UInt64(copiedBytes), totalBytes: UInt64(totalBytes), elapsedMicroseconds: (now &- began) / 1000)
-  }
-}
-
-/// Tells a follower which checkpoint to fetch, from whom.
-///
-/// Format: tablet · sender's node (4) · receiver's replica (8) · name · count of files · for each: name · byte count ·
-/// terms of a rebuild behind a presence byte.
-package struct CheckpointOffer: Sendable {
-  package var tablet: TabletID
-  package var source: NodeID
-  package var replica: ReplicaID
-  package var name: String
-  package var files: [StoreFile]
-  /// For a damaged replica that asked for it.
-  var rebuild: RebuildTerms?
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeFixed(source.rawValue)
-    writer.writeFixed(replica.raw)
-    writer.write(name)
-    writer.writeArray(files) { writer, file in
-      writer.write(file.name)
-      writer.writeCount(file.byteCount)
-    }
-    writer.writeOptional(rebuild) { $1.write(to: &$0) }
-    return writer.bytes
-  }
-
-  init(
-    tablet: TabletID, source: NodeID, replica: ReplicaID, name: String, files: [StoreFile], rebuild: RebuildTerms?
-  ) {
-    self.tablet = tablet
-    self.source = source
-    self.replica = replica
-    self.name = name
-    self.files = files
-    self.rebuild = rebuild
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    source = NodeID(try reader.readFixed())
-    replica = ReplicaID(try reader.readFixed())
-    name = try reader.readString()
-    files = try reader.readArray(minimumSize: 2) { reader throws(CodingError) in
-      let name = try reader.readString()
-      // A name becomes part of a path: nothing that leaves the directory.
-      guard !name.isEmpty, !name.hasPrefix("."), !name.contains("/") else { throw .malformed(what: "file name") }
-      return StoreFile(name: name, byteCount: Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 50)))
-    }
-    rebuild = try reader.readOptional { reader throws(CodingError) in try RebuildTerms(from: &reader) }
-  }
-}
-
-/// A request for a piece of a checkpoint's file. The transport guards it with a checksum.
-package struct CheckpointChunkRequest: Sendable {
-  package var tablet: TabletID
-  package var replica: ReplicaID
-  package var file: String
-  package var offset: UInt64
-
-  package func encoded() -> [UInt8] {
-    var writer = ByteWriter()
-    writer.writeVarint(tablet.rawValue)
-    writer.writeFixed(replica.raw)
-    writer.write(file)
-    writer.writeVarint(offset)
-    return writer.bytes
-  }
-
-  init(tablet: TabletID, replica: ReplicaID, file: String, offset: UInt64) {
-    self.tablet = tablet
-    self.replica = replica
-    self.file = file
-    self.offset = offset
-  }
-
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
-    var reader = ByteReader(bytes)
-    tablet = TabletID(try reader.readVarint())
-    replica = ReplicaID(try reader.readFixed())
-    file = try reader.readString()
-    offset = try reader.readVarint()
-  }
-}
-
-/// Something went wrong while a checkpoint travelled. The leader tries again.
-package struct CheckpointError: Error, CustomStringConvertible {
-  package var description: String
-}
-
 extension TabletHost {
-  static var chunkByteCount: Int { 1 << 20 }
+  /// Waits until a piece of a checkpoint has its turn: copies leave disk and network to the clients, too.
+  private func pace(_ byteCount: Int) async {
+    let now = environment.runtime.clock.monotonicNanoseconds()
+    let turn = max(now, nextChunkTime)
+    let rate = max(1, environment.settings.copyBytesPerSecond / environment.runtime.loops.count)
+    nextChunkTime = turn + UInt64(byteCount) * 1_000_000_000 / UInt64(rate)
+    if turn > now { await loop.sleep(nanoseconds: turn - now) }
+  }
 
   // MARK: At the leader
 
@@ -130,12 +24,23 @@ extension TabletHost {
   func sendCheckpoint(of tablet: TabletID, to follower: ReplicaID, rebuild: RebuildTerms? = nil) {
     let key = CheckpointKey(tablet: tablet, follower: follower)
     guard checkpoints[key] == nil, replicas[tablet] != nil else { return }
-    let name = "checkpoint-\(follower.raw)"
-    checkpoints[key] = OutgoingCheckpoint(directory: "\(directory(of: tablet))/\(name)")
-    loop.spawn { await self.streamCheckpoint(key, node: follower.node, name: name, rebuild: rebuild) }
+    checkpoints[key] = OutgoingCheckpoint(
+      id: environment.runtime.random.next(),
+      directory: "\(directory(of: tablet))/\(Self.checkpointPrefix)\(follower.raw)")
+    loop.spawn { await self.streamCheckpoint(key, node: follower.node, rebuild: rebuild) }
   }
 
-  private func streamCheckpoint(_ key: CheckpointKey, node: NodeID, name: String, rebuild: RebuildTerms?) async {
+  private static var checkpointPrefix: String { "checkpoint-" }
+
+  /// Removes the checkpoints that a replica was sending when its node ended.
+  func removeCheckpoints(in directory: String) async throws {
+    let engine = environment.engine
+    for name in try environment.runtime.files.list(directory) where name.hasPrefix(Self.checkpointPrefix) {
+      try await work(on: flusher) { try engine.destroyStore(at: "\(directory)/\(name)") }
+    }
+  }
+
+  private func streamCheckpoint(_ key: CheckpointKey, node: NodeID, rebuild: RebuildTerms?) async {
     var sent = false
     do {
       guard let replica = replicas[key.tablet], let store = replica.store, let outgoing = checkpoints[key] else {
@@ -145,18 +50,27 @@ extension TabletHost {
       replica.checkpoints[key.follower] = mark.position.index
       let engine = environment.engine
       let directory = outgoing.directory
-      let files = try await work(on: flusher) {
+      let bounds = replica.boundsToTrimTo
+      try await work(on: flusher) {
         try engine.destroyStore(at: directory)
         try store.checkpoint(to: directory)
-        return try engine.files(at: directory)
       }
+      if let bounds {
+        replica.probe("a checkpoint leaves out the rows of other tablets")
+        try await work(on: environment.compactor.worker) {
+          let copy = try engine.openStore(at: directory, options: StoreOptions())
+          defer { copy.close() }
+          try copy.trim(to: bounds)
+        }
+      }
+      let files = try await work(on: flusher) { try engine.files(at: directory) }
       environment.logger.info(
         "sending a checkpoint",
         metadata: ["tablet": "\(key.tablet)", "to": "\(node)", "bytes": "\(files.reduce(0) { $0 + $1.byteCount })"])
       let offer = CheckpointOffer(
-        tablet: key.tablet, source: environment.node, replica: key.follower, name: name, files: files,
+        tablet: key.tablet, source: environment.node, replica: key.follower, id: outgoing.id, files: files,
         rebuild: rebuild)
-      _ = try await environment.call(node, .installCheckpoint, offer.encoded(), Self.checkpointTimeout)
+      try await deliver(offer, key, from: replica)
       sent = true
     } catch {
       environment.logger.warning(
@@ -172,26 +86,59 @@ extension TabletHost {
     turns.mark(replica)
   }
 
+  /// Offers a checkpoint until the follower has it. One that it has begun to fetch outlives a broken connection.
+  private func deliver(_ offer: CheckpointOffer, _ key: CheckpointKey, from replica: TabletReplica) async throws {
+    while true {
+      do {
+        let answer = try await environment.call(
+          key.follower.node, .installCheckpoint, offer.encoded(), Self.checkpointTimeout)
+        if answer == [CheckpointAnswer.installed.rawValue] { return }
+      } catch let error as TransportError where error.isOfConnection && checkpoints[key]?.lastRead != nil {
+        replica.probe("the copy of a checkpoint is interrupted")
+      }
+      await loop.sleep(nanoseconds: environment.settings.tickNanoseconds)
+      guard let lastRead = checkpoints[key]?.lastRead, replica.now < lastRead + Self.resumePatience, replica.leads,
+        !replica.isRemoved, replica.raft.configuration.contains(key.follower)
+      else { throw CheckpointError(description: "the copy was interrupted, and is not resumed") }
+    }
+  }
+
+  private static var resumePatience: UInt64 { 60_000_000_000 }
   private static var checkpointTimeout: UInt64 { 600_000_000_000 }
 
   /// A follower asks for a piece of the checkpoint that it was offered.
   package func readCheckpoint(_ request: CheckpointChunkRequest) async throws -> [UInt8] {
     let key = CheckpointKey(tablet: request.tablet, follower: request.replica)
-    guard let outgoing = checkpoints[key] else { throw CheckpointError(description: "no such checkpoint here") }
+    guard let outgoing = checkpoints[key], outgoing.id == request.checkpoint else {
+      throw CheckpointError(description: "no such checkpoint here")
+    }
     guard !request.file.contains("/"), !request.file.hasPrefix("."), request.offset <= UInt64(Int.max) else {
       throw CheckpointError(description: "not a file of a checkpoint")
     }
-    let engine = environment.engine
-    return try await work(on: flusher) {
-      try engine.readFile(
-        request.file, at: outgoing.directory, offset: Int(request.offset), count: Self.chunkByteCount)
+    checkpoints[key]?.lastRead = environment.runtime.clock.monotonicNanoseconds()
+    let (engine, count) = (environment.engine, environment.settings.chunkBytes)
+    let chunk = try await work(on: flusher) {
+      try engine.readFile(request.file, at: outgoing.directory, offset: Int(request.offset), count: count)
     }
+    await pace(chunk.count)
+    return chunk
   }
 
   // MARK: At the follower
 
+  func answer(_ offer: CheckpointOffer) async throws -> CheckpointAnswer {
+    // The earlier attempt has yet to notice that its connection broke.
+    if let fetch = fetches[offer.tablet], fetch.id == offer.id, !fetch.isInterrupted { return .interrupted }
+    do {
+      try await installCheckpoint(offer)
+      return .installed
+    } catch let error as TransportError where error.isOfConnection {
+      return .interrupted
+    }
+  }
+
   /// Fetches an offered checkpoint and puts it in the place of this replica's store.
-  package func installCheckpoint(_ offer: CheckpointOffer) async throws {
+  private func installCheckpoint(_ offer: CheckpointOffer) async throws {
     if rebuilds[offer.tablet] != nil { return try await rebuild(from: offer) }
     guard let replica = replicas[offer.tablet], replica.replica == offer.replica, replica.store != nil else {
       throw CheckpointError(description: "no such replica here")
@@ -201,7 +148,7 @@ extension TabletHost {
     defer { replica.isCopying = false }
     let name = Self.storeName(after: replica.storeName)
     // A leader has all that is committed in its log.
-    let (store, meta) = try await receive(offer, as: name) { replica.raft.role != .leader }
+    let (store, meta) = try await receive(offer, as: name) { replica.raft.role != .leader && !replica.isRemoved }
     replica.isInstalling = true
     defer {
       // What was committed meanwhile was left for now, also where the checkpoint was of no use: no later entry may come by.
@@ -282,6 +229,30 @@ extension TabletHost {
 
   static func storeNumber(_ name: String) -> Int { Int(name.dropFirst("store-".count)) ?? 1 }
 
+  /// Fetches what is not here yet of a checkpoint's files, in their order.
+  private func fetchFiles(of offer: CheckpointOffer, to path: String, while isWanted: () -> Bool) async throws {
+    let engine = environment.engine
+    var present = fetches[offer.tablet]?.copiedBytes ?? 0
+    for file in offer.files {
+      var offset = min(present, file.byteCount)
+      present -= offset
+      if offset > 0, offset == file.byteCount { continue }
+      repeat {
+        let request = CheckpointChunkRequest(
+          tablet: offer.tablet, replica: offer.replica, checkpoint: offer.id, file: file.name, offset: UInt64(offset))
+        let chunk = try await environment.call(offer.source, .readCheckpoint, request.encoded(), 30_000_000_000)
+        guard !chunk.isEmpty || file.byteCount == 0, offset + chunk.count <= file.byteCount else {
+          throw CheckpointError(description: "\(file.name) is not as long as announced")
+        }
+        await pace(chunk.count)
+        guard isWanted() else { throw CheckpointError(description: "the checkpoint is not wanted any more") }
+        try await work(on: flusher) { try engine.appendFile(file.name, at: path, bytes: chunk) }
+        offset += chunk.count
+        if fetches[offer.tablet]?.id == offer.id { fetches[offer.tablet]?.copiedBytes += chunk.count }
+      } while offset < file.byteCount
+    }
+  }
+
   /// Pulls the files of a checkpoint and opens them as a store beside whatever is there.
   /// - Parameter isWanted: asked between two pieces; it throws once this is false.
   func receive(
@@ -289,25 +260,25 @@ extension TabletHost {
   ) async throws -> (store: any Store, meta: TabletMeta) {
     let engine = environment.engine
     let path = "\(directory(of: offer.tablet))/\(name)"
-    fetches[offer.tablet] = CheckpointFetch(
-      totalBytes: offer.files.reduce(0) { $0 + $1.byteCount },
-      began: environment.runtime.clock.monotonicNanoseconds())
-    defer { fetches[offer.tablet] = nil }
-    try await work(on: flusher) { try engine.destroyStore(at: path) }
-    for file in offer.files {
-      var offset = 0
-      repeat {
-        let request = CheckpointChunkRequest(
-          tablet: offer.tablet, replica: offer.replica, file: file.name, offset: UInt64(offset))
-        let chunk = try await environment.call(offer.source, .readCheckpoint, request.encoded(), 30_000_000_000)
-        guard !chunk.isEmpty || file.byteCount == 0, offset + chunk.count <= file.byteCount else {
-          throw CheckpointError(description: "\(file.name) is not as long as announced")
-        }
-        guard isWanted() else { throw CheckpointError(description: "the checkpoint is not wanted any more") }
-        try await work(on: flusher) { try engine.appendFile(file.name, at: path, bytes: chunk) }
-        offset += chunk.count
-        fetches[offer.tablet]?.copiedBytes += chunk.count
-      } while offset < file.byteCount
+    defer {
+      if fetches[offer.tablet]?.id == offer.id, fetches[offer.tablet]?.isInterrupted == false {
+        fetches[offer.tablet] = nil
+      }
+    }
+    if fetches[offer.tablet]?.id == offer.id {
+      environment.runtime.faults.probe("the copy of a checkpoint is resumed")
+      fetches[offer.tablet]?.isInterrupted = false
+    } else {
+      fetches[offer.tablet] = CheckpointFetch(
+        id: offer.id, totalBytes: offer.files.reduce(0) { $0 + $1.byteCount },
+        began: environment.runtime.clock.monotonicNanoseconds())
+      try await work(on: flusher) { try engine.destroyStore(at: path) }
+    }
+    do {
+      try await fetchFiles(of: offer, to: path) { fetches[offer.tablet]?.id == offer.id && isWanted() }
+    } catch let error as TransportError where error.isOfConnection && fetches[offer.tablet]?.id == offer.id {
+      fetches[offer.tablet]?.isInterrupted = true
+      throw error
     }
     let store = try await work(on: flusher) {
       try engine.finishReceiving(at: path)
@@ -323,6 +294,16 @@ extension TabletHost {
     } catch {
       store.close()
       throw error
+    }
+  }
+}
+
+extension TransportError {
+  /// Whether the request or its answer was lost on the way, so that the same request may succeed later.
+  fileprivate var isOfConnection: Bool {
+    switch self {
+    case .unreachable, .timedOut, .disconnected, .overloaded, .cancelled: true
+    case .refused, .remote: false
     }
   }
 }

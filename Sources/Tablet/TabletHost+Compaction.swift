@@ -70,24 +70,13 @@ extension TabletHost {
 
   /// Has stores let go of what another tablet has since one was cut in two.
   func trimStores() {
-    let catalog = environment.catalog.current
     if isDiskFull { return }
     for id in replicas.keys.sorted() where id != .catalog {
-      guard let replica = replicas[id], replica.descriptor.parent != nil || !replica.cuts.isEmpty,
-        !replica.isInstalling, replica.dueFork == nil, let store = replica.store, let tablet = catalog.tablets[id],
-        // A replica that is behind has yet to make one of the new tablet from these rows.
-        tablet.split == nil, !tablet.isMerged, !catalog.tablets.values.contains(where: { replica.hasYetToMake($0) })
+      guard let replica = replicas[id], !replica.isInstalling, replica.dueFork == nil,
+        // After a crash the replica would make the new tablet again, out of this store.
+        replica.durableCutCount == replica.cuts.count, let bounds = replica.boundsToTrimTo
       else { continue }
-      // What lies before all rows is the tablet's own.
-      let sides = [KeyRange(lower: [0, 0, 0, 1], upper: tablet.lower), KeyRange(lower: tablet.upper, upper: [0xff])]
-      let others = sides.filter {
-        !$0.isEmpty && store.approximateSize(lower: $0.lower, upper: $0.upper) >= environment.settings.garbageBytesMin
-      }
-      if others.isEmpty { continue }
-      let isBegun = compact(replica) { store in
-        store.setBounds(lower: tablet.lower, upper: tablet.upper)
-        for range in others { try store.compact(lower: range.lower, upper: range.upper) }
-      }
+      let isBegun = compact(replica) { try $0.trim(to: bounds) }
       if isBegun {
         replica.trimCount += 1
         return
@@ -129,6 +118,8 @@ extension TabletHost {
         counters.completed += 1
         counters.freedBytes += max(0, size.before - size.after)
       }
+      // Several splits in a row leave several stores to trim.
+      if !isStopped, replica.boundsToTrimTo == nil { trimStores() }
       if size.before == size.after { return }
       environment.logger.info(
         "compacted a store",

@@ -95,6 +95,7 @@ extension TabletHost {
     let name = try currentStoreName(in: directory)
     let store = try await openStore(at: directory, name: name)
     do {
+      try await removeCheckpoints(in: directory)
       let meta = try store.get(.regular, TabletMeta.key).map { try TabletMeta(decoding: $0) }
       let (restored, goesOn) = try restoredState(
         of: descriptor, own: own, learners: learners, recovered: recovered, meta: meta)
@@ -121,6 +122,7 @@ extension TabletHost {
 
   /// Takes a tablet away from this node, with its data.
   package func remove(_ tablet: TabletID) async {
+    fetches[tablet] = nil
     if rebuilds[tablet] != nil { return await removeDamaged(tablet) }
     guard let replica = replicas.removeValue(forKey: tablet) else { return }
     replica.close()

@@ -22,7 +22,9 @@ extension TabletHost {
       change = .vote(voters + [replica.replica.raw])
     }
     switch replica.raft.proposeConfiguration(replica.configurationChange(for: change), effects: &replica.effects) {
-    case .accepted: return .done(replica.membership)
+    case .accepted:
+      replica.probe("a change of members is proposed")
+      return .done(replica.membership)
     case .notLeader(let hint): return .notLeader(hint: hint?.node)
     case .notReady, .transferring: return .notReady
     case .invalid:

@@ -22,14 +22,18 @@ extension TabletHost {
 
   // MARK: What is small and quiet
 
-  /// Has the catalog plan the merge of a tablet that is led here and the next one, if both have become small and quiet. Tables that
-  /// have tablets of their own keep them: a user has asked for these.
+  /// Has the catalog plan the merge of a tablet that is led here and the next one, if both have become small and quiet. A split
+  /// that a user has asked for stays.
   func seekMerge() {
     guard environment.settings.mergeBytes > 0, !isSeekingMerge, !isDiskFull else { return }
     let catalog = environment.catalog.current
-    let shared = catalog.tablets.values.filter { $0.table == nil && $0.split == nil && !$0.bounds.isEmpty }
-    let pairs = shared.filter { replicas[$0.id]?.leads ?? false }.sorted { $0.id < $1.id }.compactMap { tablet in
-      shared.first { $0.lower == tablet.upper }.map { (tablet.id, $0.id) }
+    let quiet = replicas.values.filter { $0.origins.quietLooks >= environment.settings.mergeQuietLooks }
+    let automatic = Set(catalog.tablets.values.filter(\.hasAutomaticStart).map(\.table))
+    let pairs = quiet.map(\.id).sorted().compactMap { id -> (TabletID, TabletID)? in
+      guard let tablet = catalog.tablets[id], automatic.contains(tablet.table), tablet.split == nil,
+        let next = catalog.neighbour(after: tablet), next.hasAutomaticStart, next.split == nil
+      else { return nil }
+      return (id, next.id)
     }
     if pairs.isEmpty { return }
     isSeekingMerge = true
@@ -48,6 +52,8 @@ extension TabletHost {
         let services = environment.peers.services, case .use(let other)? = await services.ask(right, .use),
         policy.merges(use, other)
       else { continue }
+      // A merge that is given up has held up requests: the next attempt waits for another quiet time.
+      replicas[left]?.origins = RequestOrigins()
       // One at a time.
       if await services.change(.mergeTablets(.plan(left, right))) { return }
     }

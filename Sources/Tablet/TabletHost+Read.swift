@@ -17,6 +17,7 @@ extension TabletHost {
     guard let known = catalog.readableRelation(request.read.table, version: request.read.schemaVersion) else {
       return replica.mismatch(request.read.table)
     }
+    sample(request)
     guard let held = replica.held(known.relation) else { return replica.answerToUnheld(known.relation) }
     let time: HybridTime
     switch await readTime({
@@ -107,6 +108,7 @@ extension TabletHost {
     replica.origins.count(origin ?? environment.node)
     var answer = ReadAnswer(rows: batch.rows, resume: nil, time: time)
     answer.columns = batch.columns
+    sample(request)
     return answer
   }
 

@@ -29,13 +29,15 @@ extension TabletHost {
 
   func begin(_ cut: TabletCut, of replica: TabletReplica) {
     let settings = environment.settings
-    guard replica.leader?.splitting == nil, replica.now >= replica.splitTried + settings.splitPauseNanoseconds,
-      replica.refusal(Void.self) == nil, replica.mayBeCut, replica.leader?.hasLongTransaction == false
+    guard let leader = replica.leader else { return }
+    if leader.wantedCut?.child != cut.child { leader.wantedCut = (cut.child, replica.now) }
+    guard leader.splitting == nil, replica.now >= replica.splitTried + settings.splitPauseNanoseconds,
+      replica.refusal(Void.self) == nil, replica.mayBeCut, !leader.hasLongTransaction
     else { return }
     // Nobody is served while the replicas write what is in their memory.
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax { return flush(replica) }
-    replica.leader?.splitting = Splitting(cut: cut, end: replica.now + settings.handOverNanoseconds)
-    replica.leader?.proposePostponed()
+    leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)
+    leader.proposePostponed()
     let id = replica.id
     loop.spawn { await self.awaitQuiet(in: id) }
   }
@@ -228,6 +230,6 @@ extension TabletHost {
       return
     }
     environment.logger.notice("a tablet is to be cut in two", metadata: ["tablet": "\(id)"])
-    if await services.change(.splitTablet(id, .plan(key: key))) { tendSplits() }
+    if await services.change(.splitTablet(id, .plan(key: key, isAutomatic: tablet.split == nil))) { tendSplits() }
   }
 }

@@ -1,6 +1,7 @@
 import Keys
 import Logging
 import MVCC
+import PlacementRules
 import Raft
 import Runtime
 import Schema
@@ -54,6 +55,8 @@ package actor TabletHost {
   var checkpoints: [CheckpointKey: OutgoingCheckpoint] = [:]
   /// Checkpoints that are being fetched.
   var fetches: [TabletID: CheckpointFetch] = [:]
+  /// When the next piece of a checkpoint may travel, in monotonic nanoseconds.
+  var nextChunkTime: UInt64 = 0
   /// Damaged replicas: none of them is in `replicas`, so they hear no message and answer none.
   var rebuilds: [TabletID: Rebuild] = [:]
   /// New tablets that the catalog is being told of.
@@ -62,6 +65,7 @@ package actor TabletHost {
   /// Tablets that are taking over others.
   var takingOver: Set<TabletID> = []
   var isSeekingMerge = false
+  var load = HostLoad()
 
   package init(environment: TabletEnvironment, name: String) {
     self.environment = environment
@@ -82,6 +86,7 @@ package actor TabletHost {
 
   /// Starts the ticks. Call once.
   package func start() {
+    measureLoop()
     scheduleTick()
   }
 
@@ -120,15 +125,19 @@ package actor TabletHost {
     if ticksToDrop <= 0 {
       ticksToDrop = environment.settings.dropTicks
       dropRelations()
-      trimStores()
     }
     preferLeaders()
     if ticks % UInt64(environment.settings.workTicks) == 0 {
+      measureLoad()
       followWork()
+      for replica in replicas.values { replica.origins.endWindow(leads: replica.leads) }
       seekMerge()
     }
     tendSplits()
-    if ticks % UInt64(environment.settings.splitTicks) == 0 { seekSplits() }
+    if ticks % UInt64(environment.settings.splitTicks) == 0 {
+      trimStores()
+      seekSplits()
+    }
   }
 
   /// Leaders that moved away in a failure go back, a few at a time.
@@ -205,6 +214,7 @@ package actor TabletHost {
     if case .entries(let changes) = request.payload { return await mutate(changes, of: request, from: origin) }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     replica.origins.count(origin ?? environment.node)
+    sample(request)
     guard let selection = request.searchedSelection, replica.leader?.hasMet(request) != true else {
       return await writeAnswer { replica.begin(request, found: nil, token: $0) }
     }
@@ -302,7 +312,8 @@ package actor TabletHost {
         term: replica.raft.term.raw, commitIndex: replica.raft.commitIndex.raw,
         appliedIndex: replica.raft.appliedIndex.raw, matchIndexes: replica.raft.role == .leader ? matches : [:],
         sizeBytes: UInt64((replica.store?.approximateSize ?? 0) + (replica.store?.memtableBytes ?? 0)),
-        copy: fetches[replica.id]?.progress(now: environment.runtime.clock.monotonicNanoseconds()))
+        copy: fetches[replica.id]?.progress(now: environment.runtime.clock.monotonicNanoseconds()),
+        load: load.tablets[replica.id] ?? TabletLoad())
     }
   }
 
@@ -353,4 +364,5 @@ package struct ReplicaStatus: Sendable {
   package var sizeBytes: UInt64
   /// While it fetches a checkpoint.
   package var copy: CopyProgress?
+  package var load: TabletLoad
 }

@@ -55,7 +55,7 @@ extension TabletReplica {
     guard index > base else { return base }
     let progress = raft.progress()
     // A new replica needs all that comes while it copies: else it would need another copy then, and another.
-    let isCopied = progress.contains { $0.isLearner && $0.isActive }
+    let isCopied = progress.contains { $0.isLearner && $0.isActive || $0.state == .snapshot }
     let bytesMax = isCopied ? environment.settings.copiedTailBytes : bytesMax
     var bytes = 0
     var start = index

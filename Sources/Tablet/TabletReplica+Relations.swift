@@ -55,7 +55,7 @@ extension TabletReplica {
   /// go with it, as if the transaction had come first; whoever empties it waits for that, and then raises a fence.
   func keepsRows(of transaction: OpenTransaction) -> Bool {
     let catalog = environment.catalog.current
-    return descriptor.table != nil
+    return (catalog.tablets[id] ?? descriptor).table != nil
       || transaction.written.allSatisfy { storage, written in catalog.keeps(storage, of: written.relation) }
   }
 }

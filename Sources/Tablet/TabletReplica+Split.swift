@@ -52,14 +52,7 @@ extension TabletReplica {
   func hasGivenAway(oneOf mutations: [TableMutation]) -> Bool {
     if cuts.isEmpty { return false }
     let catalog = environment.catalog.current
-    return mutations.contains { mutation in
-      switch mutation.mutation {
-      case .insert(let rows, _):
-        let relation = catalog.table(mutation.table, version: mutation.schemaVersion)
-        return hasGivenAway(.points(rows.compactMap { try? relation?.documentKey(for: $0) }))
-      case .update(let selection, _, _), .delete(let selection, _): return hasGivenAway(selection)
-      }
-    }
+    return mutations.contains { hasGivenAway($0.keys(in: catalog)) }
   }
 
   /// Whether a tablet was cut out of this one by an entry of the log that is not applied here.

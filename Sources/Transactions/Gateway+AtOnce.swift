@@ -47,8 +47,9 @@ extension GatewayTransaction {
     let (mayRead, snapshot) = state.withLock { state in
       (state.phase == .active && (state.snapshot != nil || options.isolation == .readCommitted), state.snapshot)
     }
-    guard mayRead,
-      let answer = gateway.readAtOnce(read, in: tablet, at: snapshot, for: reference(in: tablet))
+    let reference = reference(in: tablet)
+    guard mayRead, reference != nil || reshapedParticipants.isEmpty,
+      let answer = gateway.readAtOnce(read, in: tablet, at: snapshot, for: reference)
     else { return nil }
     hasRead(at: answer.time)
     return answer.rows

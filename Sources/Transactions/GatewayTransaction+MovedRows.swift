@@ -8,6 +8,36 @@ import Values
 extension GatewayTransaction {
   typealias Part = (tablet: TabletDescriptor, payload: MutateRequest.Payload)
 
+  /// Participants that were split or merged since the transaction has come to them.
+  var reshapedParticipants: [Participant] {
+    let catalog = gateway.catalog
+    return state.withLock { state in
+      state.participants.values.filter { participant in
+        let tablet = participant.tablet
+        return participant.epoch != nil && catalog.tablets[tablet.id]?.upper != tablet.upper && tablet.id != .catalog
+          && catalog.isCurrent(tablet)
+      }
+    }
+  }
+
+  /// A tablet that has lost the transaction with a leader can be split or merged. The new tablet knows of no loss, and would serve
+  /// the transaction rows without its own writes. So the old one is asked first.
+  /// - Throws: 40001 where it does not have the transaction any more.
+  func confirmReshapedParticipants() async throws(SQLError) {
+    let reshaped = reshapedParticipants
+    if reshaped.isEmpty { return }
+    let catalog = gateway.catalog
+    // Takes back no statement.
+    guard await takeBack(.max, through: 0, reshaped.sorted { $0.tablet.id < $1.tablet.id }) else {
+      throw .transactionLost
+    }
+    state.withLock { state in
+      for tablet in reshaped.compactMap({ catalog.tablets[$0.tablet.id] }) {
+        state.participants[tablet.id]?.tablet = tablet
+      }
+    }
+  }
+
   /// What comes of a part of a statement that a tablet has refused as a whole since others have some of its rows by now.
   /// - Returns: `moved` where the statement has to be planned anew.
   func answer(

@@ -148,6 +148,7 @@ extension GatewayTransaction {
     }
     context.isWhole = isWhole
     do throws(SQLError) {
+      if context.epoch == nil { try await confirmReshapedParticipants() }
       let answer = try await router.mutate(tablet, payload, transaction: context, deadline: deadline) {
         state.withLock { $0.wait }.map { router.now < $0.reported + 2_000_000_000 } ?? false
       }

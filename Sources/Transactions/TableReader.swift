@@ -102,6 +102,9 @@ actor TableReader: RowBatches {
   /// The next batch of each open share.
   private func nextBatches() async throws(SQLError) -> [Row] {
     try await begin()
+    if let transaction, shares.contains(where: { transaction.reference(in: $0.tablet.id) == nil }) {
+      try await transaction.confirmReshapedParticipants()
+    }
     let (open, answers) = await nextAnswers()
     var rows: [Row] = []
     var moved: [Int] = []

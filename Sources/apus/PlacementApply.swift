@@ -30,22 +30,10 @@ extension PlacementCommand {
 
     private func change(_ plan: PlacementPlan, _ status: StatusDocument) throws {
       let statements = plan.changes.flatMap(\.statements)
-      if statements.isEmpty { return }
-      guard let node = status.nodes.first(where: { $0.id == status.node }) ?? status.nodes.first(where: \.live),
-        let colon = node.sql.lastIndex(of: ":"), let port = Int(node.sql[node.sql.index(after: colon)...])
-      else { throw CleanExit.failure("error: no node serves SQL\nhint: apus status shows the nodes") }
       for (position, statement) in statements.enumerated() {
         say(statement)
-        do throws(PostgresError) {
-          try PostgresConnection(.init(host: String(node.sql[..<colon]), port: port)).execute(statement)
-        } catch {
-          let left = statements.count - position
-          throw CleanExit.failure(
-            """
-            \(error.report)
-            hint: \(left) of \(statements.count) statements are left; mend the cause and run the command again
-            """)
-        }
+        let left = "\(statements.count - position) of \(statements.count) statements are left"
+        try status.execute(statement, hint: "\(left); mend the cause and run the command again")
       }
     }
 
@@ -59,16 +47,19 @@ extension PlacementCommand {
           throw CleanExit.failure("error: another client changed the placement meanwhile\nhint: run the command again")
         }
         let count = plan.moves.reduce(0) { $0 + $1.added.count }
-        if plan.moves.isEmpty {
+        if plan.isDone {
           for (tablespace, obstacle) in plan.obstacles.sorted(by: { $0.key < $1.key }) {
             say("the rule of \(tablespace) cannot be kept now: \(obstacle); its replicas stay where they are")
           }
           return say("everything is where \(file.file) says")
         }
         let line =
-          count == 0
-          ? "the last replicas are given up"
-          : "\(count) replica\(count == 1 ? "" : "s") to go, \(PlacementText.size(plan.bytesToCopy))"
+          !plan.separations.isEmpty
+          ? "to be split from shared tablets, once their open transactions have ended: "
+            + plan.separations.map(\.table).joined(separator: ", ")
+          : count == 0
+            ? "the last replicas are given up"
+            : "\(count) replica\(count == 1 ? "" : "s") to go, \(PlacementText.size(plan.bytesToCopy))"
         if line != last { say(line) }
         last = line
         try await Task.sleep(for: .milliseconds(500))
@@ -77,5 +68,20 @@ extension PlacementCommand {
 
     /// Written at once, also into a pipe.
     private func say(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
+  }
+}
+
+extension StatusDocument {
+  /// Runs a statement on the node that this status is from.
+  /// - Parameter hint: for the user, where it fails.
+  func execute(_ statement: String, hint: String) throws {
+    guard let address = (nodes.first { $0.id == node } ?? nodes.first(where: \.live))?.sql,
+      let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...])
+    else { throw CleanExit.failure("error: no node serves SQL\nhint: apus status shows the nodes") }
+    do throws(PostgresError) {
+      try PostgresConnection(.init(host: String(address[..<colon]), port: port)).execute(statement)
+    } catch {
+      throw CleanExit.failure("\(error.report)\nhint: \(hint)")
+    }
   }
 }

@@ -105,8 +105,8 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Hold what is on every node's disk against the rules.",
       discussion: """
-        Asks each node for the stores, checkpoints and log segments in its data folder. The exit status is 1 where a node \
-        has data that its rule forbids there, lacks a replica, or does not answer.
+        Asks each node for the stores, checkpoints, log segments and spill files in its data folder. The exit status is 1 \
+        where a node has data that its rule forbids there, lacks a replica, or does not answer.
         """)
     @OptionGroup var server: Server
 

@@ -10,12 +10,14 @@ struct PlacementText {
     if plan.isDone { text += "The cluster is as the file says.\n\n" }
     let statements = plan.changes.flatMap(\.statements)
     if !statements.isEmpty { text += statements.map { "\($0);\n" }.joined() + "\n" }
-    if !plan.copies.isEmpty {
-      text += "Copied into tablets of their own, as they share theirs with other tables:\n"
+    for (tablespace, rule) in plan.rules.sorted(by: { $0.key < $1.key }) { text += "\(tablespace): \(rule)\n" }
+    if !plan.rules.isEmpty { text += "\n" }
+    if !plan.separations.isEmpty {
+      text += "Split from the tablets that they share with other tables, and then moved:\n"
       text +=
         StatusText.table(
           ["table", "nodes", "bytes at most"],
-          plan.copies.map { copy in
+          plan.separations.map { copy in
             [copy.table, copy.nodes.map { list($0.map(\.rawValue)) }.joined(separator: "; "), Self.size(copy.bytesMax)]
           }) + "\n"
     }
@@ -63,6 +65,8 @@ struct PlacementText {
 
   func text(of audit: PlacementAudit) -> String {
     var text = "\(audit.goodCount) replicas are where their rules allow them\n"
+    text +=
+      "also audited: \(audit.checkpointCount) checkpoints, \(audit.spillFileCount) spill files, and the log of each node\n"
     if !audit.findings.isEmpty {
       text +=
         "\n"

@@ -32,14 +32,15 @@ struct PlacementPlanTests {
     #expect(move.added.map(\.rawValue) == [4, 5, 6] && move.removed.map(\.rawValue) == [1, 2, 3])
     let users = try #require(plan.tables.first { $0.table == "public.users" })
     #expect(users.tablespace == "us" && users.meanwhile == [.node, .zone] && users.afterwards == [.node, .zone])
-    #expect(plan.absentTables.map(\.name) == ["orders"] && plan.copies.isEmpty)
+    #expect(plan.absentTables.map(\.name) == ["orders"] && plan.separations.isEmpty)
+    #expect(plan.rules == ["us": "3 replicas, at least 1 in *.us.*; survives the loss of any one zone"])
   }
 
-  @Test("A table that shares its tablet is copied")
-  func copiesTables() throws {
+  @Test("A table that shares its tablet is split from it")
+  func separatesTables() throws {
     let status = try SampleStatus.document(SampleStatus.euAndUS, tables: [("notes", "pg_default", [])])
     let plan = try Self.plan("tablespaces: {us: {survive: zone, regions: us}}\ntables: {notes: us}", status)
-    let copy = try #require(plan.copies.first)
+    let copy = try #require(plan.separations.first)
     #expect(copy.table == "public.notes" && copy.bytesMax == 3000)
     #expect(copy.nodes == [[NodeID(4), NodeID(5), NodeID(6)]])
   }
@@ -104,10 +105,13 @@ struct PlacementPlanTests {
 
   // MARK: The audit
 
-  private static func folder(_ node: Int, _ place: String, _ tablets: [Int: Bool]) throws -> FolderDocument {
+  private static func folder(_ node: Int, _ place: String, _ tablets: [Int: Bool], spilled: [Int] = []) throws
+    -> FolderDocument
+  {
     let names = place.split(separator: ".").map(String.init)
     let document: [String: Any] = [
       "node": node, "cloud": names[0], "region": names[1], "zone": names[2],
+      "untrimmed": [Int](), "spillFiles": spilled.map { ["name": "1", "bytes": 7, "tablets": [$0]] as [String: Any] },
       "tablets": tablets.map { id, hasStore -> [String: Any] in
         ["id": id, "logSegments": 1, "stores": hasStore ? [["name": "store-1", "bytes": 7] as [String: Any]] : []]
       },
@@ -124,6 +128,20 @@ struct PlacementPlanTests {
     let folders = try (1...3).map { try Self.folder($0, places[$0 - 1], $0 == 1 ? [2: true, 3: true] : [2: true]) }
     let audit = PlacementAudit(status, folders: folders)
     #expect(audit.isGood && audit.findings.map { "\($0.node) \($0.kind)" } == ["3 leftOver"], "\(audit.findings)")
+  }
+
+  @Test("An audit finds spill files, and tables in shared tablets, where their rule forbids their rows")
+  func auditsOtherRows() throws {
+    let places = ["c.eu.a", "c.eu.b", "c.us.a"]
+    let status = try SampleStatus.document(
+      places, tablespaces: [("eu", ["replica_placement": Self.oneInEurope])],
+      tables: [("users", "eu", [1]), ("notes", "eu", [])])
+    let folders = try (1...3).map {
+      try Self.folder($0, places[$0 - 1], $0 == 1 ? [2: true, 3: true] : [2: true], spilled: [3])
+    }
+    let audit = PlacementAudit(status, folders: folders)
+    #expect(audit.findings.map { "\($0.node) \($0.kind) \($0.tablet ?? 0)" } == ["3 forbidden 2", "3 forbidden 3"])
+    #expect(try audit.spillFileCount == 3 && !PlacementPlan(nil, for: status).isDone)
   }
 
   private static let oneInEurope =

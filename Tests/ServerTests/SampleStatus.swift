@@ -16,7 +16,8 @@ enum SampleStatus {
   ) throws -> StatusDocument {
     func tablet(_ id: Int, _ table: String?, _ tablespace: String, _ nodes: [Int]) -> [String: Any] {
       var tablet: [String: Any] = [
-        "id": id, "tablespace": tablespace, "term": 1, "commitIndex": 9, "bytes": 1000, "leader": nodes[0],
+        "id": id, "tablespace": tablespace, "term": 1, "commitIndex": 9, "bytes": 1000, "requestsPerSecond": 0,
+        "leader": nodes[0],
         "replicas": nodes.map { ["node": $0, "lag": 0, "joining": false, "reader": false] as [String: Any] },
       ]
       if let table { tablet["table"] = "public.\(table)" }
@@ -25,13 +26,13 @@ enum SampleStatus {
     let own = tables.enumerated().filter { !$1.2.isEmpty }
     let document: [String: Any] = [
       "formerRows": former.map { ["table": "public.\($0)", "tablet": 2] as [String: Any] }, "node": 1,
-      "catalogVersion": 7, "replicationFactor": 3,
+      "catalogVersion": 7, "replicationFactor": 3, "balancing": true,
       "nodes": places.enumerated().map { position, place -> [String: Any] in
         let names = place.split(separator: ".").map(String.init)
         return [
           "id": position + 1, "cloud": names[0], "region": names[1], "zone": names[2], "sql": "h:1", "rpc": "h:2",
           "http": "h:3", "live": !silent.contains(position + 1), "leaving": false, "silentSeconds": 0, "leaders": 0,
-          "replicas": 0, "damaged": 0, "catalogVersion": 7,
+          "replicas": 0, "damaged": 0, "busyPercent": 0, "idlePercent": 0, "catalogVersion": 7,
         ]
       },
       "tablespaces": tablespaces.map { name, options -> [String: Any] in
@@ -41,6 +42,7 @@ enum SampleStatus {
         [
           "id": 16_384 + position, "schema": "public", "name": table.0, "tablespace": table.1, "tablets": 1,
           "tabletIDs": [table.2.isEmpty ? 2 : position + 3],
+          "tabletsToLeave": table.2.isEmpty && table.1 != "pg_default" ? [2] : [Int](),
         ]
       },
       "tablets": [tablet(2, nil, "pg_default", shared)]

@@ -148,21 +148,28 @@ struct MergeTests {
     try watch.checkStores()
   }
 
-  @Test("are merged by themselves where tables share them and nobody uses them", arguments: [false, true])
-  func quiet(isOn: Bool) throws {
+  @Test("are merged by themselves once they are small and quiet, unless a user has split them")
+  func quiet() throws {
     let cluster = SimulatedCluster(seed: 3)
-    cluster.tuneTablets = { tablets in
-      (tablets.workTicks, tablets.mergeQuietLooks, tablets.mergeBytes) = (5, 3, isOn ? 1 << 20 : 0)
-    }
+    cluster.tuneTablets = { ($0.workTicks, $0.mergeQuietLooks) = (5, 3) }
     let watch = ClusterWatch(cluster)
     try cluster.startAll()
     try watch.settle()
     _ = try Self.run("CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 100)", cluster)
     _ = try Self.run("CREATE TABLE own (k int PRIMARY KEY) SPLIT AT VALUES ((5))", cluster)
-    _ = try Self.run("ALTER TABLE t SPLIT AT VALUES ((30), (60))", cluster)
+    _ = try Self.run("ALTER TABLE t SPLIT AT VALUES ((30))", cluster)
+    try cluster.run(on: 1) { core in
+      for name in ["t", "own"] {
+        let table = try PairTable(name, at: core)
+        let key = try table.table.documentKey(keyValues: [.int4(60)])
+        _ = try await core.gateway.change(
+          .splitTablet(table.tablets[1], .plan(key: key, isAutomatic: true)), deadline: nil)
+      }
+    }
+    try watch.settle()
     #expect(try Self.tablets(cluster).count == 3)
-    cluster.world.advance(nanoseconds: 60_000_000_000)
-    #expect(try Self.tablets(cluster).count == (isOn ? 1 : 3))
+    cluster.world.advance(nanoseconds: 20_000_000_000)
+    #expect(try Self.tablets(cluster).count == 2)
     #expect(try cluster.run(on: 1) { try PairTable("own", at: $0).tablets }.count == 2, "it was asked for")
     #expect("\(try Self.run("SELECT count(*) FROM t", cluster))" == "\([[Datum.int8(100)]])")
     try watch.settle()

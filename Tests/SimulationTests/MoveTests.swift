@@ -1,6 +1,7 @@
 import Keys
 import Node
 import Runtime
+import Schema
 import Simulation
 import Tablet
 import Testing
@@ -15,8 +16,11 @@ struct MoveTests {
       #"replica_placement = '{"num_replicas": \#(zones.count), "placement_blocks": [\#(blocks.joined(separator: ","))]}'"#
   }
 
-  private static func make(_ zones: [Int], seed: UInt64) throws -> (SimulatedCluster, ClusterWatch) {
+  private static func make(_ zones: [Int], seed: UInt64, tune: @escaping (inout TabletSettings) -> Void = { _ in })
+    throws -> (SimulatedCluster, ClusterWatch)
+  {
     let cluster = SimulatedCluster(seed: seed, size: 5)
+    cluster.tuneTablets = tune
     let watch = ClusterWatch(cluster)
     try cluster.startAll()
     try watch.settle()
@@ -90,13 +94,19 @@ struct MoveTests {
     try Self.run(
       [
         "CREATE TABLESPACE s WITH (\(Self.placement([2, 3, 4])))",
+        "ALTER TABLESPACE pg_default SET (\(Self.placement([1, 2, 3])))",
         "CREATE TABLE t (k int PRIMARY KEY, v int UNIQUE)",
         "CREATE TABLE u (k int PRIMARY KEY REFERENCES t)",
         "INSERT INTO t SELECT i, i FROM generate_series(1, 60) i",
         "INSERT INTO u VALUES (7)",
-        "ALTER TABLE t SET TABLESPACE s",
       ], on: cluster)
+    let before = try cluster.run(on: 1) { try PairTable("t", at: $0).table.storage }
+    try Self.run(["BEGIN; UPDATE t SET v = 1 WHERE k = 1; ALTER TABLE t SET TABLESPACE s; COMMIT"], on: cluster)
     try watch.settle()
+    #expect(try cluster.run(on: 1) { try PairTable("t", at: $0).table.storage } == before, "no row is rewritten")
+    #expect(try Self.storages(on: 4, cluster).count == 2, "u stays where it may be")
+    cluster.world.advance(nanoseconds: 12_000_000_000)
+    #expect(try !Self.storages(on: 1, cluster).contains(before.keyPrefix), "no row of t stays behind")
     #expect(try Self.isWhole(cluster) && Self.homes(in: cluster) == [2, 3, 4], "SEED=\(seed)")
     let found = try Self.run(["SELECT k FROM t WHERE v = 9"], on: cluster)
     #expect("\(found)" == "\([[Datum.int4(9)]])")
@@ -108,6 +118,87 @@ struct MoveTests {
       #expect(error?.state == state, "\(statement), SEED=\(seed)")
     }
     try watch.checkStores()
+  }
+
+  /// The relations of which the stores of a node have any row.
+  private static func storages(on node: Int, _ cluster: SimulatedCluster) throws -> Set<[UInt8]> {
+    try cluster.run(on: node) { core in
+      var found: Set<[UInt8]> = []
+      for tablet in await core.tablets.status().map(\.tablet) where tablet != .catalog {
+        found.formUnion(try await core.tablets.host(of: tablet).versions(of: tablet).map { Array($0.key.prefix(8)) })
+      }
+      return found
+    }
+  }
+
+  @Test("An index and a partition leave shared tablets, and what is left of these becomes one again")
+  func partsLeave() throws {
+    let (cluster, watch) = try Self.make([3, 4, 5], seed: 1) { ($0.workTicks, $0.mergeQuietLooks) = (5, 5) }
+    try Self.run(
+      [
+        "CREATE TABLE u (k int PRIMARY KEY, v int)", "CREATE INDEX u_v ON u (v)", "INSERT INTO u VALUES (1, 2)",
+        "CREATE TABLE p (k int PRIMARY KEY) PARTITION BY LIST (k)",
+      ] + (1...4).map { "CREATE TABLE p\($0) PARTITION OF p FOR VALUES IN (\($0))" } + [
+        "INSERT INTO p VALUES (1), (2), (3), (4)", "ALTER INDEX u_v SET TABLESPACE s",
+        "ALTER TABLE p2 SET TABLESPACE s",
+        "BEGIN; ALTER TABLE p4 SET TABLESPACE s; DROP TABLE p4; COMMIT",
+      ], on: cluster)
+    try watch.settle()
+    func owners() throws -> [String] {
+      try cluster.run(on: 1) { core in
+        let catalog = core.catalog.current
+        return catalog.tablets.values.filter(catalog.isCurrent).map { catalog.owner(of: $0)?.name ?? "" }.sorted()
+      }
+    }
+    func sum() throws -> String { "\(try Self.run(["SELECT sum(k) FROM p"], on: cluster))" }
+    #expect(try owners().filter { !$0.isEmpty } == ["p2", "t", "t", "u_v"] && sum() == "\([[Datum.int8(6)]])")
+    try Self.run(["DROP TABLE p2"], on: cluster)
+    for pause: UInt64 in [0, 2, 30] {
+      cluster.world.advance(nanoseconds: pause * 1_000_000_000)
+      #expect(try sum() == "\([[Datum.int8(4)]])", "after \(pause) s")
+    }
+    #expect(try owners() == ["", "t", "t", "u_v"] && Self.run(["SELECT FROM u WHERE v = 2"], on: cluster).count == 1)
+    try watch.settle()
+    try watch.checkStores()
+  }
+
+  @Test("A move ends with its tablet, where that is merged before the new replica has come")
+  func mergedInAMove() throws {
+    let (cluster, watch) = try Self.make([1, 2, 3], seed: 1) { $0.takenBytesMax = 1 }
+    let first = try cluster.run(on: 1) { try PairTable("t", at: $0).tablets[0] }
+    try cluster.run(on: 1) { core in
+      core.runtime.loops[0].spawn {
+        _ = try? await core.run("SELECT apus_merge_tablet(\(first.rawValue))", timeout: "60s")
+      }
+    }
+    let surrenders = { cluster.world.faults.probeCount("a tablet is surrendered to another one") }
+    let isSurrendered = cluster.world.run(until: { surrenders() > 0 }, limitNanoseconds: 10_000_000_000)
+    try #require(isSurrendered)
+    try Self.run(["ALTER TABLESPACE s SET (\(Self.placement([2, 3, 4])))"], on: cluster)
+    try watch.settle(limitNanoseconds: 30_000_000_000)
+    try watch.checkStores()
+    #expect(try Self.isWhole(cluster) && Self.homes(in: cluster) == [2, 3, 4])
+  }
+
+  @Test("A copy keeps to its rate, tells the time that is left, and goes on where its connection broke")
+  func resumes() throws {
+    let (cluster, watch) = try Self.make([1, 2, 3], seed: 1) { tablets in
+      (tablets.copyBytesPerSecond, tablets.chunkBytes, tablets.logTailBytes) = (400, 50, 0)
+    }
+    cluster.world.advance(nanoseconds: 1_000_000_000)
+    try Self.run(["ALTER TABLESPACE s SET (\(Self.placement([2, 3, 4])))"], on: cluster)
+    func copies() throws -> [CopyProgress] { try cluster.run(on: 4) { await $0.tablets.status().compactMap(\.copy) } }
+    func copied() throws -> UInt64 { try copies().reduce(0) { $0 + $1.copiedBytes } }
+    cluster.world.advance(nanoseconds: 3_000_000_000)
+    let before = try copied()
+    #expect(try (600...1_300).contains(before) && copies().allSatisfy { $0.secondsLeft ?? 0 > 1 })
+    for node in 1...3 { cluster.world.network.reset(node, 4) }
+    cluster.world.advance(nanoseconds: 1_200_000_000)
+    #expect(try copied() > before)
+    try watch.settle()
+    try watch.checkStores()
+    #expect(cluster.world.faults.probeCount("the copy of a checkpoint is resumed") > 0)
+    #expect(try Self.isWhole(cluster))
   }
 
   @Test("A node that stays away is replaced, and comes back to what it is to have then", arguments: [2, 4, 6])

@@ -15,6 +15,21 @@ struct NearnessTests {
     }
   }
 
+  @Test("A leader stays in its region when its replica moves there")
+  func staysInRegion() throws {
+    let cluster = SimulatedCluster(seed: 1, size: 4)
+    cluster.regions = [1: "a", 2: "b", 3: "c", 4: "a"]
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    _ = try cluster.run(on: 1) { try await $0.run("CREATE TABLE t (k int PRIMARY KEY, v int)", timeout: "60s") }
+    for (leader, heir) in [(1, 4), (4, 1)] {
+      cluster.drain(heir, false)
+      cluster.drain(leader, true)
+      cluster.world.advance(nanoseconds: 10_000_000_000)
+      #expect(try cluster.leaderOfTable() == heir)
+    }
+  }
+
   @Test("A leader goes to the region that most requests come from, and stays there", arguments: 1...2)
   func follows(seed: UInt64) throws {
     let cluster = SimulatedCluster(seed: seed)

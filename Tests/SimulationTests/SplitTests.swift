@@ -63,6 +63,49 @@ struct SplitTests {
       "SEED=\(seed)")
   }
 
+  @Test(
+    "does not hide from a transaction that a crash has cost it its writes",
+    arguments: ["SELECT v FROM t", "DELETE FROM t"])
+  func afterLostWrites(statement: String) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    _ = try cluster.run(on: 1) {
+      try await $0.run("DROP TABLE t; CREATE TABLE t (k int PRIMARY KEY, v int)", timeout: "60s")
+    }
+    let leader = try cluster.leaderOfTable()
+    let session = try cluster.run(on: leader % 3 + 1) { core in
+      let session = try await core.openSession(timeout: "60s")
+      _ = try await session.run("BEGIN; INSERT INTO t VALUES (9, 1)")
+      return session
+    }
+    cluster.crash(leader, .kill)
+    let error = #expect(throws: SQLError.self) {
+      try cluster.run(on: leader % 3 + 1) { core in
+        _ = try await core.run("ALTER TABLE t SPLIT AT VALUES ((5))", timeout: "60s")
+        return try await session.run("\(statement) WHERE k = 9")
+      }
+    }
+    #expect(error?.state == .serializationFailure)
+  }
+
+  @Test("gets its turn among slow transactions that always overlap, and fails none")
+  func amongSlowTransactions() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3)
+    try cluster.run(on: 1) { core in
+      let writers = (1...3).map { key in
+        Task(executorPreference: core.runtime.loops[0]) {
+          await core.runtime.loops[0].sleep(nanoseconds: UInt64(key) * 400_000_000)
+          let write = "INSERT INTO t VALUES (\(key), 0) ON CONFLICT (k) DO UPDATE SET v = 1"
+          while try PairTable("t", at: core).tablets.count == 1 {
+            _ = try await core.run("BEGIN; \(write); SELECT pg_sleep(1.2); COMMIT", timeout: "60s")
+          }
+        }
+      }
+      await core.runtime.loops[0].sleep(nanoseconds: 2_000_000_000)
+      _ = try await core.run("ALTER TABLE t SPLIT INTO 2 TABLETS", timeout: "30s")
+      for writer in writers { try await writer.value }
+    }
+  }
+
   @Test("can be had of any tablet, however small, and a transaction that is open goes on")
   func ofOneTablet() throws {
     let cluster = SimulatedCluster(seed: 5)

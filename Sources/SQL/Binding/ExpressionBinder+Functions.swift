@@ -270,6 +270,7 @@ extension ExpressionBinder {
       return try slot(.node(.mergeTablet, [try argument(call, 0, .int8)]), .int8, call)
     case ("apus_merge_tablets", 1):
       return try slot(.node(.mergeTablets, [try argument(call, 0, .oid)]), .int8, call)
+    case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
     case ("apus_join_node", 2):
       return try slot(.node(.join, [try argument(call, 0, .text), try argument(call, 1, .int4)]), .text, call)
     case (let name, 0): return placeFunction(name)

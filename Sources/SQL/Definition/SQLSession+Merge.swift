@@ -13,12 +13,11 @@ extension SQLSession {
       throw SQLError(
         .undefinedObject, "there is no tablet \(number)", hint: "SELECT tablet_id FROM sys.tablets lists them.")
     }
-    let others = catalog.tablets.values.filter {
-      $0.table == tablet.table && catalog.owner(of: $0)?.id == catalog.owner(of: tablet)?.id && !$0.bounds.isEmpty
-    }
     guard
-      let neighbour = others.first(where: { $0.lower == tablet.upper })
-        ?? others.first(where: { $0.upper == tablet.lower })
+      let neighbour = catalog.neighbour(after: tablet)
+        ?? catalog.tablets.values.first(where: {
+          $0.table == tablet.table && catalog.neighbour(after: $0)?.id == tablet.id
+        })
     else {
       throw SQLError(.objectNotInPrerequisiteState, "tablet \(number) has no neighbour to be merged with")
     }

@@ -114,9 +114,11 @@ extension SQLSession {
   ) async throws(SQLError) {
     let changes = try schemaChanges("DROP TABLE", execution, isOneStep: false)
     for object in objects { try await dropKeys(to: object, cascade: cascade, changes, sink: sink) }
-    let leaves = objects.flatMap { changes.catalog.leaves(of: $0) }
+    let leaves = objects.flatMap { changes.catalog.leaves(of: $0) }.filter { leaf in
+      leaf.tablespace == TablespaceDescriptor.clusterID || !changes.catalog.sharedTablets(toBeLeftBy: leaf).isEmpty
+    }
     try await changes.change(.dropObjects(objects.map(\.id), cascade: cascade))
-    for object in leaves where object.tablespace == TablespaceDescriptor.clusterID {
+    for object in leaves {
       guard let partition = object.partition, let table = changes.catalog.tables[partition.table],
         let transaction = changes.transaction
       else { continue }

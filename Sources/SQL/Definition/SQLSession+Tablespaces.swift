@@ -20,21 +20,12 @@ extension SQLSession {
     return command
   }
 
-  /// Has a table or index lie elsewhere from now on. Its replicas move while it is used; no row is rewritten, unless it has no
-  /// tablets of its own.
+  /// Has a table or index lie elsewhere from now on. Its replicas move while it is used; no row is rewritten.
   func setTablespace(
     of relation: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    if relation.partition != nil || relation.partitioning != nil {
-      try await changes.change(.alterTable(relation.id, .setTablespace(tablespace)))
-      return
-    }
-    guard relation.isStored else {
+    guard relation.isStored || relation.partition != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or index")
-    }
-    let sharesTablet = changes.catalog.parts(of: relation).contains { $0.tablet.table == nil }
-    if sharesTablet, !relation.isIndex, relation.tablespace != tablespace {
-      return try await move(relation, to: tablespace, .range(splits: []), changes)
     }
     try await changes.change(.alterTable(relation.id, .setTablespace(tablespace)))
   }

@@ -70,16 +70,19 @@ struct Executor: Sendable {
   // MARK: - The cluster's rows
 
   func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
+    limits.spillSpace?.sources?.add(read.selection, in: catalog)
     if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
     guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
     return try await dataPlane.read(read, deadline: deadline)
   }
 
   func readAtOnce(_ read: TableRead) -> [Row]? {
-    if let transaction { transaction.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
+    limits.spillSpace?.sources?.add(read.selection, in: catalog)
+    return if let transaction { transaction.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
   }
 
   func mutate(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
+    if mutation.returning != nil { limits.spillSpace?.sources?.add(mutation.keys(in: catalog), in: catalog) }
     if let transaction { return try await transaction.mutate(mutation, deadline: deadline) }
     return try await dataPlane.mutate(mutation, options: transactionOptions, deadline: deadline)
   }

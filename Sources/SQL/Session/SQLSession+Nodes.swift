@@ -19,6 +19,8 @@ enum NodeFunction: Sendable {
   case mergeTablet
   /// Of all tablets of a table, if they are small.
   case mergeTablets
+  /// Turns moves for balance on or off.
+  case balance
 }
 
 extension SQLSession {
@@ -29,7 +31,10 @@ extension SQLSession {
     case (.splitTablet, .int8(let tablet)?): return try await splitTablet(tablet)
     case (.mergeTablet, .int8(let tablet)?): return try await mergeTablet(tablet)
     case (.mergeTablets, .oid(let table)?): return try await mergeTablets(of: TableID(table))
-    case (.splitTablet, _), (.mergeTablet, _), (.mergeTablets, _): return .null
+    case (.balance, .bool(let isOn)?):
+      try await make(.balance(isOn: isOn))
+      return .bool(isOn)
+    case (.splitTablet, _), (.balance, _), (.mergeTablet, _), (.mergeTablets, _): return .null
     default: break
     }
     var number: NodeID?
@@ -45,7 +50,7 @@ extension SQLSession {
     }
     guard let number else { return .null }
     switch function {
-    case .join, .splitTablet, .mergeTablet, .mergeTablets: break
+    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance: break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))
     case .decommission:

@@ -149,6 +149,10 @@ extension SQLSession {
       clock: { Int64(clamping: clock.wallMicroseconds()) &- Self.epochMicroseconds })
     var limits = self.limits.execution
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
+    // Without tablespaces no rule forbids any place.
+    if !dataPlane.catalog.tablespaces.isEmpty {
+      limits.spillSpace = limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
+    }
     return Executor(
       dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, evaluation: evaluation,
       deadline: statementDeadline(), limits: limits, sequenceValues: sequenceValues)

@@ -74,10 +74,11 @@ extension ByteWriter {
       write(UInt8(16))
       writeVarint(tablet.rawValue)
       writeVarint(UInt64(node.rawValue))
-    case .splitTablet(let tablet, .plan(let key)):
+    case .splitTablet(let tablet, .plan(let key, let isAutomatic)):
       write(UInt8(17))
       writeVarint(tablet.rawValue)
       write(key)
+      write(isAutomatic)
     case .splitTablet(let tablet, .giveUp(let child)):
       write(UInt8(22))
       writeVarint(tablet.rawValue)
@@ -101,6 +102,9 @@ extension ByteWriter {
     case .mergeTablets(.giveUp(let new)):
       write(UInt8(25))
       writeVarint(new.rawValue)
+    case .balance(let isOn):
+      write(UInt8(26))
+      write(isOn)
     case .describe(let table, let statistics):
       write(UInt8(15))
       writeVarint(UInt64(table.rawValue))
@@ -177,7 +181,7 @@ extension ByteReader {
         try readArray { reader throws(CodingError) in try reader.readTableID() }, cascade: try readBool())
     case 14: return .restartSequence(try readTableID(), next: try readSigned())
     case 16: return .preferLeader(of: TabletID(try readVarint()), NodeID(try readNarrow()))
-    case 17: return .splitTablet(TabletID(try readVarint()), .plan(key: try readBytes()))
+    case 17: return .splitTablet(TabletID(try readVarint()), .plan(key: try readBytes(), isAutomatic: try readBool()))
     case 18:
       let tablet = TabletID(try readVarint())
       return .splitTablet(
@@ -194,6 +198,7 @@ extension ByteReader {
     case 23: return .mergeTablets(.plan(TabletID(try readVarint()), TabletID(try readVarint())))
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
+    case 26: return .balance(isOn: try readBool())
     case 15: return .describe(try readTableID(), try readTableStatistics())
     default: throw .malformed(what: "catalog change")
     }

@@ -43,6 +43,8 @@ package enum CatalogChange: Sendable {
   case preferLeader(of: TabletID, NodeID)
   case splitTablet(TabletID, TabletSplit)
   case mergeTablets(TabletMerge)
+  /// Whether replicas and leaders move for balance.
+  case balance(isOn: Bool)
   /// The value that a sequence yields next, on all nodes.
   case restartSequence(TableID, next: Int64)
   /// What ANALYZE found in a table's rows. It changes nothing for statements that run.
@@ -57,7 +59,7 @@ package enum CatalogChange: Sendable {
     case .redefine(let table): table.id
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .preferLeader, .splitTablet, .mergeTablets:
+      .preferLeader, .splitTablet, .mergeTablets, .balance:
       nil
     }
   }
@@ -66,7 +68,8 @@ package enum CatalogChange: Sendable {
 /// The two steps of cutting a tablet in two, as the catalog sees it. In between, the tablet's own log does it.
 package enum TabletSplit: Hashable, Sendable {
   /// A new tablet is to get what is at or behind a key. Without one the tablet's leader finds the best, and says it in the same way.
-  case plan(key: [UInt8])
+  /// - Parameter isAutomatic: the cluster has decided on it, and may undo it by a merge.
+  case plan(key: [UInt8], isAutomatic: Bool = false)
   /// The leader has found none.
   case giveUp(child: TabletID)
   /// Too few replicas have made one of this new tablet, and no more will: they are to make another one.

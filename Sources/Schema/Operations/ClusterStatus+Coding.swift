@@ -18,6 +18,7 @@ extension ByteWriter {
     writeCount(status.replicaCount)
     writeVarint(status.catalogVersion)
     writeCount(status.damagedCount)
+    write(status.load)
   }
 
   package mutating func write(_ status: TabletStatus) {
@@ -31,6 +32,7 @@ extension ByteWriter {
       writer.writeVarint(match.value)
     }
     writeVarint(status.sizeBytes)
+    write(status.load)
     writeArray(status.copies.sorted { $0.key < $1.key }) { writer, copy in
       writer.writeVarint(UInt64(copy.key.rawValue))
       copy.value.write(to: &writer)
@@ -52,7 +54,7 @@ extension ByteReader {
     return NodeStatus(
       node: try readNodeDescriptor(), isLive: try readBool(), silentMicroseconds: try readVarint(),
       leaderCount: try readNarrow(), replicaCount: try readNarrow(), catalogVersion: try readVarint(),
-      damagedCount: try readNarrow())
+      damagedCount: try readNarrow(), load: try readNodeLoad())
   }
 
   package mutating func readTabletStatus() throws(CodingError) -> TabletStatus {
@@ -65,6 +67,7 @@ extension ByteReader {
       status.matchIndexes[NodeID(try readNarrow())] = try readVarint()
     }
     status.sizeBytes = try readVarint()
+    status.load = try readTabletLoad()
     for _ in 0..<(try readCount(minimumSize: 4)) {
       status.copies[NodeID(try readNarrow())] = try CopyProgress(from: &self)
     }

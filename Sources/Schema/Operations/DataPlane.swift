@@ -1,5 +1,6 @@
 import Batches
 import Keys
+import PlacementRules
 import Values
 
 /// What the SQL front asks of the cluster. The gateway of a node implements it; tests have one in memory.
@@ -164,9 +165,10 @@ package struct NodeStatus: Sendable {
   package var catalogVersion: UInt64
   /// Replicas that lost data and wait to be rebuilt; not among those that it holds.
   package var damagedCount: Int
+  package var load: NodeLoad
   package init(
     node: NodeDescriptor, isLive: Bool, silentMicroseconds: UInt64, leaderCount: Int, replicaCount: Int,
-    catalogVersion: UInt64, damagedCount: Int = 0
+    catalogVersion: UInt64, damagedCount: Int = 0, load: NodeLoad = NodeLoad()
   ) {
     self.node = node
     self.isLive = isLive
@@ -175,6 +177,7 @@ package struct NodeStatus: Sendable {
     self.replicaCount = replicaCount
     self.catalogVersion = catalogVersion
     self.damagedCount = damagedCount
+    self.load = load
   }
 }
 
@@ -190,6 +193,7 @@ package struct TabletStatus: Sendable {
   package var sizeBytes: UInt64
   /// Of new replicas that fetch a checkpoint.
   package var copies: [NodeID: CopyProgress] = [:]
+  package var load = TabletLoad()
   package init(
     tablet: TabletDescriptor, leader: NodeID?, term: UInt64, commitIndex: UInt64, matchIndexes: [NodeID: UInt64],
     sizeBytes: UInt64

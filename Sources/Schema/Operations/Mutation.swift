@@ -105,3 +105,15 @@ package struct MutationResult: Sendable {
     self.changes = changes
   }
 }
+
+extension TableMutation {
+  /// The keys of the rows that it may change.
+  package func keys(in catalog: CatalogSnapshot) -> KeySelection {
+    switch mutation {
+    case .insert(let rows, _):
+      let relation = catalog.table(table, version: schemaVersion)
+      return .points(rows.compactMap { try? relation?.documentKey(for: $0) })
+    case .update(let selection, _, _), .delete(let selection, _): return selection
+    }
+  }
+}

@@ -38,3 +38,13 @@ package struct TableRead: Sendable {
     self.isOrdered = isOrdered
   }
 }
+
+extension KeySelection {
+  /// The same keys as ranges.
+  package var asRanges: [KeyRange] {
+    switch self {
+    case .points(let keys): keys.map { KeyRange(lower: $0, upper: $0 + [0]) }
+    case .ranges(let ranges): ranges
+    }
+  }
+}

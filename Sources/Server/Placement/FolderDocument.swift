@@ -1,6 +1,7 @@
 import Keys
 import Node
 import Runtime
+import SQL
 
 /// The JSON of `/folder`: what the data folder of this node has of tablets, whatever the catalog says.
 package struct FolderDocument: Codable, Sendable {
@@ -10,6 +11,14 @@ package struct FolderDocument: Codable, Sendable {
     package var stores: [Store]
     /// Segments of the write-ahead log that have entries of it. They go when no replica needs them.
     package var logSegments: Int
+  }
+
+  /// Rows that a running query keeps on the disk.
+  package struct SpillFile: Codable, Sendable {
+    package var name: String
+    package var bytes: UInt64
+    /// Those that the query has read.
+    package var tablets: [UInt64]
   }
 
   package struct Store: Codable, Sendable {
@@ -22,29 +31,36 @@ package struct FolderDocument: Codable, Sendable {
   package var region: String
   package var zone: String
   package var tablets: [Tablet]
+  /// Tablets whose stores still have rows of those that they were split from.
+  package var untrimmed: [UInt64]
+  package var spillFiles: [SpillFile]
 }
 
 extension FolderDocument {
-  static func read(of node: NodeCore) async -> FolderDocument {
+  static func read(of node: NodeCore, spillSpace: SpillSpace?) async -> FolderDocument {
     let (runtime, configuration) = (node.runtime, node.configuration)
     var tablets = node.log.segmentCounts.filter { $0.key != UInt64.max }.mapValues { count in
       Tablet(id: 0, stores: [], logSegments: count)
     }
     // Files are looked at where it keeps no tablet waiting.
     let loop = runtime.queries.first ?? runtime.loops[0]
-    let stores = await withCheckedContinuation { continuation in
-      loop.execute {
-        continuation.resume(
-          returning: Self.stores(in: "\(configuration.dataDirectory)/tablets", files: runtime.files))
-      }
-    }
+    let (stores, spillFiles) =
+      await withCheckedContinuation { continuation in
+        loop.execute {
+          let stores = Self.stores(in: "\(configuration.dataDirectory)/tablets", files: runtime.files)
+          continuation.resume(returning: (stores, spillSpace?.listFiles() ?? []))
+        }
+      } as ([UInt64: [Store]], [(name: String, byteCount: UInt64, tablets: [TabletID])])
+    var untrimmed: [UInt64] = []
+    for host in node.tablets.hosts { untrimmed += await host.tabletsWithForeignRows.map(\.rawValue) }
     for (id, found) in stores { tablets[id, default: Tablet(id: 0, stores: [], logSegments: 0)].stores = found }
     return FolderDocument(
       node: configuration.node.rawValue, cloud: configuration.cloud, region: configuration.region,
       zone: configuration.zone,
       tablets: tablets.sorted { $0.key < $1.key }.map { id, tablet in
         Tablet(id: id, stores: tablet.stores, logSegments: tablet.logSegments)
-      })
+      }, untrimmed: untrimmed.sorted(),
+      spillFiles: spillFiles.map { SpillFile(name: $0.name, bytes: $0.byteCount, tablets: $0.tablets.map(\.rawValue)) })
   }
 
   /// By tablet. What vanishes meanwhile is left out.

@@ -22,6 +22,8 @@ package struct PlacementAudit: Sendable {
 
   /// Replicas that were found where their rules allow them.
   package var goodCount = 0
+  package var checkpointCount = 0
+  package var spillFileCount = 0
   package var findings: [Finding] = []
 
   /// Whether every node was asked, and has just what it should. What is left over goes by itself.
@@ -66,6 +68,9 @@ package struct PlacementAudit: Sendable {
               kind: .leftOver, node: node.id, tablet: held.id, text: Self.rest(held, "has its replicas elsewhere")))
         }
       }
+      auditOtherRows(in: folder, status) { tablespace in
+        placement.rules[tablespace].map { !$0.admits(place) && !$0.admits(place, asReader: true) } ?? false
+      }
       for rows in status.formerRows {
         let table = status.tables.first { $0.qualifiedName == rows.table }
         let tablet = status.tablets.first { $0.id == rows.tablet }
@@ -82,6 +87,31 @@ package struct PlacementAudit: Sendable {
         findings.append(
           Finding(kind: .missing, node: node.id, tablet: tablet.id, text: "the node has no data of this replica"))
       }
+    }
+  }
+
+  /// Rows that are on a node, and not in a replica of their own tablespace.
+  /// - Parameter forbids: whether the rule of a tablespace allows nothing at the node's place.
+  private mutating func auditOtherRows(in folder: FolderDocument, _ status: StatusDocument, forbids: (String) -> Bool) {
+    func find(_ kind: Finding.Kind, _ tablet: UInt64, _ text: String) {
+      findings.append(Finding(kind: kind, node: folder.node, tablet: tablet, text: text))
+    }
+    checkpointCount += folder.tablets.flatMap(\.stores).count { $0.name.hasPrefix("checkpoint") }
+    spillFileCount += folder.spillFiles.count
+    for table in status.tables where forbids(table.tablespace) {
+      for held in folder.tablets where !held.stores.isEmpty && table.tabletsToLeave.contains(held.id) {
+        find(
+          .forbidden, held.id, "\(table.qualifiedName) has yet to be split from it, and to move to \(table.tablespace)")
+      }
+    }
+    for tablet in folder.untrimmed {
+      find(.leftOver, tablet, "its store still has rows of other tablets, since a split")
+    }
+    for tablet in status.tablets where forbids(tablet.tablespace) {
+      let names = folder.spillFiles.filter { $0.tablets.contains(tablet.id) }.map(\.name).joined(separator: ", ")
+      if names.isEmpty { continue }
+      find(
+        .forbidden, tablet.id, "a query here has read rows of \(tablet.tablespace), and has the spill files \(names)")
     }
   }
 

@@ -14,8 +14,8 @@ package struct PlacementPlan: Sendable {
     package var afterwards: [FailureDomain]
   }
 
-  /// A table that shares its tablet with others, and is copied into tablets of its own.
-  package struct Copy: Sendable, Equatable {
+  /// A table that shares its tablet with others, and is split from it before its replicas move.
+  package struct Separation: Sendable, Equatable {
     package var table: String
     /// Of each of the new tablets, the table's and those of its indexes.
     package var nodes: [[NodeID]]
@@ -24,7 +24,9 @@ package struct PlacementPlan: Sendable {
   }
 
   package var changes: [PlacementChange] = []
-  package var copies: [Copy] = []
+  package var separations: [Separation] = []
+  /// The rules that change, in words, by tablespace.
+  package var rules: [String: String] = [:]
   package var moves: [TabletMove] = []
   package var tables: [Survival] = []
   /// Tables of the file that the cluster has not.
@@ -38,7 +40,7 @@ package struct PlacementPlan: Sendable {
     let before = status.placement
     var after = before
     if let file { try planTablespaces(file, status, &after) }
-    var copied: [String: [TabletID]] = [:]
+    var separated: [String: [TabletID]] = [:]
     for wanted in file?.tables ?? [] {
       guard let table = status.relation(named: wanted.name), table.indexOf == nil else {
         absentTables.append(wanted)
@@ -47,7 +49,12 @@ package struct PlacementPlan: Sendable {
       guard table.tablespace != wanted.tablespace else { continue }
       changes.append(.move(schema: table.schema, table: table.name, to: wanted.tablespace))
       let made = after.move(table, to: wanted.tablespace, status)
-      if !made.isEmpty { copied[table.qualifiedName] = made }
+      if !made.isEmpty { separated[table.qualifiedName] = made }
+    }
+    for table in status.tables where !table.tabletsToLeave.isEmpty && separated[table.qualifiedName] == nil {
+      // An index that leaves with its table is counted there.
+      if status.tables.contains(where: { $0.id == table.indexOf && separated[$0.qualifiedName] != nil }) { continue }
+      separated[table.qualifiedName] = after.move(table, to: table.tablespace, status)
     }
     let blocked = after.settle()
     let newest = before.tablets.map(\.id).max() ?? .catalog
@@ -55,9 +62,9 @@ package struct PlacementPlan: Sendable {
     for tablet in after.tablets {
       if let obstacle = blocked[tablet.id] { obstacles[tablet.tablespace] = "\(obstacle)" }
     }
-    copies = copied.sorted { $0.key < $1.key }.map { table, tablets in
+    separations = separated.sorted { $0.key < $1.key }.map { table, tablets in
       let new = after.tablets.filter { tablets.contains($0.id) }
-      return Copy(
+      return Separation(
         table: table, nodes: new.map { $0.replicas.voters.sorted() },
         bytesMax: new.map { $0.byteCount * UInt64($0.replicas.voters.count) }.max() ?? 0)
     }
@@ -66,8 +73,8 @@ package struct PlacementPlan: Sendable {
       let old = Set(relations.flatMap(\.tabletIDs).map { TabletID($0) })
       // The indexes that lie elsewhere keep their tablets.
       let stays =
-        copied[table.qualifiedName] == nil ? relations : relations.filter { $0.tablespace != table.tablespace }
-      let new = Set(stays.flatMap(\.tabletIDs).map { TabletID($0) }).union(copied[table.qualifiedName] ?? [])
+        separated[table.qualifiedName] == nil ? relations : relations.filter { $0.tablespace != table.tablespace }
+      let new = Set(stays.flatMap(\.tabletIDs).map { TabletID($0) }).union(separated[table.qualifiedName] ?? [])
       let (now, later) = (before.survivedDomains(old), after.survivedDomains(new))
       tables.append(
         Survival(
@@ -94,6 +101,7 @@ package struct PlacementPlan: Sendable {
       after.rules[wanted.name] = wanted.rule
       let old = known.first { $0.name == wanted.name }
       if old?.rule == wanted.rule { continue }
+      rules[wanted.name] = wanted.rule.words
       changes.append(
         old == nil && wanted.name != TablespaceDescriptor.clusterName
           ? .create(wanted.name, wanted.options)
@@ -102,14 +110,14 @@ package struct PlacementPlan: Sendable {
   }
 
   /// Whether the cluster is as the file says, and stays so.
-  package var isDone: Bool { changes.isEmpty && moves.isEmpty }
+  package var isDone: Bool { changes.isEmpty && moves.isEmpty && separations.isEmpty }
 
   package var bytesToCopy: UInt64 { moves.reduce(0) { $0 + $1.bytesToCopy } }
 }
 
 extension ClusterPlacement {
   /// Puts a table and the indexes beside it into another tablespace.
-  /// - Returns: the tablets that are made for it, if it shares its tablet with other tables.
+  /// - Returns: the tablets that are split off for it, if it shares its tablet with other tables.
   fileprivate mutating func move(
     _ table: StatusDocument.Table, to tablespace: String, _ status: StatusDocument
   ) -> [TabletID] {
@@ -118,7 +126,7 @@ extension ClusterPlacement {
       for id in relation.tabletIDs {
         if status.isShared(id) {
           let new = TabletID((tablets.map(\.id).max() ?? .catalog).rawValue + 1)
-          make(new, in: tablespace, byteCount: tablets.first { $0.id == TabletID(id) }?.byteCount ?? 0)
+          split(TabletID(id), into: new, in: tablespace)
           made.append(new)
         } else if let position = tablets.firstIndex(where: { $0.id == TabletID(id) }) {
           tablets[position].tablespace = tablespace

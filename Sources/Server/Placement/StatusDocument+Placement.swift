@@ -16,7 +16,7 @@ extension StatusDocument {
         replicationFactor: replicationFactor, nodeCount: nodes.count)
     ]
     for tablespace in file.tablespaces { rules[tablespace.name] = tablespace.rule }
-    return ClusterPlacement(
+    var placement = ClusterPlacement(
       nodes: nodes, rules: rules,
       tablets: tablets.map { tablet in
         let readers = tablet.replicas.filter(\.reader)
@@ -32,6 +32,8 @@ extension StatusDocument {
             leader: voters.first.map { NodeID($0.node) }),
           byteCount: tablet.bytes)
       })
+    placement.isBalancing = balancing
+    return placement
   }
 
   /// The placement file that describes the cluster as it is.

@@ -69,6 +69,9 @@ package final class ClusterWatch {
         if let last = view.entries.last { seen[key] = max(seen[key] ?? 0, last.index.raw) }
         if let problem = logs.add(view.entries, of: view.tablet, from: look.node) { throw cluster.failed(problem) }
         if let problem = logs.served(view.servedLast, of: view.tablet) { throw cluster.failed(problem) }
+        guard cluster.placement.hasAdmitted(view.replica, of: view.tablet) else {
+          throw cluster.failed("node \(look.node) has a replica of \(view.tablet) that no catalog has named (I-PLACE)")
+        }
         guard view.isServing else { continue }
         if let other = serving.nodes[view.tablet], other != look.node {
           throw cluster.failed(
@@ -149,11 +152,23 @@ package final class ClusterWatch {
         return "node \(node) has catalog version \(catalog.version), another one \(version)"
       }
       version = catalog.version
-      for tablet in catalog.tablets.values.sorted(by: { $0.id < $1.id }) where !tablet.isLeftInAMove {
+      if let table = catalog.tables.values.filter({ !catalog.sharedTablets(toBeLeftBy: $0).isEmpty }).map(\.name).min()
+      {
+        return "\(table) has yet to leave a shared tablet"
+      }
+      for tablet in catalog.tablets.values.sorted(by: { $0.id < $1.id }) {
         if let split = tablet.split { return "\(tablet.id) is to be cut, and to leave rows to \(split.child)" }
         if let new = tablet.replicas.first(where: \.isJoining) {
           let summaries = views.values.compactMap { $0[tablet.id] }.map { "\n  \($0.replica): \($0.summary)" }.sorted()
           return "replica \(new.replica) of \(tablet.id) is on its way to \(new.node):\(summaries.joined())\n "
+        }
+        if catalog.isCurrent(tablet),
+          let stray = tablet.replicas.first(where: { replica in
+            catalog.nodes[replica.node].map { !catalog.admits($0.place, for: tablet, asReader: replica.isReader) }
+              ?? true
+          })
+        {
+          return "\(tablet.id) is still on \(stray.node), against its rule"
         }
         let replicas = tablet.replicas.map { (Int($0.node.rawValue), views[Int($0.node.rawValue)]?[tablet.id]) }
         if let absent = replicas.first(where: { $0.1 == nil }) { return "\(tablet.id) is not open on node \(absent.0)" }
@@ -196,8 +211,7 @@ package final class ClusterWatch {
         for host in core.tablets.hosts {
           copies.append(contentsOf: try await StoreCopy.all(of: host, core.catalog.current))
         }
-        let catalog = core.catalog.current
-        return copies.filter { catalog.tablets[$0.tablet]?.isLeftInAMove != true }
+        return copies
       }
       for copy in copies {
         if logs.lacksEntries(of: copy.tablet, upTo: copy.appliedIndex) {
@@ -248,11 +262,6 @@ package final class ClusterWatch {
       }
     }
   }
-}
-
-extension TabletDescriptor {
-  /// Whether it was merged while it got a new replica. Until it goes, the mover leaves that as it is.
-  fileprivate var isLeftInAMove: Bool { isMerged && replicas.contains(where: \.isJoining) }
 }
 
 /// Where the rows of relations lie that anybody can ask a tablet for.

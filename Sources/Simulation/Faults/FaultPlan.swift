@@ -47,6 +47,10 @@ package struct FaultPlan: Sendable {
     case merge
     /// A node's leaders hand over, with their open transactions. No fault either.
     case handOver
+    /// A rule changes, or a relation is put into another tablespace. No fault either.
+    case ruleChange
+    /// A split, a merge or a change of a rule begins, and a node crashes just after one of the next steps.
+    case stepCrash
   }
 
   /// In the order of `Family.allCases`.
@@ -62,7 +66,7 @@ package struct FaultPlan: Sendable {
   package static let none = FaultPlan(families: [], intervalNanoseconds: .max)
 
   /// Those that are not drawn with the others: most take more than three nodes.
-  private static let rare: [Family] = [.drain, .join, .nodeLoss, .split, .merge, .handOver]
+  private static let rare: [Family] = [.drain, .join, .nodeLoss, .split, .merge, .handOver, .ruleChange, .stepCrash]
 
   package static func draw(from random: inout SeededRandom) -> FaultPlan {
     var families = Family.allCases.filter { !rare.contains($0) && random.oneIn(2) }

@@ -18,6 +18,12 @@ package struct Nemesis {
 
   private static let apartMicrosecondsMax: UInt64 = 5_000_000
 
+  /// The steps of splits, merges and moves that are no change of the catalog.
+  private static let stepProbes = [
+    "a tablet is cut in two", "a tablet is surrendered to another one", "a change of members is proposed",
+    "checkpoint installed",
+  ]
+
   private enum Repair {
     case start(Int)
     case resume(Int)
@@ -197,6 +203,13 @@ package struct Nemesis {
     case .split: cluster.cutTablet(at: random.next())
     case .merge: cluster.mergeTablets(at: random.next())
     case .handOver: cluster.handOver(from: pick(cluster.members))
+    case .ruleChange: cluster.changePlacement(at: random.next())
+    case .stepCrash:
+      _ = apply([.split, .merge, .ruleChange][Int(random.below(3))], cluster)
+      func steps() -> UInt64 { Self.stepProbes.reduce(cluster.placement.version) { $0 + world.faults.probeCount($1) } }
+      let last = steps() + random.between(1, 8)
+      guard world.run(until: { steps() >= last }, limitNanoseconds: 1_000_000_000) else { return false }
+      return apply(.crash, cluster)
     case .clockRate:
       // Within the bound that leases count on.
       world.clock(of: pick(Array(cluster.members))).ratePerMillion = random.between(990_000, 1_010_000)

@@ -17,10 +17,17 @@ extension TabletLeader {
     queue(StepOperation(noTransaction, .split, effect, time: environment.clock.now()))
   }
 
+  /// For how long a cut keeps new transactions waiting. It grows while the cut is put off, to ten times as long: transactions of
+  /// clients in other regions take seconds, and there may always be some.
+  var cutPatience: UInt64 {
+    let least = environment.settings.handOverNanoseconds
+    return min(10 * least, least + (wantedCut.map { now - $0.since } ?? 0) / 4)
+  }
+
   /// Whether a transaction has been open for so long that it will hardly end while a cut waits.
   var hasLongTransaction: Bool {
     let now = environment.clock.latest().microseconds
-    return transactions.keys.contains { $0.start.microseconds + environment.settings.handOverNanoseconds / 1_000 < now }
+    return transactions.keys.contains { $0.start.microseconds + cutPatience / 1_000 < now }
   }
 
   /// In place of a transaction, for steps that belong to none.

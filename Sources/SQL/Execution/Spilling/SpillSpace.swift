@@ -1,5 +1,6 @@
 import Executor
 import Glibc
+import Keys
 import Runtime
 import Synchronization
 import Values
@@ -16,11 +17,20 @@ package final class SpillSpace: Sendable {
   private let byteCountMax: Int
   /// Room on the disk that they leave to the data, without which the node cannot take part.
   private let freeByteCountMin: Int
-  private let state = Mutex(State())
+  private let folder: Folder
+  /// Nil where it is not noted whose rows the files hold.
+  let sources: SpillSources?
+
+  /// What all statements of the node share.
+  private final class Folder: Sendable {
+    let state = Mutex(State())
+  }
 
   private struct State {
     var filesMade = 0
     var byteCount = 0
+    /// By path.
+    var sources: [String: SpillSources] = [:]
   }
 
   /// - Parameter loop: where the worker's answers go.
@@ -33,6 +43,7 @@ package final class SpillSpace: Sendable {
     self.loop = loop
     self.byteCountMax = byteCountMax
     self.freeByteCountMin = freeByteCountMin
+    (folder, sources) = (Folder(), nil)
     worker = blocking.makeWorker(named: "spill")
     worker.submit(on: loop) {
       if files.exists(directory) { try files.removeTree(directory) }
@@ -42,11 +53,27 @@ package final class SpillSpace: Sendable {
     }
   }
 
+  /// The same space for one statement, which notes the tablets that it reads.
+  init(notingSourcesIn space: SpillSpace) {
+    (directory, files, loop, worker) = (space.directory, space.files, space.loop, space.worker)
+    (byteCountMax, freeByteCountMin) = (space.byteCountMax, space.freeByteCountMin)
+    (folder, sources) = (space.folder, SpillSources())
+  }
+
+  /// The files on the disk now, each with the tablets whose rows it may hold. Blocks.
+  package func listFiles() -> [(name: String, byteCount: UInt64, tablets: [TabletID])] {
+    ((try? files.list(directory)) ?? []).compactMap { name in
+      let path = "\(directory)/\(name)"
+      let sources = folder.state.withLock { $0.sources[path] }
+      return (try? files.size(path)).map { (name, $0, sources?.tablets ?? []) }
+    }
+  }
+
   /// Bytes that queries have there now.
-  package var byteCount: Int { state.withLock(\.byteCount) }
+  package var byteCount: Int { folder.state.withLock(\.byteCount) }
 
   func newPath() -> String {
-    let number = state.withLock { state in
+    let number = folder.state.withLock { state in
       state.filesMade += 1
       return state.filesMade
     }
@@ -56,7 +83,8 @@ package final class SpillSpace: Sendable {
   /// Appends to a file, which is made if it is not open yet.
   /// - Throws: 53100 where the disk has little room left.
   func append(_ bytes: [UInt8], to file: (any AppendFile)?, at path: String) async throws(SQLError) -> any AppendFile {
-    try await run { [files, directory, freeByteCountMin] in
+    if file == nil { folder.state.withLock { $0.sources[path] = sources } }
+    return try await run { [files, directory, freeByteCountMin] in
       guard try files.freeByteCount(directory) >= UInt64(freeByteCountMin + bytes.count) else { throw Self.fullDisk }
       let file = try file ?? files.openForAppend(path)
       try file.append(bytes)
@@ -71,7 +99,7 @@ package final class SpillSpace: Sendable {
   /// Counts what is about to be written.
   /// - Throws: 53100 where queries have as much there as they may.
   func reserve(_ byteCount: Int) throws(SQLError) {
-    let fits = state.withLock { state in
+    let fits = folder.state.withLock { state in
       guard state.byteCount + byteCount <= byteCountMax else { return false }
       state.byteCount += byteCount
       return true
@@ -110,7 +138,10 @@ package final class SpillSpace: Sendable {
       try files.remove(path)
     } completion: { [self] _ in
       // It may not be there: the disk was full when it was to be made.
-      state.withLock { $0.byteCount -= byteCount }
+      folder.state.withLock { state in
+        state.byteCount -= byteCount
+        state.sources[path] = nil
+      }
     }
   }
 }

@@ -1,0 +1,54 @@
+import Keys
+import Node
+import Runtime
+import Schema
+import Values
+
+/// Operators change where data is to lie. A request is lost where no node can carry it out now.
+extension SimulatedCluster {
+  private static let tablespace = "elsewhere"
+
+  /// Confines the cluster's own tablespace, or a second one, to the zones of three nodes; or puts a table, an index or a partition
+  /// from one of the two into the other.
+  func changePlacement(at place: UInt64) {
+    var random = SeededRandom(seed: place)
+    let nodes = members.filter { !changes.isLeaving($0) }.shuffled(using: &random)
+    guard nodes.count >= 3, let core = nodes.lazy.compactMap({ self.registry.core(of: $0) }).first else { return }
+    let catalog = core.catalog.current
+    let rule = Self.rule(zones: nodes.prefix(3))
+    let objects = catalog.tables.values.filter { !catalog.placedRanges(of: $0).isEmpty }.sorted { $0.id < $1.id }
+    let other = catalog.tablespace(named: Self.tablespace)
+    let change: CatalogChange
+    if let other, random.oneIn(2), let object = objects.randomElement(using: &random) {
+      let target = object.tablespace == other.id ? TablespaceDescriptor.clusterID : other.id
+      change = .alterTable(object.id, .setTablespace(target))
+    } else if other == nil {
+      change = .tablespace(Self.tablespace, .create(rule))
+    } else {
+      change = .tablespace(random.oneIn(2) ? Self.tablespace : TablespaceDescriptor.clusterName, .set(rule))
+    }
+    core.runtime.loops[0].spawn {
+      let soon = Deadline(nanoseconds: core.runtime.clock.monotonicNanoseconds() + 1_000_000_000)
+      _ = try? await core.gateway.change(change, deadline: soon)
+    }
+  }
+
+  /// Gives other zones to the rules that need a node which is to leave.
+  func releaseLeavingNodes() {
+    let staying = members.filter { !changes.isLeaving($0) }
+    guard let core = staying.lazy.compactMap({ self.registry.core(of: $0) }).first else { return }
+    let zones = staying.map { "z\($0)" }
+    for name in [Self.tablespace, TablespaceDescriptor.clusterName] {
+      let needed = core.catalog.current.tablespace(named: name)?.rule.blocks.compactMap(\.zone) ?? []
+      if needed.allSatisfy(zones.contains) { continue }
+      let rule = Self.rule(zones: staying.prefix(3))
+      core.runtime.loops[0].spawn { _ = try? await core.gateway.change(.tablespace(name, .set(rule)), deadline: nil) }
+    }
+  }
+
+  private static func rule(zones: ArraySlice<Int>) -> [TablespaceOption] {
+    let blocks = zones.map { #"{"cloud": "sim", "region": "r", "zone": "z\#($0)", "min_num_replicas": 1}"# }
+    let text = #"{"num_replicas": 3, "placement_blocks": [\#(blocks.joined(separator: ", "))]}"#
+    return [TablespaceOption(name: "replica_placement", value: text)]
+  }
+}

@@ -1,0 +1,59 @@
+import Keys
+import Schema
+
+/// The keys that some of a tablet's transactions have used: it tells where a split would divide the load.
+package struct KeySample: Sendable {
+  /// From the first key of each transaction to behind its last one, in the order of their arrival.
+  private var spans: [KeyRange] = []
+  private var positions: [TransactionID: Int] = [:]
+  /// A few transactions of each tick are taken, so that the sample covers the whole window.
+  private var taken: (tick: UInt64, count: Int) = (0, 0)
+  private static let takenInTickMax = 4
+  private static let countMin = 40
+
+  package init() {}
+
+  /// - Parameters:
+  ///   - transaction: nil for a request that is a transaction of its own.
+  ///   - isFirst: whether it is the transaction's first request to this tablet.
+  ///   - span: asked only for a request that belongs to the sample.
+  package mutating func add(_ transaction: TransactionID?, isFirst: Bool, tick: UInt64, span: () -> KeyRange?) {
+    if let position = transaction.flatMap({ positions[$0] }) {
+      if let wider = span().flatMap({ KeyRange(covering: [$0, spans[position]]) }) { spans[position] = wider }
+      return
+    }
+    if taken.tick != tick { taken = (tick, 0) }
+    guard isFirst, taken.count < Self.takenInTickMax, let span = span() else { return }
+    taken.count += 1
+    if let transaction { positions[transaction] = spans.count }
+    spans.append(span)
+  }
+
+  /// The key that divides the transactions most evenly. Fewer than a tenth may cross it, and a quarter must lie on each side.
+  /// That has to hold for the earlier and the later half of the sample: no split helps where all requests go to the newest keys.
+  package var splitKey: [UInt8]? {
+    guard spans.count >= Self.countMin else { return nil }
+    let halves = [spans[..<(spans.count / 2)], spans[(spans.count / 2)...]]
+    let starts = spans.map(\.lower).sorted(by: KeyRange.isLess)
+    let candidates = stride(from: 0, to: starts.count, by: starts.count / Self.countMin).map { position in
+      (key: starts[position], share: halves.map { Self.smallerShare(of: $0, at: starts[position]) }.min() ?? 0)
+    }
+    return candidates.filter { $0.share >= 0.25 }.max { $0.share < $1.share }?.key
+  }
+
+  /// The part of the spans on the side of a key that has fewer; 0 where too many cross it.
+  private static func smallerShare(of spans: ArraySlice<KeyRange>, at key: [UInt8]) -> Double {
+    let before = spans.count { !KeyRange.isLess(key, $0.upper) }
+    let behind = spans.count { !KeyRange.isLess($0.lower, key) }
+    return (spans.count - before - behind) * 10 < spans.count ? Double(min(before, behind)) / Double(spans.count) : 0
+  }
+}
+
+extension KeyRange {
+  /// The smallest range that contains all of these; nil for none.
+  init?(covering ranges: [KeyRange]) {
+    guard let lower = ranges.map(\.lower).min(by: Self.isLess), let upper = ranges.map(\.upper).max(by: Self.isLess)
+    else { return nil }
+    self.init(lower: lower, upper: upper)
+  }
+}

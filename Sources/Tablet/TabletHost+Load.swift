@@ -1,0 +1,68 @@
+import Keys
+import PlacementRules
+import Schema
+
+/// What a host measures for the balance by load ("Load" on the module's page).
+struct HostLoad {
+  var meter = LoopMeter()
+  /// Of the tablets that were led here at the end of the last window.
+  var tablets: [TabletID: TabletLoad] = [:]
+  /// Of this window. Keys are sampled only while the event loop is overloaded.
+  var samples: [TabletID: KeySample] = [:]
+}
+
+extension TabletHost {
+  package var loopLoad: NodeLoad { load.meter.load }
+
+  /// A request costs its event loop about this much at most. What a loop computes beyond that is the work of its sessions, which
+  /// would not move with a leader.
+  private static var requestNanosecondsMax: UInt64 { 2_000_000 }
+
+  func measureLoop() {
+    load.meter.measure(environment.processorTimes(), now: environment.runtime.clock.monotonicNanoseconds())
+  }
+
+  /// Ends a window of measurement.
+  func measureLoad() {
+    measureLoop()
+    let (catalog, window) = (environment.catalog.current, environment.settings.windowNanoseconds)
+    let led = replicas.values.filter { $0.leads && $0.id != .catalog }
+    let total = max(1, led.reduce(0) { $0 + $1.origins.total })
+    load.tablets = [:]
+    for replica in led {
+      let count = replica.origins.total
+      var tablet = TabletLoad()
+      tablet.requestsPerSecond = Int(UInt64(count) * 1_000_000_000 / window)
+      tablet.busyPercent = min(
+        loopLoad.busyPercent * count / total, Int(UInt64(count) * Self.requestNanosecondsMax * 100 / window))
+      tablet.isOverloaded = load.meter.overloadedWindows >= 2
+      tablet.isRegional = !replica.origins.mainRegion(in: catalog).isEmpty
+      if let key = load.samples[replica.id]?.splitKey, let end = catalog.tablets[replica.id]?.upper {
+        // The bound of a scan may lie between the versions of one row.
+        tablet.splitKey = try? replica.store?.firstDocument(in: KeyRange(lower: key, upper: end))
+      }
+      load.tablets[replica.id] = tablet
+    }
+    load.samples = [:]
+  }
+
+  func sample(_ request: ReadRequest) {
+    guard load.meter.overloadedWindows > 0 else { return }
+    let transaction = request.transaction?.id
+    load.samples[request.tablet, default: KeySample()].add(transaction, isFirst: transaction == nil, tick: ticks) {
+      KeyRange(covering: request.read.selection.asRanges)
+    }
+  }
+
+  func sample(_ request: MutateRequest) {
+    guard load.meter.overloadedWindows > 0 else { return }
+    let (context, catalog) = (request.transaction, environment.catalog)
+    load.samples[request.tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {
+      switch request.payload {
+      case .rows(let mutation): KeyRange(covering: mutation.keys(in: catalog.current).asRanges)
+      case .lock(let read, _): KeyRange(covering: read.selection.asRanges)
+      case .documents, .entries: nil
+      }
+    }
+  }
+}

@@ -1,0 +1,77 @@
+import Keys
+import PlacementRules
+import TestSupport
+import Testing
+
+@Suite("Balance by load")
+struct LoadBalanceTests {
+  private static let ids = (1...4).map { NodeID($0) }
+
+  /// Four nodes on machines of their own, each as busy as the tablets that it leads.
+  private static func balance(_ tablets: [(leader: NodeID, percent: Int)]) -> LoadBalance {
+    var balance = LoadBalance(nodes: [:], tablets: [])
+    func busy(_ node: NodeID) -> Int { tablets.reduce(0) { $0 + ($1.leader == node ? $1.percent : 0) } }
+    for id in ids {
+      balance.nodes[id] = LoadBalance.Node(
+        place: Place(cloud: "c", region: "r", zone: "z\(id.rawValue)"),
+        load: NodeLoad(machine: "\(id)", busyPercent: busy(id), idlePercent: 100))
+    }
+    for (number, tablet) in tablets.enumerated() {
+      var load = TabletLoad()
+      (load.busyPercent, load.splitKey) = (tablet.percent, [1])
+      load.isOverloaded = busy(tablet.leader) >= LoadBalance.overloadedPercent
+      balance.tablets.append(
+        .init(id: TabletID(UInt64(number)), leader: tablet.leader, voters: ids, rule: nil, load: load))
+    }
+    return balance
+  }
+
+  @Test("The steps come to an end, and no leader moves twice", arguments: Seed.sample(50))
+  func converges(seed: Seed) throws {
+    var seed = seed
+    var tablets = (0...seed.next() % 6).map { _ in
+      (leader: Self.ids[Int(seed.next() % 3)], percent: Int(seed.next() % 100))
+    }
+    var moved: Set<TabletID> = []
+    while let step = Self.balance(tablets).nextStep {
+      try #require(tablets.count < 30)
+      switch step {
+      case .transferLeadership(let tablet, let node):
+        try #require(moved.insert(tablet).inserted)
+        tablets[Int(tablet.rawValue)].leader = node
+      case .split(let tablet, _):
+        tablets[Int(tablet.rawValue)].percent /= 2
+        tablets.append(tablets[Int(tablet.rawValue)])
+      }
+    }
+  }
+
+  @Test("A leader moves where its whole load fits; otherwise its tablet is split")
+  func steps() {
+    let first = NodeID(1)
+    #expect(Self.balance([(first, 79)]).nextStep == nil)
+    #expect(Self.balance([(first, 40), (first, 50)]).nextStep == .transferLeadership(of: TabletID(1), to: NodeID(2)))
+    #expect(Self.balance([(first, 90)]).nextStep == .split(TabletID(0), at: [1]))
+  }
+
+  @Test("Load goes only to an idle core of another machine, near the requests and within the rule's preference")
+  func needsRoom() throws {
+    var overloaded = Self.balance([(NodeID(1), 90)])
+    overloaded.tablets[0].load.isRegional = true
+    let hindrances: [(inout LoadBalance.Node) -> Void] = [
+      { $0.load.machine = "\(NodeID(1))" }, { $0.load.idlePercent = 40 }, { $0.load.busyPercent = 30 },
+      { $0.place = Place(cloud: "c", region: "far", zone: "z") },
+    ]
+    for hinder in hindrances {
+      var balance = overloaded
+      for id in Self.ids.dropFirst() { hinder(&balance.nodes[id]!) }
+      #expect(balance.nextStep == nil)
+    }
+    let blocks = (1...4).map {
+      #"{"cloud": "c", "region": "r", "zone": "z\#($0)", "min_num_replicas": 1, "leader_preference": \#($0)}"#
+    }
+    overloaded.tablets[0].rule = try PlacementRule(
+      json: #"{"num_replicas": 5, "placement_blocks": [\#(blocks.joined(separator: ","))]}"#)
+    #expect(overloaded.nextStep == nil)
+  }
+}

@@ -1,0 +1,35 @@
+import Keys
+import Node
+import Schema
+import Simulation
+import Testing
+
+@Suite("Placement under faults")
+struct PlacementWatchTests {
+  @Test("is kept by five nodes while rules change, tablets split and merge, and nodes join, drain and crash")
+  func everyWorkload() async throws {
+    let families: [FaultPlan.Family] = [.ruleChange, .stepCrash, .split, .merge, .drain, .join]
+    let faults = FaultPlan(families: families, intervalNanoseconds: 800_000_000)
+    let reports = try await EveryWorkload.run(seeds: 1...1, scale: 1, nodes: 5, under: faults).flatMap(\.reports)
+    #expect(reports.hits("a change of members is proposed") > 0)
+  }
+
+  @Test("is watched: a gap, an overlap and a replica against its rule are found")
+  func findsMistakes() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let catalog = try cluster.run(on: 1) { $0.catalog.current }
+    let own = try #require(catalog.tablets.values.first { $0.table != nil })
+    func problem(with tablet: TabletDescriptor, _ tablespaces: [TableID: TablespaceDescriptor] = [:]) -> String {
+      PlacementWatch().problem(
+        in: CatalogSnapshot(
+          version: 1, tables: catalog.tables, tablets: catalog.tablets.merging([tablet.id: tablet]) { $1 },
+          nodes: catalog.nodes, tablespaces: tablespaces)) ?? "none"
+    }
+    var (shorter, twin) = (own, own)
+    (shorter.lower, twin.id) = (own.lower + [9], TabletID(9_999))
+    let options = [TablespaceOption(name: "survive", value: "zone"), TablespaceOption(name: "regions", value: "far")]
+    let far = try TablespaceDescriptor(id: TablespaceDescriptor.clusterID, name: "pg_default", options: options)
+    #expect(problem(with: own) == "none" && problem(with: own, [far.id: far]).hasSuffix("(I-PLACE)"))
+    #expect(problem(with: shorter).hasSuffix("(I-MAP)") && problem(with: twin).hasSuffix("(I-MAP)"))
+  }
+}
