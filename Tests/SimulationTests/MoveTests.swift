@@ -166,7 +166,7 @@ struct MoveTests {
   func mergedInAMove() throws {
     let (cluster, watch) = try Self.make([1, 2, 3], seed: 1) { $0.takenBytesMax = 1 }
     let first = try cluster.run(on: 1) { try PairTable("t", at: $0).tablets[0] }
-    try cluster.run(on: 1) { core in
+    _ = try cluster.run(on: 1) { core in
       core.runtime.loops[0].spawn {
         _ = try? await core.run("SELECT apus_merge_tablet(\(first.rawValue))", timeout: "60s")
       }

@@ -117,7 +117,7 @@ extension SQLSession {
       let key = TableBuilder.rowIDKey(name: "\(syntax.relation.name)_pkey", of: &columns, isSpread: false)
       table = NewTable(
         name: TableName(schema: schema, name: syntax.relation.name), columns: columns, primaryKey: key, checks: [],
-        sequences: [], sharding: .range(splits: []))
+        sequences: [], sharding: .range(splits: []), tablespace: try tablespace(named: syntax.tablespace))
       if syntax.isMaterializedView { view = try materializedView(syntax.query, names, context.catalog) }
     } catch { throw error.located(in: execution.statement.text) }
     if syntax.isDroppedAtCommit { transaction?.droppedAtCommit.append(table.name) }

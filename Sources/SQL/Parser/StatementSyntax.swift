@@ -145,6 +145,7 @@ struct CreateTableAsSyntax: Sendable {
   var isFilled: Bool
   var ifNotExists: Bool
   var isMaterializedView = false
+  var tablespace: String?
 }
 
 /// `FOR UPDATE OF t NOWAIT` and its like.

@@ -174,7 +174,7 @@ extension TreeReader {
         isDroppedAtCommit: into?.string("onCommit") == "ONCOMMIT_DROP", columnNames: into?.names("colNames") ?? [],
         query: try select(query),
         isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
-        isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW"))
+        isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW", tablespace: into?.string("tableSpaceName")))
   }
 
   // MARK: - ALTER TABLE

@@ -189,3 +189,19 @@ DROP TABLESPACE pg_default;
 ----
 ERROR: 42501: permission denied for tablespace pg_default
 
+
+CREATE TABLESPACE filled WITH (survive = 'zone');
+----
+CREATE TABLESPACE
+
+CREATE TABLE made_by_query TABLESPACE filled AS SELECT 1 AS one;
+----
+SELECT 1
+
+CREATE MATERIALIZED VIEW kept TABLESPACE nowhere AS SELECT 1 AS one;
+----
+ERROR: 42704: tablespace "nowhere" does not exist
+
+DROP TABLESPACE filled;
+----
+ERROR: 55000: tablespace "filled" is not empty
