@@ -65,6 +65,9 @@ package struct SimulationRun {
     if settings.families == nil, chance.oneIn(2) {
       drawn.families += [.handOver, .handOver]
     }
+    if settings.families == nil, chance.oneIn(settings.nodes > 3 ? 2 : 6) {
+      drawn.families += [.merge, .ruleChange, .stepCrash]
+    }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
@@ -73,11 +76,13 @@ package struct SimulationRun {
       tablets.splitPauseNanoseconds = 300_000_000
       tablets.takenBytesMax = 200
       if seed % 3 == 0 { (tablets.horizonIdleTicks, tablets.restTicks) = (2, 4) }
+      tablets.chunkBytes = 4 << 10
       if forgetsSoon {
         // Longer than any transaction of a workload, and far shorter than a run.
         tablets.historyMicroseconds = 10_000_000
         tablets.garbageBytesMin = 256
         tablets.dropTicks = 5
+        tablets.splitTicks = 5
       }
     }
     do {

@@ -17,6 +17,7 @@ extension TabletHost {
     guard let known = catalog.readableRelation(request.read.table, version: request.read.schemaVersion) else {
       return replica.mismatch(request.read.table)
     }
+    sample(request)
     guard let held = replica.held(known.relation) else { return replica.answerToUnheld(known.relation) }
     let time: HybridTime
     switch await readTime({
@@ -118,6 +119,7 @@ extension TabletHost {
     }
     guard batch.resume == nil else { return nil }
     replica.origins.count(origin ?? environment.node)
+    sample(request)
     return ReadAnswer(batch, at: time, on: environment.node)
   }
 
