@@ -32,7 +32,7 @@ package actor LoadBalancer {
   }
 
   /// Call once.
-  package func start() { scheduleLook(afterWindows: Self.windowsAfterStep) }
+  package func start() { scheduleLook(afterWindows: 1) }
 
   private func scheduleLook(afterWindows count: UInt64) {
     loop.schedule(after: count * windowNanoseconds) { [weak self] in
@@ -49,7 +49,8 @@ package actor LoadBalancer {
     switch balance(of: await status()).nextStep {
     case nil: return false
     case .transferLeadership(let tablet, let node):
-      logger.notice("a leader is to move for its load", metadata: ["tablet": "\(tablet)", "to": "\(node)"])
+      logger.notice(
+        "a leader is to move for its load, or to its clients", metadata: ["tablet": "\(tablet)", "to": "\(node)"])
       resting[tablet] = Self.restingLooks
       change = .preferLeader(of: tablet, node)
     case .split(let tablet, let key):

@@ -1,3 +1,5 @@
+import Keys
+
 /// How busy a node was in its last window of measurement.
 package struct NodeLoad: Hashable, Sendable {
   /// Equal for nodes that share their processors.
@@ -23,6 +25,8 @@ package struct TabletLoad: Hashable, Sendable {
   package var isOverloaded = false
   /// Whether most requests came from one region.
   package var isRegional = false
+  /// The node that sent more than half of them, if they were many.
+  package var mainOrigin: NodeID?
   /// A key that divides the requests, and that few transactions cross.
   package var splitKey: [UInt8]?
 

@@ -30,6 +30,8 @@ package struct LoadBalance: Sendable {
       self.rule = rule
       self.load = load
     }
+
+    fileprivate func preference(for node: Node) -> Int { rule?.leaderPreference(at: node.place) ?? 0 }
   }
 
   package enum Step: Hashable, Sendable {
@@ -54,7 +56,7 @@ package struct LoadBalance: Sendable {
     self.tablets = tablets
   }
 
-  /// A transfer comes before a split: it leaves every transaction within its tablet.
+  /// A transfer comes before a split: it leaves every transaction within its tablet. Nearness comes last.
   package var nextStep: Step? {
     let busiest = tablets.filter { $0.load.isOverloaded && $0.load.busyPercent >= Self.worthPercent }
       .sorted { ($1.load.busyPercent, $0.id) < ($0.load.busyPercent, $1.id) }
@@ -67,17 +69,27 @@ package struct LoadBalance: Sendable {
       else { continue }
       return .split(tablet.id, at: key)
     }
-    return nil
+    return tablets.sorted { ($1.load.requestsPerSecond, $0.id) < ($0.load.requestsPerSecond, $1.id) }
+      .lazy.compactMap(stepTowardsWork).first
+  }
+
+  /// A leader goes to the node that sends most of its requests, unless load or its rule would call it back.
+  private func stepTowardsWork(of tablet: Tablet) -> Step? {
+    guard let id = tablet.load.mainOrigin, id != tablet.leader, tablet.voters.contains(id), let origin = nodes[id],
+      let leader = nodes[tablet.leader], tablet.preference(for: origin) <= tablet.preference(for: leader),
+      origin.load.machine == leader.load.machine
+        || origin.load.busyPercent + tablet.load.busyPercent <= Self.filledPercent
+    else { return nil }
+    return .transferLeadership(of: tablet.id, to: id)
   }
 
   /// The least busy voter on another machine from which neither the rule nor the requests would call the leader back.
   private func voter(of tablet: Tablet, withRoomFor percent: Int) -> NodeID? {
     guard let leader = nodes[tablet.leader] else { return nil }
-    func preference(_ node: Node) -> Int { tablet.rule?.leaderPreference(at: node.place) ?? 0 }
     let candidates = tablet.voters.compactMap { id -> (busyPercent: Int, id: NodeID)? in
       guard let node = nodes[id], node.load.machine != leader.load.machine,
         node.load.idlePercent >= Self.idleCorePercent, node.load.busyPercent + percent <= Self.filledPercent,
-        preference(node) <= preference(leader)
+        tablet.preference(for: node) <= tablet.preference(for: leader)
       else { return nil }
       let isNear = node.place.cloud == leader.place.cloud && node.place.region == leader.place.region
       return isNear || !tablet.load.isRegional ? (node.load.busyPercent, id) : nil

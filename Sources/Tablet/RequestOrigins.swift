@@ -16,6 +16,9 @@ struct RequestOrigins {
 
   var total: Int { counts.values.reduce(0, +) }
 
+  /// The node that sent more than half of the requests, if they were many.
+  var mainNode: NodeID? { total < Self.countMin ? nil : counts.first { $0.value * 2 > total }?.key }
+
   /// Begins to count anew.
   /// - Parameter leads: a follower gets no requests, however busy its tablet is.
   mutating func endWindow(leads: Bool) {
@@ -37,7 +40,7 @@ struct RequestOrigins {
 
 extension TabletHost {
   /// Has the leaders of tablets follow their work to other regions, as far as the rules of their tablespaces like them there as
-  /// well as here. Within a region there is nothing to be gained.
+  /// well as here. Within a region `LoadBalance` decides, which knows how busy the other nodes are.
   func followWork() {
     let catalog = environment.catalog.current
     guard catalog.isBalancing, let own = catalog.nodes[environment.node]?.place else { return }

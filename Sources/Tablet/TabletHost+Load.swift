@@ -37,6 +37,7 @@ extension TabletHost {
         loopLoad.busyPercent * count / total, Int(UInt64(count) * Self.requestNanosecondsMax * 100 / window))
       tablet.isOverloaded = load.meter.overloadedWindows >= 2
       tablet.isRegional = !replica.origins.mainRegion(in: catalog).isEmpty
+      tablet.mainOrigin = replica.origins.mainNode
       if let key = load.samples[replica.id]?.splitKey, let end = catalog.tablets[replica.id]?.upper {
         // The bound of a scan may lie between the versions of one row.
         tablet.splitKey = try? replica.store?.firstDocument(in: KeyRange(lower: key, upper: end))

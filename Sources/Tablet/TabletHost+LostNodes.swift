@@ -20,7 +20,7 @@ extension TabletHost {
   private func expireTransactions(of gateway: NodeID, silentSince lastWord: UInt64) {
     if isStopped { return }
     for id in replicas.keys.sorted() {
-      guard let leader = replicas[id]?.servingLeader else { continue }
+      guard replicas[id]?.isResting == false, let leader = replicas[id]?.servingLeader else { continue }
       for (id, transaction) in leader.transactions where id.gateway == gateway && transaction.lastHeard < lastWord {
         transaction.lastHeard = 0
       }

@@ -84,7 +84,8 @@ extension TabletHost {
     guard let store = replica.store else { return .failure(Refusal(.notReady)) }
     var overlay: OverlayView?
     if let transaction = request.transaction {
-      overlay = replica.leader?.overlay(of: transaction, scanning: request.read.selection)
+      guard let leader = replica.leader else { return .failure(Refusal(.notReady)) }
+      overlay = leader.overlay(of: transaction, scanning: request.read.selection)
       if overlay == nil { return .failure(Refusal(.failed(.transactionLost))) }
     }
     let own = request.transaction?.id

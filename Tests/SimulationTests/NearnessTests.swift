@@ -30,10 +30,10 @@ struct NearnessTests {
     }
   }
 
-  @Test("A leader goes to the region that most requests come from, and stays there", arguments: 1...2)
+  @Test("A leader goes to the region or node that most requests come from, and stays there", arguments: 1...4)
   func follows(seed: UInt64) throws {
     let cluster = SimulatedCluster(seed: seed)
-    cluster.regions = [1: "a", 2: "b", 3: "c"]
+    if seed <= 2 { cluster.regions = [1: "a", 2: "b", 3: "c"] }
     let watch = ClusterWatch(cluster)
     try cluster.startAll()
     try watch.settle()

@@ -37,7 +37,7 @@ final class ReplicaGroup {
     checks: [], storage: StorageID(table: 1), sequences: [])
 
   /// The first replica leads, and the table has the rows `(1, 0)` and `(2, 0)`.
-  init() throws {
+  init(_ settings: TabletSettings = TabletSettings()) throws {
     let runtime = world.makeRuntime(node: 1)
     let loop = runtime.loops[0]
     let opened = world.run(on: runtime) {
@@ -59,7 +59,7 @@ final class ReplicaGroup {
       let environment = TabletEnvironment(
         node: member.node, runtime: runtime, loop: loop, clock: clock, log: log,
         reachedTime: try ReachedTime(directory: "/wal", files: runtime.files), engine: MemoryStorageEngine(),
-        compactor: Compactor(runtime: runtime), directory: "/", catalog: catalog, settings: TabletSettings(),
+        compactor: Compactor(runtime: runtime), directory: "/", catalog: catalog, settings: settings,
         logger: Logger(label: "story") { _ in SwiftLogNoOpLogHandler() }, fatal: { preconditionFailure($0) },
         post: { _, _ in }, call: { _, _, _, _ in [] }, peers: TransactionPeers(), nodes: { [] })
       let raft = RaftGroup(
@@ -96,9 +96,15 @@ final class ReplicaGroup {
   /// Messages travel until none is left.
   func deliver() {
     runTurns()
-    while !messages.isEmpty {
-      let next = messages.removeFirst()
-      if !loses(next) { replicas[Int(next.to.raw) - 1].receive(next) }
+    while !messages.isEmpty { hop() }
+  }
+
+  /// The messages that are on their way arrive, and those that they cause do not.
+  func hop() {
+    let sent = messages
+    messages = []
+    for next in sent where !loses(next) {
+      replicas[Int(next.to.raw) - 1].receive(next)
       runTurns()
     }
   }

@@ -76,6 +76,31 @@ struct ReplicaStoryTests {
     #expect(group.result(try group.increase(1)) == "1")
   }
 
+  @Test("stages nothing of a transaction behind its abort")
+  func abortBetweenPieces() throws {
+    var settings = TabletSettings()
+    settings.stagedPieceBytesMax = 1
+    let group = try ReplicaGroup(settings)
+    _ = group.write(.insert(rows: (3...5).map { [.int8($0), .int8(0)] }, onConflict: .fail), in: a)
+    let prepare = group.step(.prepare(anchor: TabletID(2_000), lastKept: 1), of: a)
+    for _ in 0..<2 { group.hop() }
+    _ = group.step(.abort, of: a)
+    #expect(group.result(prepare) == "40001")
+    #expect(group.result(group.read(try ReplicaGroup.row(5))) == "done")
+  }
+
+  @Test("gives up a transaction that is too large to be handed over, and no other one")
+  func tooLarge() throws {
+    var settings = TabletSettings()
+    settings.handedOverBytesMax = 2_000
+    let group = try ReplicaGroup(settings)
+    _ = group.write(.insert(rows: (3...500).map { [.int8($0), .int8(0)] }, onConflict: .fail), in: a)
+    _ = try group.increase(1, in: b)
+    group.replicas[0].handOver(to: ReplicaID(2), isFinal: true)
+    group.deliver()
+    #expect([a, b].map { group.result(group.commit($0, at: 1)) } == ["40001", "done"])
+  }
+
   @Test("runs a request once, however often and of whichever leader it is asked")
   func once() throws {
     let first = try group.increase(1)

@@ -66,7 +66,7 @@ enum ClusterViews {
       ("tablet_id", .int8), ("table_id", .oid), ("schema_name", .text), ("table_name", .text), ("lower_bound", .text),
       ("upper_bound", .text), ("leader", .int8), ("replicas", .text), ("places", .text), ("term", .int8),
       ("commit_index", .int8),
-      ("size_bytes", .int8), ("is_splitting", .boolean),
+      ("size_bytes", .int8), ("is_splitting", .boolean), ("requests_per_second", .int8),
     ]
   ) { input in
     var held: [TabletID: [(relation: TableDescriptor, range: KeyRange)]] = [:]
@@ -83,6 +83,7 @@ enum ClusterViews {
         .text(places.joined(separator: ", ")),
         .int8(Int64(clamping: status.term)), .int8(Int64(clamping: status.commitIndex)),
         .int8(Int64(clamping: status.sizeBytes)), .bool(status.tablet.split != nil),
+        .int8(Int64(status.load.requestsPerSecond)),
       ]
       let id = Datum.int8(Int64(clamping: status.tablet.id.rawValue))
       let relations = (held[status.tablet.id] ?? []).map { relation, range -> Row in

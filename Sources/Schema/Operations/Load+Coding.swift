@@ -1,4 +1,5 @@
 import Coding
+import Keys
 import PlacementRules
 
 extension ByteWriter {
@@ -13,6 +14,7 @@ extension ByteWriter {
     writeCount(load.busyPercent)
     write(load.isOverloaded)
     write(load.isRegional)
+    writeOptional(load.mainOrigin) { $0.writeFixed($1.rawValue) }
     writeOptional(load.splitKey) { $0.write($1) }
   }
 }
@@ -28,6 +30,7 @@ extension ByteReader {
     load.busyPercent = try readNarrow()
     load.isOverloaded = try readBool()
     load.isRegional = try readBool()
+    load.mainOrigin = try readOptional { reader throws(CodingError) in NodeID(try reader.readFixed()) }
     load.splitKey = try readOptional { reader throws(CodingError) in try reader.readBytes() }
     return load
   }

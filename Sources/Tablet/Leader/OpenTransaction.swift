@@ -1,7 +1,9 @@
 import Coding
+import Expressions
 import Keys
 import MVCC
 import Schema
+import Values
 
 /// A transaction as the leader of one of its tablets has it in memory: its locks, what it has written and not committed,
 /// and the answers that its gateway may have lost.
@@ -148,6 +150,16 @@ extension OpenTransaction {
     case .staging: epoch == 0
     case .prepared, .committing: true
     }
+  }
+
+  /// About how many bytes the answers take that its gateway may still ask for.
+  var answerBytes: Int {
+    var bytes = 0
+    for (request, answer) in answers where request.sequence >= floor {
+      for row in answer.result.returned { bytes += row.sizeEstimate }
+      for change in answer.result.changes { bytes += (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0) }
+    }
+    return bytes
   }
 
   /// Of a transaction that is not open any more, the ledger has the writes.

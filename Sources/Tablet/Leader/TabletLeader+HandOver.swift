@@ -33,8 +33,29 @@ extension TabletLeader {
   /// Whether a successor may go on from what the log says of this leader's memory. It then serves and proposes nothing.
   var isSealed: Bool { handOver.map { $0.phase != .draining } ?? false }
 
-  /// Whether the writes and locks of its transactions fit into one entry of the log.
-  var fitsHandOver: Bool { overlayBytes + locks.memoryEstimate <= environment.settings.handedOverBytesMax }
+  /// Whether its transactions fit into one entry of the log.
+  var fitsHandOver: Bool {
+    transactions.values.reduce(0) { $0 + size(of: $1) } <= environment.settings.handedOverBytesMax
+  }
+
+  /// About how many bytes of memory a transaction has: in all, and in what cannot spill.
+  private func size(of transaction: OpenTransaction) -> Int {
+    fixedSize(of: transaction) + transaction.overlay.memoryEstimate
+  }
+
+  private func fixedSize(of transaction: OpenTransaction) -> Int {
+    max(0, locks.heldCount(of: transaction.owner) - transaction.overlay.count) * 100 + transaction.answerBytes
+  }
+
+  /// Ends the open transactions that stand in the way of a leader that has to go, so that the others are handed over.
+  private func giveUp(where isInTheWay: (OpenTransaction) -> Bool) {
+    let open = transactions.values.filter(\.isOpen).map { (size: size(of: $0), transaction: $0) }
+    for (_, transaction) in open.sorted(by: { ($1.size, $0.transaction.id) < ($0.size, $1.transaction.id) })
+    where isInTheWay(transaction) {
+      probe("a hand-over costs a transaction")
+      letGo(of: transaction.id)
+    }
+  }
 
   func beginHandOver(to heir: ReplicaID, isFinal: Bool) {
     guard tablet.leads, handOver == nil else { return }
@@ -45,6 +66,7 @@ extension TabletLeader {
     for request in waitingForLocks.keys.sorted(by: >) {
       if let operation = waitingForLocks[request] { complete(operation, .notReady) }
     }
+    if isFinal { giveUp { fixedSize(of: $0) > environment.settings.handedOverBytesMax } }
     if tablet.servingLeader != nil { tendSpills() }
     proposePostponed()
     turns.mark(tablet)
@@ -63,10 +85,11 @@ extension TabletLeader {
     guard let current = handOver else { return }
     switch current.phase {
     case .draining:
+      let (isLate, mustGo) = (now >= current.end, current.isFinal || current.isLeaving)
+      if isLate, mustGo { giveUp { !isAtRest($0) || !fitsHandOver } }
       if !(isDrained && logTransactions()) {
-        guard now >= current.end else { return }
-        guard current.isFinal || current.isLeaving else { return handOver = nil }
-        if !transactions.isEmpty { probe("a hand-over costs transactions") }
+        guard isLate else { return }
+        guard mustGo else { return handOver = nil }
       }
       handOver?.phase = .offered
       _ = tablet.raft.transferLeadership(to: current.heir, effects: &tablet.effects)
@@ -84,8 +107,12 @@ extension TabletLeader {
 
   /// Whether every transaction is between two requests, so that writes, locks and answers say all about it.
   private var isDrained: Bool {
-    tablet.servingLeader != nil && tablet.raft.membershipIsSettled && spilling.isEmpty && fitsHandOver
-      && transactions.values.allSatisfy(\.isAtRest)
+    tablet.servingLeader != nil && tablet.raft.membershipIsSettled
+      && transactions.values.allSatisfy(isAtRest) && fitsHandOver
+  }
+
+  private func isAtRest(_ transaction: OpenTransaction) -> Bool {
+    transaction.isAtRest && spilling[transaction.id] == nil
   }
 
   /// - Returns: whether the record is proposed.
@@ -99,8 +126,11 @@ extension TabletLeader {
         writer.writeOptional(grant.statement) { $0.writeVarint(UInt64($1)) }
       }
     }
-    // Remembered answers may be large, too.
-    guard writer.bytes.count <= environment.settings.handedOverBytesMax else { return false }
+    // Keys may be longer than the estimate has them.
+    guard writer.bytes.count <= environment.settings.handedOverBytesMax else {
+      handOver?.end = 0
+      return false
+    }
     let record = LoggedWrite(
       id: LoggedWrite.nobody, floor: 0, time: environment.clock.now(), result: [], effect: .handOver(writer.bytes))
     return propose([record]) != nil

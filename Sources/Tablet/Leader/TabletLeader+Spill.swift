@@ -23,7 +23,9 @@ extension TabletLeader {
   /// How much of one transaction may be in memory before it spills.
   private var spillBytes: Int {
     let settings = environment.settings
-    if handOver != nil, !fitsHandOver { return min(settings.spillBytes, settings.spilledPieceBytesMax) }
+    if handOver != nil, overlayBytes + locks.memoryEstimate > settings.handedOverBytesMax / 2 {
+      return min(settings.spillBytes, settings.spilledPieceBytesMax)
+    }
     return isCrowded ? min(settings.spillBytes, settings.crowdedSpillBytes) : settings.spillBytes
   }
 
@@ -46,7 +48,7 @@ extension TabletLeader {
     // Small pieces keep others waiting less; at its end somebody waits for the transaction, and every piece is a round.
     let settings = environment.settings
     let taken = transaction.beginSpill(
-      bytesMax: transaction.isOpen && handOver == nil ? settings.spilledPieceBytesMax : settings.stagedPieceBytesMax)
+      bytesMax: transaction.isOpen ? settings.spilledPieceBytesMax : settings.stagedPieceBytesMax)
     if taken.isEmpty { return }
     locks.keepForGood(transaction.owner)
     probe("a transaction spills")

@@ -208,6 +208,8 @@ extension TabletLeader {
   /// Commits or drops what is staged, and answers when it is done.
   func resolve(_ id: TransactionID, _ commitTime: HybridTime?, token: RequestToken?) {
     guard let staged = tablet.ledger.staged[id] else { return turns.answer(token, .step(.done(.done))) }
+    // No further piece may be staged behind the entry that drops the others.
+    if commitTime == nil { transactions[id]?.disown() }
     if let running = resolving[id] {
       if let token { running.join(token) }
       return
@@ -289,8 +291,8 @@ extension TabletLeader {
       guard let transaction = transactions[step.transaction] else { return answer(step, .outcomeUnknown) }
       transaction.pieces?.removeFirst()
       if transaction.pieces?.isEmpty == false {
-        // A fence came between its pieces: what is staged is dropped by recovery, since nobody can prepare it any more.
-        guard tablet.passesFences(transaction) else {
+        // An abort or a fence came between its pieces. Recovery drops what is staged.
+        guard transaction.epoch != 0, tablet.passesFences(transaction) else {
           transaction.disown()
           return answer(step, .failed(.transactionLost))
         }
