@@ -59,7 +59,8 @@ final class ReplicaGroup {
         reachedTime: try ReachedTime(directory: "/wal", files: runtime.files), engine: MemoryStorageEngine(),
         compactor: Compactor(runtime: runtime), directory: "/", catalog: catalog, settings: TabletSettings(),
         logger: Logger(label: "story") { _ in SwiftLogNoOpLogHandler() }, fatal: { preconditionFailure($0) },
-        post: { _, _ in }, call: { _, _, _, _ in [] }, peers: TransactionPeers(), nodes: { [] })
+        post: { _, _ in }, call: { _, _, _, _ in [] }, peers: TransactionPeers(), nodes: { [] },
+        processorTimes: { ProcessorTimes() })
       let raft = RaftGroup(
         id: ReplicaID(member.replica),
         restored: RestoredState(configuration: Configuration(voters: members.map { ReplicaID($0.replica) })),
