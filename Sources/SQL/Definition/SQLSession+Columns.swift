@@ -475,7 +475,7 @@ extension AlterationSyntax {
       case .deferrablePrimaryKey, .usingIndex: false
       default: true
       }
-    case .dropConstraint, .validateConstraint, .changeOwner, .setTablespace, .tune, .split: true
+    case .dropConstraint, .validateConstraint, .skipForeignKeys, .changeOwner, .setTablespace, .tune, .split: true
     // A serial column comes with a sequence, and rows that are there get values of it.
     case .addColumn(let column, _):
       !column.isSerial && column.constraints.allSatisfy { if case .null = $0.kind { true } else { false } }
