@@ -10,6 +10,10 @@ extension CatalogPlanner {
     switch step {
     case .plan(let first, let second):
       var (left, right) = try neighbours(first, second)
+      guard [first, second].flatMap(catalog.relations(leaving:)).isEmpty else {
+        throw SQLError(
+          .objectNotInPrerequisiteState, "a table is leaving one of the tablets", hint: "Try again in a moment.")
+      }
       guard let tablespace = catalog.tablespace(of: left),
         // It has no keys until it has their rows.
         let new = try makeTablets(

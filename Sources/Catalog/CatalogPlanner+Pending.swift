@@ -167,12 +167,23 @@ extension CatalogPlanner {
     return planner.publish(owner)
   }
 
+  /// Whether a partition with tablets of its own is dropped. Older snapshots would miss its rows.
+  private func dropsTablets(of table: TableDescriptor, by owner: TransactionID) -> Bool {
+    table.partitioning != nil
+      && catalog.partitions(of: table).contains { partition in
+        guard let pending = catalog.pending[partition.id], pending.owner == owner, pending.newest == nil else {
+          return false
+        }
+        return catalog.tablets(of: partition).contains { $0.table != nil }
+      }
+  }
+
   private func publish(_ owner: TransactionID) -> Plan {
     var plan = Plan()
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       plan.removals.append(.pending(id))
       if var table = pending.newest {
-        if catalog.isPrivate(id, to: owner) { table.readableFrom = time }
+        if catalog.isPrivate(id, to: owner) || dropsTablets(of: table, by: owner) { table.readableFrom = time }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
         }

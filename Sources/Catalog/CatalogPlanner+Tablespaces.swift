@@ -33,6 +33,10 @@ extension CatalogPlanner {
     guard let table = catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
     // Refused where the rule cannot be kept.
     _ = try placement.nodes(forTablets: 1, in: tablespace)
+    if table.isIndex, catalog.isPartitioned(table) {
+      throw SQLError(
+        .featureNotSupported, "an index of a partitioned table lies where the rows do", hint: "Move the partitions.")
+    }
     if table.partition != nil { return move(partition: table, to: tablespace) }
     var plan = Plan()
     if table.partitioning != nil {

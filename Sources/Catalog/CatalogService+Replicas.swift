@@ -1,4 +1,5 @@
 import Keys
+import PlacementRules
 import Schema
 import Tablet
 
@@ -26,7 +27,7 @@ extension CatalogService {
       // I-PLACE, on the newest catalog.
       guard let place = box.current.nodes[node]?.place, box.current.admits(place, for: tablet, asReader: asReader)
       else { return nil }
-      if box.current.mustSplitBeforeMoving(tablet) { return nil }
+      if box.current.mustSplitBeforeMoving(tablet, to: node) { return nil }
       counters.replica += 1
       return tablet.replicas + [
         ReplicaDescriptor(number: counters.replica, on: node, isJoining: true, isReader: asReader)
@@ -53,10 +54,19 @@ extension CatalogService {
 }
 
 extension CatalogSnapshot {
-  /// Whether a shared tablet has rows of a relation with another rule, which a new replica would copy. A move that has begun is
+  /// The relations that were put into another tablespace, and still lie in this shared tablet.
+  func relations(leaving tablet: TabletID) -> [TableDescriptor] {
+    tables.values.filter { sharedTablets(toBeLeftBy: $0).contains { $0.id == tablet } }
+  }
+
+  /// Whether a new replica of a shared tablet would copy rows to a node that their own rule forbids. A move that has begun is
   /// completed: the split waits for it.
-  func mustSplitBeforeMoving(_ tablet: TabletDescriptor) -> Bool {
-    tablet.table == nil && !tablet.replicas.contains { $0.isJoining && !$0.isReader }
-      && tables.values.contains { sharedTablets(toBeLeftBy: $0).contains { $0.id == tablet.id } }
+  func mustSplitBeforeMoving(_ tablet: TabletDescriptor, to node: NodeID) -> Bool {
+    guard tablet.table == nil, !tablet.replicas.contains(where: { $0.isJoining && !$0.isReader }),
+      let place = nodes[node]?.place
+    else { return false }
+    return relations(leaving: tablet.id).contains {
+      tablespaces[$0.tablespace]?.rule.admits(place, asReader: false) == false
+    }
   }
 }

@@ -211,7 +211,7 @@ package actor ReplicaMover {
     case .record(let replicas): await service.record(replicas, of: tablet)
     case .add(let node, let asReader):
       let moves = catalog.current.tablets.values.count { $0.id != id && $0.replicas.contains(where: \.isJoining) }
-      guard moves < settings.movesMax, !catalog.current.mustSplitBeforeMoving(tablet) else { return .waiting }
+      guard moves < settings.movesMax, !catalog.current.mustSplitBeforeMoving(tablet, to: node) else { return .waiting }
       logger.info("a new replica", metadata: ["tablet": "\(id)", "node": "\(node)"])
       await service.addReplica(of: tablet, on: node, asReader: asReader)
     case .change(let change):

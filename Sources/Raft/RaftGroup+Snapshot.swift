@@ -26,6 +26,8 @@ extension RaftGroup {
       following.verified = max(following.verified, position.index)
       return acknowledgeIfNews(effects: &effects)
     }
+    // The checkpoint may be the first that this replica hears of a later term.
+    if position.term > term { becomeFollower(of: nil, in: position.term, effects: &effects) }
     let before = configuration
     if log.matches(position) {
       log.cover(through: position.index)

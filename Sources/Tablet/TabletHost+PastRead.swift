@@ -14,7 +14,9 @@ extension TabletHost {
     guard let closed = replica.closedTimes.closed(at: time, applied: replica.raft.appliedIndex),
       let known = environment.catalog.current.readableRelation(
         request.read.table, version: request.read.schemaVersion),
-      let held = replica.held(known.relation)
+      let held = replica.held(known.relation),
+      // The catalog may have a split that this replica has not applied. A scan would end at the cut without saying so.
+      let end = environment.catalog.current.tablets[replica.id]?.upper, !request.read.selection.reaches(end)
     else { return .notReady }
     replica.servedLast = max(replica.servedLast, closed)
     replica.probe("a follower serves a read")

@@ -45,7 +45,9 @@ extension TabletReplica {
     durableCutCount = max(durableCutCount, zip(mark.cuts, cuts).prefix { $0 == $1 }.count)
     store?.setHistoryCutoff(mark.cutoff)
     environment.log.released(group: id.rawValue, through: mark.position.index.raw)
-    raft.compactLog(through: tailStart(before: mark.position.index, bytesMax: tailBytesMax))
+    // The log before a cut has rows of other tablets. Without its first entry, a new replica has to begin with a checkpoint.
+    let start = tailStart(before: mark.position.index, bytesMax: tailBytesMax)
+    raft.compactLog(through: mark.cuts.isEmpty ? start : max(start, LogIndex(1)))
   }
 
   /// The last index that need not stay in memory: entries behind it are kept for followers that are a little behind,

@@ -40,13 +40,7 @@ extension TabletReplica {
   }
 
   /// Whether another tablet has some of the keys by now.
-  func hasGivenAway(_ selection: KeySelection) -> Bool {
-    guard let end = cuts.last?.key else { return false }
-    return switch selection {
-    case .points(let keys): keys.contains { !KeyRange.isLess($0, end) }
-    case .ranges(let ranges): ranges.contains { KeyRange.isLess(end, $0.upper) && !$0.isEmpty }
-    }
-  }
+  func hasGivenAway(_ selection: KeySelection) -> Bool { cuts.last.map { selection.reaches($0.key) } ?? false }
 
   /// The same of mutations of indexes' entries, which name their rows.
   func hasGivenAway(oneOf mutations: [TableMutation]) -> Bool {
@@ -69,11 +63,22 @@ extension TabletReplica {
     return .notReady
   }
 
-  /// What the new tablet's replica begins with. The log of both is the same up to here.
+  /// What the new tablet's replica begins with. The log of both is the same up to here. A request is retried only at
+  /// the tablet that it was made for, so the answers, which may hold rows of other relations, stay there.
   func metaOfFork(_ due: DueFork) -> TabletMeta {
     let position = appliedPosition
     return TabletMeta(
-      position: position, time: due.time, configuration: raft.configuration(at: position.index), retries: retries,
+      position: position, time: due.time, configuration: raft.configuration(at: position.index), retries: RetryTable(),
       ledger: TransactionLedger(), cuts: [])
+  }
+}
+
+extension KeySelection {
+  /// Whether it has keys at or behind the end of a tablet.
+  func reaches(_ end: [UInt8]) -> Bool {
+    switch self {
+    case .points(let keys): keys.contains { !KeyRange.isLess($0, end) }
+    case .ranges(let ranges): ranges.contains { KeyRange.isLess(end, $0.upper) && !$0.isEmpty }
+    }
   }
 }

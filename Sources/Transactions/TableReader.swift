@@ -136,8 +136,9 @@ actor TableReader: RowBatches {
     let share = shares[index]
     await gateway.awaitMove(from: share.tablet)
     let catalog = transaction?.catalog ?? gateway.catalog
-    // Others make their results of a share as a whole.
-    guard case .rows = read.pipeline.output, catalog.tables[table.id]?.version == table.version,
+    // Groups and first rows are made of a share as a whole, so these can only begin anew.
+    let canGoOn = if case .rows = read.pipeline.output { true } else { share.resume == nil }
+    guard canGoOn, catalog.tables[table.id]?.version == table.version,
       catalog.tablets[share.tablet.id]?.upper != share.tablet.upper
     else { throw Gateway.changed(table.name) }
     gateway.router.runtime.faults.probe("a read follows rows to a new tablet")

@@ -35,4 +35,25 @@ struct PartitionTests {
     #expect(try run(statements) == ints(147))
     #expect(try run("SELECT count(*) FROM t WHERE v = 0") == ints(3))
   }
+
+  @Test("are not missed by an older snapshot when they are dropped with their tablets")
+  func dropped() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 2)
+    try cluster.run(on: 1) { core in
+      for statement in [
+        "CREATE TABLESPACE own WITH (survive = 'zone', regions = 'r')",
+        "CREATE TABLE p (k int PRIMARY KEY) PARTITION BY LIST (k)", "CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1)",
+        "CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2) TABLESPACE own", "INSERT INTO p VALUES (1), (2)",
+      ] { _ = try await core.run(statement, timeout: "60s") }
+      let reader = try await core.openSession(timeout: "60s")
+      #expect(try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT * FROM p").count == 2)
+      _ = try await core.run("DROP TABLE p2", timeout: "60s")
+      do throws(SQLError) {
+        let rows = try await reader.run("SELECT * FROM p")
+        Issue.record("\(rows.count) rows, and no error")
+      } catch {
+        #expect(error.state == .serializationFailure)
+      }
+    }
+  }
 }

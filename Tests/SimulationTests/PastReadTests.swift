@@ -1,6 +1,8 @@
 import Keys
 import Node
+import Schema
 import Simulation
+import Tablet
 import Testing
 import Values
 
@@ -37,6 +39,28 @@ struct PastReadTests {
     let rows = try run(
       "SET apus.read_staleness = '1s'; INSERT INTO t VALUES (100, 'x'); SELECT max(k) FROM t", on: 2)
     #expect("\(rows)" == "\([[Datum.int4(100)]])")
+  }
+
+  @Test("are left to the leader by a follower whose catalog has a split before its log does")
+  func splitInCatalog() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 2)
+    try cluster.run(on: try cluster.leaderOfTable() % 3 + 1) { core in
+      let (table, catalog) = (try PairTable("t", at: core), core.catalog.current)
+      let id = table.tablets[0]
+      let request = ReadRequest(
+        tablet: id, read: table.tableRead(of: .ranges([table.table.wholeRange])), time: core.clock.now(), resume: nil,
+        maxRows: 10, maxBytes: 1_000, transaction: nil)
+      func isServed() async -> Bool {
+        if case .done = await core.tablets.host(of: id).readPast(request) { true } else { false }
+      }
+      while await !isServed() { await core.runtime.sleep(nanoseconds: 100_000_000) }
+      var tablets = catalog.tablets
+      tablets[id]?.upper = try table.table.documentKey(keyValues: [.int8(1)])
+      core.catalog.replace(
+        with: CatalogSnapshot(
+          version: catalog.version + 1, tables: catalog.tables, tablets: tablets, nodes: catalog.nodes))
+      #expect(await !isServed())
+    }
   }
 
   @Test("find tables that were dropped since, and go without those that came since")

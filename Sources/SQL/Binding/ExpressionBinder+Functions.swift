@@ -131,6 +131,7 @@ extension ExpressionBinder {
       let outer = clause
       clause = "FILTER"
       filter = try bindCondition(condition)
+      for argument in coerced { guardSubqueries(in: argument, skipped: [], taken: filter) }
       clause = outer
     }
     var order: [AggregateOrder] = []

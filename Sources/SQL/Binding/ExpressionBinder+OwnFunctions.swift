@@ -98,7 +98,14 @@ extension ExpressionBinder {
     // Of several rows the first counts.
     if first.limit == nil, !function.returnsSet { first.limit = .constant(.integer(1), at: nil) }
     let scope = FunctionBody.scope(of: function)
-    let (query, whole, outer) = try bindQuery(first, over: (scope, arguments))
+    try requireBeforeWindows(arguments, at: location)
+    var (query, whole, outer) = try bindQuery(first, over: (scope, arguments))
+    // A subquery that reads nothing of the row runs once. A volatile function has to run for each row.
+    if outer.isEmpty, rowsAreMany, query.isVolatile,
+      case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: .boolean)
+    {
+      outer = [OuterValue(parameter: number, value: .constant(.bool(true), .boolean))]
+    }
     guard query.visibleCount == 1 else {
       throw .returnMismatch(function, "Final statement must return exactly one column.")
     }

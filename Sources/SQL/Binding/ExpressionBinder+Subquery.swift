@@ -16,6 +16,7 @@ extension ExpressionBinder {
         tests = [try bindUnsettled(test)]
       }
     }
+    try requireBeforeWindows(tests, at: syntax.location)
     var (query, whole, outer) = try bindQuery(syntax.query)
     query.isSingleRow = isSingleRow
     let kind: SubqueryPlan.Kind
@@ -55,6 +56,15 @@ extension ExpressionBinder {
         kind: kind, query: query, whole: whole, outer: outer, type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow))
     return .column(SubqueryPlan.valueBase + number, type)
+  }
+
+  /// Subqueries are computed before window functions and set-returning functions.
+  /// - Throws: 0A000 where one of its inputs needs those.
+  func requireBeforeWindows(_ inputs: [Expression], at location: Int?) throws(SQLError) {
+    guard inputs.flatMap(\.columnsUsed).contains(where: { $0 >= WindowCall.valueBase }) else { return }
+    throw .unsupported(
+      "a window function or set-returning function as the input of a subquery",
+      hint: "Compute it in a subquery in FROM.", at: location)
   }
 
   /// The expression with the first of those subqueries in it that are written alike: to find it among others.
@@ -118,6 +128,10 @@ extension ExpressionBinder {
       throw SQLError(.datatypeMismatch, "operator \(name) must return type boolean", at: location)
     }
     return test
+  }
+
+  func hasGuardedSubquery(_ expression: Expression) -> Bool {
+    subqueries.map { all in all.asked(by: expression.columnsUsed).contains { !all[$0].guards.isEmpty } } ?? false
   }
 
   /// Keeps the subqueries in a branch of CASE or COALESCE from running for rows that take another branch: they might fail.

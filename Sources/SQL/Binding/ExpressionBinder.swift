@@ -370,6 +370,12 @@ struct ExpressionBinder {
   private mutating func conditions(_ operands: [ExpressionSyntax], of what: String) throws(SQLError) -> [Expression] {
     var bound: [Expression] = []
     for operand in operands { bound.append(try condition(operand, of: what)) }
+    guard subqueries?.contains(where: { !$0.guards.isEmpty }) == true else { return bound }
+    // The guards within an operand may fail for rows that the operands before it decide.
+    let deciding = what == "OR" ? bound : bound.map { Expression.not($0) }
+    for place in bound.indices.dropFirst() where hasGuardedSubquery(bound[place]) {
+      guardSubqueries(in: bound[place], skipped: deciding[..<place])
+    }
     return bound
   }
 

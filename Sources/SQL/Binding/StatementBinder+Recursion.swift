@@ -34,7 +34,7 @@ extension StatementBinder {
     return CommonTable(
       name: syntax.name, columns: scope.columns,
       rows: .recursion(first: first, next: next, working: working, isAll: isAll), isMaterialized: true,
-      isCorrelated: !parameters.outerReferences.isEmpty || first.readsWorkingTable)
+      isCorrelated: !parameters.outerReferences.isEmpty || [first, next].contains { $0.reads(varyingOf: around) })
   }
 }
 

@@ -46,7 +46,7 @@ extension StatementBinder {
     var filter: Expression?
     if let condition = syntax.filter {
       var binder = self.binder(scopes, clause: "WHERE")
-      binder.rowsAreMany = hasFrom
+      binder.rowsAreMany = hasFrom || !outer.isEmpty
       filter = try binder.bindCondition(condition)
       absorb(binder)
     }
@@ -64,7 +64,7 @@ extension StatementBinder {
       return GroupingSets(places, keyCount: keys.count, isDistinct: syntax.isGroupDistinct)
     }
     var binder = self.binder(scopes, clause: "SELECT")
-    binder.rowsAreMany = hasFrom
+    binder.rowsAreMany = hasFrom || !outer.isEmpty
     if isGrouped { binder.grouping = GroupingBinder(keys: keys, sets: sets) }
     (binder.windowCalls, binder.windows, binder.setCalls) = ([], syntax.windows, keyCalls)
 
@@ -73,7 +73,9 @@ extension StatementBinder {
     for (place, item) in items.enumerated() {
       // A subquery that is a key would not be known again.
       var bound =
-        if let key = keysOfItems[place], item.value.hasSubquery {
+        if let key = keysOfItems[place],
+          item.value.hasSubquery || keys[key].columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
+        {
           Expression.column(GroupingBinder.keyBase + key, keys[key].type)
         } else {
           try binder.bindUnsettled(item.value)

@@ -23,7 +23,7 @@ extension StatementBinder {
       let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
       context.commonTables[syntax.name] = CommonTable(
         name: syntax.name, columns: scope.columns, rows: .query(plan), isMaterialized: syntax.isMaterialized,
-        isCorrelated: !parameters.outerReferences.isEmpty || plan.readsWorkingTable)
+        isCorrelated: !parameters.outerReferences.isEmpty || plan.reads(varyingOf: context.commonTables))
     }
   }
 
@@ -114,13 +114,11 @@ extension StatementBinder {
 }
 
 extension SelectPlan {
-  /// Whether it reads the last step of a recursion around it, and so has other rows in each step.
-  var readsWorkingTable: Bool {
-    if case .common(let table) = source {
-      if case .working = table.rows { return true }
-      if case .recursion(let first, _, _, _) = table.rows { return first.readsWorkingTable }
-    }
-    return inner.contains(where: \.readsWorkingTable)
+  /// Whether it reads one of these tables of WITH whose rows differ from run to run.
+  func reads(varyingOf tables: [String: CommonTable]) -> Bool {
+    guard tables.values.contains(where: \.varies) else { return false }
+    if case .common(let table) = source, table.varies, tables[table.name] === table { return true }
+    return inner.contains { $0.reads(varyingOf: tables) }
   }
 
   /// The same rows with columns of these types.

@@ -76,7 +76,7 @@ extension StatementBinder {
   ) throws(SQLError) -> [[ColumnSource]] {
     let defaults = defaults(of: table)
     subqueries = []
-    var binder = self.binder(clause: "VALUES")
+    var binder = rowFreeBinder(clause: "VALUES")
     var bound: [[ColumnSource]] = []
     bound.reserveCapacity(rows.count)
     for row in rows {

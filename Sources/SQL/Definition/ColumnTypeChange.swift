@@ -178,7 +178,7 @@ struct ColumnTypeChange {
         throw SQLError(error.state, error.message, hint: error.hint)
       }
     }
-    for check in table.checks where check.expression.columnsUsed.contains(position) && rewrite != nil {
+    for check in table.checks where check.expression.columnsUsed.contains(position) && (rewrite != nil || key == nil) {
       let condition = try rebound(check.condition, of: check.name, isCondition: true)
       checks.append(
         CheckConstraint(name: check.name, expression: condition, sql: "CHECK (\(deparser.text(condition)))"))
@@ -326,5 +326,17 @@ extension ColumnDescriptor {
     ColumnDescriptor(
       id: column.id, name: "........pg.dropped.\(position + 1)........", type: column.type, isNotNull: false,
       defaultValue: nil, isHidden: true)
+  }
+}
+
+extension ColumnTypeChange {
+  /// The table's checks, with those that read the column bound for its new type.
+  func checks(of table: TableDescriptor) -> [CheckConstraint] {
+    table.checks.map { old in
+      guard let new = checks.first(where: { $0.name == old.name }) else { return old }
+      var check = old
+      (check.expression, check.sql) = (new.expression, new.sql)
+      return check
+    }
   }
 }

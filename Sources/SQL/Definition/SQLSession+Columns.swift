@@ -375,7 +375,7 @@ extension SQLSession {
         table.columns.removeLast()
         table.replaceColumn(at: position, by: change.column, id: added.id)
         table.retype(position, as: change.column.type)
-        table.checks = table.checks.map { old in change.checks.first { $0.name == old.name } ?? old }
+        table.checks = change.checks(of: table)
       }
       if change.column.isNotNull { try await requireNoNulls(in: position, of: table.id, changes) }
       for check in change.checks { try await requireAll(table.id, check, changes, execution) }
@@ -390,6 +390,7 @@ extension SQLSession {
       try await changes.redefine(table.id) { table throws(SQLError) in
         table.columns[position] = change.column
         table.retype(position, as: change.column.type)
+        table.checks = change.checks(of: table)
       }
     }
     for index in change.indexes {

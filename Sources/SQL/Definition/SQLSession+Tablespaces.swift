@@ -27,6 +27,12 @@ extension SQLSession {
     guard relation.isStored || relation.partition != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or index")
     }
+    // A table that this transaction has made gets its tablets at once: no split can come before the commit.
+    if dataPlane.catalog.tables[relation.id] == nil, relation.isStored, relation.partitioning == nil, !relation.isIndex,
+      relation.tablespace != tablespace, changes.catalog.parts(of: relation).contains(where: { $0.tablet.table == nil })
+    {
+      return try await move(relation, to: tablespace, .range(splits: []), changes)
+    }
     try await changes.change(.alterTable(relation.id, .setTablespace(tablespace)))
   }
 

@@ -11,6 +11,14 @@ extension SelectPlan {
       }
   }
 
+  /// Whether it may yield other rows when it runs again on the same data.
+  var isVolatile: Bool { contains(where: \.isVolatile) || callsVolatile }
+
+  private var callsVolatile: Bool {
+    subqueries.contains { if case .call(let source) = $0.kind { source.isVolatile } else { false } }
+      || inner.contains(where: \.callsVolatile)
+  }
+
   private var ownExpressions: [Expression] {
     var all = shape.inputExpressions + windows.flatMap(\.expressions) + sets.map(\.call)
     if case .grouped(_, _, let having, let projection) = shape { all += projection + (having.map { [$0] } ?? []) }

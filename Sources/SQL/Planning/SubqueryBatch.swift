@@ -32,7 +32,8 @@ struct SubqueryBatch {
   /// - Parameters:
   ///   - width: of the outer row, with all that is computed beside it.
   init?(_ subquery: SubqueryPlan, behind width: Int, _ context: EvaluationContext) {
-    guard subquery.isCorrelated, let whole = subquery.whole, whole.isPlain(for: subquery.kind) else { return nil }
+    guard subquery.isCorrelated, !subquery.isVolatile, let whole = subquery.whole, whole.isPlain(for: subquery.kind)
+    else { return nil }
     query = whole
     premises = subquery.guards
     query.isUnplanned = false

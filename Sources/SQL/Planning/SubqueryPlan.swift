@@ -68,7 +68,7 @@ struct SubqueryPlan: Sendable {
 
   /// Whether the same row may give another value the next time.
   var isVolatile: Bool {
-    if case .call(let source) = kind { source.isVolatile } else { isCorrelated && query.contains(where: \.isVolatile) }
+    if case .call(let source) = kind { source.isVolatile } else { isCorrelated && query.isVolatile }
   }
 }
 
@@ -106,6 +106,9 @@ final class CommonTable: Sendable {
     self.rows = rows
     self.isMaterialized = isMaterialized
   }
+
+  /// Whether its rows differ from one run to the next within a statement, and so those of a table that reads it.
+  var varies: Bool { if case .working = rows { true } else { isCorrelated } }
 
   /// How many places read it. Counted while a statement is bound.
   var references: Int {
