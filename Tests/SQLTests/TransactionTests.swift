@@ -353,7 +353,7 @@ import Values
     _ = await other.transcript("BEGIN")
     #expect(
       await one.transcript("SELECT pid, client_addr, state, wait_event FROM pg_stat_activity ORDER BY pid")
-        == "pid:integer|client_addr:text|state:text|wait_event:text\n1|∅|active|∅\n"
+        == "pid:integer|client_addr:inet|state:text|wait_event:text\n1|∅|active|∅\n"
         + "2|10.0.0.1|idle in transaction|ClientRead\nSELECT 2")
 
     async let answer = other.transcript("SELECT pg_sleep(1000)")

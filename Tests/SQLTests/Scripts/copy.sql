@@ -153,27 +153,34 @@ POSITION: 6
 # COPY into a partition by its name, as pg_dump writes it.
 CREATE TABLE whole (k int, r int) PARTITION BY LIST (r);
 ----
-?
+CREATE TABLE
 
 CREATE TABLE part1 PARTITION OF whole FOR VALUES IN (1);
 ----
-?
+CREATE TABLE
 
 CREATE TABLE part2 PARTITION OF whole FOR VALUES IN (2);
 ----
-?
+CREATE TABLE
 
 COPY part1 (k, r) FROM STDIN;
 <7	1
 ----
-?
+COPY IN 2
+COPY 1
 
 COPY part1 FROM STDIN;
 <8	2
 ----
-?
+COPY IN 2
+ERROR: 23514: new row for relation "part1" violates partition constraint
+DETAIL: Failing row contains (8, 2).
+CONTEXT: COPY whole, line 1: "8	2"
 
 COPY (SELECT k, (SELECT count(*) FROM part1 p WHERE p.k >= whole.k) FROM whole) TO STDOUT;
 ----
-?
+COPY OUT 2
+7	1
+COPY END
+COPY 1
 

@@ -192,7 +192,17 @@ Limit (actual time=0.000..0.000 rows=1 loops=1)
   ->  Index Scan using rg_pkey on rg (actual time=0.000..0.000 rows=1 loops=1)
         Index Cond: (a = 1)
         Tablets: 1 of 3
+        Storage Nodes: 1
+        Storage Round Trips: 1
+        Storage Read Requests: 1
+        Storage Rows Read: 1
+        Storage Rows Returned: 1
+Planning Time: 0.000 ms
+Storage Nodes: 1
+Storage Round Trips: 1
 Storage Read Requests: 1
+Storage Rows Read: 1
+Storage Rows Returned: 1
 Execution Time: 0.000 ms
 EXPLAIN
 
@@ -317,29 +327,61 @@ DROP TABLE
 # The last rows of a key or an index are read backward, and no others.
 CREATE TABLE feed (id int PRIMARY KEY, author int, at int, body text);
 ----
-?
+CREATE TABLE
 
 CREATE INDEX ON feed (author, at);
 ----
-?
+CREATE INDEX
 
 INSERT INTO feed SELECT g, g % 5, g / 2, 'x' FROM generate_series(1, 200) g;
 ----
-?
+INSERT 0 200
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER BY id DESC LIMIT 3;
 ----
-?
+QUERY PLAN:text
+Limit (actual rows=3 loops=1)
+  ->  Index Scan Backward using feed_pkey on feed (actual rows=3 loops=1)
+        Tablets: 1 of 1
+        Storage Nodes: 1
+        Storage Round Trips: 1
+        Storage Read Requests: 1
+        Storage Rows Read: 3
+        Storage Rows Returned: 3
+EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed WHERE author = 2 ORDER BY at DESC LIMIT 3;
 ----
-?
+QUERY PLAN:text
+Limit (actual rows=3 loops=1)
+  ->  Index Scan Backward using feed_author_at_idx on feed (actual rows=3 loops=1)
+        Index Cond: (author = 2)
+        Tablets: 1 of 1
+        Storage Nodes: 1
+        Storage Round Trips: 2
+        Storage Read Requests: 2
+        Storage Rows Read: 6
+        Storage Rows Returned: 6
+EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER BY author, at DESC LIMIT 3;
 ----
-?
+QUERY PLAN:text
+Limit (actual rows=3 loops=1)
+  ->  Sort (actual rows=3 loops=1)
+        Sort Key: author, at DESC
+        ->  Seq Scan on feed (actual rows=3 loops=1)
+              Tablets: 1 of 1
+              Storage Sort Key: author, at DESC
+              Storage Limit: 3
+              Storage Nodes: 1
+              Storage Round Trips: 1
+              Storage Read Requests: 1
+              Storage Rows Read: 200
+              Storage Rows Returned: 3
+EXPLAIN
 
 EXPLAIN (TIMING) SELECT 1;
 ----
-?
+ERROR: 22023: EXPLAIN option TIMING requires ANALYZE
 

@@ -213,8 +213,8 @@ SELECT 3
 select pg_get_viewdef('doubled');
 ----
 pg_get_viewdef:text
- SELECT id,
-    twice(price) AS t
+ SELECT items.id,
+    twice(items.price) AS t
    FROM items;
 SELECT 1
 
@@ -325,3 +325,4 @@ pg_get_viewdef:text
     column2 AS b
    FROM ( VALUES (1, 2)) "*VALUES*";
 SELECT 1
+

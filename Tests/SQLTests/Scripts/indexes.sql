@@ -444,9 +444,7 @@ POSITION: 38
 
 CREATE INDEX ON t (k NULLS FIRST);
 ----
-ERROR: 0A000: NULLS FIRST in this direction is not supported
-POSITION: 17
-HINT: NULL is greater than every value: last in ascending order, first in descending.
+CREATE INDEX
 
 CREATE INDEX ON t USING gin (k);
 ----
@@ -496,11 +494,12 @@ indexname:name
 t_k_idx
 t_k_idx1
 t_k_idx2
+t_k_idx3
 t_lower
 t_n
 t_pkey
 t_some
-SELECT 7
+SELECT 8
 
 TRUNCATE t;
 ----

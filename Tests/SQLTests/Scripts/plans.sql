@@ -245,9 +245,18 @@ Limit  (cost=0.00..6.58 rows=3 width=40) (actual rows=3 loops=1)
                     ->  Seq Scan on nation  (cost=0.00..0.05 rows=5 width=40) (actual rows=5 loops=1)
                           Storage Filter: (n_region = 1)
                           Tablets: 1 of 1
+                          Storage Nodes: 1
+                          Storage Round Trips: 1
+                          Storage Read Requests: 1
+                          Storage Rows Read: 25
+                          Storage Rows Returned: 5
                     ->  Seq Scan on customer  (cost=0.00..5.00 rows=500 width=40) (actual rows=100 loops=1)
                           Tablets: 1 of 1
-Storage Read Requests: 2
+                          Storage Nodes: 1
+                          Storage Round Trips: 1
+                          Storage Read Requests: 1
+                          Storage Rows Read: 500
+                          Storage Rows Returned: 100
 EXPLAIN
 
 EXPLAIN (ANALYZE, FORMAT JSON, TIMING OFF, SUMMARY OFF) SELECT count(*) FROM nation JOIN region ON n_region = r_id;
@@ -293,7 +302,12 @@ QUERY PLAN:json
               "Plan Width": 36,
               "Actual Rows": 5,
               "Actual Loops": 1,
-              "Tablets": "1 of 1"
+              "Tablets": "1 of 1",
+              "Storage Nodes": ["1"],
+              "Storage Round Trips": 1,
+              "Storage Read Requests": 1,
+              "Storage Rows Read": 5,
+              "Storage Rows Returned": 5
             },
             {
               "Node Type": "Seq Scan",
@@ -307,13 +321,17 @@ QUERY PLAN:json
               "Plan Width": 40,
               "Actual Rows": 25,
               "Actual Loops": 1,
-              "Tablets": "1 of 1"
+              "Tablets": "1 of 1",
+              "Storage Nodes": ["1"],
+              "Storage Round Trips": 1,
+              "Storage Read Requests": 1,
+              "Storage Rows Read": 25,
+              "Storage Rows Returned": 25
             }
           ]
         }
       ]
-    },
-    "Storage Read Requests": 2
+    }
   }
 ]
 EXPLAIN

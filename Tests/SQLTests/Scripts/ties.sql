@@ -73,9 +73,10 @@ score:integer
 20
 SELECT 2
 pg_get_viewdef:text
- SELECT score
+ SELECT scored.score
    FROM scored
   ORDER BY score
  OFFSET 1
  FETCH FIRST (2) ROWS WITH TIES;
 SELECT 1
+
