@@ -174,9 +174,9 @@ package actor ReplicaMover {
     guard let tablet = catalog.tablets[id] else { return nil }
     guard catalog.isCurrent(tablet) else {
       // It was merged or dropped in the middle of a move, which would count against `movesMax` until the tablet goes. With no
-      // nodes to choose from, its learners are removed and its voters stay.
+      // nodes to choose from, its learners and read replicas are removed, and its voters stay.
       let nowhere = VoterChoice(rule: .anywhere(replicationFactor: 1, nodeCount: 1), nodes: [])
-      return tablet.replicas.contains(where: \.isJoining) ? (tablet, nowhere) : nil
+      return tablet.replicas.allSatisfy(\.isVoter) ? nil : (tablet, nowhere)
     }
     guard let tablespace = catalog.tablespace(of: tablet),
       let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor)

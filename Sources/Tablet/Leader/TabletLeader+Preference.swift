@@ -8,9 +8,10 @@ extension TabletLeader {
   /// places that the tablet's rule prefers to this one's.
   private var preferred: [ReplicaID] {
     let catalog = environment.catalog.current
-    let replicas = (catalog.tablets[id] ?? tablet.descriptor).replicas
+    let current = catalog.tablets[id] ?? tablet.descriptor
+    let replicas = current.replicas
     guard let first = replicas.first, ReplicaID(first.replica) != tablet.replica else { return [] }
-    guard let rule = catalog.rule(for: tablet.descriptor) else { return [ReplicaID(first.replica)] }
+    guard let rule = catalog.rule(for: current) else { return [ReplicaID(first.replica)] }
     func preference(_ node: NodeID) -> Int { catalog.nodes[node].map { rule.leaderPreference(at: $0.place) } ?? .max }
     let own = preference(environment.node)
     let better = replicas.dropFirst().filter { !$0.isReader && preference($0.node) < own }.sorted {
