@@ -37,8 +37,9 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   private static let jobsPerTurn = 1024
   /// After so long the sockets come first again: a thousand larger jobs would keep heartbeats waiting.
   private static let nanosecondsPerTurn: UInt64 = 10_000_000
-  /// How long sockets come first after a turn that did not finish the queue. Zero would not let them in at all.
-  private static let pauseForSockets = TimeAmount.microseconds(3)
+  /// How long sockets come first after a turn that did not finish the queue. A pause that is over before NIO looks at its
+  /// tasks again does not let them in at all.
+  private static let pauseForSockets = TimeAmount.microseconds(100)
 
   private var queue = Deque<Work>()
   private var isTurnScheduled = false
