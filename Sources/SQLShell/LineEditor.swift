@@ -43,7 +43,10 @@ final class LineEditor {
     apus_edit_set_signals(edit, 1)
     apus_edit_set_editor(edit, "emacs")
     apus_edit_set_prompt(edit) { edit in
-      edit.flatMap { LineEditor.context(of: $0)?.prompt }
+      // Ctrl-C is a key while a line is edited, and a signal for a moment after the prompt. libedit has just installed a handler
+      // that gives the terminal back. It may run late, on any thread, and the editor would then wait for a whole line.
+      Interrupt.listen()
+      return edit.flatMap { LineEditor.context(of: $0)?.prompt }
     }
     apus_edit_add_function(edit, "apus-interrupt", "Gives the line up") { edit, _ in
       if let edit { LineEditor.context(of: edit)?.wasInterrupted = true }
@@ -83,10 +86,6 @@ final class LineEditor {
     context.prompt = strdup(prompt)
     context.wasInterrupted = false
     var count: Int32 = 0
-    // Ctrl-C is a key while a line is edited. One that comes as a signal, between the prompt and the moment when libedit takes
-    // the terminal over, would make it give the terminal back, and wait for a whole line.
-    Interrupt.hold()
-    defer { Interrupt.letThrough() }
     guard let start = el_gets(edit, &count), count > 0 else { return context.wasInterrupted ? .interrupted : .end }
     var line = String(cString: start)
     if line.last == "\n" { line.removeLast() }

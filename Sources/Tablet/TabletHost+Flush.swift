@@ -31,6 +31,10 @@ extension TabletHost {
 
   func flush(_ replica: TabletReplica) {
     guard let store = replica.store, !replica.isFlushing, !replica.isInstalling else { return }
+    // A store takes no writes after a flush has failed. After a start on a full disk it first needs its log, to serve reads.
+    if environment.log.fullSince != nil, !replica.storeIsFull, replica.raft.appliedIndex < replica.raft.persistedIndex {
+      return
+    }
     do {
       guard let mark = try replica.saveMeta() else { return }
       replica.isFlushing = true

@@ -86,6 +86,7 @@ package actor TabletHost {
 
   /// Starts the ticks. Call once.
   package func start() {
+    tendFullDisk()
     measureLoop()
     scheduleTick()
   }

@@ -63,7 +63,7 @@ extension ClusterTests {
 
   @Test("Data that another version, another node or another program wrote")
   func foreignData() throws {
-    let identity = Array("apusnode".utf8) + [7, 0, 0, 0] + [UInt8](repeating: 0, count: 16) + [1, 0, 0, 0]
+    let identity = Array("apusnode".utf8) + [8, 0, 0, 0] + [UInt8](repeating: 0, count: 16) + [1, 0, 0, 0]
     // The incarnation, no founders, and no members.
     let rest: [UInt8] = [1, 0, 0, 0, 0, 0, 0, 0] + [0, 0]
     var otherVersion = identity + rest

@@ -20,6 +20,12 @@ struct LateRequestTests {
     }
     cluster.world.network.heal()
     cluster.world.advance(nanoseconds: 5_000_000_000)
+    // Should the request have arrived after all, the leader forgets it.
+    try cluster.run(on: leader) { core in
+      let tablet = try PairTable("b", at: core).tablets[0]
+      _ = await core.tablets.host(of: tablet).step(
+        TransactionRequest(tablet: tablet, transaction: transaction.id, epoch: 0, step: .abort))
+    }
     // The tablet knows nothing of the transaction, so there is nothing to take back.
     try cluster.run(on: asker) { _ in try await transaction.rollback(to: mark) }
 
