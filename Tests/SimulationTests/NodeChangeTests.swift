@@ -3,6 +3,7 @@ import Node
 import Runtime
 import Simulation
 import Tablet
+import TestSupport
 import Testing
 import Values
 
@@ -183,8 +184,14 @@ struct NodeChangeTests {
   func workloads() async throws {
     let faults = FaultPlan(
       families: [.join, .join, .nodeLoss, .crash, .partition], intervalNanoseconds: 500_000_000)
-    for (workload, reports) in try await EveryWorkload.run(seeds: 1...2, under: faults) {
-      #expect(reports.contains { $0.faults[.nodeLoss] ?? 0 > 0 }, "\(workload)")
+    _ = try await onAllCores(WorkloadKind.allCases) { workload in
+      var settings = SimulationRun.Settings(workload: workload)
+      (settings.scale, settings.faults) = (2, faults)
+      // A short workload may be over before a node is lost.
+      let seed = try (UInt64(1)...10).first {
+        try SimulationRun.run(seed: $0, settings: settings).faults[.nodeLoss] ?? 0 > 0
+      }
+      #expect(seed != nil, "\(workload)")
     }
   }
 }
