@@ -24,7 +24,7 @@ log_level: info                # trace, debug, info, notice, warning, error, cri
 block_cache_mib: 128           # memory for stored blocks that were read
 row_cache_mib: 64              # memory for rows that are read by key; 0 for none
 memory_mib: 0                  # memory for all that clients ask for: queries, cursors, transactions; 0: a quarter of the machine's
-transaction_mib: 128           # memory for what one transaction writes to one tablet; beyond it goes to the disk
+transaction_mib: 16            # memory for what one transaction writes to one tablet; beyond it goes to the disk
 tablet_split_mib: 512          # a tablet of this size on the disk is cut in two; 0 for none
 tablet_merge_mib: 4            # quiet neighbouring tablets are merged if two have no more together; 0 for none
 copy_mib_per_second: 64        # what the node sends and fetches of data for new replicas

@@ -78,6 +78,8 @@ struct RowScan: ~Copyable {
         return stored
       }
       storedAhead = stored && storedKey == write.documentKey ? nil : stored
+      versionCount += 1
+      guard versionCount < versionsMax else { throw .tooManyVersions }
       do { try own.next() } catch { throw .storage(error) }
       if write.packedRow != nil {
         ownHere = write

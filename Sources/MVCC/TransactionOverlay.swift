@@ -20,7 +20,7 @@ package struct TransactionOverlay: Sendable {
   private static let entryBytes = 160
 
   /// By document: the number of the entry that wrote it last.
-  private var latest: [[UInt8]: Int] = [:]
+  private var latest: [HashedKey: Int] = [:]
   /// Every write, in order. The first has the number `firstNumber`.
   private var entries: Deque<Entry> = []
   private var firstNumber = 0
@@ -43,7 +43,7 @@ package struct TransactionOverlay: Sendable {
   package var count: Int { latest.count }
 
   /// Those of the keys that it writes.
-  package func keys(among keys: Set<[UInt8]>) -> Set<[UInt8]> { keys.filter { latest[$0] != nil } }
+  package func keys(among keys: Set<[UInt8]>) -> Set<[UInt8]> { keys.filter { latest[HashedKey($0)] != nil } }
 
   /// Adds what a call wrote. Calls of one SQL statement may overtake each other: they are undone together.
   package mutating func put(_ writes: [DocumentWrite], statement: UInt32) {
@@ -53,7 +53,7 @@ package struct TransactionOverlay: Sendable {
     if entries.isEmpty { bounds = [:] }
     for var write in writes {
       widenBounds(to: write.documentKey)
-      let previous = latest.updateValue(firstNumber + entries.count, forKey: write.documentKey)
+      let previous = latest.updateValue(firstNumber + entries.count, forKey: HashedKey(write.documentKey))
       // The row that was there for others has moved, whatever comes to its key.
       if let previous, entries[previous - firstNumber].write.hasMoved { write.hasMoved = true }
       byteCount += write.byteCount - (previous.map { entries[$0 - firstNumber].write.byteCount } ?? 0)
@@ -90,10 +90,10 @@ package struct TransactionOverlay: Sendable {
       byteCount -= last.write.byteCount
       memoryEstimate -= last.write.byteCount + Self.entryBytes
       if let previous = last.previous, previous >= firstNumber {
-        latest[last.write.documentKey] = previous
+        latest[HashedKey(last.write.documentKey)] = previous
         byteCount += entries[previous - firstNumber].write.byteCount
       } else {
-        latest[last.write.documentKey] = nil
+        latest[HashedKey(last.write.documentKey)] = nil
       }
     }
     leavingCount = min(leavingCount, entries.count)
@@ -120,8 +120,8 @@ package struct TransactionOverlay: Sendable {
     sorted = nil
     for (index, entry) in entries[..<leavingCount].enumerated() {
       memoryEstimate -= entry.write.byteCount + Self.entryBytes
-      guard latest[entry.write.documentKey] == firstNumber + index else { continue }
-      latest[entry.write.documentKey] = nil
+      guard latest[HashedKey(entry.write.documentKey)] == firstNumber + index else { continue }
+      latest[HashedKey(entry.write.documentKey)] = nil
       byteCount -= entry.write.byteCount
     }
     leftThrough = entries[leavingCount - 1].statement
@@ -164,12 +164,13 @@ package struct TransactionOverlay: Sendable {
     if let sorted { return sorted }
     guard ranges.contains(where: mayWrite) else { return [] }
     var numbers: [Int] = []
-    for (key, number) in latest where ranges.contains(where: { $0.contains(key) }) { numbers.append(number) }
+    for (key, number) in latest where ranges.contains(where: { $0.contains(key.bytes) }) { numbers.append(number) }
     return numbers.count == latest.count ? writes() : inOrder(numbers)
   }
 
   private func inOrder(_ numbers: [Int]) -> [DocumentWrite] {
-    numbers.sorted {
+    // The rows of a load mostly came in key order, and the sort is quick then.
+    numbers.sorted().sorted {
       KeyRange.isLess(entries[$0 - firstNumber].write.documentKey, entries[$1 - firstNumber].write.documentKey)
     }.map { entries[$0 - firstNumber].write }
   }
@@ -196,7 +197,7 @@ package struct TransactionOverlay: Sendable {
 /// and is stored elsewhere.
 package struct OverlayView: Sendable {
   /// As the overlay has them; empty in one for scans.
-  fileprivate var latest: [[UInt8]: Int] = [:]
+  fileprivate var latest: [HashedKey: Int] = [:]
   fileprivate var entries: Deque<TransactionOverlay.Entry> = []
   fileprivate var firstNumber = 0
   /// In key order; of one for scans.
@@ -212,7 +213,7 @@ package struct OverlayView: Sendable {
   package init() {}
 
   fileprivate init(
-    latest: [[UInt8]: Int] = [:], entries: Deque<TransactionOverlay.Entry> = [], firstNumber: Int = 0,
+    latest: [HashedKey: Int] = [:], entries: Deque<TransactionOverlay.Entry> = [], firstNumber: Int = 0,
     sorted: [DocumentWrite] = [], spilled: SpilledWrites?
   ) {
     self.latest = latest
@@ -237,7 +238,7 @@ package struct OverlayView: Sendable {
   }
 
   subscript(documentKey: [UInt8]) -> DocumentWrite? {
-    if let number = latest[documentKey] { return entries[number - firstNumber].write }
+    if let number = latest[HashedKey(documentKey)] { return entries[number - firstNumber].write }
     let index = firstIndex(notBefore: documentKey)
     return index < sorted.count && sorted[index].documentKey == documentKey ? sorted[index] : nil
   }

@@ -139,7 +139,7 @@ package struct TabletSettings: Sendable {
   package var slicedKeysMax = 100
   /// What one transaction has written to one tablet goes to the store where it takes more memory than this, in bytes;
   /// beyond twice as much, its statements wait for that.
-  package var spillBytes = 128 << 20
+  package var spillBytes = 16 << 20
   /// And than this, while all transactions of the loop's tablets together take more than `overlayBytesMax`.
   package var crowdedSpillBytes = 4 << 20
   package var overlayBytesMax = 256 << 20

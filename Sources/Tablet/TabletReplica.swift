@@ -215,10 +215,10 @@ package final class TabletReplica {
     turns.mark(self)
   }
 
-  /// Asks for a horizon ahead of the clock. Nobody asks on behalf of an idle group: each step of the horizon costs a write
-  /// to every replica's log; nor where there is no room for it.
-  func refreshHorizon() {
-    if refusesWrites { return }
+  /// Asks for a horizon ahead of the clock. Each step of the horizon costs a write to every replica's log. So an idle leader does
+  /// not ask, and one with a full disk asks only for a read that waits.
+  func refreshHorizon(isAwaited: Bool = false) {
+    if refusesWrites, !isAwaited { return }
     let horizon = environment.clock.latest().adding(microseconds: environment.settings.horizonMicroseconds)
     raft.setHorizon(horizon.rawValue)
   }

@@ -47,6 +47,8 @@ extension GatewayTransaction {
     guard options.isolation < .serializable, options.readTime == nil else { return nil }
     let catalog = catalog
     guard let tablet = gateway.soleTablet(of: read, in: catalog) else { return nil }
+    // The table may have changed in a way that the snapshot cannot follow.
+    if options.isolation > .readCommitted, (try? table(read.table, version: read.schemaVersion)) == nil { return nil }
     let (mayRead, snapshot) = state.withLock { state in
       (state.phase == .active && (state.snapshot != nil || options.isolation == .readCommitted), state.snapshot)
     }

@@ -138,6 +138,7 @@ struct FullDiskTests {
       #expect(try cluster.run(on: 1) { await $0.tablets.isDiskFull && !$0.canStartAgain })
     }
     cluster.world.advance(nanoseconds: 5_000_000_000)
+    #expect(try waitForReads(at: 1, of: cluster) == 20)
     var state: SQLState?
     do throws(any Error) { try insert(21, at: 1, of: cluster) } catch { state = (error as? SQLError)?.state }
     // Others lead where there are any.

@@ -94,6 +94,7 @@ package struct CommittedLogs {
       return nil
     }
     var child = log
+    child.retries = RetryTable()
     let known = logs[cut.child] ?? Log()
     (child.ahead, child.served, child.decisions) = (known.ahead, known.served, [:])
     logs[cut.child] = child

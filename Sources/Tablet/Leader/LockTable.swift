@@ -1,5 +1,6 @@
 import DequeModule
 import Keys
+import MVCC
 import Schema
 
 /// The row locks of one tablet, in its leader's memory.
@@ -83,10 +84,10 @@ package struct LockTable: Sendable {
     var locks: [(key: [UInt8], before: RowLockStrength?)]
   }
 
-  private var locks: [[UInt8]: Lock] = [:]
+  private var locks: [HashedKey: Lock] = [:]
   private var requests: [RequestNumber: Request] = [:]
   /// By owner: the keys that it holds, and the requests of it that wait.
-  private var held: [Owner: Set<[UInt8]>] = [:]
+  private var held: [Owner: Set<HashedKey>] = [:]
   /// By owner, in the order of the statements: the way back.
   private var taken: [Owner: [Taken]] = [:]
   private var waiting: [Owner: [RequestNumber]] = [:]
@@ -104,7 +105,7 @@ package struct LockTable: Sendable {
   package var memoryEstimate: Int { locks.count * 300 }
   package func heldCount(of owner: Owner) -> Int { held[owner]?.count ?? 0 }
   /// The keys that the owner holds.
-  package func keys(of owner: Owner) -> Set<[UInt8]> { held[owner] ?? [] }
+  package func keys(of owner: Owner) -> Set<[UInt8]> { Set(held[owner]?.map(\.bytes) ?? []) }
 
   // MARK: Asking
 
@@ -135,7 +136,7 @@ package struct LockTable: Sendable {
   /// - Returns: whether it has the lock. If not, nothing has changed.
   package mutating func acquireRange(_ wish: Wish, owner: Owner) -> Bool {
     guard wish.keys.count >= max(Self.rangeKeysMin, locks.count + wished.count),
-      !locks.keys.contains(where: { wish.meets($0, through: $0) }),
+      !locks.keys.contains(where: { wish.meets($0.bytes, through: $0.bytes) }),
       !wished.keys.contains(where: { wish.meets($0, through: $0) })
     else { return false }
     ranges[owner] = wish
@@ -159,7 +160,7 @@ package struct LockTable: Sendable {
   }
 
   private func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner) -> Bool {
-    guard let lock = locks[key] else { return true }
+    guard let lock = locks[HashedKey(key)] else { return true }
     if let own = lock.holders.first(where: { $0.owner == owner }), own.strength >= strength { return true }
     let conflicts = lock.holders.contains { $0.owner != owner && $0.strength.conflicts(with: strength) }
     if conflicts { return false }
@@ -201,8 +202,9 @@ package struct LockTable: Sendable {
   }
 
   private mutating func take(_ key: [UInt8], _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?) {
-    let before = locks[key, default: Lock()].hold(strength, by: owner)
-    if before == nil { held[owner, default: []].insert(key) }
+    let hashed = HashedKey(key)
+    let before = locks[hashed, default: Lock()].hold(strength, by: owner)
+    if before == nil { held[owner, default: []].insert(hashed) }
     if let statement, before.map({ $0 < strength }) ?? true {
       note(key, before: before, takenBy: statement, of: owner)
     }
@@ -226,7 +228,7 @@ package struct LockTable: Sendable {
   }
 
   private mutating func enqueue(_ number: RequestNumber, _ request: Request, on key: [UInt8]) {
-    var lock = locks.removeValue(forKey: key) ?? Lock()
+    var lock = locks.removeValue(forKey: HashedKey(key)) ?? Lock()
     let waiter = Waiter(request: number, owner: request.owner, strength: request.wish.strength)
     waiting[request.owner, default: []].append(number)
     if lock.holders.contains(where: { $0.owner == request.owner }) {
@@ -234,7 +236,7 @@ package struct LockTable: Sendable {
     } else {
       lock.waiters.append(waiter)
     }
-    locks[key] = lock
+    locks[HashedKey(key)] = lock
   }
 
   // MARK: Letting go
@@ -289,13 +291,13 @@ package struct LockTable: Sendable {
 
   /// The key is held as it was before it was taken.
   private mutating func restore(_ key: [UInt8], to before: RowLockStrength?, of owner: Owner) {
-    guard var lock = locks.removeValue(forKey: key) else { return }
+    guard var lock = locks.removeValue(forKey: HashedKey(key)) else { return }
     if let index = lock.holders.firstIndex(where: { $0.owner == owner }) {
       if let before {
         lock.holders[index].strength = before
       } else {
         lock.holders.remove(at: index)
-        held[owner]?.remove(key)
+        held[owner]?.remove(HashedKey(key))
         if held[owner]?.isEmpty == true { held[owner] = nil }
       }
     }
@@ -324,7 +326,7 @@ package struct LockTable: Sendable {
     forget(number, request)
     doneWaiting(number, of: request.owner)
     let key = request.wish.keys[request.taken]
-    guard var lock = locks.removeValue(forKey: key) else { return }
+    guard var lock = locks.removeValue(forKey: HashedKey(key)) else { return }
     lock.waiters.removeAll { $0.request == number }
     put(lock, at: key)
     serve(key, granted: &granted)
@@ -346,8 +348,8 @@ package struct LockTable: Sendable {
       // Hardly any lock has another holder or somebody who waits; there may be very many of them.
       if lock.holders.count == 1, lock.waiters.isEmpty { continue }
       lock.holders.removeAll { $0.owner == owner }
-      put(lock, at: key)
-      if !lock.waiters.isEmpty { wanted.append(key) }
+      put(lock, at: key.bytes)
+      if !lock.waiters.isEmpty { wanted.append(key.bytes) }
     }
     // In order, so that the same steps give the same grants in every process.
     wanted.sort(by: KeyRange.isLess)
@@ -355,17 +357,17 @@ package struct LockTable: Sendable {
   }
 
   private mutating func put(_ lock: Lock, at key: [UInt8]) {
-    if !lock.holders.isEmpty || !lock.waiters.isEmpty { locks[key] = lock }
+    if !lock.holders.isEmpty || !lock.waiters.isEmpty { locks[HashedKey(key)] = lock }
   }
 
   /// Gives a key to those who wait for it, as far as they go together.
   private mutating func serve(_ key: [UInt8], granted: inout [RequestNumber]) {
-    while let first = locks[key]?.waiters.first {
-      let conflicts = locks[key]!.holders.contains {
+    while let first = locks[HashedKey(key)]?.waiters.first {
+      let conflicts = locks[HashedKey(key)]!.holders.contains {
         $0.owner != first.owner && $0.strength.conflicts(with: first.strength)
       }
       if conflicts { return }
-      locks[key]!.waiters.removeFirst()
+      locks[HashedKey(key)]!.waiters.removeFirst()
       doneWaiting(first.request, of: first.owner)
       take(key, first.strength, first.owner, requests[first.request]!.statement)
       requests[first.request]!.taken += 1
@@ -383,11 +385,12 @@ package struct LockTable: Sendable {
   /// Lets the table forget a lock up to this strength that is known elsewhere from now on, unless somebody shares the key
   /// or wants it.
   package mutating func giveUp(_ key: [UInt8], upTo strength: RowLockStrength, of owner: Owner) {
-    guard let lock = locks[key], lock.holders.count == 1, lock.holders[0].owner == owner,
+    let hashed = HashedKey(key)
+    guard let lock = locks[hashed], lock.holders.count == 1, lock.holders[0].owner == owner,
       lock.holders[0].strength <= strength, lock.waiters.isEmpty, wished[key] == nil
     else { return }
-    locks[key] = nil
-    held[owner]?.remove(key)
+    locks[hashed] = nil
+    held[owner]?.remove(hashed)
     if held[owner]?.isEmpty == true { held[owner] = nil }
   }
 
@@ -396,8 +399,8 @@ package struct LockTable: Sendable {
   package mutating func release(_ owner: Owner, awaitedIn range: KeyRange) -> [RequestNumber] {
     var granted: [RequestNumber] = []
     for key in awaitedKeys(of: owner) where range.contains(key) {
-      guard var lock = locks.removeValue(forKey: key) else { continue }
-      held[owner]?.remove(key)
+      guard var lock = locks.removeValue(forKey: HashedKey(key)) else { continue }
+      held[owner]?.remove(HashedKey(key))
       lock.holders.removeAll { $0.owner == owner }
       put(lock, at: key)
       serve(key, granted: &granted)
@@ -456,7 +459,7 @@ package struct LockTable: Sendable {
   package func blockers(of number: RequestNumber) -> (key: [UInt8], owners: [Owner])? {
     guard let request = requests[number], request.taken < request.wish.keys.count else { return nil }
     let key = request.wish.keys[request.taken]
-    guard let lock = locks[key] else { return nil }
+    guard let lock = locks[HashedKey(key)] else { return nil }
     var strengths = [request.wish.strength]
     let place = lock.waiters.firstIndex { $0.request == number } ?? lock.waiters.startIndex
     for waiter in lock.waiters[..<place].reversed() where waiter.owner != request.owner {
@@ -471,7 +474,8 @@ package struct LockTable: Sendable {
 
   /// Conflicting holders of the first wished key that is not free, for an error that names them.
   package func holders(against wish: Wish, for owner: Owner) -> (key: [UInt8], owners: [Owner])? {
-    guard let key = wish.keys.first(where: { !isFree($0, wish.strength, for: owner) }), let lock = locks[key] else {
+    guard let key = wish.keys.first(where: { !isFree($0, wish.strength, for: owner) }), let lock = locks[HashedKey(key)]
+    else {
       return nil
     }
     let owners = lock.holders.filter { $0.owner != owner && $0.strength.conflicts(with: wish.strength) }.map(\.owner)
@@ -481,7 +485,7 @@ package struct LockTable: Sendable {
   /// The most requests that wait for one of the keys.
   package func waiterCount(on keys: [[UInt8]]) -> Int {
     // Where nobody waits, as nearly always, no key has to be looked at.
-    waiting.isEmpty ? 0 : keys.reduce(0) { max($0, locks[$1]?.waiters.count ?? 0) }
+    waiting.isEmpty ? 0 : keys.reduce(0) { max($0, locks[HashedKey($1)]?.waiters.count ?? 0) }
   }
 
   /// Whether somebody waits for a key that the owner holds.
@@ -492,7 +496,7 @@ package struct LockTable: Sendable {
 
   /// How strongly an owner holds a key; nil if it does not.
   package func strength(of owner: Owner, on key: [UInt8]) -> RowLockStrength? {
-    locks[key]?.holders.first { $0.owner == owner }?.strength
+    locks[HashedKey(key)]?.holders.first { $0.owner == owner }?.strength
   }
 
   /// Costly; tests call it after each step.
@@ -521,7 +525,8 @@ package struct LockTable: Sendable {
         zip(taken, taken.dropFirst()).allSatisfy { $0.statement < $1.statement },
         "the way back of owner \(owner) is out of order")
       for lock in taken.flatMap(\.locks) {
-        precondition(held[owner]?.contains(lock.key) == true, "owner \(owner) could give back what it does not hold")
+        precondition(
+          held[owner]?.contains(HashedKey(lock.key)) == true, "owner \(owner) could give back what it does not hold")
       }
     }
     var wanted: [[UInt8]: Int] = [:]
@@ -530,7 +535,8 @@ package struct LockTable: Sendable {
     for (number, request) in requests {
       let key = request.wish.keys[request.taken]
       precondition(
-        locks[key]?.waiters.count { $0.request == number } == 1, "request \(number) does not wait where it should")
+        locks[HashedKey(key)]?.waiters.count { $0.request == number } == 1,
+        "request \(number) does not wait where it should")
     }
   }
 }

@@ -28,7 +28,7 @@ extension TabletLeader {
 
   /// Has the followers confirm a new horizon; at once if a read at `time` needs it, and no other read has asked.
   func askForHorizon(above time: HybridTime?) {
-    tablet.refreshHorizon()
+    tablet.refreshHorizon(isAwaited: true)
     if readWaiters.isEmpty, wantsHorizon(for: time) { tablet.raft.beginRound(effects: &tablet.effects) }
     turns.mark(tablet)
   }
