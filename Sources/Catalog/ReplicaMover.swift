@@ -187,7 +187,8 @@ package actor ReplicaMover {
     for position in choice.nodes.indices {
       choice.nodes[position].state = states[choice.nodes[position].id] ?? .silent
     }
-    if choice.isAtRest(tablet), !tablet.replicas.contains(where: \.isJoining) { return nil }
+    // A read replica may have left its group for a decision that was given up since. Only the leader knows that.
+    if choice.isAtRest(tablet), tablet.replicas.allSatisfy(\.isVoter) { return nil }
     return (tablet, choice)
   }
 

@@ -92,7 +92,7 @@ extension TabletReplica {
 
 extension TabletLeader {
   /// A fence is about to be proposed: from here on nothing that was made under an older version gets into the log. What
-  /// is in it already, or prepared, is older than the fence, so whoever reads after the fence sees it or waits for it.
+  /// is in it already, or prepared, is older than the fence, so a read after the fence sees it or waits for it.
   func raise(_ fence: SchemaFence) {
     guard let known = tablet.requiredVersion(of: fence.relation) else { return }
     tablet.requiredVersions?[fence.relation] = max(known, fence.version)

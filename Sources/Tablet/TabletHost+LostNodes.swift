@@ -20,11 +20,11 @@ extension TabletHost {
   private func expireTransactions(of gateway: NodeID, silentSince lastWord: UInt64) {
     if isStopped { return }
     for id in replicas.keys.sorted() {
-      guard replicas[id]?.isResting == false, let leader = replicas[id]?.servingLeader else { continue }
+      guard let replica = replicas[id], let leader = replica.leader, !leader.transactions.isEmpty else { continue }
       for (id, transaction) in leader.transactions where id.gateway == gateway && transaction.lastHeard < lastWord {
         transaction.lastHeard = 0
       }
-      leader.expireTransactions()
+      replica.servingLeader?.expireTransactions()
     }
   }
 }

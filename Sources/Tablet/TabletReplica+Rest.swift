@@ -34,6 +34,7 @@ extension TabletReplica {
 
   /// The connection to a node broke, or the node fell silent. In a group that rests, no missing heartbeat shows that.
   func disconnected(from node: NodeID) {
+    self.leader?.answersSince[node] = nil
     if leads, raft.configuration.members.contains(where: { $0.node == node }) { return wake() }
     guard let leader = raft.leader, leader.node == node else { return }
     raft.disconnected(from: leader)

@@ -179,7 +179,9 @@ package final class TabletReplica {
   package func receive(_ envelope: TurnOutput.Envelope) {
     let (message, sender) = (envelope.message, envelope.from)
     switch message.body {
-    case .appendReply(let reply): leader?.spares.acknowledged(reply.match, by: sender, in: raft.configuration)
+    case .appendReply(let reply):
+      leader?.spares.acknowledged(reply.match, by: sender, in: raft.configuration)
+      if let leader, leader.answersSince[sender.node] == nil { leader.answersSince[sender.node] = now }
     case .append(let append) where isOutOfReach(append.horizon): return
     case .heartbeat(let heartbeat) where isOutOfReach(heartbeat.horizon): return
     case .voteReply(let reply) where isOutOfReach(reply.horizon): return

@@ -49,6 +49,28 @@ struct TransactionOverlayTests {
     }
   }
 
+  @Test("counts against the limit of a scan that runs on an event loop")
+  func limit() throws {
+    let table = Make.table()
+    var overlay = TransactionOverlay()
+    overlay.put(
+      try (Int32(0)..<20).map {
+        DocumentWrite(documentKey: try table.documentKey(keyValues: [.int4($0)]), packedRow: nil)
+      },
+      statement: 1)
+    let reader = RowReader(
+      store: try Make.store(), codec: RowCodec(table: table), historyCutoff: .zero,
+      overlay: overlay.view(of: [table.wholeRange]))
+    let executor = ReadExecutor(reader: reader, bounds: [table.wholeRange], context: Make.context)
+    let read = TableRead(
+      table: table.id, schemaVersion: 1, selection: .ranges([table.wholeRange]),
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: [Make.a], limit: nil)), isOrdered: true)
+    var limits = BatchLimits()
+    #expect(try executor.execute(read, at: .max, limits: limits).rows.isEmpty)
+    limits.versionsInAllMax = 10
+    #expect(throws: MVCCError.self) { try executor.execute(read, at: .max, limits: limits) }
+  }
+
   @Test("lies over what is stored, in scans and in looks at single rows", arguments: Seed.sample(50))
   func merge(seed: Seed) throws {
     var random = seed

@@ -76,7 +76,9 @@ struct RepositoryTests {
   /// Shells at the rim, which no simulation runs: the executable, the client programs that talk to real clusters, and the
   /// real half of `Runtime`.
   static func isRim(_ path: String) -> Bool {
-    ["apus", "PostgresClient", "SQLShell", "LiveWorkloads", "Runtime/Real"].contains { path.hasPrefix("Sources/\($0)/") }
+    ["apus", "PostgresClient", "SQLShell", "LiveWorkloads", "Runtime/Real"].contains {
+      path.hasPrefix("Sources/\($0)/")
+    }
   }
 
   @Test("time, chance and tasks come from Runtime")

@@ -26,6 +26,22 @@ struct KilledNodeTests {
     #expect(cluster.world.nowNanoseconds - killed < Self.second * 3 / 2)
   }
 
+  @Test("it gets the lead back only when it can take it, so no write waits long", arguments: 0..<6)
+  func comesBack(pause: Int) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 3)
+    let leader = try cluster.leaderOfTable()
+    cluster.crash(leader, .kill)
+    cluster.world.advance(nanoseconds: 5_000_000_000 + UInt64(pause) * 500_000_000)
+    cluster.launch(leader)
+    try cluster.run(on: leader % 3 + 1) { core in
+      for key in 0..<100 {
+        _ = try await core.run("INSERT INTO t VALUES (\(key), 0)", timeout: "700ms")
+        await core.runtime.sleep(nanoseconds: 100_000_000)
+      }
+    }
+    #expect(try cluster.leaderOfTable() == leader)
+  }
+
   @Test("rows that its clients' transactions have locked are free within a second and a half", arguments: 1...4)
   func locks(seed: UInt64) throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: seed)

@@ -163,10 +163,12 @@ extension OpenTransaction {
   }
 
   /// Of a transaction that is not open any more, the ledger has the writes.
-  func write(to writer: inout ByteWriter) {
+  func write(to writer: inout ByteWriter, now: UInt64) {
     writer.write(id)
     writer.writeVarint(epoch)
     writer.write(isOpen)
+    // How long its gateway has been silent.
+    writer.writeVarint(now - min(now, lastHeard))
     writer.writeArray(written.sorted { $0.key < $1.key }) { writer, entry in
       let (storage, noted) = entry
       for number in [storage.table, storage.index, noted.relation.rawValue, noted.oldestVersion, noted.since] {
@@ -191,6 +193,7 @@ extension OpenTransaction {
   convenience init(from reader: inout ByteReader, owner: LockTable.Owner, now: UInt64) throws(CodingError) {
     let (id, epoch, isOpen) = (try reader.readTransactionID(), try reader.readVarint(), try reader.readBool())
     self.init(id: id, owner: owner, epoch: epoch, state: isOpen ? .open : .prepared, now: now)
+    lastHeard -= min(now, try reader.readVarint())
     for _ in 0..<(try reader.readCount(minimumSize: 5)) {
       let storage = StorageID(table: try reader.readNarrow(), index: try reader.readNarrow())
       written[storage] = WrittenRelation(

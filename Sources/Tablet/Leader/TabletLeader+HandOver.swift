@@ -24,10 +24,18 @@ struct HandOver {
 }
 
 extension TabletLeader {
-  /// The voter that has most of the log; nil where none is in touch.
+  /// The voter that has most of the log, if possible one that can campaign; nil where none is in touch.
   var likelyHeir: ReplicaID? {
-    tablet.raft.progress().filter { !$0.isLearner && $0.isActive && $0.state == .streaming && $0.id != tablet.replica }
-      .max { ($0.match, $1.id.raw) < ($1.match, $0.id.raw) }?.id
+    let voters = tablet.raft.progress().filter {
+      !$0.isLearner && $0.isActive && $0.state == .streaming && $0.id != tablet.replica
+    }
+    let able = voters.filter { canCampaign($0.id) }
+    return (able.isEmpty ? voters : able).max { ($0.match, $1.id.raw) < ($1.match, $0.id.raw) }?.id
+  }
+
+  /// A replica that has just started declines the lead for as long as a lease lasts, and the tablet would serve nothing meanwhile.
+  func canCampaign(_ follower: ReplicaID) -> Bool {
+    answersSince[follower.node].map { now >= $0 + environment.settings.raft.leaseDuration } ?? false
   }
 
   /// Whether a successor may go on from what the log says of this leader's memory. It then serves and proposes nothing.
@@ -119,7 +127,7 @@ extension TabletLeader {
   private func logTransactions() -> Bool {
     var writer = ByteWriter()
     writer.writeArray(transactions.values.sorted { $0.id < $1.id }) { writer, transaction in
-      transaction.write(to: &writer)
+      transaction.write(to: &writer, now: now)
       writer.writeArray(locks.grants(of: transaction.owner)) { writer, grant in
         writer.write(grant.key)
         writer.write(grant.strength.rawValue)

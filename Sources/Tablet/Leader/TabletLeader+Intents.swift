@@ -7,15 +7,15 @@ import Storage
 extension TabletLeader {
   // MARK: Locks
 
-  /// A lock of a large transaction that was taken into the lock table for somebody who asks for the row.
+  /// A lock of a large transaction that was taken into the lock table because a request wants the row.
   struct AdoptedLock {
     var key: [UInt8]
     var strength: RowLockStrength
     var owner: LockTable.Owner
   }
 
-  /// Makes the lock table know of the locks on these rows that only intents stand for, for somebody who asks for the rows. His
-  /// own are in nobody's way there: who else asks takes them up.
+  /// Makes the lock table know of the locks on these rows that only intents stand for. It skips the requester's own; other
+  /// requesters load them.
   func adoptLocksOfIntents(on keys: [[UInt8]], for owner: LockTable.Owner) throws(StorageError) -> [AdoptedLock] {
     let spilled = holdersOfIntents.filter { $0.owner != owner }
     guard !spilled.isEmpty, let store = tablet.store else { return [] }
@@ -32,12 +32,12 @@ extension TabletLeader {
     return adopted
   }
 
-  /// Those that nobody has come to wait for are left to the intents again.
+  /// Those that no request waits for are left to the intents again.
   func giveUp(_ adopted: [AdoptedLock]) {
     for lock in adopted { locks.giveUp(lock.key, upTo: lock.strength, of: lock.owner) }
   }
 
-  /// Who holds locks by intents. A transaction that nobody can prepare any more holds none.
+  /// The transactions that hold locks by intents. One that can no longer be prepared holds none.
   private var holdersOfIntents: [(writes: SpilledWrites, owner: LockTable.Owner)] {
     tablet.ledger.staged.compactMap { id, staged in
       guard let spill = staged.spill, let known = transactions[id], staged.prepareTime != nil || known.epoch != 0 else {
@@ -49,7 +49,7 @@ extension TabletLeader {
 
   // MARK: Resolution
 
-  /// What the next entry of the log is to resolve of a transaction's intents: first what somebody waits for.
+  /// What the next entry of the log is to resolve of a transaction's intents: first what a request waits for.
   func nextPart(of spill: SpilledWrites, _ id: TransactionID) -> SpilledPart? {
     guard let store = tablet.store else { return nil }
     var left = spill

@@ -30,7 +30,7 @@ extension TabletLeader {
       case let progress = tablet.raft.progress(),
       let heir = preferred.first(where: { wanted in
         progress.contains {
-          $0.id == wanted && $0.isActive && !$0.isLearner && $0.state == .streaming
+          $0.id == wanted && canCampaign(wanted) && $0.isActive && !$0.isLearner && $0.state == .streaming
             && $0.match.raw + Self.lackedEntriesMax >= tablet.raft.lastPosition.index.raw
         }
       })

@@ -34,7 +34,7 @@ extension TabletLeader {
       return []
     }
     let time = now
-    // Where somebody waits for the outcome, it is asked for at once.
+    // Where a read waits for the outcome, it is asked for at once.
     let patience = readWaiters.isEmpty ? environment.settings.recoveryNanoseconds : 0
     unresolvedSince = unresolvedSince.filter {
       tablet.ledger.staged[$0.key] != nil || tablet.ledger.decisions[$0.key] != nil

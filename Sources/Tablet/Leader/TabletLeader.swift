@@ -61,6 +61,8 @@ final class TabletLeader {
   var late: [(index: UInt64, operation: WriteOperation, answer: TabletAnswer<MutateAnswer>)] = []
   var readWaiters: [ReadWaiter] = []
   var spares = SpareFollowers()
+  /// Since when each follower has answered without a break of its connection, in monotonic nanoseconds.
+  var answersSince: [NodeID: UInt64] = [:]
 
   /// A cut that this leader is about to make.
   var splitting: Splitting?
