@@ -51,7 +51,7 @@ extension TabletLeader {
           resolve(id, nil, token: nil)
         }
       } else if staged.anchor == .ofGateway, isHeard(id) {
-        // Its gateway says by itself that it is there, as long as it knows who leads.
+        // The gateway reports that it is alive, as long as it knows the leader.
         continue
       } else if staged.anchor == self.id {
         if transactions[id]?.epoch ?? 0 == 0 { resolve(id, nil, token: nil) }
