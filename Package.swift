@@ -66,7 +66,7 @@ let package = Package(
     .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
     .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
     .target(name: "Raft", dependencies: ["Mutants", "Coding", deque], swiftSettings: strict),
-    .target(name: "SQLShell", dependencies: ["PostgresClient", "CEditLine"], swiftSettings: strict),
+    .target(name: "SQLShell", dependencies: ["Mutants", "PostgresClient", "CEditLine"], swiftSettings: strict),
 
     // Floor 3
     .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
@@ -133,7 +133,7 @@ let package = Package(
     // Floor 9
     .target(
       name: "PostgresWire",
-      dependencies: ["Values", "Schema", "SQL", "Runtime", nio, nioPosix, logging], swiftSettings: strict),
+      dependencies: ["Mutants", "Values", "Schema", "SQL", "Runtime", nio, nioPosix, logging], swiftSettings: strict),
 
     .target(
       name: "Node",
@@ -147,7 +147,7 @@ let package = Package(
     .target(
       name: "Server",
       dependencies: [
-        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
+        "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
         "Transport", "Tablet", "Catalog", "Transactions", "Node", "SQL", "PostgresWire", nio, nioPosix,
         nioHTTP,
         logging, .product(name: "Yams", package: "Yams"),
@@ -168,7 +168,7 @@ let package = Package(
     .executableTarget(
       name: "apus",
       dependencies: [
-        "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads", logging,
+        "Mutants", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads", logging,
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ],
       swiftSettings: strict,

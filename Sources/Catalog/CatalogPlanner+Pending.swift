@@ -183,7 +183,11 @@ extension CatalogPlanner {
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       plan.removals.append(.pending(id))
       if var table = pending.newest {
-        if catalog.isPrivate(id, to: owner) || dropsTablets(of: table, by: owner) { table.readableFrom = time }
+        // Old versions of rows need not lie where a new key looks for them.
+        let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
+        if hasNewKey || catalog.isPrivate(id, to: owner) || dropsTablets(of: table, by: owner) {
+          table.readableFrom = time
+        }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
         }

@@ -79,11 +79,38 @@ package enum Rule: String, CaseIterable, Sendable {
   case schemaChangesPassFullDisks
   /// The logs that replicas keep in memory have one bound together.
   case boundsLogTails
+  /// The messages of a turn leave in frames that the transport takes.
+  case cutsFrames
+  /// A leader keeps its log while a checkpoint travels.
+  case keepsLogForCopies
+  /// The clock of leases goes on while the machine is suspended.
+  case countsSuspension
+  /// A node starts on a full disk.
+  case startsOnFullDisks
+
+  // MARK: Operators are told the truth
+
+  /// A node that cannot start ends with a sentence and status 1.
+  case endsFailedStartsCleanly
+  /// A node's silence counts from the loss of its connection.
+  case timesSilence
+  /// A node that knows no tablets does not say that all have a leader.
+  case admitsIgnorance
+  /// A node whose clock is far off is not ready.
+  case reportsWrongClocks
+  /// A client too many hears why, after its startup packet.
+  case refusesAfterStartup
+  /// Ctrl-C reaches the shell, also where its parent has blocked the signal.
+  case shellHearsInterrupts
 
   // MARK: No client and no frame stops a node
 
   /// A query ends at its next batch when it is cancelled.
   case queriesStopWhenTold
+  /// A search for a text never steps back.
+  case searchesInLinearTime
+  /// All matches of one call share one limit of steps.
+  case boundsPatternSteps
   /// A time zone that is no number is refused before it is converted.
   case checksZoneOffsets
   /// A computed value has a greatest size.

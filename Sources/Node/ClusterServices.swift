@@ -155,7 +155,8 @@ final class ClusterServices: Sendable {
     let nodes = snapshot.nodes.values.sorted { $0.id < $1.id }.map { descriptor in
       let answer = answers[descriptor.id]
       // A connection that stands says nothing of when its node was heard last.
-      let silent = peers[descriptor.id].map { $0.isConnected ? 0 : now &- $0.sinceNanoseconds } ?? 0
+      let silent =
+        peers[descriptor.id].map { $0.isConnected && Rule.timesSilence.holds ? 0 : now &- $0.sinceNanoseconds } ?? 0
       return NodeStatus(
         node: descriptor, isLive: answer != nil, silentMicroseconds: answer == nil ? silent / 1000 : 0,
         leaderCount: leaders.values.count { $0.node == descriptor.id },

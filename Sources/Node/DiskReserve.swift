@@ -1,3 +1,4 @@
+import Mutants
 import Runtime
 import Synchronization
 
@@ -31,7 +32,7 @@ final class DiskReserve: Sendable {
       take()
       return
     }
-    if free >= spareBytes {
+    if free >= spareBytes || !Rule.startsOnFullDisks.holds {
       state.withLock { $0 = true }
     } else {
       try files.remove(path)

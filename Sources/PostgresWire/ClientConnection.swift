@@ -1,3 +1,4 @@
+import Mutants
 import NIOCore
 import Runtime
 import SQL
@@ -68,6 +69,7 @@ package actor ClientConnection {
 
   /// Serves the client until it leaves. Call once.
   package func run() async {
+    if let refusal, !Rule.refusesAfterStartup.holds { end(refusal, urgently: true) }
     let patience = refusal == nil ? services.settings.authenticationNanoseconds : services.settings.refusalNanoseconds
     let deadline = loop.schedule(after: patience) { [weak self] in
       self?.assumeIsolated { $0.authenticationTimedOut() }

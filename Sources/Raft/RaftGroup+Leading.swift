@@ -101,7 +101,7 @@ extension RaftGroup {
     for position in 0..<(leadership?.replications.count ?? 0) where leadership?.replications[position].id != id {
       // The common case: a member that has been sent all before gets the very array that goes to the disk.
       if leadership?.replications[position].next == fresh[0].index, bytes <= settings.maxAppendBytes {
-        guard leadership?.replications[position].isReady(maxInflight: settings.maxInflightMessages) == true else {
+        guard leadership?.replications[position].isReady(settings) == true else {
           continue
         }
         sendAppend(to: position, entries: fresh, effects: &effects)
@@ -114,7 +114,7 @@ extension RaftGroup {
   /// Sends what a member lacks, as far as its flow control allows.
   mutating func sendEntries(to position: Int, effects: inout [Effect]) {
     while let next = leadership?.replications[position].next, next <= log.last.index,
-      leadership?.replications[position].isReady(maxInflight: settings.maxInflightMessages) == true
+      leadership?.replications[position].isReady(settings) == true
     {
       guard next >= log.first else { return offerSnapshot(to: position, effects: &effects) }
       let entries = log.slice(from: next, through: log.last.index, maxBytes: settings.maxAppendBytes)
@@ -132,7 +132,8 @@ extension RaftGroup {
     let previous = LogPosition(term: termBefore, index: before)
     let message = Append(previous: previous, entries: entries, commit: commitIndex, round: round, horizon: horizon)
     send(.append(message), to: receiver, effects: &effects)
-    leadership?.replications[position].sent(through: entries.last?.index ?? before, in: round)
+    leadership?.replications[position].sent(
+      through: entries.last?.index ?? before, bytes: entries.reduce(0) { $0 + $1.size }, in: round)
   }
 
   mutating func sendHeartbeats(effects: inout [Effect]) {

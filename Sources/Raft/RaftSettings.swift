@@ -5,6 +5,8 @@ package struct RaftSettings: Hashable, Sendable {
   package var heartbeatTicks = 2
   /// Append messages to one follower that may be under way at once.
   package var maxInflightMessages = 256
+  /// Bytes of entries under way to one follower, above which the leader waits for an answer.
+  package var maxInflightBytes = 8 << 20
   /// Bytes of entries in one message; a single larger entry still travels.
   package var maxAppendBytes = 1 << 20
   /// Bytes of proposals that may wait for their commit; above it, proposals are refused.

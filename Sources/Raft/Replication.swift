@@ -8,6 +8,8 @@ struct Replication: Hashable, Sendable {
   /// The next index to send.
   private(set) var next: LogIndex
   private(set) var phase: Phase = .probing(nil)
+  /// Bytes of all entries that were streamed.
+  private var sentBytes = 0
   /// The greatest round that the member answered, and the greatest horizon that it confirmed.
   var round: UInt64 = 0
   var horizon: UInt64 = 0
@@ -19,10 +21,16 @@ struct Replication: Hashable, Sendable {
   enum Phase: Hashable, Sendable {
     /// Looking for the place where the two logs meet, with one message at a time.
     case probing(Probe?)
-    /// They met: messages run ahead of acknowledgements. Holds the last index of each message under way.
-    case streaming(inFlight: Deque<LogIndex>, since: UInt64)
+    /// They met: messages run ahead of acknowledgements. Holds the messages under way.
+    case streaming(inFlight: Deque<Sent>, since: UInt64)
     /// The shell streams a checkpoint, or has sent all of it in round `sent`.
     case snapshot(sent: UInt64?)
+  }
+
+  struct Sent: Hashable, Sendable {
+    var last: LogIndex
+    /// `sentBytes` before this message.
+    var offset: Int
   }
 
   /// The message under way: its last index, and the round in which it was sent. An answer to a later round shows that
@@ -39,10 +47,12 @@ struct Replication: Hashable, Sendable {
   }
 
   /// Whether entries may be sent now.
-  func isReady(maxInflight: Int) -> Bool {
+  func isReady(_ settings: RaftSettings) -> Bool {
     switch phase {
     case .probing(let probe): probe == nil
-    case .streaming(let inFlight, _): inFlight.count < maxInflight
+    case .streaming(let inFlight, _):
+      inFlight.count < settings.maxInflightMessages
+        && sentBytes - (inFlight.first?.offset ?? sentBytes) < settings.maxInflightBytes
     case .snapshot: false
     }
   }
@@ -52,14 +62,15 @@ struct Replication: Hashable, Sendable {
   }
 
   /// An append with entries up to `last` was sent in `round`; `last` is `next.previous` if it was empty.
-  mutating func sent(through last: LogIndex, in round: UInt64) {
+  mutating func sent(through last: LogIndex, bytes: Int, in round: UInt64) {
     switch phase {
     case .probing:
       phase = .probing(Probe(last: last, round: round))
     case .streaming(var inFlight, let since):
       phase = .probing(nil)  // lets go of the queue, so that it is changed in place
       let started = inFlight.isEmpty ? round : since
-      if last >= next { inFlight.append(last) }
+      if last >= next { inFlight.append(Sent(last: last, offset: sentBytes)) }
+      sentBytes += bytes
       phase = .streaming(inFlight: inFlight, since: started)
       next = max(next, last.next)
     case .snapshot:
@@ -97,9 +108,9 @@ struct Replication: Hashable, Sendable {
       // An acknowledgement behind all that was sent shows that the logs meet there.
       if index >= probe?.last ?? before { phase = .streaming(inFlight: [], since: round) }
     case .streaming(var inFlight, var since):
-      guard let oldest = inFlight.first, oldest <= index else { break }
+      guard let oldest = inFlight.first, oldest.last <= index else { break }
       phase = .probing(nil)  // lets go of the queue, so that it is changed in place
-      while let oldest = inFlight.first, oldest <= index { inFlight.removeFirst() }
+      while let oldest = inFlight.first, oldest.last <= index { inFlight.removeFirst() }
       since = round
       phase = .streaming(inFlight: inFlight, since: since)
     case .snapshot:

@@ -1,4 +1,5 @@
 import Foundation
+import Mutants
 import Synchronization
 
 /// What the shell writes to: standard output for results, standard error for messages.
@@ -30,7 +31,7 @@ enum Interrupt {
     var interrupt = sigset_t()
     sigemptyset(&interrupt)
     sigaddset(&interrupt, SIGINT)
-    pthread_sigmask(SIG_UNBLOCK, &interrupt, nil)
+    pthread_sigmask(Rule.shellHearsInterrupts.holds ? SIG_UNBLOCK : SIG_BLOCK, &interrupt, nil)
   }
 
   /// Whether SIGINT came since the last call.

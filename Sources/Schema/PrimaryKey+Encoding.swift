@@ -23,8 +23,8 @@ extension PrimaryKey {
     if hashColumnCount > 0 { key.append(contentsOf: [0, 0]) }
     for (index, value) in values.enumerated() {
       let keyColumn = self.columns[index]
-      try KeyEncoder.append(
-        value, type: columns[keyColumn.column].type, descending: keyColumn.descending, into: &key)
+      let stored = ProvisionalKey.stored(value, of: columns[keyColumn.column])
+      try KeyEncoder.append(stored.value, type: stored.type, descending: keyColumn.descending, into: &key)
       if index + 1 == hashColumnCount {
         let hash = KeyHash.hash16(of: key[(hashOffset + Self.hashSize)...])
         key[hashOffset] = UInt8(hash >> 8)

@@ -1,5 +1,6 @@
 import Foundation
 import Keys
+import Mutants
 import Node
 import PostgresWire
 import SQL
@@ -78,7 +79,7 @@ struct StatusPages: Sendable {
     let (lag, allowed) = (node.clock.wallLagMicroseconds, Int64(clamping: node.clock.maxSkewMicroseconds))
     let offsets = node.transport.peerStatus().compactMapValues(\.clockOffsetMicroseconds).sorted { $0.key < $1.key }
     let apart = offsets.filter { $0.value.magnitude > allowed.magnitude }
-    let isOK = apart.count * 2 <= offsets.count
+    let isOK = apart.count * 2 <= offsets.count || !Rule.reportsWrongClocks.holds
     if !apart.isEmpty {
       let others = apart.map { peer, offset in
         "\(offset.magnitude / 1000) ms \(offset < 0 ? "ahead of" : "behind") node \(peer.rawValue)"

@@ -34,6 +34,8 @@ package final class SimulatedCluster {
   private let logger: Logger
   /// Turns a node's numbers once more, when it starts.
   package var tuneTablets: (inout TabletSettings) -> Void = { _ in }
+  /// The longest frame that the transport takes, in bytes.
+  package var payloadBytesMax = TransportSettings().payloadBytesMax
 
   /// What tests have nodes log. `APUS_SIMULATION_LOG=debug` shows what led to a failure.
   package static let standardLogLevel =
@@ -83,6 +85,11 @@ package final class SimulatedCluster {
     configuration.log.reserveBytes = [0, 512, 4096][Int(seed / 5 % 3)]
     configuration.tablets.logTailBytes = 4 << 10
     configuration.tablets.flushTicks = 1
+    configuration.transport.payloadBytesMax = payloadBytesMax
+    if seed % 7 == 0 {
+      configuration.tablets.frameBytesMax = 512
+      (configuration.tablets.raft.maxAppendBytes, configuration.tablets.raft.maxInflightBytes) = (512, 2_048)
+    }
     chooseLimitsOfTransactions(&configuration)
     tuneTablets(&configuration.tablets)
     configuration.processorTimes = { [processorTimes] in processorTimes(node) }

@@ -1,14 +1,32 @@
 import Coding
 import Keys
+import Mutants
 import Raft
 
-/// The Raft messages of all tablets that leave for one node in one turn.
+/// Raft messages of any tablets that leave for one node in one turn.
 ///
 /// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · whether the sender rests.
 enum RaftFrame {
   private static let formatVersion: UInt8 = 2
 
-  static func encode(_ envelopes: [TurnOutput.Envelope]) -> [UInt8] {
+  /// Packs messages into frames, in order. Only a single message may exceed `bytesMax`: the transport drops what is too
+  /// large, and a follower that is far behind in many tablets would get nothing.
+  static func cut(_ envelopes: [TurnOutput.Envelope], bytesMax: Int, _ send: (ArraySlice<TurnOutput.Envelope>) -> Void)
+  {
+    var (start, bytes) = (0, 0)
+    for index in envelopes.indices {
+      guard case .append(let append) = envelopes[index].message.body else { continue }
+      let size = append.entries.reduce(0) { $0 + $1.size }
+      if bytes > 0, bytes + size > bytesMax, Rule.cutsFrames.holds {
+        send(envelopes[start..<index])
+        (start, bytes) = (index, 0)
+      }
+      bytes += size
+    }
+    send(envelopes[start...])
+  }
+
+  static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.write(formatVersion)
     writer.writeCount(envelopes.count)

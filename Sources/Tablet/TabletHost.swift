@@ -165,8 +165,13 @@ package actor TabletHost {
       }
     }
     for (node, envelopes) in output.messages.sorted(by: { $0.key < $1.key }) where !isStopped {
-      environment.counters.sent(messages: envelopes.count)
-      environment.post(node, RaftFrame.encode(envelopes))
+      let bytesMax = environment.settings.frameBytesMax
+      RaftFrame.cut(envelopes, bytesMax: bytesMax) { part in
+        let frame = RaftFrame.encode(part)
+        if frame.count > bytesMax, environment.runtime.faults.perturb("drop a frame above its limit") { return }
+        environment.counters.sent(messages: part.count)
+        environment.post(node, frame)
+      }
     }
     for effect in output.effects {
       switch effect {

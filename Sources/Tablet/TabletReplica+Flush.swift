@@ -1,4 +1,5 @@
 import Keys
+import Mutants
 import Raft
 import Storage
 
@@ -58,7 +59,7 @@ extension TabletReplica {
     let progress = raft.progress()
     // A new replica needs all that comes while it copies: else it would need another copy then, and another.
     let isCopied = progress.contains { $0.isLearner && $0.isActive || $0.state == .snapshot }
-    let bytesMax = isCopied ? environment.settings.copiedTailBytes : bytesMax
+    let bytesMax = isCopied && Rule.keepsLogForCopies.holds ? environment.settings.copiedTailBytes : bytesMax
     var bytes = 0
     var start = index
     for entry in raft.entries(from: base.next, through: index).reversed() {

@@ -2,7 +2,7 @@ import Keys
 
 /// The commit protocol of one transaction, as a value: events in, effects out ("The end" on the module's page).
 ///
-/// The shell carries out the effects in order. `prepare`, `validate` and `decide` come last in their list, and each is answered
+/// The shell carries out the effects in order. `confirm`, `prepare`, `validate` and `decide` come last in their list, and each is answered
 /// by one event. The commit is over when no effect is left.
 package struct CommitCoordinator: Sendable {
   /// What the transaction has in one tablet.
@@ -50,6 +50,8 @@ package struct CommitCoordinator: Sendable {
   package enum Effect: Hashable, Sendable {
     /// Drops the transaction's writes and locks in these tablets.
     case release([TabletID])
+    /// Asks whether these tablets still have the locks of a transaction that has written nothing.
+    case confirm([TabletID])
     case prepare([TabletID], anchor: TabletID)
     /// Asks every tablet that was read whether its rows are unchanged.
     case validate(through: HybridTime)
@@ -59,6 +61,7 @@ package struct CommitCoordinator: Sendable {
   }
 
   package enum Event: Hashable, Sendable {
+    case confirmed
     case prepared(latest: HybridTime)
     case validated(through: HybridTime)
     case committed(at: HybridTime)
@@ -94,13 +97,13 @@ package struct CommitCoordinator: Sendable {
   }
 
   package func begin() -> [Effect] {
-    guard let anchor else { return release(participants) }
+    guard let anchor else { return others.isEmpty ? release(participants) : [.confirm(others)] }
     let first: Effect = staged.isEmpty ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor)
     return release(participants.filter { !$0.isNeeded }) + [first]
   }
 
   package mutating func handle(_ event: Event) -> [Effect] {
-    guard let anchor else { return [] }
+    guard let anchor else { return release(participants) }
     switch event {
     case .prepared(let time) where hasReads: return [.validate(through: time)]
     case .prepared(let time), .validated(let time):
@@ -109,7 +112,7 @@ package struct CommitCoordinator: Sendable {
       preparesAnchor = true
       return [.prepare(staged, anchor: anchor)]
     case .committed(let time): return staged.isEmpty ? [] : [.resolve(staged, anchor: anchor, at: time)]
-    case .failed: return release(participants)
+    case .confirmed, .failed: return release(participants)
     // A release could drop a part of what is committed. The participants ask the anchor.
     case .outcomeUnknown: return []
     }

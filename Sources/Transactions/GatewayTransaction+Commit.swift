@@ -71,6 +71,9 @@ extension GatewayTransaction {
       do throws(SQLError) {
         switch effects.removeFirst() {
         case .release(let tablets): await release(named(tablets))
+        case .confirm(let tablets):
+          try await confirm(named(tablets))
+          effects = coordinator.handle(.confirmed)
         case .prepare(let tablets, let anchor):
           try await router.pass(.prepare)
           let time = try await prepare(named(tablets), anchor: anchor, deadline: deadline)

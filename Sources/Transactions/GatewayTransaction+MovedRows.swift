@@ -27,10 +27,7 @@ extension GatewayTransaction {
     let reshaped = reshapedParticipants
     if reshaped.isEmpty { return }
     let catalog = gateway.catalog
-    // Takes back no statement.
-    guard await takeBack(.max, through: 0, reshaped.sorted { $0.tablet.id < $1.tablet.id }) else {
-      throw .transactionLost
-    }
+    try await confirm(reshaped.sorted { $0.tablet.id < $1.tablet.id })
     state.withLock { state in
       for tablet in reshaped.compactMap({ catalog.tablets[$0.tablet.id] }) {
         state.participants[tablet.id]?.tablet = tablet

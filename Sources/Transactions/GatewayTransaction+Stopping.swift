@@ -43,6 +43,12 @@ extension GatewayTransaction {
     return results
   }
 
+  /// - Throws: 40001 where one of these tablets does not have the transaction any more.
+  func confirm(_ tablets: [Participant]) async throws(SQLError) {
+    // Takes back no statement.
+    guard await takeBack(.max, through: 0, tablets) else { throw .transactionLost }
+  }
+
   /// A step that is tried for a while; whether it was done.
   func attempt(_ step: TransactionStep, in participant: Participant) async -> Bool {
     do throws(SQLError) {

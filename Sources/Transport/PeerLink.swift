@@ -323,9 +323,11 @@ final class PeerLink: @unchecked Sendable {
   private func queue(_ payload: [UInt8], _ channel: UInt8) {
     posts.append((channel, payload))
     postBytes += payload.count
-    while posts.count > core.settings.queuedPostsMax || postBytes > core.settings.queuedPostBytesMax,
-      let oldest = posts.popFirst()
+    // The next one to leave does not count, or a post above the limit would never leave.
+    while let oldest = posts.first,
+      posts.count > core.settings.queuedPostsMax || postBytes - oldest.payload.count > core.settings.queuedPostBytesMax
     {
+      posts.removeFirst()
       postBytes -= oldest.payload.count
       meter.update { $0.postsDropped += 1 }
     }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Logging
+import Mutants
 import Node
 import Server
 
@@ -73,6 +74,7 @@ struct StartCommand: AsyncParsableCommand {
   /// Some of the node's threads may run already. `exit` would take away what they use; to end at once is as safe as a kill.
   private func end(_ message: String) -> Never {
     _ = CleanExit.failure(message)
+    if !Rule.endsFailedStartsCleanly.holds { abort() }
     _exit(ExitCode.failure.rawValue)
   }
 

@@ -1,3 +1,4 @@
+import Mutants
 import Server
 
 /// The cluster's status for a person.
@@ -8,7 +9,7 @@ struct StatusText {
   func text(withTablets: Bool) -> String {
     var text = status.problem.map { "Node \(status.node) cannot serve: \($0)\n\n" } ?? ""
     // A node that has not heard of the cluster yet knows nothing of it.
-    if status.nodes.isEmpty { return text }
+    if status.nodes.isEmpty, Rule.admitsIgnorance.holds { return text }
     text += Self.table(
       ["node", "state", "zone", "sql", "http", "leads", "replicas"],
       status.nodes.map { node in

@@ -85,6 +85,35 @@ extension ClusterTests {
     }
   }
 
+  @Test("A node that has not met its cluster says so, and nothing about tablets")
+  func lonelyNode() throws {
+    let cluster = try SharedCluster.scratch("lonely", sqlPort: 24_000)
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    cluster.killAll()
+    try FileManager.default.removeItem(at: cluster.directory.appendingPathComponent("node1/data"))
+    try cluster.node(1, "start", "--no-wait")
+    try Wait.until("node 1 says why it cannot serve") { try cluster.status().text.contains("cannot serve") }
+    #expect(try !cluster.status().text.contains("0 tablets"))
+  }
+
+  @Test("A node whose clock is ten minutes ahead is not ready, and says why")
+  func wrongClock() throws {
+    var cluster = try SharedCluster.scratch("clock", sqlPort: 24_000)
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    try cluster.node(3, "kill")
+    cluster.environment["APUS_WALL_SKEW_US"] = "600000000"
+    try cluster.node(3, "start", "--no-wait")
+    var page = ""
+    try Wait.until("node 3 has compared its clock with both others") {
+      page = (try? Wire.http(cluster.sqlPort + 3_002, "readyz?verbose")) ?? ""
+      return page.contains("ahead of node 1") && page.contains("ahead of node 2")
+    }
+    #expect(page.contains("[-]clock failed") && page.contains("not ready"), "\(page)")
+    try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE t (k int)")
+  }
+
   @Test("The wrong script options")
   func wrongOptions() throws {
     let cluster = try SharedCluster.running()

@@ -30,8 +30,6 @@ enum SharedCluster {
       var new = try scratch("cluster", sqlPort: 26_000 + Int(getpid()) % 900)
       // So that transactions need not be very large to be too large for the memory.
       new.environment["APUS_TRANSACTION_MIB"] = "1"
-      // Another run's cluster may have the ports.
-      while !Ports.areFree(of: new) { new.sqlPort += 10 }
       try new.start()
       shared = new
       AtExit.destroy(new)
@@ -42,8 +40,11 @@ enum SharedCluster {
   /// A cluster that is not started, in a directory of its own.
   static func scratch(_ name: String, sqlPort: Int) throws -> LocalCluster {
     let directory = FileManager.default.temporaryDirectory.appendingPathComponent("apus-\(name)-\(getpid())")
-    return LocalCluster(
+    var cluster = LocalCluster(
       scripts: repository.appendingPathComponent("cluster"), directory: directory, sqlPort: sqlPort, binary: binary)
+    // Another run's cluster may have the ports.
+    while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
+    return cluster
   }
 }
 

@@ -56,6 +56,7 @@ struct SimulationTests {
     settings.electionTicks = random.int(4...12)
     settings.heartbeatTicks = random.int(1...2)
     settings.maxInflightMessages = random.int(1...8)
+    if settings.maxInflightMessages.isMultiple(of: 2) { settings.maxInflightBytes = 40 }
     settings.maxAppendBytes = random.int(30...400)
     settings.preVote = random.chance(0.8)
     settings.horizonReserve = UInt64(random.int(0...3000)) << 12

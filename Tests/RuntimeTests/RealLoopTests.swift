@@ -1,4 +1,5 @@
 import Foundation
+import Glibc
 import Runtime
 import Synchronization
 import Testing
@@ -221,6 +222,10 @@ struct RealLoopTests {
     off.probe("rare")
     #expect(off.probeCount("rare") == 2 && off.probeCount("never") == 0)
   }
+
+  /// A test cannot suspend its machine, so it goes by what clock_gettime(2) promises.
+  @Test("Leases are measured by the clock that counts a suspension")
+  func leaseClock() { #expect(RealClock.monotonic == CLOCK_BOOTTIME) }
 
   @Test("The wall clock can be set off for one process")
   func skew() {

@@ -51,8 +51,6 @@ import Testing
       let said = await session.transcript("SELECT length((\(expression))::text)")
       #expect(said.hasPrefix("ERROR: 54000"), "\(expression.prefix(60)): \(said.prefix(200))")
     }
-    let said = await session.transcript("SELECT regexp_count(repeat('a', 100000), 'a.*b|a')")
-    #expect(said.contains("2201B"), "\(said)")
     // Each level holds the one inside it twice.
     for (before, behind) in [
       ("(", " BETWEEN false AND true)"), ("nullif(", ", false)"),

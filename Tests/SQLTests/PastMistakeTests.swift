@@ -1,3 +1,4 @@
+import Glibc
 import SQL
 import Testing
 
@@ -46,5 +47,25 @@ import Testing
     // Its last row fails, should it come so far.
     let said = await session.transcript("SELECT sum(1 / (20000000 - g)) FROM generate_series(1, 20000000) g")
     #expect(said.contains("ERROR: 57014"), "\(said)")
+  }
+
+  @Test("A long needle costs no more than a short one")
+  func longNeedle() async throws {
+    let session = try await TestSession()
+    /// Processor time, which other processes do not stretch.
+    func cost(_ length: Int) async -> Int {
+      let start = Glibc.clock()
+      let said = await session.transcript("SELECT strpos(repeat('a', 1000000), repeat('a', \(length)) || 'b') AS p")
+      #expect(said == "p:integer\n0\nSELECT 1")
+      return Glibc.clock() - start
+    }
+    let (short, long) = (await cost(2), await cost(4_000))
+    #expect(long < 20 * short)
+  }
+
+  @Test("The matches of one call share one limit of steps")
+  func manyMatches() async throws {
+    let said = try await TestSession().transcript("SELECT regexp_count(repeat('a', 8000), 'a.*b|a')")
+    #expect(said.contains("2201B"), "\(said)")
   }
 }

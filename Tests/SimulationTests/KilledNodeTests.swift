@@ -1,4 +1,5 @@
 import Node
+import SQL
 import Schema
 import Simulation
 import Tablet
@@ -56,5 +57,22 @@ struct KilledNodeTests {
     cluster.crash(gateway, .kill)
     try cluster.run(on: leader) { try await insertRow(at: $0) }
     #expect(cluster.world.nowNanoseconds - killed < Self.second * 3 / 2)
+  }
+
+  @Test("a transaction that has only locked rows there does not commit")
+  func lostLocks() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let leader = try cluster.leaderOfTable()
+    let session = try cluster.run(on: leader % 3 + 1) { core in
+      try await insertRow(at: core)
+      let session = try await core.openSession(timeout: "60s")
+      _ = try await session.run("BEGIN; SELECT * FROM t FOR UPDATE")
+      return session
+    }
+    cluster.crash(leader, .kill)
+    let error = #expect(throws: SQLError.self) {
+      try cluster.run(on: leader % 3 + 1) { _ in try await session.run("COMMIT") }
+    }
+    #expect(error?.state == .serializationFailure)
   }
 }

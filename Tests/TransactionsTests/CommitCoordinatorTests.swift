@@ -24,9 +24,11 @@ struct CommitCoordinatorTests {
     return [coordinator.begin()] + events.map { coordinator.handle($0) }
   }
 
-  @Test("releases the locks of a transaction that wrote nothing")
+  @Test("confirms and releases the locks of a transaction that wrote nothing")
   func readOnly() {
-    #expect(transcript([.init(tablet: a, locksRows: true)]) == [[.release([a])]])
+    for event in [CommitCoordinator.Event.confirmed, .failed] {
+      #expect(transcript([.init(tablet: a, locksRows: true)], event) == [[.confirm([a])], [.release([a])]])
+    }
     #expect(transcript([]) == [[]])
   }
 

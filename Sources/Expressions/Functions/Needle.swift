@@ -1,3 +1,5 @@
+import Mutants
+
 /// A text to be found in others, in time linear in both lengths whatever they are (Knuth, Morris and Pratt, "Fast pattern
 /// matching in strings", 1977).
 struct Needle {
@@ -22,7 +24,9 @@ struct Needle {
     if scalars.isEmpty { return start <= text.count ? start : nil }
     var length = 0
     var index = start
+    let stepsBack = !Rule.searchesInLinearTime.holds
     while index < text.count {
+      if stepsBack, length > 0, text[index] != scalars[length] { (index, length) = (index - length + 1, 0) }
       while length > 0, text[index] != scalars[length] { length = kept[length] }
       if text[index] == scalars[length] { length += 1 }
       index += 1

@@ -1,3 +1,4 @@
+import Mutants
 import Values
 
 /// One of the pattern operators, `~~` to `!~*`.
@@ -170,6 +171,7 @@ func forEachMatch(
   var (position, steps) = (start, 0)
   while position <= text.count, let match = try pattern.firstMatch(in: text, from: position, steps: &steps) {
     try body(match)
+    if !Rule.boundsPatternSteps.holds { steps = 0 }
     position = match.range.isEmpty ? match.range.upperBound + 1 : match.range.upperBound
   }
 }

@@ -1,3 +1,4 @@
+import Mutants
 import Synchronization
 
 #if canImport(Glibc)
@@ -17,9 +18,9 @@ package struct RealClock: Clock {
 
   // The time in which the machine is suspended counts: a leader that awakes must not take its lease for one that still runs.
   #if canImport(Glibc)
-    private static let monotonic = CLOCK_BOOTTIME
+    package static let monotonic = Rule.countsSuspension.holds ? CLOCK_BOOTTIME : CLOCK_MONOTONIC
   #else
-    private static let monotonic = CLOCK_MONOTONIC
+    package static let monotonic = CLOCK_MONOTONIC
   #endif
 
   package func monotonicNanoseconds() -> UInt64 {

@@ -116,6 +116,7 @@ extension SQLSession {
       next.beginStatement()
       return next
     }
+    loader.firstLoad = freshTables.beginLoad(of: loader.table)
     try await sink.copyInBegin(format: options.dataFormat, columnCount: loader.columnCount)
     let random = self.random
     do throws(SQLError) {

@@ -11,6 +11,7 @@ final class CopyLoader {
   typealias NextTransaction = () async throws(SQLError) -> any Transaction
 
   let table: TableDescriptor
+  var firstLoad: FirstLoad?
   /// Positions in the table of the input's columns.
   private let targets: [Int]
   private let sources: [ColumnSource]
@@ -219,6 +220,8 @@ final class CopyLoader {
       } catch { throw error.in(reader.context(batch[index].row.raw, line: batch[index].row.line)) }
       kept.append(row)
     }
+    rows = []
+    firstLoad?.assignKeys(to: &kept)
     rows = kept
     let lines =
       first.row.line == last.row.line ? "line \(first.row.line)" : "lines \(first.row.line) to \(last.row.line)"

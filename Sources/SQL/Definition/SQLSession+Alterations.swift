@@ -141,6 +141,11 @@ extension SQLSession {
   private func alteredTable(
     _ relation: RelationSyntax, _ alteration: AlterationSyntax
   ) throws(SQLError) -> TableDescriptor {
+    if case .setTablespace = alteration, let table = primaryKeyTable(relation) {
+      throw .unsupported(
+        "a tablespace for a primary key alone",
+        hint: "The rows lie in their key. Use ALTER TABLE \(table.name) SET TABLESPACE.")
+    }
     // An owner and a tablespace are all that ALTER TABLE can change of other relations here.
     switch alteration {
     case .changeOwner, .setTablespace, .tune: if let object = bindingContext().object(relation) { return object }

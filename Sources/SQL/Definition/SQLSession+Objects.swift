@@ -287,7 +287,7 @@ extension SQLSession {
   }
 
   /// The table whose primary key an index name means: such an index has no record of its own.
-  private func primaryKeyTable(_ relation: RelationSyntax) -> TableDescriptor? {
+  func primaryKeyTable(_ relation: RelationSyntax) -> TableDescriptor? {
     let context = bindingContext()
     if context.object(relation) != nil { return nil }
     let schemas = relation.schema.map { [$0] } ?? context.schemasSearched

@@ -28,6 +28,9 @@ extension SQLSession {
     if syntax.isDroppedAtCommit { transaction?.droppedAtCommit.append(table.name) }
     let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))
     if case .done(let skipped) = result {
+      // Another session may have emptied it already.
+      let made = changes.catalog.table(schema: table.name.schema, name: table.name.name)
+      if skipped.isEmpty, changes.transaction != nil || made?.version == 1 { freshTables.add(made) }
       for name in skipped {
         try await notice(
           SQLError(.duplicateTable, "relation \"\(name.name)\" already exists, skipping"), .notice, sink)
@@ -112,6 +115,7 @@ extension SQLSession {
       }
     }
     try await changes.change(.truncate(tables))
+    if changes.transaction != nil { for id in tables { freshTables.add(changes.catalog.tables[id]) } }
     guard restartsIdentity, Rule.restartsIdentity.holds else { return }
     for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
@@ -150,6 +154,7 @@ extension SQLSession {
       throw SQLError(
         .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
     }
+    if try await adoptProvisionalKeys(of: table, as: constraint, changes) { return }
     // The row id goes, and the columns behind it move up.
     func moved(_ expression: Expression) -> Expression { expression.mapColumns { $0 > rowID ? $0 - 1 : $0 } }
     var columns = table.columns
@@ -171,6 +176,8 @@ extension SQLSession {
       checks: table.checks.map { CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql) },
       sequences: [], sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []),
       tablespace: table.tablespace)
-    try await TableRewrite(changes: changes, table: table, hidden: [rowID], replacement: made).run()
+    try await TableRewrite(
+      changes: changes, table: changes.catalog.tables[table.id] ?? table, hidden: [rowID], replacement: made
+    ).run()
   }
 }
