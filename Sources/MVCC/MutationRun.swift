@@ -12,6 +12,7 @@ struct MutationRun {
   private let returning: [CompiledExpression]?
   private(set) var pending: PendingWrites
   private var memoryEstimate = 0
+  private var returnedBytes = 0
   private var rowCount = 0
   private var result = MutationResult(affectedCount: 0, returned: [])
 
@@ -121,6 +122,8 @@ struct MutationRun {
     returned.reserveCapacity(returning.count)
     for expression in returning { returned.append(try expression.evaluate(row, context)) }
     try keep(returned)
+    returnedBytes += returned.sizeEstimate
+    guard returnedBytes <= evaluator.limits.resultBytesMax else { throw evaluator.limits.error }
     result.returned.append(returned)
   }
 

@@ -29,6 +29,13 @@ struct PendingWrites {
 
   /// - Throws: 54000 if the mutation grows beyond its limits.
   mutating func put(_ write: DocumentWrite) throws(SQLError) {
+    guard write.byteCount <= MutationLimits.rowBytesMax else {
+      throw SQLError(
+        .programLimitExceeded, "row is too big: size \(write.byteCount), maximum size \(MutationLimits.rowBytesMax)",
+        hint: "Store a large value in several rows.")
+    }
+    // Before this write: a large row fits behind some small ones.
+    guard byteCount <= limits.bytesMax else { throw limits.error }
     byteCount += write.byteCount
     if let place = place(of: write.documentKey) {
       byteCount -= writes[place].byteCount
@@ -41,23 +48,27 @@ struct PendingWrites {
       if !isInOrder { places[write.documentKey] = writes.count }
       writes.append(write)
     }
-    guard writes.count <= limits.writesMax, byteCount <= limits.bytesMax else { throw limits.error }
+    guard writes.count <= limits.writesMax else { throw limits.error }
   }
 }
 
 /// How much one mutation may change in one tablet; it becomes one entry of the Raft log.
 package struct MutationLimits: Sendable {
+  /// A row with its key. It travels in one entry, and the entry in one frame of the transport.
+  package static let rowBytesMax = 32 << 20
   package var writesMax = 50_000
   package var bytesMax = 16 << 20
   /// Bytes of memory for rows that wait to be written or returned, roughly.
   package var memoryMax = 128 << 20
+  /// Of what it returns, roughly: the entry has that, too.
+  package var resultBytesMax = 4 << 20
   package init() {}
 
   /// For a statement of a transaction: what it writes is counted there, and staged in pieces.
   package static var ofTransaction: MutationLimits {
     var limits = MutationLimits()
     limits.writesMax = 5_000_000
-    limits.bytesMax = .max
+    (limits.bytesMax, limits.resultBytesMax) = (.max, limits.memoryMax)
     return limits
   }
 

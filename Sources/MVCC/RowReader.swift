@@ -46,7 +46,7 @@ package struct RowReader: Sendable {
     if let own = try ownWrite(of: documentKey) { return try codec.unpack(own, columns: columns, into: &row) }
     try requireHistory(at: time)
     do throws(StorageError) {
-      let remembered = store.rows.look(up: documentKey)
+      let remembered = cached(documentKey)
       if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
       var cursor = try store.documentCursor(.regular)
       try cursor.seek(toVersionOf: documentKey, notAfter: remembered.seekTime(time))
@@ -96,7 +96,7 @@ package struct RowReader: Sendable {
     if let own { return try codec.unpack(own, columns: columns, into: &row) }
     do throws(StorageError) {
       if try cursor.free?.contains(documentKey, in: store) ?? false { return false }
-      let remembered = store.rows.look(up: documentKey)
+      let remembered = cached(documentKey)
       if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
       // A cursor that began before the permit was given may have missed a write that the permit does not count.
       if remembered.permits { cursor.renew() }
@@ -108,6 +108,10 @@ package struct RowReader: Sendable {
     } catch {
       throw .storage(error)
     }
+  }
+
+  private func cached(_ documentKey: [UInt8]) -> RowCache.Answer {
+    overlay?.allowsCaches ?? true ? store.rows.look(up: documentKey) : .unknown(nil)
   }
 
   /// The cursor stands on the newest version that the read sees, if there is one.
@@ -183,6 +187,10 @@ struct DocumentCursor: ~Copyable {
 }
 
 extension OverlayView {
+  /// A resolution removes committed intents from the store a moment before the caches have their versions. A read on another
+  /// thread would miss both.
+  var allowsCaches: Bool { committed.isEmpty }
+
   var hasIntents: Bool { spilled != nil || !committed.isEmpty }
 
   fileprivate func hasIntents(of documentKey: [UInt8]) -> Bool {

@@ -14,6 +14,14 @@ struct RowScan: ~Copyable {
   /// seek after the first step.
   private static let seeksInAdvance = 8
 
+  /// A range of more documents is not cached.
+  private static let cachedDocumentsMax = 1_000
+
+  private let store: any Store
+  private let range: KeyRange
+  /// Documents that the scan has left, and those of them that have old versions.
+  private var documentCount = 0
+  private var changedCount = 0
   private var cursor: Cursor
   private let time: HybridTime
   /// The reading transaction's own writes in the range.
@@ -37,7 +45,9 @@ struct RowScan: ~Copyable {
     _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max
   ) throws(MVCCError) {
     let own = try Self.ownWrites(store, range, overlay)
-    let cursor = try Self.versions(store, range)
+    let cursor = try Self.versions(store, range, at: time, overlay)
+    self.store = store
+    self.range = range
     self.time = time
     self.versionsMax = versionsMax
     self.cursor = cursor
@@ -45,7 +55,14 @@ struct RowScan: ~Copyable {
     self.own = own
   }
 
-  private static func versions(_ store: any Store, _ range: KeyRange) throws(MVCCError) -> Cursor {
+  private static func versions(_ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?)
+    throws(MVCCError) -> Cursor
+  {
+    if overlay?.allowsCaches ?? true,
+      let cached = store.cachedVersions(lower: range.lower, upper: range.upper, at: time)
+    {
+      return cached
+    }
     do {
       return try store.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
     } catch {
@@ -92,7 +109,10 @@ struct RowScan: ~Copyable {
     do throws(StorageError) {
       while versionCount < versionsMax {
         if isInsideDocument { try leaveDocument() }
-        guard cursor.isValid else { return false }
+        guard cursor.isValid else {
+          try offerToCache()
+          return false
+        }
         try enterDocument()
         if let end, !KeyRange.isLess(storedKey, end) {
           isInsideDocument = false
@@ -104,6 +124,13 @@ struct RowScan: ~Copyable {
       throw .storage(error)
     }
     throw .tooManyVersions
+  }
+
+  /// At the end of the range: the next scans are spared its old versions, if there were many.
+  private mutating func offerToCache() throws(StorageError) {
+    guard end == nil, documentCount <= Self.cachedDocumentsMax, changedCount * 4 > documentCount else { return }
+    changedCount = 0
+    try store.offerToCache(lower: range.lower, upper: range.upper)
   }
 
   /// Unpacks the row that `next` stopped at.
@@ -181,11 +208,13 @@ struct RowScan: ~Copyable {
 
   private mutating func leaveDocument() throws(StorageError) {
     isInsideDocument = false
+    documentCount += 1
     let stepsMax = seeksInAdvanceLeft > 0 ? 1 : Self.stepsBeforeSeek
     var steps = 0
     while cursor.isValid, isOnDocument {
       steps += 1
       versionCount += 1
+      if steps == 2 { changedCount += 1 }
       if steps <= stepsMax {
         try cursor.next()
       } else if let behind = KeyRange.successor(ofPrefix: storedKey) {

@@ -18,6 +18,8 @@ package final class NodeChanges: Sendable {
     var operatorCount = 0
   }
   private let state = Mutex(State())
+  /// Requests to drain a node that are not answered, each by when it was made (nanoseconds of the world).
+  let drains = Mutex<Set<UInt64>>([])
 
   package var isJoining: Bool { state.withLock { !$0.joining.isEmpty } }
   package var isLeaving: Bool { state.withLock { !$0.leaving.isEmpty } }

@@ -87,7 +87,7 @@ package final class SimulatedCluster {
     configuration.tablets.flushTicks = 1
     configuration.transport.payloadBytesMax = payloadBytesMax
     if seed % 7 == 0 {
-      configuration.tablets.frameBytesMax = 512
+      (configuration.tablets.frameBytesMax, configuration.tablets.answerBytes) = (512, 1)
       (configuration.tablets.raft.maxAppendBytes, configuration.tablets.raft.maxInflightBytes) = (512, 2_048)
     }
     chooseLimitsOfTransactions(&configuration)
@@ -131,8 +131,11 @@ package final class SimulatedCluster {
     // One that is to leave for good has to be emptied.
     if !isLeaving, changes.isLeaving(node) { return }
     for core in members.lazy.compactMap({ self.registry.core(of: $0) }).prefix(1) {
+      let (changes, asked) = (changes, world.nowNanoseconds)
+      if isLeaving { changes.drains.withLock { _ = $0.insert(asked) } }
       core.runtime.loops[0].spawn {
         _ = try? await core.gateway.change(.node(NodeID(UInt32(node)), isLeaving: isLeaving), deadline: nil)
+        if isLeaving { changes.drains.withLock { _ = $0.remove(asked) } }
       }
     }
   }
@@ -146,6 +149,8 @@ package final class SimulatedCluster {
 
   /// Lets every node have replicas again. Returns when this is so.
   func undrainAll() throws {
+    // A request that is still being retried would drain its node again. One whose node has crashed is never answered.
+    world.run(until: { changes.drains.withLock { $0.isEmpty } }, limitNanoseconds: 10_000_000_000)
     let registry = registry
     // Those that are to leave for good stay drained, or they would never be empty.
     let members = members.filter { !changes.isLeaving($0) }

@@ -137,6 +137,8 @@ package struct TabletSettings: Sendable {
   package var searchedKeysMax = 1_000
   /// and evaluates so many of them in one turn of the loop.
   package var slicedKeysMax = 100
+  /// It leaves the rest of them to another request once its answer has so many bytes.
+  package var answerBytes = 8 << 20
   /// What one transaction has written to one tablet goes to the store where it takes more memory than this, in bytes;
   /// beyond twice as much, its statements wait for that.
   package var spillBytes = 16 << 20
@@ -149,6 +151,8 @@ package struct TabletSettings: Sendable {
   package var transactionBytesMax = 256 << 20
   /// A piece of a transaction that is staged in one entry of the log, in bytes.
   package var stagedPieceBytesMax = 1 << 20
+  /// Keys of rows that it has locked and not changed, in bytes: they are staged in one entry.
+  package var stagedLockBytesMax = 24 << 20
   /// A piece of what it spills, in one entry of the log, in bytes: other requests wait while a replica applies it.
   package var spilledPieceBytesMax = 128 << 10
   /// Staged documents that one entry of the log commits.

@@ -286,7 +286,7 @@ extension TabletHost {
     }
     do {
       // The sender has not looked at all that it sent: damage must not spread.
-      try await work(on: flusher) { try store.readAll() }
+      try await work(on: environment.compactor.worker) { try store.readAll() }
       guard let bytes = try store.get(.regular, TabletMeta.key) else {
         throw CheckpointError(description: "the checkpoint has no meta record")
       }

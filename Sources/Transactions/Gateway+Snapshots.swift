@@ -16,8 +16,9 @@ extension Gateway {
     // voter less, which a move may have taken away.
     let silentMax = Rule.snapshotsNeedNoDeadNode.holds ? max(0, catalog.fewestVoters - 1) / 2 : 0
     let giveUp = router.now + Self.catalogPatience
+    var patience: UInt64 = 250_000_000
     while others.count > silentMax {
-      let answers = await hear(from: others, atLeast: others.count - silentMax)
+      let answers = await hear(from: others, atLeast: others.count - silentMax, within: patience)
       if answers == others.count - silentMax { break }
       if answers > 0, Rule.snapshotsNeedNoDeadNode.holds {
         // This clock is near to that of another node, so it is no further behind than the limit.
@@ -26,6 +27,8 @@ extension Gateway {
         while clock.latest() < latest { try await pause() }
         break
       }
+      // All others may be far away.
+      patience = min(2 * patience, 1_000_000_000)
       // Alone, or with a clock that is too far behind to believe the others: no answer says how far.
       router.runtime.faults.probe("a snapshot waits until any other node is heard")
       guard router.now < giveUp else {
@@ -46,13 +49,13 @@ extension Gateway {
 
   /// Asks nodes for an answer; its frame moves this node's clock behind theirs.
   /// - Returns: how many have answered. Once they are `needed`, the others are not waited for.
-  private func hear(from nodes: [NodeID], atLeast needed: Int) async -> Int {
+  private func hear(from nodes: [NodeID], atLeast needed: Int, within nanoseconds: UInt64) async -> Int {
     await withCheckedContinuation { continuation in
       let round = ClockRound(of: nodes.count, needed: needed, continuation)
       for node in nodes {
         router.loop.spawn {
           let answer = try? await self.router.transport.call(
-            NodeService.clock.rawValue, [], to: node, timeoutNanoseconds: 200_000_000)
+            NodeService.clock.rawValue, [], to: node, timeoutNanoseconds: nanoseconds)
           round.heard(answer != nil)
         }
       }

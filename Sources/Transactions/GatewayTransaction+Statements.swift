@@ -11,11 +11,12 @@ extension GatewayTransaction {
   /// Rows of one tablet that a statement may bring here, for `RETURNING` and for what follows from them in indexes and foreign
   /// keys: they are in this node's memory until it ends.
   private static var heldRowsMax: Int { 500_000 }
+  private static var heldBytesMax: Int { 1 << 30 }
   private static var holdsTooMuch: SQLError {
     SQLError(
       .outOfMemory, "out of memory",
       detail:
-        "The statement changes more than \(heldRowsMax) rows of one tablet, and RETURNING, an index or a foreign key "
+        "The statement changes more than \(heldRowsMax) rows or a GiB of one tablet, and RETURNING, an index or a foreign key "
         + "needs to see all of them.",
       hint: "Change fewer rows at a time, or create the index afterwards.")
   }
@@ -105,6 +106,7 @@ extension GatewayTransaction {
     var readTime = readTime
     var (payload, next) = part.payload.cut(keysMax: Self.changedKeysMax)
     var all: MutateAnswer?
+    var heldBytes = 0
     while true {
       var answer = await self.answer(
         to: payload, in: part.tablet, isWhole: isWhole, statement: statement, readTime: readTime,
@@ -115,11 +117,12 @@ extension GatewayTransaction {
           deadline: deadline)
       }
       guard case .success(.done(var done)) = answer else { return answer }
-      if var before = all {
+      if var before = all.take() {
+        heldBytes += done.result.sizeEstimate
         before.result.add(done.result)
         done.result = before.result
       }
-      if done.result.changes.count + done.result.returned.count > Self.heldRowsMax {
+      if done.result.changes.count + done.result.returned.count > Self.heldRowsMax || heldBytes > Self.heldBytesMax {
         return .failure(Self.holdsTooMuch)
       }
       all = done

@@ -147,11 +147,18 @@ package final class Router: Sendable {
       hint: "A majority of the tablet's replicas must be alive; see the view sys.tablets.")
   }
 
+  private var tooLong: SQLError {
+    SQLError(
+      .programLimitExceeded, "the statement moves too much between two nodes at once",
+      detail: "One message may have \(transport.payloadBytesMax) bytes.", hint: "Work on fewer rows at a time.")
+  }
+
   /// A call to another node, as an attempt.
   package func remote<Value: Sendable>(
     _ node: NodeID, _ service: NodeService, _ payload: [UInt8], timeout: UInt64,
     _ decode: ([UInt8]) throws -> TabletAnswer<Value>
   ) async -> Attempt<Value> {
+    guard payload.count <= transport.payloadBytesMax else { return .answer(.failed(tooLong)) }
     do throws(TransportError) {
       let bytes = try await transport.call(
         service.rawValue, payload, to: node, timeoutNanoseconds: timeout)
@@ -164,6 +171,8 @@ package final class Router: Sendable {
       switch error {
       case .unreachable, .refused, .overloaded: return .lost(mayHaveRun: false, reason: "\(error)")
       case .timedOut(let ran), .disconnected(let ran): return .lost(mayHaveRun: ran, reason: "\(node): \(error)")
+      // Of a read, or of a statement that its transaction takes back: answers that the log has are short (`MutationLimits`).
+      case .remote(RemoteFailure.tooLong, _): return .answer(.failed(tooLong))
       case .remote: return .lost(mayHaveRun: true, reason: "\(node): \(error)")
       case .cancelled: return .lost(mayHaveRun: true, reason: "cancelled")
       }

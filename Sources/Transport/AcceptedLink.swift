@@ -147,7 +147,8 @@ final class AcceptedLink: @unchecked Sendable {
     running[id] = nil
     switch outcome {
     case .answer(let payload) where payload.count > core.settings.payloadBytesMax:
-      let failure = RemoteFailure(code: 0, message: "an answer of \(payload.count) bytes is too long")
+      let failure = RemoteFailure(
+        code: RemoteFailure.tooLong, message: "an answer of \(payload.count) bytes is too long")
       respond(id, .failure, failure.encoded())
     case .answer(let payload): respond(id, .answer, payload)
     case .failure(let failure): respond(id, .failure, failure.encoded())

@@ -124,6 +124,9 @@ package final class Transport: @unchecked Sendable {
     }
   }
 
+  /// The longest post, request or answer, in bytes.
+  package var payloadBytesMax: Int { core.settings.payloadBytesMax }
+
   // MARK: Posts
 
   /// Sends a message that may be lost: it is dropped when the peer is away, when its connection breaks, and, oldest

@@ -37,6 +37,9 @@ package enum TransportError: Error, Hashable, Sendable, CustomStringConvertible 
 
 /// What a request handler throws to send a coded error to its caller, who gets `TransportError.remote`.
 package struct RemoteFailure: Error, Hashable, Sendable {
+  /// The code for an answer that is longer than a frame may be.
+  package static let tooLong = UInt16.max
+
   package var code: UInt16
   package var message: String
 

@@ -90,8 +90,10 @@ extension ClusterTests {
     let cluster = try SharedCluster.scratch("lonely", sqlPort: 24_000)
     defer { _ = try? cluster.destroy() }
     try cluster.start()
-    cluster.killAll()
-    try FileManager.default.removeItem(at: cluster.directory.appendingPathComponent("node1/data"))
+    for node in 1...3 { try cluster.node(node, "kill") }
+    for part in ["wal", "tablets", "identity"] {
+      try FileManager.default.removeItem(at: cluster.directory.appendingPathComponent("node1/\(part)"))
+    }
     try cluster.node(1, "start", "--no-wait")
     try Wait.until("node 1 says why it cannot serve") { try cluster.status().text.contains("cannot serve") }
     #expect(try !cluster.status().text.contains("0 tablets"))

@@ -6,7 +6,7 @@ import Testing
 /// What transactions cost in consensus, which is steadier than what they cost in time.
 extension ClusterTests {
   /// Of all nodes.
-  private func total(_ counter: String, _ cluster: LocalCluster) throws -> Double {
+  func total(_ counter: String, _ cluster: LocalCluster) throws -> Double {
     try (0..<3).reduce(0) { sum, node in
       let lines = try Wire.http(cluster.sqlPort + 3000 + node, "metrics").split(separator: "\n")
       let line = try #require(lines.first { $0.hasPrefix(counter + " ") || $0.hasPrefix(counter + "{") })

@@ -234,7 +234,7 @@ import Values
     }
     limits = MutationLimits()
     limits.bytesMax = 100
-    let rows = [Make.row(9, String(repeating: "x", count: 200), 1)]
+    let rows = [Make.row(9, String(repeating: "x", count: 200), 1), Make.row(10, "y", 1)]
     #expect(throws: MVCCError.self) {
       _ = try evaluator(limits: limits).evaluate(mutation(.insert(rows: rows, onConflict: .fail)), reading: store)
     }

@@ -1,13 +1,13 @@
-/// A cursor's position in a snapshot of a `MemoryStore`.
+/// A cursor's position in a snapshot of a `MemoryStore`, or of the `RangeCache`.
 final class MemoryIterator {
-  private let store: MemoryStore
+  private let store: MemoryStore?
   private let contents: SortedMap
   private let range: KeyRange
   private(set) var isValid = false
   private var position: SortedMap.Position
   private var entry = SortedMap.Entry(key: [], value: [])
 
-  init(store: MemoryStore, contents: SortedMap, range: KeyRange) {
+  init(store: MemoryStore?, contents: SortedMap, range: KeyRange) {
     self.store = store
     self.contents = contents
     self.range = range
@@ -70,6 +70,6 @@ final class MemoryIterator {
   }
 
   private func requireOpen() throws(StorageError) {
-    if store.isClosed { throw .closed }
+    if store?.isClosed == true { throw .closed }
   }
 }

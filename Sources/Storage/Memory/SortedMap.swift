@@ -69,6 +69,9 @@ struct SortedMap: Sendable {
     }
   }
 
+  /// The new entry's key must lie between those of the neighbours.
+  mutating func replace(at position: Position, with entry: Entry) { chunks[position.chunk][position.offset] = entry }
+
   mutating func remove(_ key: [UInt8]) {
     let place = position(atOrAfter: key)
     guard place != end, self[place].key == key else { return }
@@ -91,7 +94,7 @@ struct SortedMap: Sendable {
 
 extension Array {
   /// The first index whose element does not satisfy `isLeft`; elements that do come first.
-  fileprivate func partitionPoint(_ isLeft: (Element) -> Bool) -> Int {
+  func partitionPoint(_ isLeft: (Element) -> Bool) -> Int {
     var low = 0
     var high = count
     while low < high {

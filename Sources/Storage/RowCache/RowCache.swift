@@ -24,7 +24,7 @@ package struct NewestVersion: Hashable, Sendable {
 /// The newest versions of documents that were asked for lately, of all stores of a node: a read that finds its document
 /// here is spared a seek in the store, which costs some fifty times as much.
 ///
-/// I-CACHE: what is found here is the newest version in the store, at some moment between the question and its answer.
+/// I-CACHE: what is found here is the newest version in the store, but for a write that has not returned yet.
 /// Two rules give that. A store tells of each write after it has made it and before anybody is told (`Part.wrote`). And
 /// who wants to keep what it finds in a store asks here first, for a `Permit`, and only then begins the cursor that it looks
 /// with: the permit is void once anybody has written to the documents of the same stripe meanwhile.
@@ -79,8 +79,11 @@ package final class RowCache: Sendable {
 
   /// The entries of one store. A store that is opened again gets another part.
   package final class Part: Sendable {
-    private let cache: RowCache
-    private let number: UInt32
+    let cache: RowCache
+    let number: UInt32
+    /// Batches that were written, and ranges that were offered to the `RangeCache`.
+    let writeCount = Atomic<UInt64>(0)
+    let offerCount = Atomic<UInt64>(0)
     /// Whether a permit was ever given: before that, writes concern nobody.
     private let isUsed = Atomic(false)
 
@@ -104,6 +107,8 @@ package final class RowCache: Sendable {
 
     /// A batch is in the store now.
     func wrote(_ batch: borrowing WriteBatch) {
+      writeCount.add(1, ordering: .sequentiallyConsistent)
+      cache.ranges.wrote(batch, to: number)
       guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
       let bytes = batch.bytes
       for change in batch.changes where change.family == .regular && !change.isDeletion {
@@ -121,6 +126,8 @@ package final class RowCache: Sendable {
     }
   }
 
+  /// It takes an eighth as much again.
+  let ranges: RangeCache
   private let stripes: [Stripe]
   /// Of one half of a stripe.
   private let halfBytes: Int
@@ -129,6 +136,7 @@ package final class RowCache: Sendable {
   /// - Parameter bytesMax: keys, values and what the entries take beside them; at 0 nothing is kept.
   package init(bytesMax: Int) {
     stripes = (0..<Self.stripeCount).map { _ in Stripe() }
+    ranges = RangeCache(bytesMax: bytesMax / 8)
     halfBytes = bytesMax / 2 / Self.stripeCount
   }
 
@@ -192,7 +200,7 @@ package final class RowCache: Sendable {
   }
 
   package var counters: Counters {
-    var counters = Counters()
+    var counters = Counters(bytes: ranges.byteCount)
     for stripe in stripes {
       stripe.state.withLock { state in
         counters.hits += state.hits

@@ -113,6 +113,9 @@ final class OpenTransaction {
   /// Whether there are rows that it locked and, as far as is known, did not write.
   var locksRows: Bool { !onlyLocked.isEmpty }
 
+  /// Bytes of the keys of these rows.
+  var lockedKeyBytes: Int { onlyLocked.reduce(0) { $0 + $1.count } }
+
   /// Notes which of the rows that a statement has locked it did not write.
   func note(locked keys: [[UInt8]], written documents: [DocumentWrite]) {
     // Nearly always all of them.
@@ -154,12 +157,7 @@ extension OpenTransaction {
 
   /// About how many bytes the answers take that its gateway may still ask for.
   var answerBytes: Int {
-    var bytes = 0
-    for (request, answer) in answers where request.sequence >= floor {
-      for row in answer.result.returned { bytes += row.sizeEstimate }
-      for change in answer.result.changes { bytes += (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0) }
-    }
-    return bytes
+    answers.reduce(0) { $0 + ($1.key.sequence >= floor ? $1.value.result.sizeEstimate : 0) }
   }
 
   /// Of a transaction that is not open any more, the ledger has the writes.

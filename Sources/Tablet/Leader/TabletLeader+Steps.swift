@@ -94,6 +94,12 @@ extension TabletLeader {
       return turns.answer(token, .step(.failed(SQLError(.internalError, "prepare while a statement runs"))))
     }
     if tablet.refusesWrites { return turns.answer(token, .step(.failed(.diskFull))) }
+    guard known.lockedKeyBytes <= environment.settings.stagedLockBytesMax else {
+      let error = SQLError(
+        .programLimitExceeded, "the keys of the rows that the transaction has locked are too long together",
+        hint: "Lock fewer rows in one transaction.")
+      return turns.answer(token, .step(.failed(error)))
+    }
     if known.hasSpilled { return prepareSpilled(known, anchor: anchor, token: token) }
     if known.pieces == nil { known.pieces = piecesToStage(of: known, anchor: anchor) }
     stageNext(of: known, waiters: nil)

@@ -325,7 +325,10 @@ extension TabletLeader {
         continue
       }
       operation.evaluatedCount = end
-      if end == operation.keys.count {
+      if operation.resultBytes > environment.settings.answerBytes { operation.leaveRest() }
+      if operation.resultBytes > 2 * evaluator.limits.memoryMax {
+        completeInOrder(operation, .failed(evaluator.limits.error))
+      } else if end == operation.keys.count {
         keep(operation, in: transaction)
       } else if put(operation, into: transaction) {
         slicing.append((operation, evaluator))

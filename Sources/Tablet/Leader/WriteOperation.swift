@@ -39,6 +39,7 @@ final class WriteOperation {
   var storage: StorageID?
   var time = HybridTime.zero
   var result: MutationResult?
+  private(set) var resultBytes = 0
   var documents: [DocumentWrite] = []
   /// The requests that wait for its answer.
   var tokens: [RequestToken]
@@ -104,7 +105,19 @@ final class WriteOperation {
 
   /// What one slice of it has come to.
   func add(_ part: MutationResult) {
+    resultBytes += part.sizeEstimate
     if result == nil { result = part } else { result?.add(part) }
+  }
+
+  /// Ends a change of ranges behind the rows that are evaluated. The gateway asks for the rest.
+  func leaveRest() {
+    guard evaluatedCount < keys.count, case .rows = request.payload,
+      case .ranges(let ranges)? = request.searchedSelection,
+      let foundAt, let upper = ranges.last?.upper
+    else { return }
+    rest = MutateAnswer.Rest(
+      ranges: ranges.intersection(KeyRange(lower: keys[evaluatedCount], upper: upper)), time: foundAt)
+    keys.removeLast(keys.count - evaluatedCount)
   }
 
   /// The same request came again while this one runs: both get the one answer.
@@ -191,7 +204,7 @@ enum LoggedOperation {
 
   var byteCount: Int {
     switch self {
-    case .write(let write): write.documents.reduce(64) { $0 + $1.byteCount }
+    case .write(let write): write.documents.reduce(64 + write.resultBytes) { $0 + $1.byteCount }
     case .step(let step): step.effect.approximateByteCount
     }
   }
