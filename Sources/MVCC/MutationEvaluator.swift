@@ -9,6 +9,11 @@ package struct EvaluatedMutation: Sendable {
   /// Each document once. Empty if no row was affected; then there is nothing to propose.
   package var writes: [DocumentWrite]
   package var result: MutationResult
+
+  package init(writes: [DocumentWrite], result: MutationResult) {
+    self.writes = writes
+    self.result = result
+  }
 }
 
 /// What must be locked before a mutation is evaluated, so that what it reads stays the newest.
@@ -25,7 +30,7 @@ package struct MutationEvaluator: Sendable {
   package let codec: RowCodec
   /// The tablet's keys, in order.
   package let bounds: [KeyRange]
-  let context: EvaluationContext
+  private(set) var context: EvaluationContext
   package let limits: MutationLimits
 
   package init(
@@ -39,6 +44,13 @@ package struct MutationEvaluator: Sendable {
 
   var table: TableDescriptor { codec.table }
   var rules: RowRules { codec.rules }
+  /// Whether an event loop may evaluate the table's checks.
+  package var hasCheapChecks: Bool { codec.rules.areCheap }
+
+  /// From here on, a call that may take long fails once the condition holds.
+  package mutating func stop(when isCanceled: @escaping @Sendable () -> Bool) {
+    context = context.stopping(when: isCanceled)
+  }
 
   // MARK: - Locks
 

@@ -10,7 +10,7 @@ package struct ReadExecutor: Sendable {
   package let reader: RowReader
   /// The tablet's keys, in order: what lies outside of them is not looked at.
   package let bounds: [KeyRange]
-  private let context: EvaluationContext
+  package var context: EvaluationContext
 
   package init(reader: RowReader, bounds: [KeyRange], context: EvaluationContext) {
     self.reader = reader

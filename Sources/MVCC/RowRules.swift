@@ -8,8 +8,13 @@ struct RowRules: Sendable {
   private let notNullPositions: [Int]
   private let domains: [(position: Int, domain: ColumnDomain)]
   private let checks: [(constraint: CheckConstraint, condition: CompiledExpression)]
+  /// Whether an event loop may check them.
+  let areCheap: Bool
 
   init(_ table: TableDescriptor) {
+    var budget = CostBudget()
+    budget.charge(checksOf: table)
+    areCheap = budget.holds
     self.table = table
     let keyPositions = Set(table.keyPositions)
     // The keys of an index may be NULL.

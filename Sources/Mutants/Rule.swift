@@ -107,6 +107,8 @@ package enum Rule: String, CaseIterable, Sendable {
 
   /// A query ends at its next batch when it is cancelled.
   case queriesStopWhenTold
+  /// An event loop evaluates only cheap expressions.
+  case costlyWorkLeavesLoops
   /// A search for a text never steps back.
   case searchesInLinearTime
   /// All matches of one call share one limit of steps.

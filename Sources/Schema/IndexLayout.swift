@@ -82,7 +82,7 @@ package struct IndexEntries: Sendable {
   private let keys: [CompiledExpression]
   private let predicate: CompiledExpression?
   /// Keys and predicates are immutable: no time, chance or setting can show.
-  private static let context = EvaluationContext(statementTime: 0, transactionTime: 0)
+  private static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
 
   package init(of index: IndexDescriptor, on table: TableDescriptor) {
     self.table = table

@@ -23,11 +23,15 @@ struct RowSearch: Sendable {
 
   /// Whether it is over sooner than another thread would begin.
   var isShort: Bool {
-    if case .lock(let read, _) = request.payload, case .points(let keys) = read.selection { return keys.count <= 32 }
+    if case .lock(let read, _) = request.payload, case .points(let keys) = read.selection {
+      return keys.count <= 32 && read.pipeline.isCheap
+    }
     return false
   }
 
-  func run() throws(MVCCError) -> FoundRows {
+  func run(until mark: CancellationMark? = nil) throws(MVCCError) -> FoundRows {
+    var evaluator = evaluator
+    if let mark { evaluator.stop { mark.isSet } }
     let found: FoundKeys =
       switch request.payload {
       case .documents, .entries: FoundKeys(keys: [])

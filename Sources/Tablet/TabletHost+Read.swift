@@ -3,7 +3,6 @@ import MVCC
 import Runtime
 import Schema
 import Storage
-import Synchronization
 import Values
 
 extension TabletHost {
@@ -44,13 +43,14 @@ extension TabletHost {
     case .failure(let refusal): return refusal.answer
     case .success(let reader):
       let slice = ReadSlice(request, by: reader, held, at: time, of: replica)
-      if case .points(let keys) = request.read.selection, keys.count <= Self.inlinePointsMax {
+      if case .points(let keys) = request.read.selection, keys.count <= Self.inlinePointsMax,
+        request.read.pipeline.isCheap
+      {
         return finish(slice.run(), of: slice, at: replica)
       }
-      nextReader = (nextReader + 1) % readers.count
       let trimCount = replica.trimCount
       do {
-        let result = try await run(slice, on: readers[nextReader])
+        let result = try await workUntilCanceled { slice.run(until: $0) }
         // Otherwise a compaction may have dropped what it should have met.
         guard environment.catalog.current.keeps(known.relation.storage, of: known.relation.id) else {
           return .failed(.snapshotTooOld)
@@ -112,6 +112,7 @@ extension TabletHost {
         try reader.requireUncollected(at: time)
         batch = found
       } else {
+        guard request.read.pipeline.isCheap else { return nil }
         batch = try ReadSlice(request, by: reader, held, at: time, of: replica).run(versionsMax: Self.inlineVersionsMax)
           .get()
       }
@@ -124,18 +125,7 @@ extension TabletHost {
     return ReadAnswer(batch, at: time, on: environment.node)
   }
 
-  private func run(
-    _ slice: ReadSlice, on worker: any BlockingWorker
-  ) async throws -> Result<ReadBatch, MVCCError> {
-    let mark = CancellationMark()
-    return try await withTaskCancellationHandler {
-      try await work(on: worker) { slice.run { mark.isSet } }
-    } onCancel: {
-      mark.set()
-    }
-  }
-
-  /// A read of at most this many keys runs on the loop: it is over sooner than another thread would begin.
+  /// A cheap read of at most this many keys runs on the loop: it is over sooner than another thread would begin.
   private static var inlinePointsMax: Int { 64 }
   /// Nor may a scan look at more versions on the loop, which takes less than a millisecond. One that has to is given up there,
   /// and begins anew on a thread. A hundred rows that are changed often have a thousand versions.
@@ -162,10 +152,14 @@ struct ReadSlice: Sendable {
 
   /// - Parameter versionsMax: after so many stored versions a scan fails.
   func run(
-    versionsMax: Int = .max, isCanceled: @escaping @Sendable () -> Bool = { false }
+    versionsMax: Int = .max, until mark: CancellationMark? = nil
   ) -> Result<ReadBatch, MVCCError> {
     var limits = BatchLimits()
-    limits.isCanceled = isCanceled
+    var executor = executor
+    if let mark {
+      limits.isCanceled = { mark.isSet }
+      executor.context = executor.context.stopping(when: limits.isCanceled)
+    }
     limits.versionsInAllMax = versionsMax
     limits.rowsMax = max(1, request.maxRows)
     limits.bytesMax = max(1, request.maxBytes)
@@ -188,11 +182,4 @@ extension ReadSlice {
       executor: ReadExecutor(reader: reader, bounds: held.bounds, context: replica.evaluationContext), request: request,
       time: time)
   }
-}
-
-/// Tells a thread that nobody waits for what it does.
-private final class CancellationMark: Sendable {
-  private let value = Atomic(false)
-  var isSet: Bool { value.load(ordering: .relaxed) }
-  func set() { value.store(true, ordering: .relaxed) }
 }

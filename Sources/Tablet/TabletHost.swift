@@ -31,7 +31,7 @@ package actor TabletHost {
   var lastToken = RequestToken(0)
   /// Flushes and checkpoints, one after the other.
   let flusher: any BlockingWorker
-  /// Reads that may meet many rows.
+  /// Reads that may meet many rows, and costly expressions.
   let readers: [any BlockingWorker]
   var nextReader = 0
   /// The catalog's version when the stores that relations share last let go of those that it has no more.
@@ -180,6 +180,7 @@ package actor TabletHost {
       case .sendCheckpoint(let tablet, let follower): sendCheckpoint(of: tablet, to: follower)
       case .rebuild(let replica, let reason): rebuild(replica, because: reason)
       case .fork(let replica): fork(replica)
+      case .evaluate(let costly): evaluate(costly)
       }
     }
   }
@@ -231,7 +232,7 @@ package actor TabletHost {
     case .failure(let refused): return refused.answer
     case .success(let search):
       do {
-        found = try await search.isShort ? search.run() : work(on: nextWorker()) { try search.run() }
+        found = try await search.isShort ? search.run() : workUntilCanceled { try search.run(until: $0) }
       } catch let error as MVCCError {
         return replica.answer(for: error)
       } catch {

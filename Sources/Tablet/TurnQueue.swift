@@ -24,6 +24,8 @@ package enum ReplicaEffect {
   case rebuild(TabletReplica, reason: String)
   /// The replica has to make a replica of a new tablet before it goes on.
   case fork(TabletReplica)
+  /// A write has expressions that may take long.
+  case evaluate(CostlyEvaluation)
 }
 
 /// The replicas that have something to do at the end of this turn of the loop, and their effects. Used on its loop only.

@@ -107,9 +107,10 @@ package struct DependentWrites {
     var changes = try await carrier.mutateAlone(part, deadline: deadline).changes
     if changes.isEmpty { return .none }
     var rows: [Row] = []
+    let evaluation = carrier.evaluation.stopping { Task.isCancelled }
     for index in changes.indices {
       guard let old = changes[index].old else { throw SQLError(.internalError, "a delete did not say what it deleted") }
-      let new = try assignments.apply(to: old, seeing: old, carrier.evaluation)
+      let new = try assignments.apply(to: old, seeing: old, evaluation)
       changes[index].new = new
       rows.append(new)
     }

@@ -182,7 +182,7 @@ package final class Router: Sendable {
     let request = MutateRequest(
       tablet: tablet.id, id: ticket.id, floor: ticket.floor, payload: payload, transaction: transaction)
     let members = tablet.members
-    let isLong = request.searchedSelection?.isRange ?? false
+    let isLong = request.searchedSelection.map { $0.isRange || !payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).mutate(request)) }
       return await self.remote(node, .mutate, request.encoded(), timeout: timeout) {
@@ -279,7 +279,8 @@ package final class Router: Sendable {
     _ tablet: TabletDescriptor, _ request: ReadRequest, deadline: Deadline?
   ) async throws(SQLError) -> TabletAnswer<ReadAnswer> {
     try await ask(
-      tablet.id, members: tablet.members, deadline: deadline, isLong: request.read.selection.isRange
+      tablet.id, members: tablet.members, deadline: deadline,
+      isLong: request.read.selection.isRange || !request.read.pipeline.isCheap
     ) { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).read(request)) }
       return await self.remote(node, .read, request.encoded(), timeout: timeout) {

@@ -97,4 +97,77 @@ extension ClusterTests {
     #expect((1...3).map { cluster.processID(of: $0) } == processes)
     #expect(try connection.execute("SELECT 1").rows == [["1"]])
   }
+
+  /// Takes a while for each value of `k`.
+  private static func slow(_ k: String = "k") -> String { "length(sqrt(1e40000 + \(k))::text)" }
+
+  /// Each would run for seconds.
+  private static var costlyStatements: [String] {
+    let constant = (1...200).map { slow("\($0)") }.joined(separator: " + ")
+    let ofRow = (1...200).map { slow("k + \($0)") }.joined(separator: " + ")
+    let rows = (1...500).map { "(\($0))" }.joined(separator: ", ")
+    return [
+      "SELECT sum(\(slow())) FROM costly", "SELECT \(ofRow) FROM costly WHERE k = 1",
+      "SELECT v FROM costly WHERE k = \(constant)", "SELECT v FROM costly WHERE k = 1 AND \(ofRow) > 0 FOR UPDATE",
+      "SELECT \(slow()) FROM costly FOR UPDATE", "SELECT \(slow()) FROM generate_series(1, 1000) k",
+      "SELECT pg_sleep(\(constant))", "UPDATE costly SET v = \(slow())", "BEGIN; UPDATE costly SET v = \(slow())",
+      "UPDATE costly SET v = \(constant) WHERE k = 1", "UPDATE costly SET v = 1 WHERE k = 1 AND \(ofRow) > 0",
+      "UPDATE costly SET k = k + \(slow())", "UPDATE costly SET v = 1 RETURNING \(slow())",
+      "UPDATE costly SET v = \(slow("g")) FROM generate_series(1, 1000) g WHERE k = g",
+      "DELETE FROM costly WHERE \(slow()) > 0", "INSERT INTO costly VALUES (0, \(constant))",
+      "INSERT INTO costly VALUES \(rows) ON CONFLICT (k) DO UPDATE SET v = \(slow("costly.k"))",
+      "INSERT INTO costly SELECT -k, \(slow()) FROM generate_series(1, 1000) k",
+      "WITH w AS (INSERT INTO costly VALUES (0, \(constant))) SELECT 1",
+      "CREATE TABLE costly_copy AS SELECT \(slow()) FROM generate_series(1, 1000) k",
+      "UPDATE costly SET checked = k", "INSERT INTO costly_default VALUES \(rows)",
+      "INSERT INTO costly_index VALUES \(rows)",
+      "CREATE INDEX ON costly ((\(slow())))",
+    ]
+  }
+
+  @Test("A costly statement holds no event loop, and its timeout stops it")
+  func costlyStatements() throws {
+    let cluster = try SharedCluster.running()
+    let owner = try PostgresConnection(cluster.targets[0])
+    try owner.execute(
+      """
+      CREATE TABLE costly (k int PRIMARY KEY, v int DEFAULT 0, checked int);
+      INSERT INTO costly SELECT generate_series(1, 1000);
+      CREATE TABLE costly_default (k int PRIMARY KEY, v int DEFAULT \(Self.slow("1")));
+      CREATE TABLE costly_index (k int PRIMARY KEY);
+      CREATE INDEX ON costly_index ((\(Self.slow())))
+      """)
+    defer { _ = try? owner.execute("DROP TABLE costly, costly_default, costly_index") }
+    let busyBefore = cluster.busyLoops()
+    let connections = try cluster.targets.map { try PostgresConnection($0) }
+    for connection in connections { try connection.execute("SET statement_timeout = '50ms'") }
+    for statement in Self.costlyStatements {
+      // Not sooner: it makes every write of the table a costly one.
+      if statement.contains("checked") {
+        try owner.execute("ALTER TABLE costly ADD CHECK (\(Self.slow("checked")) > 0)")
+      }
+      // At the leader's node, and at the others.
+      for connection in connections {
+        let error = #expect(throws: PostgresError.self) { try connection.execute(statement, timeout: .seconds(3)) }
+        try #require(error?.sqlState == "57014", "\(statement.prefix(80))… got \(String(describing: error))")
+        try connection.execute("ROLLBACK")
+      }
+      try #require(cluster.busyLoops() == busyBefore, "\(statement.prefix(80))…")
+    }
+    // They have left no change, no lock and no busy thread.
+    let sums = try owner.execute(
+      "SELECT sum(k), sum(v), count(checked) FROM (SELECT * FROM costly FOR UPDATE) c", timeout: .seconds(3))
+    #expect(sums.rows == [["500500", "0", "0"]])
+  }
+
+  @Test("A long text holds no event loop")
+  func longText() throws {
+    let cluster = try SharedCluster.running()
+    let busyBefore = cluster.busyLoops()
+    let rows = (1...100_000).map { "(\($0), 'x')" }.joined(separator: ",")
+    let result = try PostgresConnection(cluster.targets[0]).execute(
+      "SELECT count(*) FROM (VALUES \(rows)) v", timeout: .seconds(30))
+    #expect(result.rows == [["100000"]])
+    #expect(cluster.busyLoops() == busyBefore)
+  }
 }

@@ -58,6 +58,7 @@ struct MutantTests {
     case .searchesInLinearTime: .test("PastMistakeTests/longNeedle")
     case .boundsPatternSteps: .test("PastMistakeTests/manyMatches")
     case .queriesStopWhenTold: .test("PastMistakeTests/longQuery")
+    case .costlyWorkLeavesLoops: .test("ClusterTests/costlyStatements")
     case .boundsSettings: .test("LimitTests/customSettings")
     case .boundsMemory: .test("SessionMemoryTests")
     case .boundsTerms: .test("extremeTerm")

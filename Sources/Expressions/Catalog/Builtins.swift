@@ -41,10 +41,13 @@ package final class BuiltinFunction: Sendable {
   private let signature: FunctionSignature
   /// Nil where PostgreSQL has the function and this database has not.
   let implementation: Implementation?
+  /// Of a call, in a `CostBudget`; nil where a call may take long.
+  let cost: Int?
 
   init(_ signature: FunctionSignature, _ implementation: Implementation?) {
     self.signature = signature
     self.implementation = implementation
+    cost = Self.cost(signature, implementation)
   }
 
   package var id: FunctionID { signature.id }

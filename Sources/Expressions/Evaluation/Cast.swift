@@ -9,6 +9,7 @@ struct Cast: Sendable {
   /// - Throws: what the conversion throws; 42846 for one that there is none of, which only hostile bytes can ask for.
   func apply(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if datum.isNull { return .null }
+    if from.kind.isText != to.kind.isText { try context.checkCancellation() }
     let converted = from.kind == to.kind ? datum : try convert(datum, context)
     return to.modifier == .none && to.kind != .name && to.kind != .nameArray
       ? converted : try converted.applyingModifier(of: to, explicitCast: isExplicit)

@@ -21,6 +21,7 @@ func compileCall(_ function: BuiltinFunction, _ arguments: [Expression]) -> Lane
     if case .constant(.text(let pattern), _) = arguments[1], let matcher = try? matching.matcher(pattern) {
       let (body, isNegated) = (lanes[0].value, matching.isNegated)
       return .truth { (row, context) throws(SQLError) -> Truth in
+        try context.checkCancellation()
         switch try body(row, context) {
         case .text(let text): return Truth(try matcher.matches(text) != isNegated)
         case .null: return .unknown
@@ -38,13 +39,14 @@ func compileCall(_ function: BuiltinFunction, _ arguments: [Expression]) -> Lane
 }
 
 private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [Expression]) -> ValueBody {
-  let isStrict = function.isStrict
+  let (isStrict, mayTakeLong) = (function.isStrict, function.cost == nil)
   switch function.implementation {
   case .unary(let body):
     let a = lanes[0].value
     return { (row, context) throws(SQLError) -> Datum in
       let x = try a(row, context)
       if isStrict && x.isNull { return .null }
+      if mayTakeLong { try context.checkCancellation() }
       return try body(x)
     }
   case .binary(let body):
@@ -53,6 +55,7 @@ private func boxed(_ function: BuiltinFunction, _ lanes: [Lane], _ arguments: [E
       let x = try a(row, context)
       let y = try b(row, context)
       if isStrict && (x.isNull || y.isNull) { return .null }
+      if mayTakeLong { try context.checkCancellation() }
       return try body(x, y)
     }
   case .general, .typed, .comparison, .integer, .matching, .rows, nil:

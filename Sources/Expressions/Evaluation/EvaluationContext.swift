@@ -13,6 +13,8 @@ package final class EvaluationContext: Sendable {
   package let random: @Sendable () -> UInt64
   /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
   package let clock: @Sendable () -> Int64
+  /// Asked before each call that may take long.
+  private let isCanceled: (@Sendable () -> Bool)?
   /// The same for the session of the last expression that brought its own.
   private let other = Mutex<EvaluationContext?>(nil)
 
@@ -20,22 +22,39 @@ package final class EvaluationContext: Sendable {
   /// `clock` nil gives the statement's time at every call.
   package convenience init(
     statementTime: Int64, transactionTime: Int64, settings: FormatSettings = .standard, parameters: [Datum] = [],
-    random: (@Sendable () -> UInt64)? = nil, clock: (@Sendable () -> Int64)? = nil
+    random: (@Sendable () -> UInt64)? = nil, clock: (@Sendable () -> Int64)? = nil,
+    isCanceled: (@Sendable () -> Bool)? = nil
   ) {
     self.init(
       SessionContext(statementTime: statementTime, transactionTime: transactionTime, settings: settings),
       parameters: parameters, random: random ?? PredictableSequence(seed: UInt64(bitPattern: statementTime)).next,
-      clock: clock ?? { statementTime })
+      clock: clock ?? { statementTime }, isCanceled: isCanceled)
   }
 
   private init(
     _ session: SessionContext, parameters: [Datum], random: @escaping @Sendable () -> UInt64,
-    clock: @escaping @Sendable () -> Int64
+    clock: @escaping @Sendable () -> Int64, isCanceled: (@Sendable () -> Bool)?
   ) {
     self.session = session
     self.parameters = parameters
     self.random = random
     self.clock = clock
+    self.isCanceled = isCanceled
+  }
+
+  /// The same, in which a call that may take long fails once the condition holds.
+  package func stopping(when isCanceled: @escaping @Sendable () -> Bool) -> EvaluationContext {
+    EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
+  }
+
+  /// The same with other parameters.
+  package func with(parameters: [Datum]) -> EvaluationContext {
+    EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
+  }
+
+  /// - Throws: 57014 where the statement is to stop.
+  func checkCancellation() throws(SQLError) {
+    if isCanceled?() == true { throw SQLError(.queryCanceled, "canceling statement due to user request") }
   }
 
   /// This context as a session sees it.
@@ -43,7 +62,7 @@ package final class EvaluationContext: Sendable {
     if session === self.session { return self }
     return other.withLock { other in
       if let other, other.session === session { return other }
-      let new = EvaluationContext(session, parameters: parameters, random: random, clock: clock)
+      let new = EvaluationContext(session, parameters: parameters, random: random, clock: clock, isCanceled: isCanceled)
       other = new
       return new
     }

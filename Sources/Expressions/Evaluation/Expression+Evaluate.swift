@@ -194,6 +194,7 @@ extension BuiltinFunction {
       throw SQLError(.internalError, "function \(name) does not take \(arguments.count) arguments")
     }
     if isStrict && arguments.contains(where: \.isNull) { return .null }
+    if cost == nil { try context.checkCancellation() }
     switch implementation {
     case .unary(let body): return try body(arguments[0])
     case .binary(let body): return try body(arguments[0], arguments[1])

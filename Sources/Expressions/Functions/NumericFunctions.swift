@@ -15,6 +15,15 @@ extension FunctionCatalog.Tables {
     binary(routine) { (a, b) throws(SQLError) -> Datum in .numeric(try body(try a.numeric(), try b.numeric())) }
   }
 
+  /// One that takes many steps, and asks its context before each.
+  private mutating func stoppable(
+    _ routine: Routine, body: @escaping @Sendable (Numeric, Numeric, EvaluationContext) throws(SQLError) -> Numeric
+  ) {
+    general(routine) { (arguments, context) throws(SQLError) -> Datum in
+      .numeric(try body(try arguments.argument(0).numeric(), try arguments.argument(1).numeric(), context))
+    }
+  }
+
   mutating func defineNumericFunctions() {
     numeric("numeric_add") { (a, b) throws(SQLError) -> Numeric in try a.adding(b) }
     numeric("numeric_sub") { (a, b) throws(SQLError) -> Numeric in try a.subtracting(b) }
@@ -44,12 +53,12 @@ extension FunctionCatalog.Tables {
     }
     numeric("numeric_log") { (base, a) throws(SQLError) -> Numeric in try a.log(base: base) }
     numeric("numeric_div_trunc") { (a, b) throws(SQLError) -> Numeric in try a.integerQuotient(dividingBy: b) }
-    numeric("numeric_gcd") { (a, b) throws(SQLError) -> Numeric in try greatestCommonDivisor(a, b) }
-    numeric("numeric_lcm") { (a, b) throws(SQLError) -> Numeric in
+    stoppable("numeric_gcd", body: greatestCommonDivisor)
+    stoppable("numeric_lcm") { (a, b, context) throws(SQLError) -> Numeric in
       if a.isNaN || b.isNaN || a.isInfinite || b.isInfinite { return .nan }
       let scale = max(a.displayScale, b.displayScale)
       if a.isZero || b.isZero { return Numeric.zero.rounded(scale: scale) }
-      let divisor = try greatestCommonDivisor(a, b)
+      let divisor = try greatestCommonDivisor(a, b, context)
       return try a.integerQuotient(dividingBy: divisor).multiplied(by: b).magnitude.rounded(scale: scale)
     }
     numeric("numeric_trim_scale") { $0.trimmed }
@@ -86,10 +95,14 @@ extension FunctionCatalog.Tables {
 /// PostgreSQL's bounds of the second argument of `round` and `trunc`.
 private func clampedScale(_ scale: Int) -> Int { min(max(scale, -2000), 2000) }
 
-private func greatestCommonDivisor(_ a: Numeric, _ b: Numeric) throws(SQLError) -> Numeric {
+private func greatestCommonDivisor(_ a: Numeric, _ b: Numeric, _ context: EvaluationContext) throws(SQLError) -> Numeric
+{
   if a.isNaN || b.isNaN || a.isInfinite || b.isInfinite { return .nan }
   let scale = max(a.displayScale, b.displayScale)
   var (x, y) = (a.magnitude, b.magnitude)
-  while !y.isZero { (x, y) = (y, try x.remainder(dividingBy: y)) }
+  while !y.isZero {
+    try context.checkCancellation()
+    (x, y) = (y, try x.remainder(dividingBy: y))
+  }
   return x.rounded(scale: scale)
 }

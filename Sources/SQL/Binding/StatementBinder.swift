@@ -125,9 +125,10 @@ struct StatementBinder {
     return binder
   }
 
-  /// Computes what no execution can change.
+  /// Computes what no execution can change, if that is cheap: the binder runs on the session's loop.
   func folded(_ expression: Expression) -> Expression {
-    expression.foldConstants(
+    guard expression.isCheap else { return expression }
+    return expression.foldConstants(
       EvaluationContext(statementTime: context.now, transactionTime: context.now, settings: context.format),
       includingStable: false)
   }

@@ -109,7 +109,7 @@ extension SQLSession {
     let isOwn = transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
     transaction?.statementCount += 1
     let loader = try CopyLoader(
-      copy, relation, options, bindingContext(), executor, loop: loop,
+      copy, relation, options, bindingContext(), executor, loop: loop, queryLoop: queryLoop,
       rowsPerTransaction: isOwn ? settings.copyRowsPerTransaction : 0, isFinal: hasNoSavepoint
     ) { () throws(SQLError) in
       let next = try await self.commitAndGoOn()

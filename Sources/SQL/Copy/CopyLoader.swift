@@ -17,6 +17,7 @@ final class CopyLoader {
   private let sources: [ColumnSource]
   private let filter: Expression?
   private let executor: Executor
+  /// Where rows are completed, checked and sent: the session's loop if that is cheap, else its thread for queries.
   private let loop: any Loop
   private let maker: RowMaker
   private var reader: CopyReader
@@ -52,10 +53,9 @@ final class CopyLoader {
 
   init(
     _ copy: CopySyntax, _ relation: RelationSyntax, _ options: CopyOptions, _ context: BindingContext,
-    _ executor: Executor, loop: any Loop, rowsPerTransaction: Int, isFinal: Bool,
+    _ executor: Executor, loop: any Loop, queryLoop: any Loop, rowsPerTransaction: Int, isFinal: Bool,
     nextTransaction: @escaping NextTransaction
   ) throws(SQLError) {
-    self.loop = loop
     transaction = executor.transaction
     self.rowsPerTransaction = rowsPerTransaction
     self.isFinal = isFinal
@@ -105,6 +105,12 @@ final class CopyLoader {
     } else {
       filter = nil
     }
+    var budget = CostBudget()
+    budget.charge(sources)
+    budget.charge(filter)
+    budget.charge(checksOf: table)
+    budget.charge(table.indexes)
+    self.loop = budget.holds ? loop : queryLoop
     maker = RowMaker(table: table, executor: executor)
     reader = CopyReader(options, columns: targets.map { [table] in table.columns[$0].name }, table: table.name)
   }
@@ -117,7 +123,7 @@ final class CopyLoader {
   func add(_ piece: [UInt8]) { reader.add(piece) }
 
   /// Reads the rows that are there, and sends each batch that is full.
-  func loadFullBatches(random: () -> UInt64) async throws(SQLError) {
+  func loadFullBatches(random: @Sendable () -> UInt64) async throws(SQLError) {
     while let row = try reader.next() {
       batch.append((row, try values(of: row)))
       batchBytes += row.raw.count
@@ -129,7 +135,7 @@ final class CopyLoader {
     }
   }
 
-  func finish(random: () -> UInt64) async throws(SQLError) {
+  func finish(random: @Sendable () -> UInt64) async throws(SQLError) {
     reader.end()
     try await loadFullBatches(random: random)
     try await send(random: random)
@@ -207,22 +213,25 @@ final class CopyLoader {
     return values
   }
 
-  private func send(random: () -> UInt64) async throws(SQLError) {
+  private func send(random: @Sendable () -> UInt64) async throws(SQLError) {
     guard let first = batch.first, let last = batch.last else { return }
-    var rows = try await maker.unchecked(from: batch.map(\.values), sources, random: random)
-    try await Pace.breathe()
-    var kept: [Row] = []
-    kept.reserveCapacity(rows.count)
-    for (index, row) in rows.enumerated() {
-      do throws(SQLError) {
-        if let filter, try !filter.isTrue(row: row, executor.evaluation) { continue }
-        try maker.check(row)
-      } catch { throw error.in(reader.context(batch[index].row.raw, line: batch[index].row.line)) }
-      kept.append(row)
+    var kept = try await loop.compute(unless: loop.isCurrent) {
+      [batch, maker, sources, filter, reader] () throws(SQLError) -> [Row] in
+      let rows = try await maker.unchecked(from: batch.map(\.values), sources, random: random)
+      try await Pace.breathe()
+      var kept: [Row] = []
+      kept.reserveCapacity(rows.count)
+      for (index, row) in rows.enumerated() {
+        do throws(SQLError) {
+          if let filter, try !filter.isTrue(row: row, maker.executor.evaluation) { continue }
+          try maker.check(row)
+        } catch { throw error.in(reader.context(batch[index].row.raw, line: batch[index].row.line)) }
+        kept.append(row)
+      }
+      return kept
     }
-    rows = []
     firstLoad?.assignKeys(to: &kept)
-    rows = kept
+    let rows = kept
     let lines =
       first.row.line == last.row.line ? "line \(first.row.line)" : "lines \(first.row.line) to \(last.row.line)"
     batch.removeAll(keepingCapacity: true)

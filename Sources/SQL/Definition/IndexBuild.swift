@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Runtime
 import Schema
 import Values
 
@@ -19,17 +20,20 @@ struct IndexBuild {
   let changes: SchemaChanges
   let builds: IndexBuilds
   let processID: Int32
+  let queryLoop: any Loop
 
   init(session: isolated SQLSession, changes: SchemaChanges) {
     self.changes = changes
     builds = session.registry.indexBuilds
     processID = session.facts.processID
+    queryLoop = session.queryLoop
   }
 
   private init(_ build: IndexBuild, within transaction: any Transaction) {
     changes = build.changes.within(transaction)
     builds = build.builds
     processID = build.processID
+    queryLoop = build.queryLoop
   }
 
   /// - Returns: whether it was made; not, where the name is taken and `ifNotExists` says that this is fine.
@@ -52,7 +56,8 @@ struct IndexBuild {
   private func make(_ new: NewIndex, on table: TableDescriptor, ifNotExists: Bool) async throws(SQLError) -> Bool {
     var new = new
     if case .range(let splits) = new.sharding, splits.isEmpty {
-      new.sharding = .range(splits: try await sampledSplits(new, table))
+      new.sharding = .range(
+        splits: try await queryLoop.compute { [new] () throws(SQLError) in try await sampledSplits(new, table) })
     }
     if case .done(let skipped) = try await changes.change(
       .createIndex(new, on: table.id, ifNotExists: ifNotExists)), !skipped.isEmpty
@@ -120,7 +125,11 @@ struct IndexBuild {
       guard let index = table.index(relation: relation), let target = changes.catalog.tables[relation] else {
         throw SQLError(.undefinedObject, "the index was dropped by another statement")
       }
-      try await Self.add(rows, to: index, target, of: table, transaction, changes)
+      var budget = CostBudget()
+      budget.charge([index])
+      try await queryLoop.compute(unless: budget.holds) { () throws(SQLError) in
+        try await Self.add(rows, to: index, target, of: table, transaction, changes)
+      }
     }
   }
 

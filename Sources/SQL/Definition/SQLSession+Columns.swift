@@ -34,7 +34,7 @@ extension SQLSession {
     var rewritten: Expression?
     switch column.defaultValue {
     case .expression(let value, _) where !value.isVolatile:
-      column.missingValue = try value.evaluate(row: [], evaluation)
+      column.missingValue = try await evaluate(value, evaluation)
     case .expression(let value, _), .generated(let value, _): rewritten = value
     case .nextValue, .identity, .rowID, nil: break
     }

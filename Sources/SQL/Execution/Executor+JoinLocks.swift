@@ -200,7 +200,6 @@ extension Executor {
         try await complete(table)
         continue
       }
-      let outcome: WriteOutcome
       if case .joinedWrite(let plan) = body, plan.isShared {
         let found = try await find(plan)
         let isRead = table.references > 0
@@ -208,13 +207,7 @@ extension Executor {
         commonRows[table] = .memory(try await rows(try self.outcome(of: own).returned, through: returned))
         continue
       }
-      switch body {
-      case .insert(let plan): outcome = try await insert(plan, random: random)
-      case .update(let plan): outcome = try await update(plan)
-      case .delete(let plan): outcome = try await delete(plan)
-      case .joinedWrite(let plan): outcome = try await write(plan)
-      case .select, .explain, .utility, .routine: throw SQLError(.internalError, "WITH \(table.name) changes nothing")
-      }
+      let outcome = try await change(body, random: random)
       commonRows[table] = .memory(try await rows(outcome.returned, through: returned))
       transaction?.beginStatement()
     }

@@ -11,6 +11,17 @@ struct WriteOutcome {
 }
 
 extension Executor {
+  /// Carries out an INSERT, UPDATE or DELETE.
+  func change(_ body: StatementPlan.Body, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
+    switch body {
+    case .insert(let plan): try await insert(plan, random: random)
+    case .update(let plan): try await update(plan)
+    case .delete(let plan): try await delete(plan)
+    case .joinedWrite(let plan): try await write(plan)
+    case .select, .explain, .utility, .routine: throw SQLError(.internalError, "a statement that changes no rows")
+    }
+  }
+
   func update(_ bound: UpdatePlan) async throws(SQLError) -> WriteOutcome {
     var plan = bound
     if !plan.subqueries.isEmpty {

@@ -64,9 +64,7 @@ struct Executor: Sendable {
   /// The same execution with more parameters.
   func with(parameters: [Datum]) -> Executor {
     var copy = self
-    copy.evaluation = EvaluationContext(
-      statementTime: evaluation.statementTime, transactionTime: evaluation.transactionTime,
-      settings: evaluation.settings, parameters: parameters, random: evaluation.random, clock: evaluation.clock)
+    copy.evaluation = evaluation.with(parameters: parameters)
     return copy
   }
 

@@ -6,7 +6,9 @@ extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
   func explain(_ plan: ExplainPlan, _ execution: Execution) async throws(SQLError) -> [Row] {
     let executor = execution.executor
-    var root = PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
+    var root = try await queryLoop.compute {
+      PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
+    }
     var summary: [ExplainNode.Detail] = [
       .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
     ]
@@ -37,31 +39,20 @@ extension SQLSession {
   }
 
   private func count(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> Int {
-    let random = self.random
-    if !plan.changes.isEmpty {
-      try requireWritable("WITH")
-      try await executor.run(plan.changes, before: plan.body, random: { random.next() })
-    }
+    if !plan.changes.isEmpty { try await makeChanges(before: plan, executor) }
     switch plan.body {
     case .select(let select):
       let cursor = QueryThreadCursor(select, executor, on: queryLoop)
       var count = 0
       while let rows = try await cursor.next() { count += rows.count }
       return count
-    case .insert(let insert):
-      try requireWritable("INSERT")
-      return try await executor.insert(insert, random: { random.next() }).returned.count
-    case .update(let update):
-      try requireWritable("UPDATE")
-      return try await executor.update(update).returned.count
-    case .delete(let delete):
-      try requireWritable("DELETE")
-      return try await executor.delete(delete).returned.count
-    case .joinedWrite(let plan):
-      try requireWritable(plan.assigned == nil ? "DELETE" : "UPDATE")
-      return try await executor.write(plan).returned.count
+    case .insert: try requireWritable("INSERT")
+    case .update: try requireWritable("UPDATE")
+    case .delete: try requireWritable("DELETE")
+    case .joinedWrite(let plan): try requireWritable(plan.assigned == nil ? "DELETE" : "UPDATE")
     case .explain, .utility, .routine: return 0
     }
+    return try await computeChange(plan, executor).returned.count
   }
 }
 

@@ -136,7 +136,9 @@ struct AccessPlanner {
       let used = part.columnsUsed
       return !used.isEmpty && used.isSubset(of: bound)
     }
-    let estimator = RowEstimator(catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0))
+    // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
+    let estimator = RowEstimator(
+      catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true }))
     let selectivity = estimator.selectivity(over: .table(table, .whole))
     return selectivity.fraction(of: Expression.conjunction(conditions ?? [])) * (Cost.lookup + Cost.row) > Cost.scanned
   }

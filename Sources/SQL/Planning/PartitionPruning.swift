@@ -19,7 +19,8 @@ struct PartitionPruning {
     let conjuncts = condition?.conjuncts ?? []
     // It was said before, or a partition was named.
     if conjuncts.contains(where: { $0.columnsUsed.contains(position) }) { return condition }
-    let context = EvaluationContext(statementTime: 0, transactionTime: 0)
+    // This runs on the session's loop. The costly calls of a condition are left to the execution.
+    let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { condition?.isCheap == false })
     let numbers = (numbersOfEqualities(conjuncts) ?? possibleNumbers(conjuncts)).map {
       $0.foldConstants(context, includingStable: false)
     }

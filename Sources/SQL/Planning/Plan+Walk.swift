@@ -19,7 +19,7 @@ extension SelectPlan {
       || inner.contains(where: \.callsVolatile)
   }
 
-  private var ownExpressions: [Expression] {
+  var ownExpressions: [Expression] {
     var all = shape.inputExpressions + windows.flatMap(\.expressions) + sets.map(\.call)
     if case .grouped(_, _, let having, let projection) = shape { all += projection + (having.map { [$0] } ?? []) }
     return all + [filter, limit, offset].compactMap { $0 }
@@ -68,7 +68,7 @@ extension JoinTree {
 
 extension KeyPlan {
   /// All that it takes values from.
-  fileprivate var expressions: [Expression] {
+  var expressions: [Expression] {
     var all = (lower + upper).map(\.value)
     for candidate in candidates {
       switch candidate {

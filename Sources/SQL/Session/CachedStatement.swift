@@ -1,5 +1,6 @@
 import Keys
 import Runtime
+import Schema
 import Values
 
 /// One statement of a text, with its plan once it has one. Lives on its session's loop.
@@ -12,6 +13,8 @@ final class CachedStatement {
   private(set) var plan: StatementPlan?
   /// How long it took to make the plan.
   private(set) var planningNanoseconds: UInt64 = 0
+  /// Whether the session's loop may carry the plan out.
+  private(set) var isCheap = false
   private var briefPlan: BriefPlan?
   /// Whether it is the query of a view, whose rows are written down.
   var isStored = false
@@ -61,13 +64,34 @@ final class CachedStatement {
     if isPrepared, let plan, !plan.yieldsSameColumns(as: made) {
       throw SQLError(.featureNotSupported, "cached plan must not change result type")
     }
+    keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+    return made
+  }
+
+  /// Makes the first plan of a client's statement on another thread.
+  func plan(
+    on thread: any Loop, in context: BindingContext, viewOf: TransactionID?, settingsGeneration: Int, clock: any Clock
+  ) async throws(SQLError) {
+    let start = clock.monotonicNanoseconds()
+    let made = try await thread.compute { [statement, given, text] () throws(SQLError) -> StatementPlan in
+      do throws(SQLError) {
+        return try StatementBinder.plan(statement, given: given, context: context)
+      } catch { throw error.located(in: text) }
+    }
+    keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+  }
+
+  private func keep(
+    _ made: StatementPlan, _ catalog: CatalogSnapshot, _ viewOf: TransactionID?, _ settingsGeneration: Int,
+    nanoseconds: UInt64
+  ) {
     plan = made
-    planningNanoseconds = clock.monotonicNanoseconds() &- start
-    briefPlan = statement.readTime == nil ? BriefPlan(made) : nil
-    self.catalogVersion = context.catalog.version
+    planningNanoseconds = nanoseconds
+    isCheap = made.isCheap(in: catalog)
+    briefPlan = statement.readTime == nil && isCheap ? BriefPlan(made) : nil
+    catalogVersion = catalog.version
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
-    return made
   }
 
   private func isOf(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {

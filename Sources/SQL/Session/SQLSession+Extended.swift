@@ -31,11 +31,12 @@ extension SQLSession {
       }
     }
     let statement: CachedStatement
-    if given.allSatisfy({ $0.kind == .unknown }), let known = try soleCachedStatement(of: sql) {
+    let long = try await scriptIfLong(sql)
+    if long == nil, given.allSatisfy({ $0.kind == .unknown }), let known = try soleCachedStatement(of: sql) {
       // Unnamed statements of pgbench and its like come with the same text again and again.
       statement = known
     } else {
-      let script = try SQLParser.parse(sql)
+      let script = if let long { long } else { try SQLParser.parse(sql) }
       guard script.statements.count <= 1 else {
         throw SQLError(.syntaxError, "cannot insert multiple commands into a prepared statement")
       }
@@ -47,6 +48,7 @@ extension SQLSession {
     try requireNotFailed(statement)
     if !statement.isEmpty {
       try await requireCurrentCatalogInTask(for: statement)
+      try await planIfLong(statement)
       _ = try plan(of: statement)
     }
     try store(statement, as: name)

@@ -146,7 +146,7 @@ extension SQLSession {
       statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime, settings: formatSettings,
       parameters: parameters,
       random: { random.next() },
-      clock: { Int64(clamping: clock.wallMicroseconds()) &- Self.epochMicroseconds })
+      clock: { Int64(clamping: clock.wallMicroseconds()) &- Self.epochMicroseconds }, isCanceled: { Task.isCancelled })
     var limits = self.limits.execution
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
     // Without tablespaces no rule forbids any place.
@@ -195,22 +195,18 @@ extension SQLSession {
   /// What has a plan, once.
   func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     let executor = execution.executor
-    if !execution.plan.changes.isEmpty {
-      try requireWritable("WITH")
-      let random = self.random
-      try await executor.run(execution.plan.changes, before: execution.plan.body, random: { random.next() })
-    }
+    if !execution.plan.changes.isEmpty { try await makeChanges(before: execution.plan, executor) }
     switch execution.plan.body {
     case .joinedWrite(let plan):
       let isUpdate = plan.assigned != nil
       try requireWritable(isUpdate ? "UPDATE" : "DELETE")
-      return try await result(try await executor.write(plan), plan.table, execution, isUpdate ? .update : .delete)
+      return try await write(plan.table, execution, isUpdate ? .update : .delete)
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any RowCursor =
-        if runningPortal?.isLong != true, let found = executor.rowsAtOnce(plan) {
+        if execution.statement.isCheap, runningPortal?.isLong != true, let found = executor.rowsAtOnce(plan) {
           ListCursor(found)
-        } else if plan.isLookup {
+        } else if execution.statement.isCheap, plan.isLookup {
           try await executor.open(plan)
         } else {
           QueryThreadCursor(plan, executor, on: queryLoop)
@@ -218,15 +214,13 @@ extension SQLSession {
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
     case .insert(let plan):
       try requireWritable("INSERT")
-      let random = self.random
-      return try await result(
-        try await executor.insert(plan, random: { random.next() }), plan.table, execution, .insert)
+      return try await write(plan.table, execution, .insert)
     case .update(let plan):
       try requireWritable("UPDATE")
-      return try await result(try await executor.update(plan), plan.table, execution, .update)
+      return try await write(plan.table, execution, .update)
     case .delete(let plan):
       try requireWritable("DELETE")
-      return try await result(try await executor.delete(plan), plan.table, execution, .delete)
+      return try await write(plan.table, execution, .delete)
     case .explain(let plan):
       let lines = try await explain(plan, execution)
       return .rows(ListCursor(lines), columns: execution.plan.columns, .explain, count: nil)
@@ -234,15 +228,45 @@ extension SQLSession {
     }
   }
 
-  private func result(
-    _ outcome: WriteOutcome, _ table: TableDescriptor, _ execution: Execution, _ tag: CommandTag
-  ) async throws(SQLError) -> StatementResult {
+  /// Runs the tables of WITH that change data.
+  func makeChanges(before plan: StatementPlan, _ executor: Executor) async throws(SQLError) {
+    try requireWritable("WITH")
+    try await queryLoop.compute { [random] () throws(SQLError) in
+      try await executor.run(plan.changes, before: plan.body, random: { random.next() })
+    }
+  }
+
+  /// Carries out an INSERT, UPDATE or DELETE on the thread for queries.
+  func computeChange(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> WriteOutcome {
+    try await queryLoop.compute { [random] () throws(SQLError) in
+      var outcome = try await executor.change(plan.body, random: { random.next() })
+      outcome.returned = try await executor.rows(outcome.returned, through: plan.returned)
+      return outcome
+    }
+  }
+
+  /// The value of an expression that reads no row.
+  func evaluate(_ expression: Expression, _ context: EvaluationContext) async throws(SQLError) -> Datum {
+    try await queryLoop.compute(unless: expression.isCheap) { () throws(SQLError) in
+      try expression.evaluate(row: [], context)
+    }
+  }
+
+  private func write(_ table: TableDescriptor, _ execution: Execution, _ tag: CommandTag) async throws(SQLError)
+    -> StatementResult
+  {
+    let random = self.random
+    let outcome =
+      if execution.statement.isCheap {
+        try await execution.executor.change(execution.plan.body, random: { random.next() })
+      } else {
+        try await computeChange(execution.plan, execution.executor)
+      }
     transaction?.rowsChanged[table.id, default: RowChanges()].add(outcome.affectedCount, by: tag)
     guard let columns = execution.plan.columns else {
       return .command(tag: tag.tag(count: outcome.affectedCount))
     }
-    let rows = try await execution.executor.rows(outcome.returned, through: execution.plan.returned)
-    return .rows(ListCursor(rows), columns: columns, tag, count: outcome.affectedCount)
+    return .rows(ListCursor(outcome.returned), columns: columns, tag, count: outcome.affectedCount)
   }
 
   /// `SELECT … AS OF SYSTEM TIME`: the read time of the statement's own transaction. What follows in a pipeline, whose
@@ -286,16 +310,16 @@ extension SQLSession {
   private func value(
     of slot: SlotSource, _ context: EvaluationContext, sink: any ResultSink
   ) async throws(SQLError) -> Datum {
-    func text(_ expression: Expression) throws(SQLError) -> String? {
-      guard case .text(let text) = try expression.evaluate(row: [], context) else { return nil }
+    func text(_ expression: Expression) async throws(SQLError) -> String? {
+      guard case .text(let text) = try await evaluate(expression, context) else { return nil }
       return text
     }
-    func flag(_ expression: Expression) throws(SQLError) -> Bool {
-      if case .bool(true) = try expression.evaluate(row: [], context) { true } else { false }
+    func flag(_ expression: Expression) async throws(SQLError) -> Bool {
+      if case .bool(true) = try await evaluate(expression, context) { true } else { false }
     }
     switch slot {
     case .nextValue(let name):
-      guard let name = try text(name) else { return .null }
+      guard let name = try await text(name) else { return .null }
       let sequence = try bindingContext().sequence(named: name)
       try requireWritable("nextval()")
       let values = try await dataPlane.nextValues(of: sequence.id, count: 1)
@@ -303,7 +327,7 @@ extension SQLSession {
       sequenceValues.took(value, of: sequence.id)
       return .int8(value)
     case .currentValue(let name):
-      guard let name = try text(name) else { return .null }
+      guard let name = try await text(name) else { return .null }
       let sequence = try bindingContext().sequence(named: name)
       guard let value = sequenceValues.value(of: sequence.id) else {
         throw SQLError(
@@ -317,13 +341,13 @@ extension SQLSession {
       return .int8(value)
     case .advisory(let call, let arguments):
       var keys: [Datum] = []
-      for argument in arguments { keys.append(try argument.evaluate(row: [], context)) }
+      for argument in arguments { keys.append(try await evaluate(argument, context)) }
       return try await advisory(call, keys, sink: sink)
     case .setValue(let name, let value, let isCalled):
-      guard let name = try text(name), case .int8(let value) = try value.evaluate(row: [], context) else {
+      guard let name = try await text(name), case .int8(let value) = try await evaluate(value, context) else {
         return .null
       }
-      try await setValue(value, of: try bindingContext().sequence(named: name), isCalled: try flag(isCalled))
+      try await setValue(value, of: try bindingContext().sequence(named: name), isCalled: try await flag(isCalled))
       return .int8(value)
     case .outerColumn: return .null
     case .fact(let fact): return value(of: fact)
@@ -332,42 +356,42 @@ extension SQLSession {
     case .terminateBackend(let processID):
       return try await send(.terminate, to: processID, context, sink)
     case .blockingBackends(let processID):
-      guard case .int4(let processID) = try processID.evaluate(row: [], context) else { return .null }
+      guard case .int4(let processID) = try await evaluate(processID, context) else { return .null }
       let blocking = await dataPlane.openTransactions().processIDs(blocking: processID)
       return .array(ArrayValue(blocking.map { .int4($0) }, of: .int4))
     case .isLocalTable(let table):
-      guard case .oid(let oid) = try table.evaluate(row: [], context) else { return .null }
+      guard case .oid(let oid) = try await evaluate(table, context) else { return .null }
       return .bool(isLocalTable(oid))
     case .cursorKey(let cursor, let table, let place): return try currentKey(of: cursor, in: table, place)
     case .sequenceState(let sequence, let lastAlone):
-      guard case .oid(let oid) = try sequence.evaluate(row: [], context),
+      guard case .oid(let oid) = try await evaluate(sequence, context),
         let (value, isCalled) = try await state(ofSequence: oid)
       else { return .null }
       if lastAlone { return isCalled ? .int8(value) : .null }
       return .array(ArrayValue([.int8(value), .int8(isCalled ? 1 : 0)], of: .int8))
     case .notify(let channel, let payload):
-      try notify(channel: try text(channel) ?? "", payload: try text(payload) ?? "")
+      try notify(channel: try await text(channel) ?? "", payload: try await text(payload) ?? "")
       return .text("")
     case .size(let function, let object):
-      return try await size(function, of: try object.evaluate(row: [], context))
+      return try await size(function, of: try await evaluate(object, context))
     case .node(let function, let arguments):
       var values: [Datum] = []
-      for argument in arguments { values.append(try argument.evaluate(row: [], context)) }
+      for argument in arguments { values.append(try await evaluate(argument, context)) }
       return try await call(function, values)
     case .sleep(let seconds):
-      guard case .float8(let seconds) = try seconds.evaluate(row: [], context), seconds > 0 else { return .null }
+      guard case .float8(let seconds) = try await evaluate(seconds, context), seconds > 0 else { return .null }
       let nanoseconds = UInt64(min(seconds, 1e9) * 1e9)
       guard await loop.sleep(nanoseconds: nanoseconds) else { throw RunningStatement.Reason.userRequest.error }
       // PostgreSQL's void is an empty string in text.
       return .text("")
     case .setConfig(let name, let value, let isLocal):
-      guard let name = try text(name) else {
+      guard let name = try await text(name) else {
         throw SQLError(.invalidParameterValue, "SET requires parameter name")
       }
-      return .text(try await change(name, to: try text(value), isLocal: try flag(isLocal), sink: sink))
+      return .text(try await change(name, to: try await text(value), isLocal: try await flag(isLocal), sink: sink))
     case .currentSetting(let name, let missingIsNull):
-      guard let name = try text(name) else { return .null }
-      if let missingIsNull, try flag(missingIsNull) {
+      guard let name = try await text(name) else { return .null }
+      if let missingIsNull, try await flag(missingIsNull) {
         guard let value = try? settings.value(name) else { return .null }
         return .text(value)
       }
@@ -408,7 +432,7 @@ extension SQLSession {
   private func send(
     _ signal: SessionSignal, to processID: Expression, _ context: EvaluationContext, _ sink: any ResultSink
   ) async throws(SQLError) -> Datum {
-    guard case .int4(let processID) = try processID.evaluate(row: [], context) else { return .null }
+    guard case .int4(let processID) = try await evaluate(processID, context) else { return .null }
     if registry.signal(signal, to: processID) { return .bool(true) }
     if await dataPlane.signal(signal, to: processID) { return .bool(true) }
     try await warn(SQLState(code: "01000"), "PID \(processID) is not a PostgreSQL backend process", sink)

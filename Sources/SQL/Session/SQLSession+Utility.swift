@@ -335,7 +335,7 @@ extension SQLSession {
       for (index, argument) in arguments.enumerated() {
         let bound = try binder.bindUnsettled(argument)
         let value = try binder.coerce(bound, to: plan.parameterTypes[index], .assignment, at: argument.location)
-        values.append(try value.evaluate(row: [], execution.executor.evaluation))
+        values.append(try await evaluate(value, execution.executor.evaluation))
       }
     } catch { throw error.located(in: execution.statement.text) }
     return try await start(try begin(statement, parameters: values), sink: sink)

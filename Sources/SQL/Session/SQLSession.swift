@@ -107,8 +107,12 @@ package actor SQLSession: Session {
     portals[""] = nil
     messageCame(sql)
     do throws(SQLError) {
-      let statements = try cache.statements(
-        of: sql, catalogVersion: catalog.version, settingsGeneration: settings.generation)
+      let statements =
+        if let script = try await scriptIfLong(sql) {
+          script.statements.map { CachedStatement($0, text: sql) }
+        } else {
+          try cache.statements(of: sql, catalogVersion: catalog.version, settingsGeneration: settings.generation)
+        }
       if statements.isEmpty {
         try await sink.emptyQuery()
         return
@@ -137,6 +141,7 @@ package actor SQLSession: Session {
   private func runSimple(sink: any ResultSink) async throws(SQLError) {
     guard case .statement(let statement) = current else { throw SQLError(.internalError, "no statement to run") }
     try await requireCurrentCatalog(for: statement)
+    try await planIfLong(statement)
     let result = try await start(try begin(statement, parameters: []), sink: sink)
     let tag: String
     switch result {

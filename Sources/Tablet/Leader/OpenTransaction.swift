@@ -31,6 +31,8 @@ final class OpenTransaction {
   private(set) var epoch: UInt64
   var state: State
   var overlay = TransactionOverlay()
+  /// Grows when a statement writes, or is taken back.
+  var changeCount = 0
   /// Keys that a statement locked and did not write. A later one may have.
   private var onlyLocked: Set<[UInt8]> = []
   /// What is still to be staged, first piece first; nil before `prepare`.

@@ -52,7 +52,8 @@ extension TabletLeader {
 
   /// A statement waits only for rows that it would change as it sees them now: as they are committed, or in its snapshot. So
   /// an UPDATE of a row that another transaction has just inserted finds nothing, and one whose condition is not true of a
-  /// locked row does not wait for it. (In SERIALIZABLE it does: the lock stands for what it has read.)
+  /// locked row does not wait for it. (In SERIALIZABLE it does: the lock stands for what it has read.) The costly parts of a
+  /// condition count as true here.
   func leaveOut(unmatchedOf operation: WriteOperation, from wish: inout LockTable.Wish) {
     guard id != .catalog, locks.holders(against: wish, for: operation.owner) != nil, let store = tablet.store,
       case .rows(let mutation) = operation.request.payload,
@@ -77,11 +78,13 @@ extension TabletLeader {
       ? overlay(over: locked, of: operation.transaction)
       : operation.transaction.map { view(of: $0, scanning: .points([])) }
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: seen)
+    var search = mutation
+    let cheap = mutation.filter?.conjuncts.filter(\.isCheap) ?? []
+    let filter = cheap.count > 1 ? .and(cheap) : cheap.first
+    search.mutation = .delete(.points(locked), filter: filter?.isCheap == true ? filter : nil)
     // What fails here fails again when the row is evaluated.
     guard
-      let found = try? evaluator.findKeys(
-        of: mutation.restricted(to: locked), reading: reader, at: snapshot ?? .max
-      ).keys,
+      let found = try? evaluator.findKeys(of: search, reading: reader, at: snapshot ?? .max).keys,
       found.count < locked.count
     else { return }
     probe("a statement does not wait for rows that it would not change")

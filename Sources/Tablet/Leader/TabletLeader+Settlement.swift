@@ -35,7 +35,9 @@ extension TabletLeader {
     if tablet.refusesWrites { return turns.answer(token, .step(.failed(.diskFull))) }
     if let operation = operations[id] {
       // On its way through the log: that will say more soon.
-      guard waitingForLocks[operation.lockRequest] != nil else { return turns.answer(token, .step(.notReady)) }
+      guard waitingForLocks[operation.lockRequest] != nil || operation.computing != nil else {
+        return turns.answer(token, .step(.notReady))
+      }
       complete(operation, .failed(.withdrawn))
     }
     let isCommitting = transactions.values.contains { transaction in

@@ -104,6 +104,7 @@ extension TabletLeader {
     }
     transaction.note(locked: locked, written: operation.documents)
     transaction.overlay.put(operation.documents, statement: statement)
+    transaction.changeCount += 1
     operation.documents = []
     spillIfLarge(transaction)
     return true
@@ -147,6 +148,7 @@ extension TabletLeader {
   /// before their request came here: a tablet that does not know a transaction cannot take anything back.
   func keep(through statement: UInt32, of transaction: OpenTransaction, refusingThrough last: UInt32) {
     transaction.rollBack(to: statement, through: last)
+    transaction.changeCount += 1
     transaction.refusedThrough = max(transaction.refusedThrough, last)
     let late = transaction.running.filter { ($0.value.request.transaction?.statement ?? 0) > statement }
     for (_, operation) in late.sorted(by: { $0.key < $1.key }) {

@@ -214,7 +214,7 @@ extension TabletLeader {
               return evaluateInSlices(operation, evaluator)
             }
           }
-          try evaluate(operation, keys: operation.keys, evaluator, store)
+          guard try evaluate(operation, keys: operation.keys, evaluator, store) else { return }
           // A key that is taken is said to be, also where it was taken after the snapshot.
           if operation.isInsert { try requireSnapshot(operation, evaluator, store) }
         }
@@ -229,36 +229,32 @@ extension TabletLeader {
     turns.mark(tablet)
   }
 
+  /// - Returns: false where a thread has begun to evaluate the rows.
   private func evaluate(
     _ operation: WriteOperation, keys: [[UInt8]], _ evaluator: MutationEvaluator, _ store: any Store
-  ) throws(MVCCError) {
-    let overlay = overlay(over: keys, of: operation.transaction)
+  ) throws(MVCCError) -> Bool {
+    let overlay =
+      operation.readTime == nil
+      ? overlay(over: keys, of: operation.transaction)
+      : operation.transaction.map { view(of: $0, scanning: .points([])) }
+    let rows = RowEvaluation(
+      payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
+      duplicates: operation.duplicates, readTime: operation.readTime, changedRows: operation.changedRows)
+    guard let evaluated = try result(of: rows, for: operation) else { return false }
+    operation.changedRows = nil
     operation.evaluatedKeys = keys
     operation.storage = evaluator.codec.table.storage
-    switch operation.request.payload {
-    case .documents, .entries: break
-    case .rows(let mutation):
-      let evaluated = try evaluator.evaluate(
-        mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first,
-        duplicates: operation.duplicates)
-      operation.documents = evaluated.writes
-      operation.add(evaluated.result)
-      // What a request names by key it does not mean under another one.
-      if !operation.isInsert, !operation.namesRows, evaluated.writes.count < keys.count {
-        try requireUnmoved(keys, after: operation.foundAt, evaluator, store, overlay)
+    operation.documents = evaluated.writes
+    operation.add(evaluated.result)
+    let missesRows =
+      if case .lock = operation.request.payload {
+        evaluated.result.affectedCount < keys.count && operation.readTime == nil && !operation.onlyWaits
+      } else {
+        // What a request names by key it does not mean under another one.
+        evaluated.writes.count < keys.count && !operation.isInsert && !operation.namesRows
       }
-    case .lock(let read, let locking):
-      if let snapshot = operation.readTime {
-        let own = operation.transaction.map { view(of: $0, scanning: .points([])) }
-        return operation.add(
-          try evaluator.readLocked(read, keys: keys, reading: store, overlay: own, at: snapshot))
-      }
-      let found = try evaluator.readLocked(read, keys: keys, reading: store, overlay: overlay)
-      if found.affectedCount < keys.count, locking.policy != .waitOnly {
-        try requireUnmoved(keys, after: operation.foundAt, evaluator, store, overlay)
-      }
-      operation.add(found)
-    }
+    if missesRows { try requireUnmoved(keys, after: operation.foundAt, evaluator, store, overlay) }
+    return true
   }
 
   /// - Throws: 40001 where a row that was found has another key by now. Its statement has shown nothing yet, and looks again.
@@ -312,14 +308,19 @@ extension TabletLeader {
         continue
       }
       // Some of it may be done, so it cannot be told to come again.
-      guard tablet.refusal(Void.self) == nil, let store = tablet.store, !mustWaitForSpill(transaction) else {
+      guard operation.computing == nil, tablet.refusal(Void.self) == nil, let store = tablet.store,
+        !mustWaitForSpill(transaction)
+      else {
         slicing.append((operation, evaluator))
         continue
       }
       let end = min(operation.evaluatedCount + environment.settings.slicedKeysMax, operation.keys.count)
       do throws(MVCCError) {
         let slice = Array(operation.keys[operation.evaluatedCount..<end])
-        try evaluate(operation, keys: slice, evaluator, store)
+        guard try evaluate(operation, keys: slice, evaluator, store) else {
+          slicing.append((operation, evaluator))
+          continue
+        }
       } catch {
         completeInOrder(operation, tablet.answer(for: error))
         continue
@@ -363,9 +364,8 @@ extension TabletLeader {
       if !isThere { return }
     }
     // Rows that the statement names and its snapshot does not have, or not as its condition says, are none of its own.
-    if meansRows(operation), context.isolation != .serializable, case .rows(let mutation) = operation.request.payload,
-      try evaluator.findKeys(of: mutation.restricted(to: changed), reading: reader, at: snapshot).keys.isEmpty
-    {
+    if meansRows(operation), context.isolation != .serializable {
+      operation.changedRows = RowEvaluation.ChangedRows(keys: changed, reader: reader, snapshot: snapshot)
       let others = Set(changed)
       operation.keys.removeAll { others.contains($0) }
       return
@@ -374,6 +374,8 @@ extension TabletLeader {
     if case .lock(_, let locking) = operation.request.payload, locking.strength == .keyShare {
       let isDeleted = unapplied.documents(among: changed).values.contains { $0.packedRow == nil }
       if !isDeleted, try !reader.wasDeleted(oneOf: changed, after: snapshot) {
+        // The change may have come while a thread read the newest version.
+        if operation.readTime == nil { operation.computed = nil }
         operation.readTime = snapshot
         return
       }

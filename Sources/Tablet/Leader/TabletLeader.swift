@@ -87,6 +87,7 @@ final class TabletLeader {
   func answer(_ write: WriteOperation, _ answer: TabletAnswer<MutateAnswer>) {
     for token in write.tokens { turns.answer(token, .write(answer)) }
     write.tokens = []
+    write.computing?.set()
   }
 
   /// Answers the requests that wait for a step. A second answer reaches none.

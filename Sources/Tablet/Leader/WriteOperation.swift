@@ -23,6 +23,12 @@ final class WriteOperation {
   var duplicates: Set<[UInt8]> = []
   /// Where it does not see the newest version of rows that it has locked: as of when.
   var readTime: HybridTime?
+  /// Rows that its next evaluation has to look at in the snapshot.
+  var changedRows: RowEvaluation.ChangedRows?
+  /// While a thread evaluates it: what stops that thread.
+  var computing: CancellationMark?
+  /// The thread's result, and the `changeCount` of the transaction for which it is right.
+  var computed: (result: Result<EvaluatedMutation, MVCCError>, changeCount: Int?)?
   /// Whether it had to wait for a lock.
   var hasWaited = false
   /// Requests of others that wanted its rows: those for which it waited itself, and those that wait for it.

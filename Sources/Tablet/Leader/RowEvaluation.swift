@@ -1,0 +1,56 @@
+import Keys
+import MVCC
+import Schema
+import Storage
+import Values
+
+/// The evaluation of a request over locked rows, ready to run on any thread: the locks fix what it sees.
+struct RowEvaluation: Sendable {
+  var payload: MutateRequest.Payload
+  var keys: [[UInt8]]
+  var evaluator: MutationEvaluator
+  var store: any Store
+  var overlay: OverlayView?
+  /// As `WriteOperation` has them.
+  var duplicates: Set<[UInt8]>
+  var readTime: HybridTime?
+  var changedRows: ChangedRows?
+
+  /// Rows that a statement names, and that have changed since its snapshot.
+  struct ChangedRows: Sendable {
+    var keys: [[UInt8]]
+    var reader: RowReader
+    var snapshot: HybridTime
+
+    /// - Throws: 40001 where the snapshot has one of them as the mutation's condition says.
+    func requireUnmatched(by mutation: TableMutation, _ evaluator: MutationEvaluator) throws(MVCCError) {
+      let found = try evaluator.findKeys(of: mutation.restricted(to: keys), reading: reader, at: snapshot)
+      try reader.requireUncollected(at: snapshot)
+      guard found.keys.isEmpty else { throw .statement(.writeConflict(evaluator.codec.table.name)) }
+    }
+  }
+
+  func run() throws(MVCCError) -> EvaluatedMutation {
+    switch payload {
+    case .documents, .entries: return EvaluatedMutation(writes: [], result: .none)
+    case .rows(let mutation):
+      try changedRows?.requireUnmatched(by: mutation, evaluator)
+      return try evaluator.evaluate(
+        mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first, duplicates: duplicates)
+    case .lock(let read, _):
+      let found = try evaluator.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
+      return EvaluatedMutation(writes: [], result: found)
+    }
+  }
+}
+
+extension MutateRequest.Payload {
+  /// Whether an event loop may evaluate its expressions.
+  package var isCheap: Bool {
+    switch self {
+    case .documents, .entries: true
+    case .rows(let mutation): mutation.isCheap
+    case .lock(let read, _): read.pipeline.isCheap
+    }
+  }
+}
