@@ -24,7 +24,7 @@ extension Chaos {
       say("all nodes are back")
       try wait(workload, "every client is served", limit: .seconds(30))
     case .pause:
-      // Shorter than an election takes, or longer: then the node awakes as a leader whom nobody follows any more.
+      // Shorter than an election takes, or longer: then the node awakes as a leader that no node follows any more.
       let pause = Duration.milliseconds(Int.random(in: 300...6000, using: &generator))
       say("SIGSTOP of node \(node) for \(WorkloadReport.seconds(pause)) s or more")
       let end = ContinuousClock.now + pause
@@ -42,7 +42,7 @@ extension Chaos {
       try cluster.node(node, "kill")
       try cluster.node(node, "start")
       try waitInTime(workload, profile.budget)
-    case .isolate, .halves, .bridge, .oneWay, .slowLinks: try disturbLinks(fault, node, workload)
+    case .isolate, .halves, .bridge, .ring, .oneWay, .slowLinks: try disturbLinks(fault, node, workload)
     case .clock:
       // As far as the cluster allows two clocks to differ.
       let milliseconds = Int.random(in: -240...240, using: &generator)
@@ -75,6 +75,8 @@ extension Chaos {
       try waitInTime(workload, profile.budget)
       disks?.empty(node)
       say("there is room again")
+    case .failingWrites: try failDisk(of: node, in: "pwrite64", workload)
+    case .failingSyncs: try failDisk(of: node, in: "fsync,fdatasync", workload)
     }
     try wait(workload, "round \(round) is over", limit: .seconds(30))
   }
@@ -121,6 +123,15 @@ extension Chaos {
     case .bridge:
       faults.cut = both([others[0]], others.filter { $0 != others[0] })
       what = "node \(others[0]) is heard by node \(node) alone"
+    case .ring:
+      let ring = [node] + others.shuffled(using: &generator)
+      // So many neighbours on each side make a majority.
+      let reach = (ring.count / 2 + 1) / 2
+      for place in ring.indices {
+        let distant = (reach + 1..<ring.count - reach).map { ring[(place + $0) % ring.count] }
+        faults.cut.formUnion(links([ring[place]], distant))
+      }
+      what = "nodes hear just their neighbours in the ring \(ring.map(String.init).joined(separator: ", "))"
     case .oneWay:
       faults.cut = links([node], others)
       what = "node \(node) hears the others, and they do not hear it"
@@ -146,6 +157,30 @@ extension Chaos {
   }
 
   // MARK: Disks
+
+  /// Has system calls of a node fail with EIO for some seconds. A node whose log meets such an error has to end itself.
+  private mutating func failDisk(of node: Int, in calls: String, _ workload: WorkloadRun) throws {
+    guard let process = cluster.processID(of: node) else { throw Stuck(description: "node \(node) does not run") }
+    say("the disk of node \(node) fails in \(calls)")
+    _ = workload.takeLongestGap()
+    let trace = try Program.run(
+      "/usr/bin/timeout",
+      ["5", "strace", "-fy", "-e", "trace=\(calls)", "-e", "inject=\(calls):error=EIO", "-p", "\(process)"]
+    ).text
+    guard trace.contains(" attached") else {
+      throw ChaosProfile.Mistake(
+        description: "a failing disk needs strace, and a user who may trace processes: \(trace)"
+          + "hint: tools/install-dependencies strace; sudo tools/faults …")
+    }
+    say("calls that failed: \(trace.ranges(of: "(INJECTED)").count)")
+    try waitInTime(workload, profile.budget)
+    if cluster.isRunning(node) {
+      if trace.contains(".wal>") { throw Stuck(description: "node \(node) goes on after its log has failed") }
+      return say("node \(node) goes on: it has written no log meanwhile")
+    }
+    try cluster.node(node, "start")
+    say("node \(node) has ended itself, and is back")
+  }
 
   /// What is left is what an operator writes: settings, and the log for people.
   private func loseDisk(of node: Int) throws {

@@ -13,6 +13,8 @@ package enum ChaosFault: String, CaseIterable, Sendable, Codable {
   case halves
   /// Two parts hear one node, and not each other.
   case bridge
+  /// Each node hears just its neighbours in a ring: a majority, but no two nodes the same one. Takes four nodes or more.
+  case ring
   /// A node hears the others, and is not heard.
   case oneWay = "one-way"
   case slowLinks = "slow-links"
@@ -23,6 +25,10 @@ package enum ChaosFault: String, CaseIterable, Sendable, Codable {
   case damage
   /// A node's disk is full for a while, in which the node also ends and starts. Takes a user who may mount file systems.
   case fullDisk = "full-disk"
+  /// The writes of a running node fail with EIO. Takes `strace`, and a user who may trace processes.
+  case failingWrites = "failing-writes"
+  /// The same for its syncs.
+  case failingSyncs = "failing-syncs"
 }
 
 /// What a run of `Chaos` does: the files in `cluster/faults`.
@@ -66,6 +72,7 @@ package struct ChaosProfile: Sendable {
           description: "there is no setting \"\(parts[0])\"; there are nodes, rounds, seconds, budget, faults")
       }
     }
+    if faults.contains(.ring), nodes < 4 { throw Mistake(description: "a ring takes four nodes or more") }
   }
 
   private static func number(_ parts: [String], _ range: ClosedRange<Int>) throws(Mistake) -> Int {

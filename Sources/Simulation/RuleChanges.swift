@@ -9,13 +9,14 @@ extension SimulatedCluster {
   private static let tablespace = "elsewhere"
 
   /// Confines the cluster's own tablespace, or a second one, to the zones of three nodes; or puts a table, an index or a partition
-  /// from one of the two into the other.
+  /// from one of the two into the other. Some rules prefer leaders, and some leave one replica's zone open.
   func changePlacement(at place: UInt64) {
     var random = SeededRandom(seed: place)
     let nodes = members.filter { !changes.isLeaving($0) }.shuffled(using: &random)
     guard nodes.count >= 3, let core = nodes.lazy.compactMap({ self.registry.core(of: $0) }).first else { return }
     let catalog = core.catalog.current
-    let rule = Self.rule(zones: nodes.prefix(3))
+    let rule = Self.rule(
+      zones: nodes.prefix(random.oneIn(3) ? 2 : 3), anyRegion: random.oneIn(2), preferences: Int(random.below(4)))
     let objects = catalog.tables.values.filter { !catalog.placedRanges(of: $0).isEmpty }.sorted { $0.id < $1.id }
     let other = catalog.tablespace(named: Self.tablespace)
     let change: CatalogChange
@@ -46,8 +47,19 @@ extension SimulatedCluster {
     }
   }
 
-  private static func rule(zones: ArraySlice<Int>) -> [TablespaceOption] {
-    let blocks = zones.map { #"{"cloud": "sim", "region": "r", "zone": "z\#($0)", "min_num_replicas": 1}"# }
+  /// A rule of three replicas, with a wildcard block where fewer zones are given.
+  /// - Parameters:
+  ///   - anyRegion: whether that block leaves the region open, too.
+  ///   - preferences: how many of the blocks, from the first one on, have a leader preference.
+  private static func rule(zones: ArraySlice<Int>, anyRegion: Bool = false, preferences: Int = 0) -> [TablespaceOption]
+  {
+    var places = zones.map { (region: "r", zone: "z\($0)") }
+    if places.count < 3 { places.append((anyRegion ? "*" : "r", "*")) }
+    let blocks = zip(1..., places).map { rank, place in
+      let preference = rank <= preferences ? #", "leader_preference": \#(rank)"# : ""
+      return
+        #"{"cloud": "sim", "region": "\#(place.region)", "zone": "\#(place.zone)", "min_num_replicas": 1\#(preference)}"#
+    }
     let text = #"{"num_replicas": 3, "placement_blocks": [\#(blocks.joined(separator: ", "))]}"#
     return [TablespaceOption(name: "replica_placement", value: text)]
   }

@@ -68,6 +68,7 @@ package struct SimulationRun {
     if settings.families == nil, chance.oneIn(settings.nodes > 3 ? 2 : 6) {
       drawn.families += [.merge, .ruleChange, .stepCrash]
     }
+    if settings.families == nil { drawn.families += [.secondProcess, .neighbour].filter { _ in chance.oneIn(4) } }
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)

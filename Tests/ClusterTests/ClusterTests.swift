@@ -120,6 +120,8 @@ struct ClusterTests {
   @Test("Status shows a node that is down and leaders that moved")
   func status() throws {
     let cluster = try SharedCluster.running()
+    try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE IF NOT EXISTS replicated (k int)")
+    func readiness() throws -> String { try Wire.http(cluster.sqlPort + 3000, "readyz?verbose") }
     let before = try cluster.status()
     #expect(before.status == 0)
     for number in 1...3 { #expect(before.text.contains("node \(number): up, process")) }
@@ -134,12 +136,23 @@ struct ClusterTests {
       let text = try cluster.status().text
       return text.contains("node 3: down") && text.contains("silent for") && text.contains("all with a leader")
     }
+    try Wait.until("the node says that replicas are missing") { try readiness().contains("[!]replicas missing") }
+    for name in ["apus_replicas_missing", "apus_memory_budget_bytes", #"apus_memory_bytes{part="memtables"}"#] {
+      #expect(try cluster.metric(name, of: 1) > 0, "\(name)")
+    }
+    let budget = try cluster.metric("apus_memory_budget_bytes", of: 1)
+    for name in ["budget_taken_bytes"] + ["logs", "transactions", "row_cache"].map({ #"bytes{part="\#($0)"}"# }) {
+      #expect((0..<budget).contains(try cluster.metric("apus_memory_\(name)", of: 1)), "\(name)")
+    }
     let json = try cluster.status("--json")
     #expect((try? JSONSerialization.jsonObject(with: Data(json.text.utf8))) != nil, "\(json.text.prefix(200))")
     try cluster.node(3, "start")
     try Wait.until("status shows three live nodes", seconds: 20) {
       let text = try cluster.status().text
       return text.contains("node 3: up") && !text.contains("silent for")
+    }
+    try Wait.until("no replica is missing", seconds: 30) {
+      try cluster.metric("apus_replicas_missing", of: 1) == 0 && !readiness().contains("replicas missing")
     }
   }
 

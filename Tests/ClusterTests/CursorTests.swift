@@ -3,13 +3,17 @@ import Testing
 
 /// A cursor yields the rows as they were when it was opened, whatever comes between two FETCHes.
 extension ClusterTests {
-  @Test("A cursor does not see what its transaction writes after it was opened", arguments: ["k >= 0", "id > 0"])
-  func cursorAmongOwnWrites(condition: String) throws {
-    let connection = try PostgresConnection(try SharedCluster.running().targets[0])
+  private func createCursedTable(_ connection: PostgresConnection) throws {
     try connection.execute("DROP TABLE IF EXISTS cursed")
     try connection.execute("CREATE TABLE cursed (id int, k int, v int, PRIMARY KEY (id ASC))")
     try connection.execute("CREATE INDEX ON cursed (k)")
     try connection.execute("INSERT INTO cursed SELECT g, g, 0 FROM generate_series(1, 5000) g")
+  }
+
+  @Test("A cursor does not see what its transaction writes after it was opened", arguments: ["k >= 0", "id > 0"])
+  func cursorAmongOwnWrites(condition: String) throws {
+    let connection = try PostgresConnection(try SharedCluster.running().targets[0])
+    try createCursedTable(connection)
     try connection.execute("BEGIN; DECLARE c CURSOR FOR SELECT id, v FROM cursed WHERE \(condition)")
     var count = 0
     while count < 20_000 {
@@ -42,5 +46,34 @@ extension ClusterTests {
     let rest = try reader.execute("FETCH ALL FROM c").rows
     #expect(rest.count == 19_990 && rest.allSatisfy { $0 == ["0"] })
     try reader.execute("COMMIT")
+  }
+
+  @Test("A portal does not see what its transaction writes between two fetches", arguments: ["k >= 0", "id > 0"])
+  func portalAmongOwnWrites(condition: String) throws {
+    let cluster = try SharedCluster.running()
+    try createCursedTable(try PostgresConnection(cluster.targets[0]))
+    func text(_ parts: String...) -> [UInt8] { parts.flatMap { Array($0.utf8) + [0] } }
+    func fetch(_ count: UInt32) -> [UInt8] {
+      Wire.message("E", text("p") + Wire.integer(count)) + Wire.message("S", [])
+    }
+    var script = Wire.startup() + Wire.message("Q", text("BEGIN"))
+    script += Wire.message("P", text("s", "SELECT v FROM cursed WHERE \(condition)") + [0, 0])
+    script += Wire.message("B", text("p", "s") + [0, 0, 0, 0, 0, 0])
+    for write in [
+      "INSERT INTO cursed SELECT g, g, 1 FROM generate_series(5001, 5100) g", "UPDATE cursed SET v = 2 WHERE id > 4900",
+      "DELETE FROM cursed WHERE id BETWEEN 4800 AND 4810",
+    ] { script += fetch(100) + Wire.message("Q", text(write)) }
+    let socket = try Wire.Socket(port: cluster.sqlPort)
+    socket.send(script + fetch(0) + Wire.message("Q", text("ROLLBACK")) + Wire.message("X", []))
+    var received: [UInt8] = []
+    try Wait.until("the block has ended", seconds: 60) {
+      received += socket.receive()
+      return Wire.messages(in: received).contains { $0.body == text("ROLLBACK") }
+    }
+    let messages = Dictionary(grouping: Wire.messages(in: received), by: \.type)
+    #expect(messages["E"] == nil && messages["s"]?.count == 3)
+    let values = messages["D", default: []].map(\.body.last)
+    #expect(values.count == 5000)
+    #expect(Set(values) == [UInt8(ascii: "0")])
   }
 }

@@ -5,12 +5,6 @@ import Testing
 
 /// Operators say where data lies, and see that it does.
 extension ClusterTests {
-  private func apus(_ arguments: String..., on cluster: LocalCluster) throws -> Program.Output {
-    try Program.run(
-      "/usr/bin/timeout",
-      ["60", SharedCluster.binary.path] + arguments + ["--http", "127.0.0.1:\(cluster.sqlPort + 3000)"])
-  }
-
   @Test("A placement file is planned, applied, shown, explained and audited")
   func placementFile() throws {
     let cluster = try SharedCluster.running()
@@ -26,28 +20,28 @@ extension ClusterTests {
     }
 
     try write("b")
-    let plan = try apus("placement", "plan", file.path, on: cluster)
+    let plan = try cluster.apus("placement", "plan", file.path)
     #expect(
       plan.status == 0 && plan.text.contains("ALTER TABLE \"public\".\"placed\" SET TABLESPACE \"zone_x\";"),
       "\(plan.text)")
     // The second time there is nothing to do; then replicas move to another zone.
     for zone in ["b", "b", "c"] {
       try write(zone)
-      let applied = try apus("placement", "apply", file.path, on: cluster)
+      let applied = try cluster.apus("placement", "apply", file.path)
       #expect(applied.status == 0 && applied.text.contains("everything is where"), "\(applied.text)")
     }
     let places = try connection.execute("SELECT DISTINCT places FROM sys.tablets WHERE table_name LIKE 'placed%'")
     #expect(places.rows == [["local.local.c"]])
     #expect(try connection.execute("SELECT count(*) FROM placed WHERE v > ''").rows == [["100"]])
-    let shown = try apus("placement", "show", on: cluster)
+    let shown = try cluster.apus("placement", "show")
     #expect(shown.text.contains("  public.placed: zone_x\n"), "\(shown.text)")
-    let explained = try apus("placement", "explain", "placed", on: cluster)
+    let explained = try cluster.apus("placement", "explain", "placed")
     #expect(explained.status == 0 && explained.text.contains("at least 1 in local.local.c"), "\(explained.text)")
-    let audit = try apus("placement", "audit", on: cluster)
+    let audit = try cluster.apus("placement", "audit")
     #expect(audit.status == 0, "\(audit.text)")
 
     try write("nowhere")
-    let refused = try apus("placement", "apply", file.path, on: cluster)
+    let refused = try cluster.apus("placement", "apply", file.path)
     #expect(
       refused.status == 1 && refused.text.contains("line 2, column 11: the rule of tablespace"), "\(refused.text)")
     try connection.execute("DROP TABLE placed")

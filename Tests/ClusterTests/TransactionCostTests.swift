@@ -7,11 +7,7 @@ import Testing
 extension ClusterTests {
   /// Of all nodes.
   private func total(_ counter: String, _ cluster: LocalCluster) throws -> Double {
-    try (0..<3).reduce(0) { sum, node in
-      let lines = try Wire.http(cluster.sqlPort + 3000 + node, "metrics").split(separator: "\n")
-      let line = try #require(lines.first { $0.hasPrefix(counter + " ") || $0.hasPrefix(counter + "{") })
-      return sum + (try #require(line.split(separator: " ").last.flatMap { Double($0) }))
-    }
+    try (1...3).reduce(0) { try $0 + cluster.metric(counter, of: $1) }
   }
 
   @Test("A transaction over several small tables, their indexes and foreign keys takes one record of one tablet")

@@ -18,7 +18,9 @@ struct ChaosTests {
     }
   }
 
-  @Test("A mistake in a profile is named", arguments: ["faults: [kil]", "round: 3", "nodes: 2", "faults: []", "kill"])
+  @Test(
+    "A mistake in a profile is named",
+    arguments: ["faults: [kil]", "round: 3", "nodes: 2", "faults: []", "kill", "faults: [ring]"])
   func mistakes(text: String) { #expect(throws: ChaosProfile.Mistake.self) { try ChaosProfile(text) } }
 
   @Test("A page shows what happened, and is safe to open")

@@ -14,6 +14,13 @@ struct PlacementWatchTests {
     #expect(reports.hits("a change of members is proposed") > 0)
   }
 
+  @Test("is kept while rules change and a disk or a node is lost", arguments: [FaultPlan.Family.dataLoss, .nodeLoss])
+  func losses(loss: FaultPlan.Family) async throws {
+    let faults = FaultPlan(families: [.ruleChange, .ruleChange, loss], intervalNanoseconds: 400_000_000)
+    let reports = try await EveryWorkload.run(seeds: 2...2, scale: 1, nodes: 5, under: faults).flatMap(\.reports)
+    #expect(reports.contains { $0.faults[loss] != nil && $0.faults[.ruleChange, default: 0] > 1 })
+  }
+
   @Test("is watched: a gap, an overlap and a replica against its rule are found")
   func findsMistakes() throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 1)

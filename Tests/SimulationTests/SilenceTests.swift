@@ -8,7 +8,7 @@ struct SilenceTests {
   func justDied() throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
     cluster.world.advance(nanoseconds: 60_000_000_000)
-    cluster.crash(3, .powerLoss)
+    cluster.crash(3, .powerCut)
     for _ in 0..<3 {
       let status = try cluster.run(on: 1) { await $0.gateway.clusterStatus().nodes[2] }
       #expect(!status.isLive && status.silentMicroseconds < 20_000_000)

@@ -34,12 +34,22 @@ struct SimulationTests {
     "commit answered from the retry table", "prepare answered from the ledger", "a deadlock is broken",
     "a commit came to a leader that does not know the transaction",
     "retry of a transaction's statement answered from memory", "a new leader inherits a transaction",
+    "a count from a cursor is increased",
   ]
 
   @Test("of five nodes keep them too", arguments: [1_001, 1_002, 1_003, 1_004] as [UInt64])
   func fiveNodes(seed: UInt64) throws {
     let campaign = Campaign(nodes: 5)
     try campaign.run(seed: seed)
+  }
+
+  @Test("keep them while neighbouring tables come and go, and second processes try the folders")
+  func neighbours() async throws {
+    let faults = FaultPlan(
+      families: [.neighbour, .neighbour, .neighbour, .secondProcess, .crash], intervalNanoseconds: 200_000_000)
+    let reports = try await EveryWorkload.run(seeds: 1...1, scale: 1, under: faults).flatMap(\.reports)
+    #expect(reports.hits("a neighbouring table is dropped") >= reports.count)
+    #expect(reports.contains { $0.faults[.secondProcess] != nil })
   }
 
   @Test("do the same again when the seed is the same")

@@ -1,6 +1,6 @@
-# Everything there is, on five nodes.
+# Every fault that takes no privileges, on five nodes.
 nodes: 5
-rounds: 26
+rounds: 28
 seconds: 900
 budget: 5
-faults: [kill, kill-each, kill-all, restart, pause, isolate, halves, bridge, one-way, slow-links, clock, lose-disk, damage]
+faults: [kill, kill-each, kill-all, restart, pause, isolate, halves, bridge, ring, one-way, slow-links, clock, lose-disk, damage]

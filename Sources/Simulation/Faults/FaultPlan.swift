@@ -51,6 +51,10 @@ package struct FaultPlan: Sendable {
     case ruleChange
     /// A split, a merge or a change of a rule begins, and a node crashes just after one of the next steps.
     case stepCrash
+    /// A second process starts on the data folder of a node that runs. It has to refuse.
+    case secondProcess
+    /// A client creates, fills, truncates and drops a table beside those of the workload. No fault either.
+    case neighbour
   }
 
   /// In the order of `Family.allCases`.
@@ -66,7 +70,9 @@ package struct FaultPlan: Sendable {
   package static let none = FaultPlan(families: [], intervalNanoseconds: .max)
 
   /// Those that are not drawn with the others: most take more than three nodes.
-  private static let rare: [Family] = [.drain, .join, .nodeLoss, .split, .merge, .handOver, .ruleChange, .stepCrash]
+  private static let rare: [Family] = [
+    .drain, .join, .nodeLoss, .split, .merge, .handOver, .ruleChange, .stepCrash, .secondProcess, .neighbour,
+  ]
 
   package static func draw(from random: inout SeededRandom) -> FaultPlan {
     var families = Family.allCases.filter { !rare.contains($0) && random.oneIn(2) }

@@ -13,6 +13,7 @@ package struct Nemesis {
   private var clockBase: Int64 = 0
   /// Of the folder of the node that loses data.
   private var copy: SimulatedCluster.FolderCopy?
+  private let neighbour = Neighbour()
   package private(set) var faultCount = 0
   package private(set) var counts: [FaultPlan.Family: Int] = [:]
 
@@ -73,6 +74,9 @@ package struct Nemesis {
       replaceFolder(of: node, cluster)
       repairs = []
       cluster.launch(node)
+    }
+    if neighbour.isBusy {
+      cluster.world.run(until: { [neighbour] in !neighbour.isBusy }, limitNanoseconds: 60_000_000_000)
     }
     // A clock that ran ahead stands until the others have caught up, and they refuse what its node says.
     if counts[.clockApart] != nil { cluster.world.advance(nanoseconds: Self.apartMicrosecondsMax * 1_000) }
@@ -210,6 +214,12 @@ package struct Nemesis {
       let last = steps() + random.between(1, 8)
       guard world.run(until: { steps() >= last }, limitNanoseconds: 1_000_000_000) else { return false }
       return apply(.crash, cluster)
+    case .secondProcess:
+      let node = pick(cluster.registry.running)
+      guard node > 0 else { return false }
+      let reason = (try? cluster.startTwice(node)) ?? "it runs"
+      if !reason.contains("runs already") { cluster.registry.failed(node, "lets a second process in: \(reason)") }
+    case .neighbour: return neighbour.begin(in: cluster)
     case .clockRate:
       // Within the bound that leases count on.
       world.clock(of: pick(Array(cluster.members))).ratePerMillion = random.between(990_000, 1_010_000)
@@ -218,7 +228,7 @@ package struct Nemesis {
       world.clock(of: pick(Array(cluster.members))).wallOffsetMicroseconds =
         clockBase + Int64(random.below(400_001)) - 200_000
     case .clockApart:
-      // One at a time: nobody hears the node, and the others keep a majority.
+      // One at a time: no other node hears this one, and the others keep a majority.
       guard !repairs.contains(where: { if case .clock = $0.repair { true } else { false } }) else { return false }
       let node = pick(cluster.members)
       let distance = Int64(random.between(700_000, Self.apartMicrosecondsMax))

@@ -102,6 +102,11 @@ package final class GuardWorkload: Workload {
   }
 
   private static func read(of counter: Int64, _ client: SimulatedClient) -> String {
+    let query = query(for: counter, client)
+    return client.oneIn(4) ? "DECLARE counts CURSOR FOR \(query); FETCH counts" : query
+  }
+
+  private static func query(for counter: Int64, _ client: SimulatedClient) -> String {
     let values = "v >= \(counter * span) AND v < \((counter + 1) * span)"
     return switch client.random(below: 6) {
     case 0: "SELECT v FROM kept WHERE k BETWEEN \(counter) AND \(counter)"
@@ -141,6 +146,7 @@ package final class GuardWorkload: Workload {
         _ = try await run("UPDATE kept SET v = \(value + 1) WHERE k = \(counter)")
         if let end = lock.end { _ = try await run(end) }
         _ = try await run("COMMIT")
+        if read.hasPrefix("DECLARE") { core.runtime.faults.probe("a count from a cursor is increased") }
         await session.terminate()
         return value - counter * Self.span
       } catch {
