@@ -38,12 +38,16 @@ package final class CatalogSnapshot: Sendable {
   }
 
   package struct QualifiedName: Hashable, Sendable {
-    package var schema: [UInt8]
-    package var name: [UInt8]
+    private let schema: String
+    private let name: String
     package init(schema: String, name: String) {
-      // Identifiers are compared as bytes: Swift's String equality is canonical equivalence.
-      self.schema = Array(schema.utf8)
-      self.name = Array(name.utf8)
+      self.schema = schema
+      self.name = name
+    }
+
+    /// Identifiers are compared as bytes: Swift's String equality is canonical equivalence.
+    package static func == (a: Self, b: Self) -> Bool {
+      a.name.utf8.elementsEqual(b.name.utf8) && a.schema.utf8.elementsEqual(b.schema.utf8)
     }
   }
 
@@ -188,6 +192,7 @@ package final class CatalogSnapshot: Sendable {
 extension CatalogSnapshot.References {
   init(_ tables: some Sequence<TableDescriptor>) {
     var referencing: [TableID: Set<TableID>] = [:]
+    byName.reserveCapacity(tables.underestimatedCount)
     for table in tables {
       if let partition = table.partition { partitions[partition.table, default: []].append(table) }
       byName[CatalogSnapshot.QualifiedName(schema: table.schema, name: table.name)] = table.id
