@@ -121,12 +121,29 @@ package struct SequenceRange: Sendable, Hashable {
 
 /// Asks for the next values of a sequence.
 package struct SequenceRequest: Sendable {
+  /// Values that a node has taken under a version of the sequence, and will not use.
+  package struct Unused: Sendable {
+    var version: UInt32
+    var first: Int64
+    var last: Int64
+
+    package init(version: UInt32, first: Int64, last: Int64) {
+      self.version = version
+      self.first = first
+      self.last = last
+    }
+  }
+
   package var sequence: TableID
   /// How many at least; 0 takes none and asks for the position. The answer is then the value that was taken last, or an
   /// empty range at the first value.
   package var count: Int64
 
-  package init(sequence: TableID, count: Int64) {
+  /// Given back by a request that takes none.
+  package var unused: Unused?
+
+  package init(sequence: TableID, count: Int64, unused: Unused? = nil) {
+    self.unused = unused
     self.sequence = sequence
     self.count = count
   }
@@ -135,6 +152,11 @@ package struct SequenceRequest: Sendable {
     var writer = ByteWriter()
     writer.writeFixed(sequence.rawValue)
     writer.writeSigned(count)
+    writer.writeOptional(unused) { writer, unused in
+      writer.writeFixed(unused.version)
+      writer.writeSigned(unused.first)
+      writer.writeSigned(unused.last)
+    }
     return writer.bytes
   }
 
@@ -142,6 +164,9 @@ package struct SequenceRequest: Sendable {
     var reader = ByteReader(bytes)
     sequence = TableID(try reader.readFixed())
     count = try reader.readSigned()
+    unused = try reader.readOptional { reader throws(CodingError) in
+      Unused(version: try reader.readFixed(), first: try reader.readSigned(), last: try reader.readSigned())
+    }
   }
 }
 

@@ -213,6 +213,14 @@ package actor CatalogService {
       return .failed(SQLError(.undefinedTable, "the sequence was dropped"))
     }
     let position = replica.position(of: object.id) ?? .before(sequence.start)
+    if let unused = request.unused, unused.version == object.version, position == .after(unused.last),
+      !sequence.isCyclic
+    {
+      let (used, isOver) = unused.first.subtractingReportingOverflow(sequence.increment)
+      let isInside = !isOver && (sequence.minimum...sequence.maximum).contains(used)
+      let none = SequenceRange(first: unused.first, increment: sequence.increment, count: 0)
+      return await move(object.id, to: isInside ? .after(used) : .before(unused.first), answering: none)
+    }
     if request.count == 0 {
       return .done(
         SequenceRange(first: position.value, increment: sequence.increment, count: position.isCalled ? 1 : 0))
@@ -220,12 +228,17 @@ package actor CatalogService {
     guard let taken = sequence.values(from: position, count: max(request.count, sequence.cache, 1)) else {
       return .failed(sequence.ended(object.name))
     }
-    let record = CatalogRecord.sequence(object.id, taken.position)
+    let range = SequenceRange(first: taken.first, increment: sequence.increment, count: taken.count)
+    return await move(object.id, to: taken.position, answering: range)
+  }
+
+  private func move(_ sequence: TableID, to position: SequencePosition, answering range: SequenceRange) async
+    -> TabletAnswer<SequenceRange>
+  {
+    let record = CatalogRecord.sequence(sequence, position)
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
-    return await write([record.document], id: ticket.id, floor: ticket.floor).map { _ in
-      SequenceRange(first: taken.first, increment: sequence.increment, count: taken.count)
-    }
+    return await write([record.document], id: ticket.id, floor: ticket.floor).map { _ in range }
   }
 
   // MARK: Tablets of dropped tables

@@ -137,11 +137,7 @@ struct RowScan: ~Copyable {
   }
 
   private mutating func enterDocument() throws(StorageError) {
-    // The key's bytes are borrowed from the cursor, so the buffer is filled outside of `self`.
-    var document = storedKey
-    storedKey = []
-    try Self.copyDocument(under: cursor, to: &document)
-    storedKey = document
+    try Self.copyDocument(under: cursor, to: &storedKey)
     isInsideDocument = true
   }
 
@@ -150,9 +146,11 @@ struct RowScan: ~Copyable {
   ) throws(StorageError) {
     let key = cursor.keySpan
     guard key.count > VersionedKey.suffixByteCount else { throw .corrupt("a version's key is too short") }
-    document.removeAll(keepingCapacity: true)
-    key.extracting(droppingLast: VersionedKey.suffixByteCount).withUnsafeBufferPointer {
-      document.append(contentsOf: $0)
+    let count = key.count - VersionedKey.suffixByteCount
+    // Most neighbours have keys of one length.
+    if document.count != count { document = [UInt8](repeating: 0, count: count) }
+    key.extracting(first: count).withUnsafeBytes { source in
+      document.withUnsafeMutableBytes { $0.copyMemory(from: source) }
     }
   }
 
@@ -183,7 +181,7 @@ struct RowScan: ~Copyable {
     isInsideDocument = false
     let stepsMax = seeksInAdvanceLeft > 0 ? 1 : Self.stepsBeforeSeek
     var steps = 0
-    while cursor.isValid, isOnDocument {
+    while steps == 0 || cursor.isValid && isOnDocument {
       steps += 1
       versionCount += 1
       if steps <= stepsMax {

@@ -19,7 +19,7 @@ actor ArrivalBatch {
   func add(_ bytes: ByteBuffer, for connection: ClientConnection) {
     if arrivals.isEmpty {
       // A client that sends twice in a row is probably alone.
-      if lastSender == ObjectIdentifier(connection) { return connection.assumeIsolated { $0.received(bytes) } }
+      if lastSender == ObjectIdentifier(connection) { return connection.assumeIsolated { $0.receivedAlone(bytes) } }
       loop.execute { self.assumeIsolated { $0.serve() } }
     }
     lastSender = ObjectIdentifier(connection)

@@ -33,6 +33,19 @@ final class ChannelSocket: ClientSocket {
     channel.writeAndFlush(rest).whenComplete { _ in self.queuedCount.subtract(1, ordering: .relaxed) }
   }
 
+  func pollForInput(nanoseconds: UInt64) -> Bool {
+    guard let descriptor, channel.isActive else { return false }
+    let deadline = NIODeadline.now() + .nanoseconds(Int64(nanoseconds))
+    var wanted = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+    while poll(&wanted, 1, 0) == 0 {
+      if NIODeadline.now() > deadline { return false }
+      // The client may be waiting for this core.
+      sched_yield()
+    }
+    // On a busy machine the loop gets its core back sooner by sleeping.
+    return NIODeadline.now() <= deadline
+  }
+
   func setReading(_ isOn: Bool) {
     // Fails only on a closed channel, which does not read either.
     try? channel.syncOptions?.setOption(.autoRead, value: isOn)

@@ -30,6 +30,7 @@ package actor ClientConnection {
   /// Whether the task waits for the next message between two others, not for one that belongs to a COPY.
   private var isBetweenMessages = false
   private var isReading = true
+  private var busyPoll = BusyPoll()
   private var chargedBytes = 0
   private let inputMemory: MemoryShare
 
@@ -129,6 +130,13 @@ extension ClientConnection {
   package func received(_ bytes: ByteBuffer) {
     serve(bytes)
     sendAnswers()
+  }
+
+  /// The same for a client that has the loop to itself.
+  func receivedAlone(_ bytes: ByteBuffer) {
+    received(bytes)
+    guard inputWaiter != nil, isBetweenMessages, out.readableBytes == 0 else { return }
+    busyPoll.answered { [socket] in socket.pollForInput(nanoseconds: BusyPoll.nanoseconds) }
   }
 
   /// Answers what needs no waiting, and wakes the task for the rest. `sendAnswers` has to follow.

@@ -14,6 +14,13 @@ package protocol ClientSocket: Sendable {
   func close()
   /// Closes without waiting for what was sent.
   func abort()
+  /// Keeps the thread awake until the client has sent something, or the time is over.
+  /// - Returns: whether it has.
+  func pollForInput(nanoseconds: UInt64) -> Bool
+}
+
+extension ClientSocket {
+  package func pollForInput(nanoseconds: UInt64) -> Bool { false }
 }
 
 /// Where a client connects from.

@@ -8,17 +8,18 @@ import Values
 extension ByteWriter {
   mutating func write(_ domain: DomainDescriptor) {
     write(domain.type)
-    writeOptional(domain.base) { $0.writeVarint(UInt64($1.rawValue)) }
+    writeOptional(domain.base) { $0.write($1) }
     writeOptional(domain.defaultValue) { $0.write($1) }
     write(domain.isNotNull)
     writeArray(domain.checks) { $0.write($1) }
   }
 
   mutating func write(_ domain: ColumnDomain) {
-    writeVarint(UInt64(domain.id.rawValue))
+    write(domain.type)
     writeArray(domain.rules) { writer, rule in
       writer.writeVarint(UInt64(rule.domain.rawValue))
       writer.writeOptional(rule.check) { $0.write($1) }
+      writer.write(rule.isForElements)
     }
     writeOptional(domain.defaultValue) { $0.write($1) }
   }
@@ -32,6 +33,13 @@ extension ByteWriter {
     write(function.body)
     write(function.isStrict)
     write(function.volatility.rawValue)
+    write(function.isVariadic)
+    writeOptional(function.declaredResult) { $0.write($1) }
+  }
+
+  private mutating func write(_ type: DeclaredType) {
+    writeVarint(UInt64(type.id.rawValue))
+    write(type.isArray)
   }
 
   private mutating func write(_ parameters: [FunctionDescriptor.Parameter]) {
@@ -39,6 +47,7 @@ extension ByteWriter {
       writer.write(parameter.name)
       writer.write(parameter.type)
       writer.writeOptional(parameter.defaultValue) { $0.write($1) }
+      writer.writeOptional(parameter.declared) { $0.write($1) }
     }
   }
 }
@@ -46,7 +55,7 @@ extension ByteWriter {
 extension ByteReader {
   mutating func readDomainDescriptor() throws(CodingError) -> DomainDescriptor {
     DomainDescriptor(
-      type: try readSQLType(), base: try readOptional { reader throws(CodingError) in try reader.readTableID() },
+      type: try readSQLType(), base: try readOptional { reader throws(CodingError) in try reader.readDeclaredType() },
       defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() },
       isNotNull: try readBool(),
       checks: try readArray { reader throws(CodingError) in try reader.readCheckConstraint() })
@@ -54,36 +63,37 @@ extension ByteReader {
 
   mutating func readColumnDomain() throws(CodingError) -> ColumnDomain {
     ColumnDomain(
-      id: try readTableID(),
+      try readDeclaredType(),
       rules: try readArray { reader throws(CodingError) in
         ColumnDomain.Rule(
           domain: try reader.readTableID(),
-          check: try reader.readOptional { reader throws(CodingError) in try reader.readCheckConstraint() })
+          check: try reader.readOptional { reader throws(CodingError) in try reader.readCheckConstraint() },
+          isForElements: try reader.readBool())
       },
       defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
   }
 
   mutating func readFunctionDescriptor() throws(CodingError) -> FunctionDescriptor {
-    let function = FunctionDescriptor(
+    var function = FunctionDescriptor(
       name: try readString(), parameters: try readParameters(), result: try readSQLType(), returnsSet: try readBool(),
       columns: try readParameters(), body: try readString(), isStrict: try readBool(), volatility: .volatile)
     guard let volatility = Volatility(rawValue: try readByte()) else { throw .malformed(what: "volatility") }
-    return function.with(volatility)
+    function.volatility = volatility
+    function.isVariadic = try readBool()
+    function.declaredResult = try readOptional { reader throws(CodingError) in try reader.readDeclaredType() }
+    return function
+  }
+
+  private mutating func readDeclaredType() throws(CodingError) -> DeclaredType {
+    DeclaredType(try readTableID(), isArray: try readBool())
   }
 
   private mutating func readParameters() throws(CodingError) -> [FunctionDescriptor.Parameter] {
     try readArray { reader throws(CodingError) in
       FunctionDescriptor.Parameter(
         name: try reader.readString(), type: try reader.readSQLType(),
-        defaultValue: try reader.readOptional { reader throws(CodingError) in try reader.readString() })
+        defaultValue: try reader.readOptional { reader throws(CodingError) in try reader.readString() },
+        declared: try reader.readOptional { reader throws(CodingError) in try reader.readDeclaredType() })
     }
-  }
-}
-
-extension FunctionDescriptor {
-  fileprivate func with(_ volatility: Volatility) -> FunctionDescriptor {
-    var function = self
-    function.volatility = volatility
-    return function
   }
 }

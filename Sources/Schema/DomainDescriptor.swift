@@ -10,7 +10,7 @@ package struct DomainDescriptor: Sendable {
   /// The type that its values have, also where the domain is over another domain.
   package var type: SQLType
   /// The domain that it is over, if it is over one.
-  package var base: TableID?
+  package var base: DeclaredType?
   /// What columns have that are given no value; nil for the base's.
   package var defaultValue: DefaultValue?
   package var isNotNull: Bool
@@ -18,7 +18,7 @@ package struct DomainDescriptor: Sendable {
   package var checks: [CheckConstraint]
 
   package init(
-    type: SQLType, base: TableID?, defaultValue: DefaultValue?, isNotNull: Bool, checks: [CheckConstraint]
+    type: SQLType, base: DeclaredType?, defaultValue: DefaultValue?, isNotNull: Bool, checks: [CheckConstraint]
   ) {
     self.type = type
     self.base = base
@@ -35,34 +35,44 @@ package struct ColumnDomain: Sendable {
     package var domain: TableID
     /// Nil for `NOT NULL`.
     package var check: CheckConstraint?
-    package init(domain: TableID, check: CheckConstraint?) {
+    /// Whether it applies to each element of an array.
+    package var isForElements: Bool
+    package init(domain: TableID, check: CheckConstraint?, isForElements: Bool = false) {
       self.domain = domain
       self.check = check
+      self.isForElements = isForElements
+    }
+
+    /// A check that is NULL holds.
+    package func isBroken(by value: Datum, _ context: EvaluationContext) throws(SQLError) -> Bool {
+      func breaks(_ value: Datum) throws(SQLError) -> Bool {
+        guard let check else { return value.isNull }
+        return if case .bool(false) = try check.expression.evaluate(row: [value], context) { true } else { false }
+      }
+      guard isForElements else { return try breaks(value) }
+      guard case .array(let array) = value else { return false }
+      for element in array.elements where try breaks(element) { return true }
+      return false
     }
   }
 
-  package var id: TableID
+  package var type: DeclaredType
+  package var id: TableID { type.id }
   /// In the order in which they are tried.
   package var rules: [Rule]
   /// What the column has that is given no value, unless it has a default of its own.
   package var defaultValue: DefaultValue?
 
-  package init(id: TableID, rules: [Rule], defaultValue: DefaultValue? = nil) {
-    self.id = id
+  package init(_ type: DeclaredType, rules: [Rule], defaultValue: DefaultValue? = nil) {
+    self.type = type
     self.rules = rules
     self.defaultValue = defaultValue
   }
 
-  /// - Throws: 23502 or 23514 for the first rule that the value breaks. A check that is NULL holds.
+  /// - Throws: 23502 or 23514 for the first rule that the value breaks.
   package func check(_ value: Datum, _ context: EvaluationContext) throws(SQLError) {
-    for rule in rules {
-      guard let check = rule.check else {
-        if value.isNull { throw .domainViolation(of: id.rawValue, constraint: nil) }
-        continue
-      }
-      if case .bool(false) = try check.expression.evaluate(row: [value], context) {
-        throw .domainViolation(of: id.rawValue, constraint: check.name)
-      }
+    for rule in rules where try rule.isBroken(by: value, context) {
+      throw .domainViolation(of: id.rawValue, constraint: rule.check?.name)
     }
   }
 }
@@ -81,7 +91,8 @@ extension TableDescriptor {
 
 extension CatalogSnapshot {
   /// A domain as a column has it: with the rules of all domains that it is over, theirs first.
-  package func columnDomain(_ id: TableID) -> ColumnDomain? {
+  package func columnDomain(_ type: DeclaredType) -> ColumnDomain? {
+    let id = type.id
     guard let domain = tables[id]?.domain else { return nil }
     let base = domain.base.flatMap { columnDomain($0) }
     var rules = base?.rules ?? []
@@ -89,6 +100,8 @@ extension CatalogSnapshot {
     // By name, as PostgreSQL tries them.
     let checks = domain.checks.sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
     rules += checks.map { ColumnDomain.Rule(domain: id, check: $0) }
-    return ColumnDomain(id: id, rules: rules, defaultValue: domain.defaultValue ?? base?.defaultValue)
+    if type.isArray { for place in rules.indices { rules[place].isForElements = true } }
+    return ColumnDomain(
+      type, rules: rules, defaultValue: type.isArray ? nil : domain.defaultValue ?? base?.defaultValue)
   }
 }

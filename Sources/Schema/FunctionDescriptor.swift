@@ -10,17 +10,25 @@ package struct FunctionDescriptor: Sendable {
     package var type: SQLType
     /// In SQL; calls may leave it out then.
     package var defaultValue: String?
-    package init(name: String, type: SQLType, defaultValue: String? = nil) {
+    package var declared: DeclaredType?
+    package init(name: String, type: SQLType, defaultValue: String? = nil, declared: DeclaredType? = nil) {
       self.name = name
       self.type = type
       self.defaultValue = defaultValue
+      self.declared = declared
     }
+
+    /// As stored SQL names its type.
+    package var typeName: String { declared?.mark ?? TypeCatalog.format(SQLType(type.kind)) }
   }
 
   /// As it is called; the name of the catalog's object has the types of the parameters behind it, since functions share names.
   package var name: String
   package var parameters: [Parameter]
+  /// Whether the last parameter takes all further arguments, as an array.
+  package var isVariadic = false
   package var result: SQLType
+  package var declaredResult: DeclaredType?
   package var returnsSet: Bool
   /// What `RETURNS TABLE` or OUT parameters name.
   package var columns: [Parameter]
@@ -43,9 +51,15 @@ package struct FunctionDescriptor: Sendable {
     self.volatility = volatility
   }
 
+  /// The catalog's objects that its signature names.
+  var typesOfUsers: Set<TableID> {
+    let all = parameters + columns + [Parameter(name: "", type: result, declared: declaredResult)]
+    return Set(all.compactMap { $0.declared?.id ?? $0.type.kind.ownEnumeration.map { TableID($0) } })
+  }
+
   /// The name of the catalog's object.
   package var objectName: String {
-    "\(name)(\(parameters.map { TypeCatalog.format(SQLType($0.type.kind)) }.joined(separator: ", ")))"
+    "\(name)(\(parameters.map(\.typeName).joined(separator: ", ")))"
   }
 }
 

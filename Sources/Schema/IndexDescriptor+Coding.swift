@@ -27,11 +27,17 @@ extension ByteWriter {
   }
 
   package mutating func write(_ key: ForeignKey) {
+    write(key, table: { $0.writeVarint(UInt64($1.rawValue)) }, index: { $0.writeVarint(UInt64($1.rawValue)) })
+  }
+
+  mutating func write<Table, Index>(
+    _ key: ForeignKeyDefinition<Table, Index>, table: (inout Self, Table) -> Void, index: (inout Self, Index) -> Void
+  ) {
     write(key.name)
     writeArray(key.columns) { $0.writeCount($1) }
-    writeVarint(UInt64(key.referencedTable.rawValue))
+    table(&self, key.referencedTable)
     writeArray(key.referencedColumns) { $0.writeCount($1) }
-    writeOptional(key.referencedIndex) { $0.writeVarint(UInt64($1.rawValue)) }
+    writeOptional(key.referencedIndex, index)
     write(key.onDelete.rawValue)
     write(key.onUpdate.rawValue)
     write(key.isMatchFull)
@@ -68,10 +74,16 @@ extension ByteReader {
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
-    let key = ForeignKey(
-      name: try readString(), columns: try readPositions(), referencedTable: try readTableID(),
-      referencedColumns: try readPositions(),
-      referencedIndex: try readOptional { reader throws(CodingError) in try reader.readTableID() },
+    func id(_ reader: inout Self) throws(CodingError) -> TableID { try reader.readTableID() }
+    return try readForeignKey(table: id, index: id)
+  }
+
+  mutating func readForeignKey<Table, Index>(
+    table: (inout Self) throws(CodingError) -> Table, index: (inout Self) throws(CodingError) -> Index
+  ) throws(CodingError) -> ForeignKeyDefinition<Table, Index> {
+    let key = ForeignKeyDefinition(
+      name: try readString(), columns: try readPositions(), referencedTable: try table(&self),
+      referencedColumns: try readPositions(), referencedIndex: try readOptional(index),
       onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
       isMatchFull: try readBool(), isValidated: try readBool(), deferral: try readCase("deferral"))
     guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count else {

@@ -86,16 +86,19 @@ package enum IndexState: UInt8, Hashable, Sendable, CaseIterable {
   package var isReadable: Bool { self == .ready }
 }
 
-/// A foreign key of a table. What it refers to is a primary key or a unique index of another table, or of the same.
-package struct ForeignKey: Sendable {
+/// A foreign key as a table's descriptor has it.
+package typealias ForeignKey = ForeignKeyDefinition<TableID, TableID>
+
+/// A foreign key refers to a primary key or a unique index of another table, or of the same. `Table` and `Index` name those.
+package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable {
   package var name: String
   /// Positions in this table.
   package var columns: [Int]
-  package var referencedTable: TableID
+  package var referencedTable: Table
   /// Positions in the referenced table, in the order of `columns`.
   package var referencedColumns: [Int]
-  /// The relation of the unique index that holds the key; nil for the primary key.
-  package var referencedIndex: TableID?
+  /// The unique index that holds the key; nil for the primary key.
+  package var referencedIndex: Index?
   package var onDelete: ReferentialAction
   package var onUpdate: ReferentialAction
   /// `MATCH FULL`: all columns are NULL, or none is.
@@ -105,7 +108,7 @@ package struct ForeignKey: Sendable {
   package var deferral: ConstraintDeferral
 
   package init(
-    name: String, columns: [Int], referencedTable: TableID, referencedColumns: [Int], referencedIndex: TableID?,
+    name: String, columns: [Int], referencedTable: Table, referencedColumns: [Int], referencedIndex: Index?,
     onDelete: ReferentialAction = .noAction, onUpdate: ReferentialAction = .noAction, isMatchFull: Bool = false,
     isValidated: Bool = true, deferral: ConstraintDeferral = .never
   ) {

@@ -73,7 +73,7 @@ package enum ObjectPart: Hashable, Sendable {
   case constraint(String)
   /// The rows are the index of a primary key; PostgreSQL has a relation for it.
   case primaryKeyIndex
-  /// The type of a relation's rows, and the type of arrays of them.
+  /// The type of a relation's rows, and the type of arrays of them or of a domain.
   case rowType
   case rowArrayType
   /// The rule by which PostgreSQL's views are rewritten.
@@ -145,7 +145,7 @@ extension TableDescriptor {
     case .view, .materializedView: return [.rowType, .rowArrayType, .viewRule]
     case .partition: return [.rowType, .rowArrayType]
     case .sequence, .schema, .enumeration, .function: return []
-    case .domain(let domain): return domain.checks.map { .constraint($0.name) }
+    case .domain(let domain): return domain.checks.map { .constraint($0.name) } + [.rowArrayType]
     case .table where isIndex: return []
     case .table:
       var parts: [ObjectPart] = [.rowType, .rowArrayType]

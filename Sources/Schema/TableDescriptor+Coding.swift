@@ -91,6 +91,7 @@ extension ByteWriter {
     write(check.name)
     write(check.expression)
     write(check.sql)
+    write(check.isValidated)
   }
 
   package mutating func write(_ sequence: SequenceDescriptor) {
@@ -189,7 +190,8 @@ extension ByteReader {
   }
 
   package mutating func readCheckConstraint() throws(CodingError) -> CheckConstraint {
-    CheckConstraint(name: try readString(), expression: try readExpression(), sql: try readString())
+    CheckConstraint(
+      name: try readString(), expression: try readExpression(), sql: try readString(), isValidated: try readBool())
   }
 
   package mutating func readSequenceDescriptor() throws(CodingError) -> SequenceDescriptor {

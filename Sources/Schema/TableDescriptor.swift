@@ -258,7 +258,10 @@ package struct CheckConstraint: Sendable {
   package var expression: Expression
   /// As `pg_get_constraintdef` shows it.
   package var sql: String
-  package init(name: String, expression: Expression, sql: String) {
+  /// False behind `NOT VALID`: older rows may break it.
+  package var isValidated: Bool
+  package init(name: String, expression: Expression, sql: String, isValidated: Bool = true) {
+    self.isValidated = isValidated
     self.name = name
     self.expression = expression
     self.sql = sql

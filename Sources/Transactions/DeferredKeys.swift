@@ -74,9 +74,10 @@ package struct DeferredKeys: Sendable {
   }
 
   private func isDeferred(_ name: String, _ deferral: ConstraintDeferral, of table: TableID) -> Bool {
-    guard deferral.isDeferrable else { return false }
     let name = DeferrableConstraint(table: table, name: name)
-    return modes.last?.named[name] ?? modes.last?.ofAll ?? (deferral == .initially)
+    // A statement with several changes also names keys that are not deferrable, until its end.
+    if let named = modes.last?.named[name] { return named }
+    return deferral.isDeferrable && modes.last?.ofAll ?? (deferral == .initially)
   }
 
   /// - Throws: 53200 for too many entries.

@@ -248,6 +248,15 @@ package final class Gateway: DataPlane, Sendable {
     return .after(sequences.lastUsed(of: sequence, version: version, upTo: last.first) ?? last.first)
   }
 
+  package func returnValues(of sequence: TableID) async throws(SQLError) {
+    // Finds the leader, since only the first attempt carries the values: another node may have taken them before a second.
+    _ = try await position(of: sequence)
+    _ = try await askCatalog(deadline: nil) { node, timeout in
+      let request = SequenceRequest(sequence: sequence, count: 0, unused: self.sequences.giveUp(sequence))
+      return await self.services.takeSequence(node, request, timeout)
+    }
+  }
+
   /// Asks the catalog's leader for something that may as well be done twice.
   func askCatalog<Value: Sendable>(
     deadline: Deadline?, _ attempt: (NodeID, UInt64) async -> Router.Attempt<Value>

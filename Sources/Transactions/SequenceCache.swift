@@ -43,6 +43,16 @@ final class SequenceCache: Sendable {
     }
   }
 
+  /// Forgets all values of a sequence.
+  /// - Returns: the newest range of them.
+  func giveUp(_ sequence: TableID) -> SequenceRequest.Unused? {
+    guard let stock = stocks.withLock({ $0.removeValue(forKey: sequence) }), let range = stock.ranges.last else {
+      return nil
+    }
+    return SequenceRequest.Unused(
+      version: stock.version, first: range.next, last: range.next &+ range.increment &* (range.left - 1))
+  }
+
   /// The value that this node used last of the range that ends at `end`; nil where it holds no such range.
   func lastUsed(of sequence: TableID, version: UInt32, upTo end: Int64) -> Int64? {
     stocks.withLock { stocks in

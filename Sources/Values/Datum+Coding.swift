@@ -78,7 +78,7 @@ extension ByteWriter {
   package mutating func write(_ type: SQLType) {
     write(type.kind)
     switch type.modifier {
-    case .none: write(UInt8(0))
+    case .none, .shape: write(UInt8(0))
     case .length(let length):
       write(UInt8(1))
       writeSigned(Int64(length))

@@ -173,4 +173,6 @@ public enum TypeModifier: Hashable, Sendable {
   case precisionScale(Int32, Int32)
   /// Digits of fractional seconds, 0…6.
   case fraction(Int32)
+  /// Of a row value: the number under which the statement's binder knows its fields. It is neither stored nor sent.
+  case shape(Int32)
 }

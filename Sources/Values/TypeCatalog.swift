@@ -132,7 +132,7 @@ package enum TypeCatalog {
     if let element = type.kind.element, !type.kind.isVector { return format(SQLType(element, type.modifier)) + "[]" }
     let name = name(type.kind)
     switch type.modifier {
-    case .none: return type.kind == .char ? "bpchar" : name
+    case .none, .shape: return type.kind == .char ? "bpchar" : name
     case .length(let length): return "\(name)(\(length))"
     case .precisionScale(let precision, let scale): return "\(name)(\(precision),\(scale))"
     case .fraction(let digits):
@@ -217,7 +217,7 @@ extension TypeCatalog {
   /// The modifier as PostgreSQL's integer; −1 for none.
   package static func typmod(_ type: SQLType) -> Int32 {
     switch type.modifier {
-    case .none: -1
+    case .none, .shape: -1
     case .length(let length): length &+ 4
     case .precisionScale(let precision, let scale): ((precision << 16) | (scale & 0x7ff)) &+ 4
     case .fraction(let digits):

@@ -100,6 +100,9 @@ extension Expression {
   /// That of this node alone.
   var ownVolatility: Volatility {
     switch self {
+    // `text || anynonarray` and its mirror image are casts to text.
+    case .call(let id, let operands, _) where id.rawValue == 2003 || id.rawValue == 2004:
+      operands.map { Cast.volatility(from: $0.type.kind, to: .text) }.max() ?? .stable
     // A function that this node does not know may be anything.
     case .call(let id, _, _), .quantified(let id, _, _, _): FunctionCatalog.function(id)?.volatility ?? .volatile
     case .cast(let operand, let type, _): Cast.volatility(from: operand.type.kind, to: type.kind)

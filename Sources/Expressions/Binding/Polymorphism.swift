@@ -2,7 +2,7 @@ import Values
 
 extension TypeKind {
   /// Whether it stands for types that a call decides (PostgreSQL manual, 38.2.5).
-  var isPolymorphic: Bool { isSimplePolymorphic || isCompatiblePolymorphic }
+  package var isPolymorphic: Bool { isSimplePolymorphic || isCompatiblePolymorphic }
 
   /// One of those that must be alike.
   fileprivate var isSimplePolymorphic: Bool {
@@ -18,7 +18,7 @@ extension TypeKind {
 }
 
 /// The types that a call gives to polymorphic parameters.
-struct Polymorphism {
+package struct Polymorphism {
   /// What `anyelement` is; nil where only literals of no type stand for it.
   private var element: TypeKind?
   private var array: TypeKind?
@@ -27,7 +27,7 @@ struct Polymorphism {
   private var compatible: TypeKind?
 
   /// - Throws: 42804 where the arguments do not go together.
-  init(_ declared: [TypeKind], _ arguments: [TypeKind]) throws(SQLError) {
+  package init(_ declared: [TypeKind], _ arguments: [TypeKind]) throws(SQLError) {
     var compatibles: [SQLType] = []
     for (type, argument) in zip(declared, arguments) where type.isPolymorphic && argument != .unknown {
       switch type {
@@ -84,7 +84,7 @@ struct Polymorphism {
 
   /// What a declared type is in this call.
   /// - Throws: 42804 where no argument tells.
-  func actual(_ declared: TypeKind, for argument: TypeKind) throws(SQLError) -> TypeKind {
+  package func actual(_ declared: TypeKind, for argument: TypeKind) throws(SQLError) -> TypeKind {
     let undetermined = SQLError(
       .datatypeMismatch, "could not determine polymorphic type because input has type unknown")
     switch declared {

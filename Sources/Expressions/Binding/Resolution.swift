@@ -64,7 +64,7 @@ extension FunctionCatalog {
       guard let candidate = Candidate(exact) else { throw .lost }
       return try candidate.call(operands, "operator \(described())")
     }
-    switch select(named.compactMap { Candidate($0) }, for: operands.map(\.kind)) {
+    switch selectOverload(named.compactMap { Candidate($0) }, for: operands.map(\.kind)) {
     case .one(let winner): return try winner.call(operands, "operator \(described())")
     case .none:
       throw SQLError(
@@ -134,7 +134,7 @@ extension FunctionCatalog {
   ) throws(SQLError) -> Candidate {
     let kinds = arguments.map(\.kind)
     if !kinds.contains(.unknown), let exact = candidates.first(where: { $0.types == kinds }) { return exact }
-    switch select(candidates, for: kinds) {
+    switch selectOverload(candidates, for: kinds) {
     case .one(let winner): return winner
     case .none:
       throw SQLError(
@@ -158,7 +158,7 @@ extension SQLError {
 }
 
 /// A function that may be meant, with one parameter type for each argument.
-private struct Candidate {
+private struct Candidate: Overload {
   var function: BuiltinFunction
   var types: [TypeKind]
   /// The arguments from here on are elements of the last parameter.
@@ -189,19 +189,6 @@ private struct Candidate {
     guard types.count >= count, types.count - count <= function.defaults.count else { return nil }
     missingCount = types.count - count
     types.removeLast(missingCount)
-  }
-
-  func accepts(_ arguments: [TypeKind]) -> Bool {
-    var isGeneric = false
-    for (type, argument) in zip(types, arguments) {
-      if type == .any { continue }
-      if type.isPolymorphic {
-        isGeneric = true
-        continue
-      }
-      guard argument == .unknown || FunctionCatalog.canCoerce(argument, to: type, .implicit) else { return false }
-    }
-    return !isGeneric || (try? Polymorphism(types, arguments)) != nil
   }
 
   /// What the arguments are to become, and what the call yields.
@@ -245,69 +232,4 @@ private struct Candidate {
     }
     return try TextFormat.parse(String(sql[sql.index(after: sql.startIndex)..<end]), as: SQLType(type), now: 0)
   }
-}
-
-private enum Selection {
-  case none
-  case one(Candidate)
-  case several
-
-  init(_ candidates: [Candidate]) {
-    self = candidates.isEmpty ? .none : candidates.count == 1 ? .one(candidates[0]) : .several
-  }
-}
-
-/// The rules 10.2 (3) and 10.3 (4), in their order.
-private func select(_ all: [Candidate], for arguments: [TypeKind]) -> Selection {
-  var candidates = all.filter { $0.accepts(arguments) }
-  if candidates.count <= 1 { return Selection(candidates) }
-
-  // Those with most exact matches, then those with most exact or preferred types.
-  candidates = best(candidates) { candidate in
-    zip(candidate.types, arguments).count { $0 == $1 && $1 != .unknown }
-  }
-  if candidates.count == 1 { return .one(candidates[0]) }
-  candidates = best(candidates) { candidate in
-    zip(candidate.types, arguments).count { type, argument in
-      argument != .unknown && (type == argument || (type.isPreferred && type.category == argument.category))
-    }
-  }
-  if candidates.count == 1 { return .one(candidates[0]) }
-
-  let unknowns = arguments.indices.filter { arguments[$0] == .unknown }
-  if unknowns.isEmpty { return .several }
-
-  // For each unknown argument: strings if any candidate takes one, or the category that all agree on.
-  var wanted: [(index: Int, category: Character, isPreferred: Bool)] = []
-  for index in unknowns {
-    let categories = Set(candidates.map { $0.types[index].category })
-    guard let category = categories.contains("S") ? "S" : categories.count == 1 ? categories.first : nil else { break }
-    let ofCategory = candidates.filter { $0.types[index].category == category }
-    wanted.append((index, category, ofCategory.contains { $0.types[index].isPreferred }))
-  }
-  if wanted.count == unknowns.count {
-    let kept = candidates.filter { candidate in
-      wanted.allSatisfy { index, category, isPreferred in
-        let type = candidate.types[index]
-        return type.category == category && (!isPreferred || type.isPreferred)
-      }
-    }
-    if !kept.isEmpty { candidates = kept }
-    if candidates.count == 1 { return .one(candidates[0]) }
-  }
-
-  // If all the known arguments have one type, the unknown ones may have it too.
-  let known = Set(arguments.filter { $0 != .unknown })
-  if known.count == 1, let type = known.first {
-    let assumed = Array(repeating: type, count: arguments.count)
-    let fitting = candidates.filter { $0.accepts(assumed) }
-    if fitting.count == 1 { return .one(fitting[0]) }
-  }
-  return .several
-}
-
-private func best(_ candidates: [Candidate], _ score: (Candidate) -> Int) -> [Candidate] {
-  let scores = candidates.map(score)
-  let top = scores.max() ?? 0
-  return zip(candidates, scores).filter { $1 == top }.map(\.0)
 }

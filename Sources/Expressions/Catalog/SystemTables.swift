@@ -120,6 +120,13 @@ extension BuiltinFunction {
       FunctionSignature(
         id: .rowVersion, name: "row_version", kind: .function, argumentTypes: [], variadicType: .any,
         returnType: .xid, isStrict: false, volatility: .immutable),
+      FunctionSignature(
+        id: .field, name: "row_field", kind: .function, argumentTypes: [.record, .int4, .oid], variadicType: nil,
+        returnType: .anyElement, isStrict: true, volatility: .immutable),
+      FunctionSignature(
+        id: .domainRule, name: "domain_rule", kind: .function,
+        argumentTypes: [.anyElement, .oid, .text, .bytea, .boolean],
+        variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
     ] + ofExtensions
 }
 
@@ -148,4 +155,9 @@ extension FunctionID {
   package static let rowVersion = FunctionID(9012)
   /// Never returns: its arguments are the name of a partition, and the values of a row that is none of its.
   package static let partitionViolation = FunctionID(9013)
+  /// `(r).a`: the row, the field's place from 0, and the type that the binder expects there.
+  package static let field = FunctionID(9014)
+  /// A value that has passed one rule of a domain. Behind the value stand the arguments of `domainViolation`, the coded condition
+  /// under which the rule is broken, and whether that applies to each element.
+  package static let domainRule = FunctionID(9015)
 }

@@ -38,14 +38,9 @@ extension FunctionCatalog.Tables {
         }
         return .record(record)
       })
-    define(
-      .domainViolation,
-      .general { (arguments, _) throws(SQLError) in
-        let name = try arguments.argument(1)
-        throw .domainViolation(
-          of: UInt32(truncatingIfNeeded: try arguments.argument(0).integer()),
-          constraint: name.isNull ? nil : try name.string())
-      })
+    define(.field, .general { (arguments, _) throws(SQLError) in try field(arguments) })
+    define(.domainViolation, .general { (arguments, _) throws(SQLError) in throw try violation(arguments, from: 0) })
+    define(.domainRule, .general { (arguments, context) throws(SQLError) in try keepingRule(arguments, context) })
     define(
       .partitionViolation,
       .general { (arguments, _) throws(SQLError) in
@@ -93,6 +88,36 @@ extension SQLError {
     error.constraint = constraint
     return error
   }
+}
+
+/// See `FunctionID.field`.
+private func field(_ arguments: [Datum]) throws(SQLError) -> Datum {
+  let place = Int(try arguments.argument(1).integer())
+  guard case .record(let record) = try arguments.argument(0), record.fields.indices.contains(place),
+    case .oid(record.fields[place].type.kind.oid) = try arguments.argument(2)
+  else { throw SQLError(.datatypeMismatch, "a row value has other fields than the query expects") }
+  return record.values[place]
+}
+
+private func violation(_ arguments: [Datum], from start: Int) throws(SQLError) -> SQLError {
+  let name = try arguments.argument(start + 1)
+  return .domainViolation(
+    of: UInt32(truncatingIfNeeded: try arguments.argument(start).integer()),
+    constraint: name.isNull ? nil : try name.string())
+}
+
+/// See `FunctionID.domainRule`.
+private func keepingRule(_ arguments: [Datum], _ context: EvaluationContext) throws(SQLError) -> Datum {
+  let value = try arguments.argument(0)
+  var values = [value]
+  if case .bool(true) = try arguments.argument(4) { values = value.isNull ? [] : try value.array().elements }
+  guard case .bytes(let coded) = try arguments.argument(3), case var reader = ByteReader(coded),
+    let isBroken = try? reader.readExpression()
+  else { throw SQLError(.internalError, "the rule of a domain cannot be read") }
+  for value in values {
+    if case .bool(true) = try isBroken.evaluate(row: [value], context) { throw try violation(arguments, from: 1) }
+  }
+  return value
 }
 
 /// As PostgreSQL's `pg_size_pretty`: from 10 kB on in the next unit, rounded half away from zero.

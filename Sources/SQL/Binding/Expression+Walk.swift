@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Values
 
@@ -45,5 +46,24 @@ extension Expression {
   /// Nil for none, the one for one, AND for several.
   static func conjunction(_ conditions: [Expression]) -> Expression? {
     conditions.isEmpty ? nil : conditions.count == 1 ? conditions[0] : .and(conditions)
+  }
+}
+
+extension [Expression] {
+  /// The same bytes for expressions that compute the same. Unlike `isSame`, it tells 1.0 from 1.00.
+  var fingerprint: [UInt8] {
+    var writer = ByteWriter()
+    writer.write(self)
+    return writer.bytes
+  }
+}
+
+extension AggregateCall {
+  /// The same bytes for calls that compute the same; nil where each has to be computed by itself.
+  var fingerprint: [UInt8]? {
+    let parts = arguments + order.map(\.key) + (filter.map { [$0] } ?? [])
+    if parts.contains(where: \.isVolatile) { return nil }
+    let flags = [isDistinct] + order.flatMap { [$0.descending, $0.nullsFirst] }
+    return (parts + [.constant(.oid(function.rawValue), .oid)]).fingerprint + flags.map { $0 ? 1 : 0 }
   }
 }

@@ -25,12 +25,13 @@ extension ExpressionBinder {
       let (unified, type) = try unified(bound, elements.map(\.location), "ARRAY", at: location)
       return .call(.array, unified, SQLType(try arrayType(of: type, at: location), type.modifier))
     }
-    let type = SQLType(try arrayType(of: wanted, at: location))
+    let shape = wanted.hasShape ? wanted.modifier : .none
+    let type = SQLType(try arrayType(of: wanted, at: location), shape)
     if elements.isEmpty { return .constant(.array(ArrayValue([], of: wanted.kind)), type) }
     for (index, element) in elements.enumerated() {
       let isArray = bound[index].type.kind.element != nil
       bound[index] = try coerce(
-        bound[index], to: isArray ? type : SQLType(wanted.kind), .explicit, at: element.location)
+        bound[index], to: isArray ? type : SQLType(wanted.kind, shape), .explicit, at: element.location)
     }
     return .call(.array, bound, type)
   }

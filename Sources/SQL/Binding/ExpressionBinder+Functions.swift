@@ -14,6 +14,7 @@ extension ExpressionBinder {
       }
     }
     if call.name == ["grouping"] {
+      if scopes.isOuter(call) { return parameters.outerValue(.call(call), .int4) }
       guard let grouping else {
         throw SQLError(
           .groupingError, "arguments to GROUPING must be grouping expressions of the associated query level",
@@ -138,7 +139,7 @@ extension ExpressionBinder {
     for item in call.orderBy {
       let isDescending = item.isDescending || item.usingOperator == ">"
       let key = try bind(item.expression)
-      if call.isDistinct, !coerced.contains(where: { $0.isSame(as: key) }) {
+      if call.isDistinct, !(coerced + arguments).contains(where: { $0.isSame(as: key) }) {
         throw SQLError(
           .invalidColumnReference,
           "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
@@ -149,7 +150,7 @@ extension ExpressionBinder {
     }
     return AggregateCall(
       function: resolved.aggregate, arguments: resolved.operands(coerced), isDistinct: call.isDistinct, filter: filter,
-      type: resolved.resultType, order: order)
+      type: resolved.resultType.shaped(like: coerced), order: order)
   }
 
   // MARK: - Values of the session
@@ -196,6 +197,10 @@ extension ExpressionBinder {
     }
     if let fact = SessionFact(rawValue: name), count == 0 { return try slot(.fact(fact), fact.type, call) }
     switch (name, count) {
+    case ("pg_typeof", 1):
+      guard let declared = declaredType(of: call.arguments[0]) else { return nil }
+      _ = try bindUnsettled(call.arguments[0])
+      return .constant(.oid(context.catalog.oid(of: declared)), SQLType(.regtype))
     case ("version", 0): return .constant(.text(ServerVersion.text), .text)
     case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
     case ("current_schema", 0): return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
@@ -233,8 +238,8 @@ extension ExpressionBinder {
       let source = SlotSource.currentSetting(
         name: try argument(call, 0, .text), missingIsNull: try argument(call, 1, .boolean))
       return try slot(source, .text, call)
-    case ("nextval", 1): return try slot(.nextValue(try argument(call, 0, .text)), .int8, call)
-    case ("currval", 1): return try slot(.currentValue(try argument(call, 0, .text)), .int8, call)
+    case ("nextval", 1): return try slot(.nextValue(try sequenceName(call)), .int8, call)
+    case ("currval", 1): return try slot(.currentValue(try sequenceName(call)), .int8, call)
     case (CurrentRow.keyName, 3):
       guard case .constant(.string(let cursor), _) = call.arguments[0],
         case .constant(.integer(let id), _) = call.arguments[1],
@@ -253,7 +258,7 @@ extension ExpressionBinder {
     case ("setval", 2), ("setval", 3):
       let isCalled = count == 3 ? try argument(call, 2, .boolean) : .constant(.bool(true), .boolean)
       let source = SlotSource.setValue(
-        name: try argument(call, 0, .text), value: try argument(call, 1, .int8), isCalled: isCalled)
+        name: try sequenceName(call), value: try argument(call, 1, .int8), isCalled: isCalled)
       return try slot(source, .int8, call)
     case ("yb_is_local_table", 1), ("apus_is_local_table", 1):
       if case .column(let names, let at) = call.arguments[0], let source = tableSource(ofTableOID: names) {
@@ -279,6 +284,26 @@ extension ExpressionBinder {
     }
   }
 
+  /// The domain or row type that a cast or a column of a table names.
+  private func declaredType(of syntax: ExpressionSyntax) -> DeclaredType? {
+    if case .cast(_, let type, _) = syntax { return (try? context.valueType(type))?.declared }
+    guard let column = scopes.column(of: syntax), column.attributeNumber > 0 else { return nil }
+    return context.catalog.tables[TableID(column.tableOID)]?.columns.dropFirst(Int(column.attributeNumber) - 1).first?
+      .domain?.type
+  }
+
+  /// The first argument of `nextval` and its kin, which is a name or an object id, as a name.
+  private mutating func sequenceName(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    var bound = try bindUnsettled(call.arguments[0])
+    if bound.type.representation != .text {
+      guard FunctionCatalog.canCoerce(bound.type.kind, to: .regclass, .implicit) else {
+        throw try undefinedFunction(call)
+      }
+      bound = try coerce(bound, to: SQLType(.regclass), .implicit, at: call.location)
+    }
+    return try coerce(bound, to: .text, .explicit, at: call.location)
+  }
+
   mutating func argument(
     _ call: FunctionCallSyntax, _ index: Int, _ type: SQLType
   ) throws(SQLError) -> Expression {
@@ -294,10 +319,13 @@ extension ExpressionBinder {
   ) throws(SQLError) -> Expression {
     let name = call.name.last ?? ""
     let arguments = source.arguments
-    guard arguments.contains(where: \.readsColumns) || source.isVolatile && rowsAreMany else {
+    let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
+    // It must not run before a call that is written before it.
+    let followsCall = source.isOrdered && subqueries?.contains(where: \.isOrderedCall) == true
+    guard readsRow || followsCall || source.isVolatile && rowsAreMany else {
       return parameters.addSlot(source, type: type)
     }
-    guard subqueries != nil, !arguments.isEmpty else {
+    guard subqueries != nil else {
       throw .unsupported(
         "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
     }
@@ -308,7 +336,8 @@ extension ExpressionBinder {
   private mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
     var outer: [OuterValue] = []
     var given: [Expression] = []
-    for argument in arguments {
+    // A call that reads nothing of the row would run once.
+    for argument in arguments.isEmpty ? [.constant(.bool(true), .boolean)] : arguments {
       guard case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: argument.type) else { continue }
       outer.append(OuterValue(parameter: number, value: argument))
       given.append(.parameter(number, argument.type))
@@ -319,7 +348,8 @@ extension ExpressionBinder {
     let number = subqueries?.count ?? 0
     subqueries?.append(
       SubqueryPlan(
-        kind: .call(source.with(arguments: given)), query: nothing, outer: outer, type: type,
+        kind: .call(arguments.isEmpty ? source : source.with(arguments: given)), query: nothing, outer: outer,
+        type: type,
         isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
     return .column(SubqueryPlan.valueBase + number, type)
   }

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Schema
 import Values
 
@@ -7,78 +8,40 @@ import Values
 extension ExpressionBinder {
   /// - Returns: nil where no function of a user has this name.
   mutating func ownFunction(_ given: FunctionCallSyntax) throws(SQLError) -> Expression? {
-    guard let (found, arguments) = try resolvedOwnFunction(given), let function = found.function else { return nil }
-    guard !FunctionBody.isRoutine(function) else {
-      throw .unsupported(
-        "a function that changes data or has several statements, as a part of a query",
-        hint: "Call it alone: SELECT \(function.name)(…).", at: given.location)
+    guard let call = try resolvedOwnFunction(given) else { return nil }
+    let value = try value(of: call)
+    guard call.function.returnsSet else { return value }
+    let unnest = try FunctionCatalog.resolveFunction("unnest", value.operands.map(\.type))
+    let element = try setValue(value, unnest, column: nil, given)
+    return call.function.gathersInRows ? fields(of: element)?.first?.value ?? element : element
+  }
+
+  /// The function's value. For a set it is a call of `unnest`, over an array in which a subquery gathers the set.
+  mutating func value(of call: OwnCall) throws(SQLError) -> Expression {
+    var value = if let inlined = try inlined(call) { inlined } else { try subquery(for: call) }
+    if let premise = call.premise {
+      value = .when([WhenClause(condition: premise, result: value)], otherwise: nil, value.type)
     }
-    guard function.columns.count <= 1, !function.returnsSet || function.result.kind.array != nil else {
-      throw .unsupported(
-        "a function of a user that yields rows, outside of FROM", hint: "Write SELECT … FROM \(function.name)(…).",
-        at: given.location)
-    }
-    let body = try FunctionBody(function)
-    var value: Expression
+    guard call.function.returnsSet else { return value }
+    return try self.call(try FunctionCatalog.resolveFunction("unnest", [value.type]), [value], syntax: [])
+  }
+
+  /// The body's expression over the arguments; nil where it is more than that, or would compute a volatile argument twice.
+  private mutating func inlined(_ call: OwnCall) throws(SQLError) -> Expression? {
+    let (function, arguments) = (call.function, call.arguments)
+    let scopes = Scopes([FunctionBody.scope(of: function)])
+    guard !function.returnsSet, function.result.kind != .void,
+      let syntax = try FunctionBody(function, calledAt: call.location).expression, !syntax.isStar, !syntax.hasSubquery,
+      !scopes.findAggregate(in: syntax)
+    else { return nil }
+    var binder = ExpressionBinder(context: call.context, scopes: scopes, parameters: parameters)
+    (binder.subqueries, binder.windowCalls, binder.setCalls, binder.rowsAreMany) = ([], [], [], rowsAreMany)
+    let value: Expression
     do throws(SQLError) {
-      if !function.returnsSet, let inlined = try inline(body, of: function, arguments) {
-        value = inlined
-      } else {
-        value = try subquery(body, of: function, arguments, at: given.location)
-      }
+      value = try binder.result(of: function, from: [try binder.bindUnsettled(syntax)])
     } catch { throw error.inside(function) }
-    if function.isStrict, !arguments.isEmpty {
-      let hasNull = arguments.map { Expression.isNull($0) }
-      value = .when(
-        [WhenClause(condition: hasNull.count == 1 ? hasNull[0] : .or(hasNull), result: .constant(.null, value.type))],
-        otherwise: value, value.type)
-    }
-    guard function.returnsSet else { return value }
-    // The subquery gathers the set in an array.
-    let unnest = try FunctionCatalog.resolveFunction("unnest", [value.type], hasArrayOfRest: false)
-    return try setValue(try call(unnest, [value], syntax: []), unnest, column: nil, given)
-  }
-
-  /// The function that a call means, and its arguments with those that the call leaves out; nil where no function of a user has
-  /// the name.
-  mutating func resolvedOwnFunction(
-    _ given: FunctionCallSyntax
-  ) throws(SQLError) -> (TableDescriptor, [Expression])? {
-    guard !context.ownFunctions(named: given.name).isEmpty else { return nil }
-    var call = given
-    try call.putInOrder(for: context)
-    var arguments = try unsettled(call.arguments)
-    let found: TableDescriptor?
-    do throws(SQLError) {
-      found = try context.ownFunction(named: call.name, arguments.map(\.type.kind))
-    } catch { throw error.at(call.location) }
-    guard let found, let function = found.function else { throw try undefinedFunction(call) }
-    context.names?.note(relation: found.id, at: call.location)
-    for (place, parameter) in function.parameters.enumerated() {
-      if place < arguments.count {
-        let location = place < call.arguments.count ? call.arguments[place].location : nil
-        arguments[place] = try coerce(arguments[place], to: parameter.type, .implicit, at: location)
-      } else {
-        arguments.append(try context.value(sql: parameter.defaultValue ?? "NULL", of: parameter.type))
-      }
-    }
-    return (found, arguments)
-  }
-
-  /// The body's expression over the arguments; nil where it reads rows, or would compute a volatile argument twice.
-  private mutating func inline(
-    _ body: FunctionBody, of function: FunctionDescriptor, _ arguments: [Expression]
-  ) throws(SQLError) -> Expression? {
-    guard let syntax = body.expression else { return nil }
-    var isolated = context
-    isolated.names = nil
-    var binder = ExpressionBinder(
-      context: isolated, scopes: Scopes([FunctionBody.scope(of: function)]), parameters: parameters)
-    (binder.subqueries, binder.rowsAreMany) = ([], rowsAreMany)
-    let bound = try binder.bindUnsettled(syntax)
-    guard binder.subqueries?.isEmpty ?? true else { return nil }
-    let value = try binder.coerce(bound, to: function.result, .assignment, at: nil)
     let counts = value.columnCounts
+    guard counts.keys.allSatisfy({ $0 < SubqueryPlan.valueBase }) else { return nil }
     for (place, argument) in arguments.enumerated() where argument.isVolatile {
       if (counts[place] ?? 0) + (counts[place + arguments.count] ?? 0) > 1 { return nil }
     }
@@ -88,44 +51,88 @@ extension ExpressionBinder {
     }
   }
 
-  private mutating func subquery(
-    _ body: FunctionBody, of function: FunctionDescriptor, _ arguments: [Expression], at location: Int?
-  ) throws(SQLError) -> Expression {
-    guard subqueries != nil else {
-      throw .unsupported("a function that reads tables in \(clause)", at: location)
+  /// Binds the body, as `bindQuery` does.
+  mutating func query(of call: OwnCall) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
+    var body = try FunctionBody(call.function, calledAt: call.location).query
+    if !call.function.returnsSet {
+      // Of several rows the first counts.
+      let one = ExpressionSyntax.constant(.integer(1), at: nil)
+      (body.limit, body.hasTies) = (body.limit.map { .extremum([$0, one], isGreatest: false, at: nil) } ?? one, false)
     }
-    var first = body.query
-    // Of several rows the first counts.
-    if first.limit == nil, !function.returnsSet { first.limit = .constant(.integer(1), at: nil) }
-    let scope = FunctionBody.scope(of: function)
-    try requireBeforeWindows(arguments, at: location)
-    var (query, whole, outer) = try bindQuery(first, over: (scope, arguments))
+    do throws(SQLError) { return try bindQuery(body, in: call) } catch { throw error.inside(call.function) }
+  }
+
+  private mutating func subquery(for call: OwnCall) throws(SQLError) -> Expression {
+    guard let number = subqueries?.count else {
+      throw .unsupported("a function that reads tables in \(clause)", at: call.location)
+    }
+    let function = call.function
+    var (body, _, outer) = try query(of: call)
     // A subquery that reads nothing of the row runs once. A volatile function has to run for each row.
-    if outer.isEmpty, rowsAreMany, query.isVolatile,
-      case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: .boolean)
+    if outer.isEmpty, rowsAreMany, body.isVolatile,
+      case .parameter(let parameter, _) = parameters.addSlot(.outerColumn, type: .boolean)
     {
-      outer = [OuterValue(parameter: number, value: .constant(.bool(true), .boolean))]
+      outer = [OuterValue(parameter: parameter, value: .constant(.bool(true), .boolean))]
     }
-    guard query.visibleCount == 1 else {
-      throw .returnMismatch(function, "Final statement must return exactly one column.")
-    }
-    func gathered(_ type: SQLType) -> SQLType { function.returnsSet ? SQLType(type.kind.array ?? type.kind) : type }
-    let type = gathered(query.columns[0].type)
-    let number = subqueries?.count ?? 0
+    var converted = SelectPlan(allOf: .subquery(body), body.columns)
+    var value = try result(of: function, from: converted.shape.projection)
+    if function.gathersInRows { value = try record([value], names: [function.name]) }
+    converted.setOutput([(function.name, value)])
+    if !value.isSame(as: .column(0, value.type)) { body = converted }
+    let type = function.returnsSet ? SQLType(value.type.kind.array ?? .textArray, value.type.modifier) : value.type
+    let id = Expression.constant(.oid(call.context.enteredFunctions.last?.rawValue ?? 0), .oid)
+    let written = [id] + call.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
     subqueries?.append(
       SubqueryPlan(
-        kind: function.returnsSet ? .array : .scalar, query: query, whole: whole, outer: outer, type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
-    return try coerce(
-      .column(SubqueryPlan.valueBase + number, type), to: gathered(function.result), .assignment, at: nil)
+        kind: function.returnsSet ? .array : .scalar, query: body, outer: outer, type: type,
+        isOverGroups: grouping != nil && !isInsideAggregate, writing: written.fingerprint, runsFirst: hasNoRow,
+        guards: call.premise.map { $0.isVolatile ? [] : [$0] } ?? []))
+    return .column(SubqueryPlan.valueBase + number, type)
   }
+
+  /// The function's result, made of the columns that its last statement yields.
+  /// - Throws: 42P13 where these do not fit the declared type.
+  mutating func result(of function: FunctionDescriptor, from columns: [Expression]) throws(SQLError) -> Expression {
+    func converted(_ value: Expression, to type: SQLType, _ declared: DeclaredType?) throws(SQLError) -> Expression {
+      guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: type.kind, .assignment) else {
+        throw .returnMismatch(function, "Actual return type is \(TypeCatalog.format(SQLType(value.type.kind))).")
+      }
+      let value = try coerce(value, to: type, .assignment, at: nil)
+      return checked(value, as: declared)
+    }
+    if function.result.kind == .void {
+      return columns.count == 1 && columns[0].type.kind == .void ? columns[0] : .constant(.null, function.result)
+    }
+    guard let fields = context.shapes.fields(of: function.result), columns.map(\.type.kind) != [.record] else {
+      guard columns.count == 1 else {
+        throw .returnMismatch(function, "Final statement must return exactly one column.")
+      }
+      return try converted(columns[0], to: function.result, function.declaredResult)
+    }
+    guard columns.count == fields.count else {
+      throw .returnMismatch(
+        function, "Final statement returns too \(columns.count > fields.count ? "many" : "few") columns.")
+    }
+    var values: [Expression] = []
+    for (place, field) in fields.enumerated() {
+      values.append(
+        try converted(
+          columns[place], to: field.type, function.columns.count > 1 ? function.columns[place].declared : nil))
+    }
+    return .call(.record, try record(values, names: fields.map(\.name)).operands, function.result)
+  }
+}
+
+extension FunctionDescriptor {
+  /// Whether it returns a set of values that an array can hold only inside of rows.
+  fileprivate var gathersInRows: Bool { returnsSet && (result.kind.element != nil || result.kind.array == nil) }
 }
 
 extension SQLError {
   static func returnMismatch(_ function: FunctionDescriptor, _ detail: String) -> SQLError {
     SQLError(
       "42P13",
-      "return type mismatch in function declared to return \(function.columns.isEmpty ? TypeCatalog.format(SQLType(function.result.kind)) : "record")",
+      "return type mismatch in function declared to return \(function.declaredResult?.mark ?? TypeCatalog.format(SQLType(function.result.kind)))",
       detail: detail)
   }
 }
@@ -135,101 +142,6 @@ extension Expression {
   fileprivate var columnCounts: [Int: Int] {
     if case .column(let column, _) = self { return [column: 1] }
     return operands.reduce(into: [:]) { $0.merge($1.columnCounts, uniquingKeysWith: +) }
-  }
-}
-
-extension BindingContext {
-  /// An expression without columns, as definitions keep them.
-  func value(sql: String, of type: SQLType) throws(SQLError) -> Expression {
-    var binder = ExpressionBinder(context: self, parameters: ParameterTypes(count: 0, given: []))
-    let bound = try binder.bindUnsettled(try syntax(of: sql))
-    return try binder.coerce(bound, to: type, .assignment, at: nil)
-  }
-}
-
-// MARK: - In FROM
-
-extension FunctionCallSyntax {
-  /// Brings arguments that were given by name to the places that a user's function has for them.
-  fileprivate mutating func putInOrder(for context: BindingContext) throws(SQLError) {
-    guard !argumentNames.isEmpty else { return }
-    for function in context.ownFunctions(named: name).compactMap(\.function) {
-      var places = [ExpressionSyntax?](repeating: nil, count: function.parameters.count)
-      for (index, argument) in arguments.enumerated() {
-        let name = index < argumentNames.count ? argumentNames[index] : ""
-        let place = name.isEmpty ? index : function.parameters.firstIndex { $0.name == name }
-        if let place, places.indices.contains(place), places[place] == nil { places[place] = argument }
-      }
-      guard places.count(where: { $0 != nil }) == arguments.count, let last = places.lastIndex(where: { $0 != nil })
-      else { continue }
-      // Those that are left out between others are written out.
-      var ordered: [ExpressionSyntax] = []
-      for place in 0...last {
-        if let argument = places[place] {
-          ordered.append(argument)
-        } else if let sql = function.parameters[place].defaultValue {
-          ordered.append(try context.syntax(of: sql))
-        }
-      }
-      guard ordered.count == last + 1 else { continue }
-      (arguments, argumentNames) = (ordered, [])
-      return
-    }
-  }
-
-  /// `FROM f(1) AS t`, where a user wrote `f`: its query, beside one that yields the arguments. Nil for any other function.
-  func ownRows(alias: String?, columnAliases: [String], _ context: BindingContext) throws(SQLError) -> FromSyntax? {
-    guard argumentNames.isEmpty else {
-      var ordered = self
-      try ordered.putInOrder(for: context)
-      guard ordered.argumentNames.isEmpty else { return nil }
-      return try ordered.ownRows(alias: alias, columnAliases: columnAliases, context)
-    }
-    let fitting = context.ownFunctions(named: name).compactMap(\.function).filter { function in
-      arguments.count <= function.parameters.count
-        && function.parameters.dropFirst(arguments.count).allSatisfy { $0.defaultValue != nil }
-    }
-    guard let function = fitting.first else { return nil }
-    guard fitting.count == 1 else {
-      throw .unsupported("a function in FROM of which there are several with so many arguments", at: location)
-    }
-    guard !FunctionBody.isRoutine(function) else {
-      throw .unsupported(
-        "a function that changes data or has several statements, as a part of a query",
-        hint: "Call it alone: SELECT * FROM \(function.name)(…).", at: location)
-    }
-    guard context.names == nil else { throw .unsupported("a function of a user in FROM of a view", at: location) }
-    let name = alias ?? function.name
-    guard function.returnsSet || function.columns.count > 1 else {
-      // There is one row in any case.
-      let value = SelectSyntax(items: [TargetSyntax(name: name, value: .call(self))])
-      return .subquery(value, alias: name, columnAliases: columnAliases, isLateral: true)
-    }
-    let columns = function.columns.isEmpty ? [name] : function.columns.map(\.name)
-    var body = try FunctionBody(function).query
-    if !function.returnsSet, body.limit == nil { body.limit = .constant(.integer(1), at: nil) }
-    var query = SelectSyntax(items: [TargetSyntax(value: .star(["body"], at: nil))])
-    if !function.parameters.isEmpty {
-      var values: [TargetSyntax] = []
-      for (place, parameter) in function.parameters.enumerated() {
-        let argument =
-          place < arguments.count
-          ? arguments[place] : try context.syntax(of: parameter.defaultValue ?? "NULL")
-        values.append(
-          TargetSyntax(name: "$\(place + 1)", value: .cast(argument, TypeNameSyntax(parameter.type), at: location)))
-      }
-      let names = function.parameters.enumerated().flatMap { place, parameter in
-        let number = ExpressionSyntax.column(["$\(place + 1)"], at: nil)
-        return [TargetSyntax(name: "$\(place + 1)", value: number)]
-          + (parameter.name.isEmpty ? [] : [TargetSyntax(name: parameter.name, value: number)])
-      }
-      let given = FromSyntax.subquery(
-        SelectSyntax(items: values), alias: "given", columnAliases: [], isLateral: true)
-      query.from.append(
-        .subquery(SelectSyntax(items: names, from: [given]), alias: function.name, columnAliases: [], isLateral: true))
-    }
-    query.from.append(.subquery(body, alias: "body", columnAliases: columns, isLateral: true))
-    return .subquery(query, alias: name, columnAliases: columnAliases, isLateral: true)
   }
 }
 

@@ -34,20 +34,57 @@ extension ExpressionBinder {
     guard row.scope.isOptional, !values.isEmpty else { return record }
     // Behind an outer join there may be no row, which is another thing than a row of NULLs. Such a row counts as none here.
     return .when(
-      [WhenClause(condition: .and(values.map { .isNull($0) }), result: .constant(.null, .record))], otherwise: record,
-      .record)
+      [WhenClause(condition: .and(values.map { .isNull($0) }), result: .constant(.null, record.type))],
+      otherwise: record, record.type)
   }
 
-  /// What one field of a row is; nil where the row is made elsewhere.
-  func field(_ name: String, of record: Expression) -> Expression? {
-    switch record {
-    case .call(.record, let arguments, _):
-      guard case .constant(.array(let names), _)? = arguments.first else { return nil }
-      let place = names.elements.firstIndex { if case .text(name) = $0 { true } else { false } }
-      return place.map { arguments[$0 + 1] }
-    case .when(_, let record?, _): return field(name, of: record)
-    default: return nil
+  /// The fields of a row value; nil where they are not known.
+  func fields(of row: Expression) -> [(name: String, value: Expression)]? {
+    context.shapes.fields(of: row.type)?.enumerated().map { place, field in
+      if case .call(.record, let arguments, _) = row { return (field.name, arguments[place + 1]) }
+      let arguments: [Expression] = [
+        row, .constant(.int4(Int32(place)), .int4), .constant(.oid(field.type.kind.oid), .oid),
+      ]
+      return (field.name, .call(.field, arguments, field.type))
     }
+  }
+
+  /// `(value).name`.
+  mutating func field(_ name: String, of operand: ExpressionSyntax, at location: Int?) throws(SQLError) -> Expression {
+    if name == "*" { throw .unsupported("all fields of a row value in this place", at: location) }
+    // A relation's name stands for its row.
+    if case .column(let names, let at) = operand, namedRow(operand) != nil {
+      return try bindUnsettled(.column(names + [name], at: at))
+    }
+    let bound = try bindUnsettled(operand)
+    if let field = fields(of: bound)?.first(where: { $0.name == name }) { return field.value }
+    if bound.type.kind == .record {
+      throw SQLError(.undefinedColumn, "could not identify column \"\(name)\" in record data type", at: location)
+    }
+    throw SQLError(
+      .wrongObjectType,
+      "column notation .\(name) applied to type \(TypeCatalog.format(SQLType(bound.type.kind))), which is not a composite type",
+      at: location)
+  }
+
+  /// Converts a row to a row type, field by field.
+  mutating func row(
+    _ row: Expression, as type: SQLType, _ castContext: CastContext, at location: Int?
+  ) throws(SQLError) -> Expression {
+    if case .constant(.null, _) = row { return .constant(.null, type) }
+    guard let wanted = context.shapes.fields(of: type), let given = fields(of: row), given.count == wanted.count else {
+      throw SQLError(.cannotCoerce, "cannot cast type record to a row type with other columns", at: location)
+    }
+    var values: [Expression] = []
+    for (field, target) in zip(given, wanted) {
+      var value = field.value
+      // ROW has made its literals text.
+      if case .constant(let literal, .text) = value { value = .constant(literal, .unknown) }
+      values.append(try coerce(value, to: target.type, castContext, at: location))
+    }
+    let converted = Expression.call(.record, try record(values, names: wanted.map(\.name)).operands, type)
+    if case .call(.record, _, _) = row { return converted }
+    return .when([WhenClause(condition: .not(.isNull(row)), result: converted)], otherwise: nil, type)
   }
 
   mutating func record(_ values: [Expression], names: [String]) throws(SQLError) -> Expression {
@@ -55,10 +92,12 @@ extension ExpressionBinder {
     for value in values {
       arguments.append(value.type.kind == .unknown ? try coerce(value, to: .text, .implicit, at: nil) : value)
     }
-    return .call(.record, arguments, .record)
+    let fields = zip(names, arguments.dropFirst()).map { RowShapes.Field(name: $0, type: $1.type) }
+    return .call(.record, arguments, context.shapes.type(of: fields))
   }
 
-  private func namedRow(
+  /// The relation that `t` or `t.*` names, in this query or in one around it.
+  func namedRow(
     _ syntax: ExpressionSyntax
   ) -> (scope: Scope, columns: [(name: String, value: ExpressionSyntax)])? {
     let (names, location, isStar): ([String], Int?, Bool)
@@ -76,6 +115,7 @@ extension ExpressionBinder {
     }
     // A column of this name comes first.
     if !isStar, (try? scopes.resolve(names, at: location)) != nil { return nil }
+    context.names?.note(wholeRowAt: location)
     if let place = scopes.list.firstIndex(where: isMeant) {
       let scope = scopes.list[place]
       let visible = scope.columns.indices.filter { !scope.columns[$0].isHidden }

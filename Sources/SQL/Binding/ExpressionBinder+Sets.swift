@@ -16,13 +16,8 @@ extension ExpressionBinder {
       throw SQLError(
         .featureNotSupported, "set-returning functions are not allowed in \(clause)", at: call.location)
     }
-    if expression.columnsUsed.contains(where: { $0 >= SetCall.valueBase }) {
-      throw .unsupported(
-        "a set-returning function in the arguments of another one", hint: "Put the inner one into FROM.",
-        at: call.location)
-    }
     let outputs = resolved.function.flatMap { FunctionCatalog.function($0)?.outputs } ?? []
-    var (place, type) = (0, resolved.resultType)
+    var (place, type) = (0, expression.type)
     if let column {
       guard let found = outputs.firstIndex(where: { $0.name == column }) else {
         throw SQLError(
@@ -39,6 +34,11 @@ extension ExpressionBinder {
       // Outside of its key the value is not there any more.
       return seen(.column(SetCall.valueBase + known, type), named: call.name.last ?? "", at: call.location)
     }
+    if !expression.isVolatile,
+      let known = outer.firstIndex(where: { $0.column == place && [$0.call].fingerprint == [expression].fingerprint })
+    {
+      return .column(SetCall.valueBase + known, type)
+    }
     setCalls = outer + [SetCall(call: expression, column: place, type: type, isInKey: clause == "GROUP BY")]
     return .column(SetCall.valueBase + outer.count, type)
   }
@@ -48,27 +48,21 @@ extension ExpressionBinder {
     guard type == .anyElement else { return type }
     return call.operands.first?.type.kind.element ?? .text
   }
+}
 
-  /// `(value).name`.
-  mutating func field(_ name: String, of operand: ExpressionSyntax, at location: Int?) throws(SQLError) -> Expression {
-    // A relation's name stands for its row.
-    if case .column(let names, let at) = operand, (try? scopes.resolve(names, at: at)) == nil {
-      let part = Array(names.dropLast()) + [RowColumn.name(names.last ?? "", name)]
-      if (try? scopes.resolve(part, at: at)) != nil { return try bindUnsettled(.column(part, at: at)) }
-      return try bindUnsettled(.column(names + [name], at: at))
+extension Expression {
+  var readsSets: Bool { columnsUsed.contains { $0 >= SetCall.valueBase } }
+}
+
+extension BindingContext {
+  /// Whether the expression calls a function that may return a set.
+  func yieldsSet(_ syntax: ExpressionSyntax) -> Bool {
+    if case .call(let call) = syntax {
+      if FunctionCatalog.hasSetFunction(named: call.name.last ?? "") { return true }
+      if !call.isBuiltIn, ownFunctions(named: call.name).contains(where: { $0.function?.returnsSet == true }) {
+        return true
+      }
     }
-    if case .call(let call) = operand, FunctionCatalog.hasSetFunction(named: call.name.last ?? "") {
-      let (resolved, expression) = try resolvedCall(call.name.last ?? "", call)
-      if resolved.returnsSet { return try setValue(expression, resolved, column: name, call) }
-    }
-    let bound = try bindUnsettled(operand)
-    if let value = field(name, of: bound) { return value }
-    if bound.type.kind == .record {
-      throw SQLError(.undefinedColumn, "could not identify column \"\(name)\" in record data type", at: location)
-    }
-    throw SQLError(
-      .wrongObjectType,
-      "column notation .\(name) applied to type \(TypeCatalog.format(SQLType(bound.type.kind))), which is not a composite type",
-      at: location)
+    return syntax.parts.contains(where: yieldsSet)
   }
 }

@@ -16,7 +16,6 @@ extension ExpressionBinder {
         tests = [try bindUnsettled(test)]
       }
     }
-    try requireBeforeWindows(tests, at: syntax.location)
     var (query, whole, outer) = try bindQuery(syntax.query)
     query.isSingleRow = isSingleRow
     let kind: SubqueryPlan.Kind
@@ -58,15 +57,6 @@ extension ExpressionBinder {
     return .column(SubqueryPlan.valueBase + number, type)
   }
 
-  /// Subqueries are computed before window functions and set-returning functions.
-  /// - Throws: 0A000 where one of its inputs needs those.
-  func requireBeforeWindows(_ inputs: [Expression], at location: Int?) throws(SQLError) {
-    guard inputs.flatMap(\.columnsUsed).contains(where: { $0 >= WindowCall.valueBase }) else { return }
-    throw .unsupported(
-      "a window function or set-returning function as the input of a subquery",
-      hint: "Compute it in a subquery in FROM.", at: location)
-  }
-
   /// The expression with the first of those subqueries in it that are written alike: to find it among others.
   func withFirstSubqueries(_ expression: Expression) -> Expression {
     guard let subqueries, subqueries.count > 1 else { return expression }
@@ -81,13 +71,13 @@ extension ExpressionBinder {
 
   /// Binds a query for which the columns in reach here are parameters.
   /// - Returns: the query; the same before a way to its rows was chosen, if it is correlated; and what it reads here.
-  /// - Parameter arguments: where it is the body of a function: what it can name instead, as columns, and their values here.
+  /// - Parameter call: where the query is the body of a function. It can name the arguments alone then.
   mutating func bindQuery(
-    _ syntax: SelectSyntax, over arguments: (scope: Scope, values: [Expression])? = nil
+    _ syntax: SelectSyntax, in call: OwnCall? = nil
   ) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
     let around = parameters.exchangeOuterReferences([])
-    var context = context
-    if arguments != nil { context.names = nil }
+    let arguments = call.map { (scope: FunctionBody.scope(of: $0.function), values: $0.arguments) }
+    let context = call?.context ?? context
     var binder = StatementBinder(context: context, parameters: parameters)
     binder.outer = arguments.map { [[$0.scope]] } ?? [scopes.list] + scopes.outer
     binder.isForView = true
@@ -143,9 +133,9 @@ extension ExpressionBinder {
       return
     }
     let guards = skipped.map { Expression.not(.isBool($0, expected: true)) } + (taken.map { [$0] } ?? [])
-    // A guard is computed twice, and before any window function.
+    // A guard is computed twice.
     guard !guards.contains(where: \.isVolatile) else { return }
-    let last = guards.flatMap(\.columnsUsed).max() ?? 0
+    let last = guards.flatMap(\.columnsUsed).filter { $0 < WindowCall.valueBase }.max() ?? 0
     for number in asked where last < SubqueryPlan.valueBase + number {
       subqueries?[number].guards.insert(contentsOf: guards, at: 0)
     }

@@ -1,12 +1,28 @@
+import Expressions
 import Keys
+import Schema
 import Values
 
 extension ExpressionBinder {
-  func type(_ syntax: TypeNameSyntax) throws(SQLError) -> SQLType {
-    let type = try context.type(syntax)
-    if let own = type.kind.ownEnumeration { context.names?.note(relation: TableID(own), at: syntax.location) }
-    return type
+  /// The type of a cast.
+  func type(_ syntax: TypeNameSyntax) throws(SQLError) -> (SQLType, DeclaredType?) {
+    let (type, declared) = try context.valueType(syntax)
+    if let own = declared?.id ?? type.kind.ownEnumeration.map({ TableID($0) }) {
+      context.names?.note(relation: own, at: syntax.location)
+    }
+    return (type, declared)
   }
+
+  /// The standard's `INTERVAL '3' DAY`; nil for any other cast.
+  mutating func intervalLiteral(_ operand: ExpressionSyntax, _ type: TypeNameSyntax) throws(SQLError) -> Expression? {
+    guard type.names.last == "interval", type.modifiers.count == 1, let unit = Self.intervalFields[type.modifiers[0]],
+      !type.isArray, case .constant(.string(let count), let at) = operand, Int(count) != nil
+    else { return nil }
+    return try coerce(.constant(.text("\(count) \(unit)"), .unknown), to: .interval, .explicit, at: at)
+  }
+
+  /// By their bits in the parser's mask.
+  private static let intervalFields = [2: "month", 4: "year", 8: "day", 1024: "hour", 2048: "minute", 4096: "second"]
 
   /// - Parameter madeByUser: finds a type that a user made; of a domain the type below it.
   /// - Throws: 42704 for an unknown type, 0A000 for one that PostgreSQL has and this database has not.
@@ -15,7 +31,7 @@ extension ExpressionBinder {
   ) throws(SQLError) -> SQLType {
     let name = syntax.names.last ?? ""
     let isBuiltIn = syntax.names.count == 1 || syntax.names[0] == "pg_catalog"
-    var modifiers = syntax.modifiers
+    var modifiers = name == "bit" || name == "varbit" ? [] : syntax.modifiers
     if name == "interval", let range = modifiers.first {
       // The first is a mask of fields; 0x7fff is "all".
       if range != 0x7fff { throw .unsupported("an interval restricted to fields", at: syntax.location) }
@@ -48,11 +64,34 @@ extension ExpressionBinder {
 }
 
 extension BindingContext {
-  /// A type by its name, also one that a user made.
+  /// A type that a column can have, also one that a user made.
   func type(_ syntax: TypeNameSyntax) throws(SQLError) -> SQLType {
-    if syntax.isArray, domain(syntax) != nil {
-      throw .unsupported("an array of a domain", hint: "Use an array of its base type.", at: syntax.location)
+    let type = try valueType(syntax).type
+    if type.hasShape { throw .unsupported("the row type of a relation in this place", at: syntax.location) }
+    return type
+  }
+
+  /// A type that a value in a query can have: also the row type of a relation.
+  func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
+    var own: TableDescriptor?
+    let type = try ExpressionBinder.type(syntax) { names in
+      own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
+      return own.map { $0.domain?.type ?? ($0.labels == nil ? rowType(of: $0) : SQLType($0.ownType)) }
     }
-    return try ExpressionBinder.type(syntax) { catalog.ownType(named: $0, searchPath: searchPath) }
+    guard let own, own.labels == nil else { return (type, nil) }
+    if syntax.isArray, own.domain?.type.kind.element != nil {
+      throw .unsupported(
+        "an array of a domain over an array", hint: "Use an array of two dimensions.", at: syntax.location)
+    }
+    return (type, DeclaredType(own.id, isArray: syntax.isArray))
+  }
+
+  func rowType(of relation: TableDescriptor) -> SQLType {
+    shapes.type(of: relation.visibleColumns.map { RowShapes.Field(name: $0.name, type: $0.type) })
+  }
+
+  /// The rules of a column of this type; nil where it names no domain.
+  func domain(_ syntax: TypeNameSyntax) -> ColumnDomain? {
+    (try? valueType(syntax))?.declared.flatMap(catalog.columnDomain)
   }
 }

@@ -29,6 +29,12 @@ extension ExpressionBinder {
     bound.countsRows = window.frame.countsRows
     bound.start = try self.bound(window.frame.start, of: &bound, at: window.location)
     bound.end = try self.bound(window.frame.end, of: &bound, at: window.location)
+    let inputs = bound.expressions + (subqueries?.inputs(of: bound.expressions) ?? [])
+    if inputs.contains(where: \.readsSets) {
+      throw .unsupported(
+        "a set-returning function in the call of a window function", hint: "Put it into FROM.", at: call.location)
+    }
+    if let known = outer.firstIndex(where: bound.isSame) { return .column(WindowCall.valueBase + known, bound.type) }
     windowCalls = outer + [bound]
     return .column(WindowCall.valueBase + outer.count, bound.type)
   }
@@ -63,9 +69,16 @@ extension ExpressionBinder {
     case .preceding(let count): (offset, isPreceding) = (count, true)
     case .following(let count): (offset, isPreceding) = (count, false)
     }
+    let given = try bindUnsettled(offset)
+    let inputs = [given] + (subqueries?.inputs(of: [given]) ?? [])
+    if inputs.flatMap(\.columnsUsed).contains(where: { $0 < SubqueryPlan.valueBase || $0 >= SetCall.valueBase }) {
+      throw SQLError(
+        .invalidColumnReference, "argument of \(call.countsRows ? "ROWS" : "RANGE") must not contain variables",
+        at: offset.location)
+    }
     if call.countsRows {
       return .offset(
-        try coerce(try bindUnsettled(offset), to: .int8, .assignment, at: offset.location), isPreceding: isPreceding)
+        try coerce(given, to: .int8, .assignment, at: offset.location), isPreceding: isPreceding)
     }
     guard call.order.count == 1 else {
       throw SQLError(
@@ -80,7 +93,7 @@ extension ExpressionBinder {
           + TypeCatalog.format(SQLType(order.value.type.kind)), at: location)
     }
     let measure = try coerce(order.value, to: measured, .implicit, at: location)
-    let size = try coerce(try bindUnsettled(offset), to: distance, .implicit, at: offset.location)
+    let size = try coerce(given, to: distance, .implicit, at: offset.location)
     call.measure = measure
     let reached = try FunctionCatalog.bindOperator(
       isPreceding == order.isDescending ? "+" : "-", left: measure, right: size, settings: context.format)
@@ -95,7 +108,7 @@ extension ExpressionBinder {
     case .float4, .float8: (.float8, .float8)
     case .date, .timestamp: (.timestamp, .interval)
     case .timestampTZ: (.timestampTZ, .interval)
-    case .interval: (.interval, .interval)
+    case .time, .interval: (.interval, .interval)
     default: nil
     }
   }
@@ -124,6 +137,7 @@ extension ExpressionBinder {
       }
       throw try undefinedFunction(call)
     }
+    if call.filter != nil { throw .unsupported("FILTER for a window function that is no aggregate", at: call.location) }
     bound.function = function
     var arguments = try unsettled(call.arguments)
     let counts: ClosedRange<Int>
@@ -141,13 +155,16 @@ extension ExpressionBinder {
       arguments[index] = try coerce(arguments[index], to: .int4, .implicit, at: call.arguments[index].location)
     }
     if counts.lowerBound > 0, function != .tile {
+      if arguments.count == 3 {
+        guard let (values, _) = try? unified([arguments[0], arguments[2]], [nil, nil], name, at: nil) else {
+          throw try undefinedFunction(call)
+        }
+        (arguments[0], arguments[2]) = (values[0], values[1])
+      }
       if arguments[0].type.kind == .unknown {
         arguments[0] = try coerce(arguments[0], to: .text, .implicit, at: call.arguments[0].location)
       }
       bound.type = arguments[0].type
-      if arguments.count == 3 {
-        arguments[2] = try coerce(arguments[2], to: bound.type, .implicit, at: call.arguments[2].location)
-      }
     }
     bound.arguments = arguments
     return bound

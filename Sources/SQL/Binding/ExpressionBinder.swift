@@ -24,6 +24,11 @@ struct BindingContext: Sendable {
   var isStored = false
   /// Names that stand for parameters, in a function of several statements.
   var arguments: RoutineArguments?
+  /// The functions whose bodies are being bound, the outermost first.
+  var enteredFunctions: [TableID] = []
+  /// Whether the query is bound for its columns alone, and will not run.
+  var isForDefinition = false
+  let shapes = RowShapes()
 }
 
 /// What does not change while a session lives.
@@ -125,6 +130,7 @@ struct ExpressionBinder {
       throw error.at(location)
     }
     guard type.modifier != .none, expression.type != type else { return expression }
+    if type.hasShape { return try row(expression, as: type, castContext, at: location) }
     // What is too long is found when the value is stored: PostgreSQL does not point at it.
     if case .constant(let datum, _) = expression {
       return .constant(
@@ -171,6 +177,10 @@ struct ExpressionBinder {
       if let version = rowVersion(names, at: at) { return version }
       if let number = argument(names, at: at) { return try bindNode(.parameter(number, at: at)) }
       if names.count == 1, let row = try wholeRow(syntax) { return row }
+      // `argument.field` in the body of a function.
+      if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
+        return try field(names[1], of: .column([names[0]], at: at), at: at)
+      }
       switch try scopes.resolve(names, at: at) {
       case .own(let value, let column):
         context.names?.note(scopes.logged(names, column), at: at)
@@ -199,6 +209,11 @@ struct ExpressionBinder {
       if case .parameter = bound, bound.type.kind == .unknown {
         bound = try coerce(bound, to: .text, .implicit, at: at)
       }
+      if let fields = fields(of: bound), !bound.isVolatile,
+        let all = Expression.conjunction(fields.map { isNegated ? .not(.isNull($0.value)) : .isNull($0.value) })
+      {
+        return all
+      }
       let test = Expression.isNull(bound)
       return isNegated ? .not(test) : test
     case .isBool(let operand, let test, _): return try booleanTest(operand, test)
@@ -215,12 +230,11 @@ struct ExpressionBinder {
     case .quantified(let name, let operand, let array, let isAll, let at):
       return try quantified(name, operand, array, isAll: isAll, at: at)
     case .caseWhen(let operand, let clauses, let otherwise, let at):
-      return try caseWhen(operand, clauses, otherwise, at: at)
+      return try branching("CASE", at: at) { binder throws(SQLError) in
+        try binder.caseWhen(operand, clauses, otherwise, at: at)
+      }
     case .coalesce(let operands, let at):
-      let (bound, type) = try unified(operands, "COALESCE", at: at)
-      let found = bound.map { Expression.not(.isNull($0)) }
-      for place in bound.indices { guardSubqueries(in: bound[place], skipped: found[..<place]) }
-      return .coalesce(bound, type)
+      return try branching("COALESCE", at: at) { binder throws(SQLError) in try binder.coalesce(operands, at: at) }
     case .extremum(let operands, let isGreatest, let at):
       let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
       return isGreatest ? .greatest(bound, type) : .least(bound, type)
@@ -268,17 +282,18 @@ struct ExpressionBinder {
   private mutating func cast(
     _ operand: ExpressionSyntax, to type: TypeNameSyntax, at location: Int?
   ) throws(SQLError) -> Expression {
-    let target = try self.type(type)
+    if let literal = try intervalLiteral(operand, type) { return literal }
+    let (target, declared) = try self.type(type)
+    let bound: Expression
     if case .array(let elements, let at) = operand, let element = target.kind.element {
-      let bound = try array(elements, of: SQLType(element, target.modifier), at: at)
-      return try coerce(bound, to: target, .explicit, at: at ?? type.location)
+      bound = try array(elements, of: SQLType(element, target.modifier), at: at)
+    } else {
+      bound = try bindUnsettled(operand)
     }
-    let bound = try bindUnsettled(operand)
     // What is wrong inside a literal is shown there.
     let value = try coerce(
       bound, to: target, .explicit, at: isLiteral(operand) ? operand.location : location ?? type.location)
-    guard let domain = context.domain(type) else { return value }
-    return try checked(value, for: domain, at: location ?? type.location)
+    return checked(value, as: declared)
   }
 
   /// Notes the columns that a name stands for, which a grouping has to cover.
@@ -346,7 +361,9 @@ struct ExpressionBinder {
       let location = index < syntax.count ? syntax[index].location : nil
       coerced.append(try coerce(argument, to: call.argumentTypes[index], .implicit, at: location))
     }
-    return call.expression(coerced)
+    let made = call.expression(coerced)
+    guard case .call(let id, let operands, let type) = made, type.holdsRows else { return made }
+    return .call(id, operands, type.shaped(like: coerced))
   }
 
   mutating func unsettled(_ operands: [ExpressionSyntax]) throws(SQLError) -> [Expression] {
@@ -477,6 +494,25 @@ struct ExpressionBinder {
 
   // MARK: - Conditional expressions
 
+  /// Binds an expression that computes only some of its operands. So no function of the session runs ahead of it.
+  private mutating func branching(
+    _ construct: String, at location: Int?, _ bind: (inout Self) throws(SQLError) -> Expression
+  ) throws(SQLError) -> Expression {
+    let before = rowsAreMany
+    rowsAreMany = before || subqueries != nil
+    defer { rowsAreMany = before }
+    let bound = try bind(&self)
+    guard setCalls?.isEmpty == false, bound.readsSets else { return bound }
+    throw SQLError(.featureNotSupported, "set-returning functions are not allowed in \(construct)", at: location)
+  }
+
+  private mutating func coalesce(_ operands: [ExpressionSyntax], at location: Int?) throws(SQLError) -> Expression {
+    let (bound, type) = try unified(operands, "COALESCE", at: location)
+    let found = bound.map { Expression.not(.isNull($0)) }
+    for place in bound.indices { guardSubqueries(in: bound[place], skipped: found[..<place]) }
+    return .coalesce(bound, type)
+  }
+
   private mutating func unified(
     _ operands: [ExpressionSyntax], _ construct: String, at location: Int?
   ) throws(SQLError) -> ([Expression], SQLType) {
@@ -488,7 +524,7 @@ struct ExpressionBinder {
   ) throws(SQLError) -> ([Expression], SQLType) {
     let type: SQLType
     do {
-      type = try FunctionCatalog.commonType(of: bound.map(\.type), context: construct)
+      type = try FunctionCatalog.commonType(of: bound.map(\.type), context: construct).shaped(like: bound)
     } catch {
       // PostgreSQL points at the first that does not fit.
       let first = bound.first { $0.type.kind != .unknown }?.type

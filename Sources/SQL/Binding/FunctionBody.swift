@@ -7,13 +7,15 @@ struct FunctionBody {
   let query: SelectSyntax
 
   /// - Throws: 0A000 for anything but one query (`isRoutine`).
-  init(_ function: FunctionDescriptor) throws(SQLError) {
+  init(_ function: FunctionDescriptor, calledAt location: Int? = nil) throws(SQLError) {
     let script: ParsedScript
     do throws(SQLError) {
       script = try SQLParser.parse(Self.namingParameters(function.body))
     } catch { throw error.inside(function) }
-    guard script.statements.count == 1, case .select(let query) = script.statements[0].syntax else {
-      throw .unsupported("a function that is more than one query, in this place")
+    guard script.statements.count == 1, case .select(let query) = script.statements[0].syntax, !query.changesData else {
+      throw .unsupported(
+        "a function that changes data or has several statements, as a part of a query",
+        hint: "Call it alone: SELECT \(function.name)(…).", at: location)
     }
     self.query = query
   }
@@ -85,46 +87,10 @@ extension SQLError {
   }
 }
 
-extension SelectSyntax {
-  /// Whether its WITH changes data.
-  fileprivate var changesData: Bool { with?.tables.contains { $0.change != nil } ?? false }
-}
-
-extension BindingContext {
-  /// The functions of a name that users defined; of the first schema of the search path that has any.
-  func ownFunctions(named names: [String]) -> [TableDescriptor] {
-    let name = names.last ?? ""
-    if isStored, names.count == 1, let id = StoredQuery.id(of: RelationSyntax(name: name)) {
-      return catalog.tables[id].map { [$0] } ?? []
-    }
-    for schema in names.count > 1 ? [names[names.count - 2]] : searchPath {
-      let found = catalog.tables.values.filter { $0.schema == schema && $0.function?.name == name }
-      if !found.isEmpty { return found.sorted { $0.id < $1.id } }
-    }
-    return []
-  }
-
-  /// The function that takes arguments of these types.
-  /// - Throws: 42725 where several do equally well.
-  func ownFunction(named names: [String], _ arguments: [TypeKind]) throws(SQLError) -> TableDescriptor? {
-    let fitting = ownFunctions(named: names).filter { object in
-      guard let parameters = object.function?.parameters, parameters.count >= arguments.count else { return false }
-      return parameters.dropFirst(arguments.count).allSatisfy { $0.defaultValue != nil }
-        && zip(parameters, arguments).allSatisfy { parameter, type in
-          type == .unknown || FunctionCatalog.canCoerce(type, to: parameter.type.kind, .implicit)
-        }
-    }
-    func exactCount(_ object: TableDescriptor) -> Int {
-      zip(object.function?.parameters ?? [], arguments).count { $0.type.kind == $1 }
-    }
-    let best = fitting.map(exactCount).max() ?? 0
-    let chosen = fitting.filter { exactCount($0) == best }
-    guard chosen.count <= 1 else {
-      let types = arguments.map { TypeCatalog.format(SQLType($0)) }.joined(separator: ", ")
-      throw SQLError(
-        .ambiguousFunction, "function \(names.joined(separator: "."))(\(types)) is not unique",
-        hint: "Could not choose a best candidate function. You might need to add explicit type casts.")
-    }
-    return chosen.first
+extension Scopes {
+  /// Whether a name is that of a row which the function gets whose body is being bound.
+  func isArgument(_ name: String) -> Bool {
+    guard let scope = (outer.last ?? list).first, scope.columns.first?.name == "$1" else { return false }
+    return scope.columns.contains { $0.name == name && $0.type.hasShape }
   }
 }

@@ -16,6 +16,8 @@ struct GroupingBinder {
   private(set) var ungrouped: [(index: Int, name: String, at: Int?)] = []
 
   private let sets: GroupingSets?
+  /// The places of the aggregates, by their fingerprints.
+  private var places: [[UInt8]: Int] = [:]
 
   /// With several sets, the last key says which of them a group is of.
   init(keys: [Expression], sets: GroupingSets? = nil) {
@@ -67,6 +69,10 @@ struct GroupingBinder {
   }
 
   mutating func add(_ call: AggregateCall) -> Expression {
+    if let fingerprint = call.fingerprint {
+      if let known = places[fingerprint] { return .column(Self.aggregateBase + known, call.type) }
+      places[fingerprint] = aggregates.count
+    }
     aggregates.append(call)
     return .column(Self.aggregateBase + aggregates.count - 1, call.type)
   }
@@ -143,14 +149,10 @@ extension Scopes {
         readsOuter = true
         return true
       case .starColumn, .subquery: return false
-      case .call(let call): return parts(of: call).allSatisfy(isFree)
-      default: return syntax.children.allSatisfy(isFree)
+      default: return syntax.parts.allSatisfy(isFree)
       }
     }
-    func parts(of call: FunctionCallSyntax) -> [ExpressionSyntax] {
-      call.arguments + call.orderBy.map(\.expression) + (call.filter.map { [$0] } ?? [])
-    }
-    return parts(of: call).allSatisfy(isFree) && readsOuter
+    return ExpressionSyntax.call(call).parts.allSatisfy(isFree) && readsOuter
   }
 }
 
@@ -172,6 +174,21 @@ extension ExpressionSyntax {
     case .call(let call): call.arguments.contains(where: \.hasSubquery)
     default: children.contains(where: \.hasSubquery)
     }
+  }
+
+  /// `*`, `t.*` or `(value).*`.
+  var isStar: Bool {
+    switch self {
+    case .star, .field(_, "*", _): true
+    default: false
+    }
+  }
+
+  /// Its children; of a call, all expressions in it.
+  var parts: [ExpressionSyntax] {
+    guard case .call(let call) = self else { return children }
+    let keys = (call.orderBy + (call.window?.order ?? [])).map(\.expression) + (call.window?.partition ?? [])
+    return call.arguments + keys + (call.filter.map { [$0] } ?? [])
   }
 
   var children: [ExpressionSyntax] {

@@ -46,6 +46,12 @@ struct ParameterTypes {
     return .parameter(types.count - 1, type)
   }
 
+  func isOuterColumn(_ expression: Expression) -> Bool {
+    guard case .parameter(let index, _) = expression, index >= userCount, case .outerColumn = slots[index - userCount]
+    else { return false }
+    return true
+  }
+
   /// Takes the references of a query that is bound, and puts back those of the one around it.
   mutating func exchangeOuterReferences(_ references: [OuterReference]) -> [OuterReference] {
     let taken = outerReferences
@@ -134,6 +140,14 @@ enum SlotSource: Sendable {
     switch self {
     case .outerColumn, .fact, .currentSetting: true
     default: false
+    }
+  }
+
+  /// Whether it changes the session, or reads what other calls change.
+  var isOrdered: Bool {
+    switch self {
+    case .currentValue, .lastValue, .currentSetting: true
+    default: isVolatile
     }
   }
 

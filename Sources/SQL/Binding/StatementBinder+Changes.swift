@@ -15,7 +15,7 @@ extension StatementBinder {
     for (index, part) in parts.enumerated() {
       let changed = Set(part.body.changedTables(in: context.catalog).map(\.id))
       let later = parts[(index + 1)...]
-      if let table = part.body.changedTable, !context.sharedTables.contains(table.id),
+      if let table = part.body.changedTable, !context.sharedTables.contains(table.id), !part.body.onlyAddsRows,
         later.contains(where: { $0.body.searchedTable == table.id })
       {
         throw .unsupported(
@@ -31,6 +31,26 @@ extension StatementBinder {
       if index < changes.count { steps.append(changes[index]) }
     }
     return steps
+  }
+}
+
+extension StatementBinder {
+  /// Whether a query has to find the rows that UPDATE or DELETE changes, as another part of the statement changes the table, too.
+  func isChangedElsewhere(_ table: TableDescriptor) -> Bool {
+    context.sharedTables.contains(table.id) || changes.contains { $0.change?.body.changedTable?.id == table.id }
+  }
+}
+
+extension StatementPlan {
+  /// The foreign keys between the tables that its parts change. They have to hold at the end of the statement only.
+  func keysBetweenChanges(in catalog: CatalogSnapshot) -> [DeferrableConstraint] {
+    let parts = (changes.compactMap(\.change?.body) + [body]).filter { $0.changedTable != nil }
+    guard parts.count > 1 else { return [] }
+    let tables = parts.flatMap { $0.changedTables(in: catalog) }
+    return tables.flatMap { table in
+      table.foreignKeys.filter { key in !key.deferral.isDeferrable && tables.contains { $0.id == key.referencedTable } }
+        .map { DeferrableConstraint(table: table.id, name: $0.name) }
+    }
   }
 }
 
@@ -144,6 +164,12 @@ extension StatementPlan.Body {
     case .joinedWrite(let plan): plan.table
     case .select, .explain, .utility, .routine: nil
     }
+  }
+
+  /// Whether it leaves the rows that are there as they are.
+  fileprivate var onlyAddsRows: Bool {
+    guard case .insert(let plan) = self else { return false }
+    return if case .update = plan.onConflict { false } else { true }
   }
 
   /// The table in which it looks for the rows that it changes.

@@ -32,14 +32,7 @@ extension StatementBinder {
     var (source, scope, lateral) = try bindRelation(item, behind: visible)
     scope.offset = width
     width += scope.columns.count
-    let types = scope.columns.map(\.type)
-    let query = SelectPlan(
-      source: source, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
-      visibleCount: 0, columns: [])
-    let leaf = JoinLeaf(
-      offset: scope.offset, types: types, name: scope.name, columnNames: scope.columns.map(\.name), query: query,
-      lateral: lateral)
-    return (.leaf(leaf), [scope])
+    return (.leaf(JoinLeaf(source, scope, lateral: lateral)), [scope])
   }
 
   private static func requireDistinctNames(_ left: [Scope], _ right: [Scope]) throws(SQLError) {
@@ -76,18 +69,6 @@ extension StatementBinder {
           records.query(columns), alias: alias ?? call.name.last, columnAliases: columnAliases, isLateral: true)
         return try bindRelation(rows, behind: visible)
       }
-      if functions.count == 1, case .call(let call) = functions[0],
-        !call.isBuiltIn,
-        let rows = try call.ownRows(alias: alias, columnAliases: hasOrdinality ? [] : columnAliases, context)
-      {
-        guard hasOrdinality else { return try bindRelation(rows, behind: visible) }
-        let number = FunctionCallSyntax(name: ["row_number"], arguments: [], window: WindowSyntax())
-        let items = [TargetSyntax(value: .star([], at: nil)), TargetSyntax(name: "ordinality", value: .call(number))]
-        let numbered = FromSyntax.subquery(
-          SelectSyntax(items: items, from: [rows]), alias: alias ?? call.name.last, columnAliases: columnAliases,
-          isLateral: true)
-        return try bindRelation(numbered, behind: visible)
-      }
       return try lateral(behind: visible) { binder throws(SQLError) in
         try binder.bindFunctions(functions, hasOrdinality, alias: alias, columnAliases: columnAliases)
       }
@@ -99,7 +80,8 @@ extension StatementBinder {
           hint: "For example, FROM (\(select.values.isEmpty ? "SELECT" : "VALUES") ...) [AS] foo.")
       }
       return try lateral(behind: isLateral ? visible : nil) { binder throws(SQLError) in
-        let plan = try binder.bindSelect(select.spreadingRows)
+        try select.requireNoChanges()
+        let plan = try binder.bindSelect(select)
         return (.subquery(plan), try Self.scope(named: alias, columnAliases, over: plan))
       }
     case .join: throw SQLError(.internalError, "a join is no relation")
@@ -109,6 +91,10 @@ extension StatementBinder {
 
   private mutating func bindNamed(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope) {
     if relation.schema == nil, let table = context.commonTables[relation.name] {
+      if case .change = table.rows, table.columns.isEmpty {
+        throw SQLError(
+          .featureNotSupported, "WITH query \"\(table.name)\" does not have a RETURNING clause", at: relation.location)
+      }
       table.references += 1
       var scope = Scope(name: relation.alias ?? table.name, columns: table.columns)
       try scope.rename(relation.columnAliases, at: relation.location)
@@ -117,7 +103,7 @@ extension StatementBinder {
     try context.requireRows(of: relation)
     switch try context.relation(relation) {
     case .table(let table):
-      if case .materializedView(_, isPopulated: false) = table.kind {
+      if case .materializedView(_, isPopulated: false) = table.kind, !context.isForDefinition {
         throw SQLError(
           .objectNotInPrerequisiteState, "materialized view \"\(table.name)\" has not been populated",
           hint: "Use the REFRESH MATERIALIZED VIEW command.")
@@ -197,52 +183,6 @@ extension StatementBinder {
     }
     absorb(binder)
     return (source, scope, values)
-  }
-
-  private mutating func bindFunctions(
-    _ functions: [ExpressionSyntax], _ hasOrdinality: Bool, alias: String?, columnAliases: [String]
-  ) throws(SQLError) -> (RowSource, Scope) {
-    let around = subqueries
-    subqueries = []
-    defer { subqueries = around }
-    var binder = rowFreeBinder(clause: "FROM")
-    var sources: [FunctionSource] = []
-    var columns: [ScopeColumn] = []
-    // unnest of several arrays is that of each, side by side.
-    let functions = functions.flatMap { syntax -> [ExpressionSyntax] in
-      guard case .call(let call) = syntax, call.name.last == "unnest", call.arguments.count > 1 else { return [syntax] }
-      return call.arguments.map { argument in
-        var part = call
-        part.arguments = [argument]
-        return .call(part)
-      }
-    }
-    for syntax in functions {
-      let name = syntax.columnName ?? "function"
-      var bound: (resolved: ResolvedCall, expression: Expression)?
-      if case .call(let call) = syntax, FunctionCatalog.hasSetFunction(named: call.name.last ?? "") {
-        bound = try binder.resolvedCall(call.name.last ?? "", call)
-      }
-      let expression: Expression
-      if let bound { expression = bound.expression } else { expression = try binder.bind(syntax) }
-      let outputs = bound?.resolved.function.flatMap { FunctionCatalog.function($0)?.outputs } ?? []
-      var own = outputs.map { ScopeColumn(name: $0.name, type: SQLType(binder.actual($0.type, in: expression))) }
-      if own.isEmpty {
-        own = [ScopeColumn(name: functions.count == 1 ? alias ?? name : name, type: expression.type)]
-      }
-      sources.append(FunctionSource(call: expression, types: own.map(\.type), name: name))
-      columns += own
-    }
-    absorb(binder)
-    if hasOrdinality { columns.append(ScopeColumn(name: "ordinality", type: .int8)) }
-    var scope = Scope(name: alias ?? sources[0].name, columns: columns)
-    try scope.rename(columnAliases, at: nil)
-    let source = RowSource.functions(sources, hasOrdinality: hasOrdinality)
-    guard let own = subqueries, !own.isEmpty else { return (source, scope) }
-    // Subqueries in the arguments need a query that runs them.
-    var query = SelectPlan(allOf: source, columns.map { ResultColumn(name: $0.name, type: $0.type) })
-    query.subqueries = own
-    return (.subquery(query), scope)
   }
 
   // MARK: - Joins
@@ -363,6 +303,14 @@ extension ExpressionBinder {
   }
 }
 
+extension JoinLeaf {
+  init(_ source: RowSource, _ scope: Scope, lateral: [OuterValue] = []) {
+    self.init(
+      offset: scope.offset, types: scope.columns.map(\.type), name: scope.name, columnNames: scope.columns.map(\.name),
+      query: SelectPlan(allOf: source, []), lateral: lateral)
+  }
+}
+
 extension FromSyntax {
   fileprivate var isJoin: Bool { if case .join = self { true } else { false } }
 }
@@ -391,10 +339,10 @@ extension RowSource {
   /// The tables among its relations whose rows a primary key tells apart, and where their columns begin.
   var keyedTables: [(offset: Int, TableDescriptor)] {
     switch self {
-    case .table(let table, _) where table.hasUserKey: [(0, table)]
+    case .table(let table, _) where table.hasPrimaryKey: [(0, table)]
     case .joined(let tree):
       tree.leaves.compactMap { leaf in
-        guard case .table(let table, _) = leaf.query.source, table.hasUserKey else { return nil }
+        guard case .table(let table, _) = leaf.query.source, table.hasPrimaryKey else { return nil }
         return (leaf.offset, table)
       }
     default: []

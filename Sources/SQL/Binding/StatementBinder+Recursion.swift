@@ -53,6 +53,7 @@ extension CommonTableSyntax {
     if step.from.contains(where: { $0.readsOnNullableSide(name) }) {
       throw invalid("must not read itself on the nullable side of an outer join")
     }
+    if step.expressions.contains(where: { $0.reads(name) }) { throw invalid("must not read itself within a subquery") }
     let start = operation.branches.count == 1 ? operation.branches[0] : SelectSyntax(setOperation: operation)
     return (start, step, operation.isAll)
   }
@@ -69,7 +70,7 @@ extension WithSyntax {
     var (ordered, left): ([CommonTableSyntax], [CommonTableSyntax]) = ([], tables)
     while !left.isEmpty {
       let ready = left.firstIndex { table in
-        !left.contains { $0.name != table.name && table.query?.reads($0.name) == true }
+        !left.contains { $0.name != table.name && (table.query ?? table.change?.asQuery)?.reads($0.name) == true }
       }
       guard let ready else { throw .unsupported("mutual recursion between WITH items", at: location) }
       ordered.append(left.remove(at: ready))
@@ -83,7 +84,34 @@ extension SelectSyntax {
   func reads(_ name: String) -> Bool {
     if with?.tables.contains(where: { $0.name == name }) ?? false { return false }
     return from.contains { $0.reads(name) } || (setOperation?.branches.contains { $0.reads(name) } ?? false)
-      || (with?.tables.contains { $0.query?.reads(name) ?? false } ?? false)
+      || (with?.tables.contains { $0.query?.reads(name) ?? false } ?? false) || expressions.contains { $0.reads(name) }
+  }
+
+  /// Those outside of FROM.
+  fileprivate var expressions: [ExpressionSyntax] {
+    let keys = (orderBy + windows.flatMap(\.1.order)).map(\.expression) + windows.flatMap(\.1.partition)
+    let lists = [items.map(\.value), [filter, having, limit, offset].compactMap(\.self), groupBy, distinctOn, keys]
+    return (lists + values).flatMap(\.self)
+  }
+}
+
+extension ExpressionSyntax {
+  fileprivate func reads(_ name: String) -> Bool {
+    if case .subquery(let subquery) = self, subquery.query.reads(name) { return true }
+    return parts.contains { $0.reads(name) }
+  }
+}
+
+extension StatementSyntax {
+  /// A query that reads the same relations as this change.
+  fileprivate var asQuery: SelectSyntax? {
+    switch self {
+    case .insert(let insert): insert.source
+    case .update(let update):
+      SelectSyntax(items: update.assignments + update.returning, from: update.from, filter: update.filter)
+    case .delete(let delete): SelectSyntax(items: delete.returning, from: delete.using, filter: delete.filter)
+    default: nil
+    }
   }
 }
 
@@ -92,8 +120,11 @@ extension FromSyntax {
     switch self {
     case .relation(let relation): relation.schema == nil && relation.name == name
     case .subquery(let select, _, _, _): inSubqueries && select.reads(name)
-    case .join(let join): [join.left, join.right].contains { $0.reads(name, inSubqueries: inSubqueries) }
-    case .functions, .unsupported: false
+    case .join(let join):
+      [join.left, join.right].contains { $0.reads(name, inSubqueries: inSubqueries) }
+        || inSubqueries && join.condition?.reads(name) == true
+    case .functions(let calls, _, _, _): inSubqueries && calls.contains { $0.reads(name) }
+    case .unsupported: false
     }
   }
 

@@ -10,6 +10,8 @@ struct RoutinePlan: Sendable {
   var arguments: SelectPlan
   /// Of the result's rows.
   var types: [SQLType]
+  /// Whether each field of the result is a column.
+  var yieldsFields: Bool
 }
 
 /// What the statements of such a function may name besides columns, which come first.
@@ -39,29 +41,32 @@ extension StatementBinder {
     let before = self
     subqueries = []
     var binder = self.binder(clause: "SELECT")
-    guard let (found, arguments) = try binder.resolvedOwnFunction(call), let function = found.function,
-      FunctionBody.isRoutine(function)
-    else {
+    guard let own = try binder.resolvedOwnFunction(call), FunctionBody.isRoutine(own.function) else {
       self = before
       return nil
     }
     absorb(binder)
+    let (function, arguments) = (own.function, own.arguments)
+    if arguments.contains(where: \.type.holdsRows) {
+      throw .unsupported("a row as the argument of a function that changes data or has several statements")
+    }
     var query = SelectPlan(
       source: .nothing, filter: nil, shape: .plain(arguments), sort: [], isDistinct: false, limit: nil, offset: nil,
       visibleCount: arguments.count, columns: arguments.map { ResultColumn(name: "", type: $0.type) })
     query.subqueries = takeSubqueries()
-    guard isTable || function.columns.count <= 1 else {
-      throw .unsupported(
-        "a function of a user that yields rows, outside of FROM", hint: "Write SELECT * FROM \(function.name)(…).",
-        at: call.location)
-    }
     let name = alias ?? function.name
     var columns = [ResultColumn(name: name, type: function.result)]
-    if isTable, !function.columns.isEmpty {
-      columns = function.columns.map { ResultColumn(name: $0.name, type: $0.type) }
+    let fields = isTable ? context.shapes.fields(of: function.result) : nil
+    if let fields {
+      columns = fields.map { ResultColumn(name: $0.name, type: $0.type) }
+    } else if isTable, let only = function.columns.first {
+      columns[0].name = only.name
     }
     for (place, alias) in columnAliases.enumerated() where place < columns.count { columns[place].name = alias }
-    return (RoutinePlan(function: function, arguments: query, types: columns.map(\.type)), columns)
+    return (
+      RoutinePlan(function: function, arguments: query, types: columns.map(\.type), yieldsFields: fields != nil),
+      columns
+    )
   }
 }
 

@@ -16,7 +16,7 @@ extension StatementBinder {
       plan = try bindSelect(syntax, literals, isGrouped: true)
     }
     plan.hasTies = syntax.hasTies
-    return plan
+    return plan.callingLast
   }
 
   /// - Parameter isGrouped: whether it is, even if it has no sign of that itself.
@@ -64,17 +64,20 @@ extension StatementBinder {
       return GroupingSets(places, keyCount: keys.count, isDistinct: syntax.isGroupDistinct)
     }
     var binder = self.binder(scopes, clause: "SELECT")
-    binder.rowsAreMany = hasFrom || !outer.isEmpty
+    binder.rowsAreMany =
+      hasFrom || !outer.isEmpty || filter != nil || syntax.limit != nil
+      || items.contains { context.yieldsSet($0.value) }
     if isGrouped { binder.grouping = GroupingBinder(keys: keys, sets: sets) }
     (binder.windowCalls, binder.windows, binder.setCalls) = ([], syntax.windows, keyCalls)
 
     var output: [Expression] = []
     var columns: [ResultColumn] = []
     for (place, item) in items.enumerated() {
-      // A subquery that is a key would not be known again.
+      // A subquery or a constant that is a key would not be known again.
       var bound =
         if let key = keysOfItems[place],
-          item.value.hasSubquery || keys[key].columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
+          sets != nil || item.value.hasSubquery
+            || keys[key].columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
         {
           Expression.column(GroupingBinder.keyBase + key, keys[key].type)
         } else {
@@ -88,6 +91,7 @@ extension StatementBinder {
       columns.append(resultColumn(item, bound, scopes))
     }
     let visibleCount = output.count
+    try Self.requireEquality((syntax.isDistinct && syntax.distinctOn.isEmpty ? output + keys : keys).map(\.type))
     var having: Expression?
     if let condition = syntax.having {
       binder.clause = "HAVING"
@@ -111,7 +115,7 @@ extension StatementBinder {
     let shape: SelectPlan.Shape
     if var grouping = binder.grouping {
       for (offset, table) in sets == nil ? source.keyedTables : [] {
-        grouping.addDependentKeys(at: offset, primaryKey: table.userKeyPositions, types: table.types)
+        grouping.addDependentKeys(at: offset, primaryKey: table.immediateKeyPositions ?? [], types: table.types)
       }
       try grouping.checkAllGrouped()
       shape = .grouped(
@@ -134,6 +138,12 @@ extension StatementBinder {
     if plan.subqueries.isEmpty, !isUnplanned { SelectPlanner.improve(&plan, in: context.catalog) }
     try lock(&plan, syntax.locking, syntax, scopes)
     return plan
+  }
+
+  /// - Throws: 42883 where values of one of the types cannot be compared.
+  static func requireEquality(_ types: [SQLType]) throws(SQLError) {
+    guard let type = types.first(where: { ($0.kind.element ?? $0.kind) == .json }) else { return }
+    throw SQLError(.undefinedFunction, "could not identify an equality operator for type \(TypeCatalog.format(type))")
   }
 
   /// The output columns that DISTINCT ON names.
@@ -178,6 +188,10 @@ extension StatementBinder {
 
   /// The rows of VALUES, each column brought to one type.
   mutating func bindValueRows(_ rows: [[ExpressionSyntax]]) throws(SQLError) -> ([[Expression]], [SQLType]) {
+    let rows = try rows.map { row throws(SQLError) in
+      guard row.contains(where: \.isStar) else { return row }
+      return try expandStars(row.map { TargetSyntax(value: $0) }, Scopes(outer: outer)).map(\.value)
+    }
     let width = rows.first?.count ?? 0
     var binder = rowFreeBinder(clause: "VALUES")
     var bound: [[Expression]] = []

@@ -19,6 +19,7 @@ extension StatementBinder {
         context.commonTables[syntax.name] = try bindRecursion(syntax, query)
         continue
       }
+      try query.requireNoChanges()
       let plan = try bindSelect(query)
       let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
       context.commonTables[syntax.name] = CommonTable(
@@ -29,11 +30,7 @@ extension StatementBinder {
 
   /// A table of WITH that changes data, and has the rows that it returns.
   private mutating func bindChange(_ syntax: CommonTableSyntax) throws(SQLError) -> CommonTable {
-    guard outer.isEmpty, let statement = syntax.change else {
-      throw SQLError(
-        .featureNotSupported, "WITH clause containing a data-modifying statement must be at the top level",
-        at: syntax.location)
-    }
+    guard outer.isEmpty, let statement = syntax.change else { throw .nestedChange(at: syntax.location) }
     let around = subqueries
     let (body, columns) = try bindChange(statement)
     subqueries = around
@@ -79,6 +76,7 @@ extension StatementBinder {
       }
       types.append(type)
     }
+    if operation.kind != .union || !operation.isAll { try Self.requireEquality(types) }
     // A literal takes the type that the other queries give its column.
     for (index, branch) in operation.branches.enumerated()
     where branches[index].columns.contains(where: { $0.type.kind == .unknown }) {
@@ -132,5 +130,20 @@ extension SelectPlan {
     return SelectPlan(
       source: .subquery(self), filter: nil, shape: .plain(output), sort: [], isDistinct: false, limit: nil, offset: nil,
       visibleCount: types.count, columns: zip(columns, types).map { ResultColumn(name: $0.name, type: $1) })
+  }
+}
+
+extension SelectSyntax {
+  /// Whether its WITH changes data.
+  var changesData: Bool { with?.tables.contains { $0.change != nil } ?? false }
+
+  /// For a query that is no statement of its own.
+  func requireNoChanges() throws(SQLError) { if changesData { throw .nestedChange(at: with?.location) } }
+}
+
+extension SQLError {
+  fileprivate static func nestedChange(at location: Int?) -> SQLError {
+    SQLError(
+      .featureNotSupported, "WITH clause containing a data-modifying statement must be at the top level", at: location)
   }
 }

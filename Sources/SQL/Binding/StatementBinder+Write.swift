@@ -11,9 +11,13 @@ extension StatementBinder {
     let table = try self.table(syntax.relation)
     let targets = try insertTargets(syntax, table)
     let source: InsertPlan.Source
-    if let select = syntax.source {
+    if var select = syntax.source {
+      if select.values.count == 1, select.values[0].contains(where: context.yieldsSet) {
+        (select.items, select.values) = (select.values[0].map { TargetSyntax(value: $0) }, [])
+      }
       source =
         select.values.isEmpty || !select.orderBy.isEmpty || select.limit != nil || select.offset != nil
+          || select.with != nil
         ? try bindInsertQuery(select, targets, syntax, table)
         : .values(try bindInsertRows(select.values, targets, syntax, table))
     } else {
@@ -173,7 +177,7 @@ extension StatementBinder {
   mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let before = self
     let table = try self.table(syntax.relation)
-    if !syntax.from.isEmpty || context.sharedTables.contains(table.id) { return try bindJoinedUpdate(syntax) }
+    if !syntax.from.isEmpty || isChangedElsewhere(table) { return try bindJoinedUpdate(syntax) }
     let scopes = Scopes([try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)])
     subqueries = []
     var binder = self.binder(scopes, clause: "UPDATE")
@@ -274,11 +278,7 @@ extension StatementBinder {
     }
     for index in assignments.indices {
       let column = table.columns[assignments[index].column]
-      if let domain = column.domain.flatMap({ context.catalog.tables[$0.id] }) {
-        let location = items.first { $0.name == column.name }?.location
-        assignments[index].value = try binder.checked(assignments[index].value, for: domain, at: location)
-      }
-      assignments[index].value = folded(assignments[index].value)
+      assignments[index].value = folded(binder.checked(assignments[index].value, as: column.domain?.type))
     }
     let all = table.completing(assignments)
     return updatedPartition.map { table.keepingRows(in: $0, context.numbers(of: $0), all) } ?? all
@@ -300,7 +300,7 @@ extension StatementBinder {
   mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let before = self
     let table = try self.table(syntax.relation)
-    if !syntax.using.isEmpty || context.sharedTables.contains(table.id) { return try bindJoinedDelete(syntax) }
+    if !syntax.using.isEmpty || isChangedElsewhere(table) { return try bindJoinedDelete(syntax) }
     let scopes = Scopes([try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)])
     subqueries = []
     var binder = self.binder(scopes, clause: "WHERE")

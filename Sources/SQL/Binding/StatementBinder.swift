@@ -121,7 +121,7 @@ struct StatementBinder {
   /// For expressions that are computed before their query has a row. They can read the queries around it.
   func rowFreeBinder(clause: String) -> ExpressionBinder {
     var binder = self.binder(Scopes(outer: outer), clause: clause)
-    binder.hasNoRow = true
+    (binder.hasNoRow, binder.rowsAreMany) = (true, !outer.isEmpty && subqueries != nil)
     return binder
   }
 
@@ -163,6 +163,10 @@ struct StatementBinder {
   func expandStars(_ items: [TargetSyntax], _ scopes: Scopes) throws(SQLError) -> [TargetSyntax] {
     var expanded: [TargetSyntax] = []
     for item in items {
+      if let fields = try fields(of: item.value, scopes) {
+        expanded += fields
+        continue
+      }
       guard case .star(let names, let at) = item.value else {
         expanded.append(item)
         continue
@@ -182,7 +186,6 @@ struct StatementBinder {
       for source in sources {
         let scope = scopes.list[source]
         for (position, column) in scope.columns.enumerated() where !column.isHidden {
-          if RowColumn.isPart(column.name) { throw .unsupported("a row value", hint: "Name its columns.", at: at) }
           if context.names != nil {
             logged.append(
               NameLog.Column(
@@ -197,6 +200,33 @@ struct StatementBinder {
       context.names?.note(star: logged, at: at)
     }
     return expanded
+  }
+
+  /// What a star stands for that is not over this query's relations: the fields of a row value, or the columns of a relation of
+  /// a query around this one.
+  private func fields(of star: ExpressionSyntax, _ scopes: Scopes) throws(SQLError) -> [TargetSyntax]? {
+    guard star.isStar else { return nil }
+    // Only the type counts here: each field is bound again in its place.
+    var probe = binder(scopes, clause: "SELECT")
+    (probe.grouping, probe.windowCalls, probe.setCalls) = (GroupingBinder(keys: []), [], [])
+    let row: ExpressionSyntax
+    switch star {
+    case .field(let operand, _, _): row = operand
+    case .star(let names, let at) where !names.isEmpty && !scopes.list.contains { $0.isNamed && $0.name == names.last }:
+      if let outer = probe.namedRow(star) {
+        return outer.columns.map { TargetSyntax(name: $0.name, value: $0.value, location: at) }
+      }
+      guard (try? scopes.resolve(names, at: at)) != nil else { return nil }
+      row = .column(names, at: at)
+    default: return nil
+    }
+    let type = try probe.bindUnsettled(row).type
+    guard let fields = context.shapes.fields(of: type) else {
+      throw SQLError(.wrongObjectType, "type \(TypeCatalog.format(type)) has no known fields", at: star.location)
+    }
+    return fields.map {
+      TargetSyntax(name: $0.name, value: .field(row, $0.name, at: star.location), location: star.location)
+    }
   }
 
   /// Describes an output column.
@@ -287,12 +317,15 @@ extension ExpressionSyntax {
       case .exists: return ("exists", 2)
       case .array: return ("array", 2)
       case .scalar:
-        guard let first = subquery.query.items.first else { return (nil, 0) }
+        var query = subquery.query
+        while let first = query.setOperation?.branches.first { query = first }
+        guard let first = query.items.first else { return ("column1", 2) }
         return first.name.map { ($0, 2) } ?? first.value.namedStrength
       case .quantified: return (nil, 0)
       }
     case .call(let call): return (call.name.last, 2)
     case .cast(let operand, let type, _):
+      if case .star(let names, _) = operand { return (names.last, 2) }
       let inner = operand.namedStrength
       if inner.strength > 1 { return inner }
       return (type.names.last, 1)

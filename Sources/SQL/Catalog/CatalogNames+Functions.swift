@@ -96,11 +96,7 @@ extension CatalogNames {
     guard case .oid(let oid)? = arguments.first else { return .null }
     guard oid != 0 else { return .text("-") }
     guard let kind = TypeCatalog.kind(oid: oid) else {
-      if let domain = name(of: oid, as: .regtype) { return .text(domain) }
-      let owner = catalog.tables.values.first { $0.partIDs[.rowType] == oid || $0.partIDs[.rowArrayType] == oid }
-      guard let owner else { return .text("???") }
-      let name = name(of: owner.id.rawValue, as: .regclass) ?? owner.name
-      return .text(name + (owner.partIDs[.rowArrayType] == oid ? "[]" : ""))
+      return .text(name(of: oid, as: .regtype) ?? "???")
     }
     guard arguments.count > 1, case .int4(let modifier) = arguments[1] else {
       return .text(name(of: oid, as: .regtype) ?? "???")

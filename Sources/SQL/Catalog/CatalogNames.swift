@@ -60,10 +60,11 @@ final class CatalogNames: ObjectNames.Source {
     case .regclass: relationName(oid)
     case .regtype:
       TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
-        ?? catalog.tables[TableID(oid)].flatMap { $0.domain == nil ? nil : naming("\"#\(oid)\"") }
+        ?? catalog.declaredType(oid: oid).map { naming($0.mark) }
     case .regnamespace: schemas.first { $0.value == oid }.map { Deparser.quoted($0.key) }
     case .regrole: oid == Self.roleOID ? Deparser.quoted(facts.user) : nil
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
+    case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
     case .regcollation: CollationNames.all.first { $0.value == oid }.map { Deparser.quoted($0.key) }
     default: labels(of: type).first { $0.number == oid }?.name
     }
@@ -112,12 +113,9 @@ final class CatalogNames: ObjectNames.Source {
     switch type {
     case .regclass: return try relationID(named: try QualifiedNameText.parts(of: name))
     case .regtype:
-      if let parts = try? QualifiedNameText.parts(of: name), (try? TypeCatalog.named(parts.last ?? "")) == nil,
-        let domain = catalog.type(named: parts, searchPath: searchPath, where: { $0.domain != nil })
-      {
-        return domain.id.rawValue
-      }
-      return try self.type(named: name).kind.oid
+      let (type, declared) = try self.type(named: name)
+      return declared.map(catalog.oid) ?? type.kind.oid
+    case .regoper, .regoperator: return try operatorID(named: name, hasOperands: type == .regoperator)
     case .regproc: return try functionID(named: name)
     case .regprocedure: return try procedureID(named: name)
     case .regnamespace:
@@ -168,7 +166,7 @@ final class CatalogNames: ObjectNames.Source {
   }
 
   /// A type as SQL writes it: `timestamp(3) with time zone`, `int[]`.
-  func type(named text: String) throws(SQLError) -> SQLType {
+  func type(named text: String) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
     // The parser knows all spellings; what is more than a type gives another statement.
     let script = try? SQLParser.parse("SELECT NULL::\(text)")
     guard script?.statements.count == 1, case .select(let select)? = script?.statements[0].syntax,
@@ -176,7 +174,9 @@ final class CatalogNames: ObjectNames.Source {
       select.items[0].name == nil, select.isItemsAlone
     else { throw SQLError(.syntaxError, "invalid type name \"\(text)\"") }
     type.location = nil
-    return try ExpressionBinder.type(type) { catalog.ownType(named: $0, searchPath: searchPath) }
+    return try BindingContext(
+      catalog: catalog, virtualTables: views, searchPath: searchPath, format: .standard, now: 0, facts: facts
+    ).valueType(type)
   }
 
   private var schemas: [String: UInt32] {

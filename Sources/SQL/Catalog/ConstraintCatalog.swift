@@ -63,7 +63,7 @@ enum ConstraintCatalog {
       return [
         .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
         .text(listed.kind.rawValue), .bool(listed.deferral.isDeferrable), .bool(listed.deferral == .initially),
-        .bool(key?.isValidated ?? true), .oid(listed.table.id.rawValue), .oid(listed.index),
+        .bool(listed.isValidated), .oid(listed.table.id.rawValue), .oid(listed.index),
         .oid(key?.referencedTable.rawValue ?? 0), .text(key?.onUpdate.letter ?? " "),
         .text(key?.onDelete.letter ?? " "), .text(key.map { $0.isMatchFull ? "f" : "s" } ?? " "), .bool(true),
         numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,

@@ -3,7 +3,7 @@ import Keys
 import Schema
 import Values
 
-/// Functions by name, as `regproc` and `regprocedure` read and write them.
+/// Functions and operators by name, as `regproc`, `regoper` and their like read and write them.
 extension CatalogNames {
   private func own(_ oid: UInt32) -> (TableDescriptor, FunctionDescriptor)? {
     catalog.tables[TableID(oid)].flatMap { object in object.function.map { (object, $0) } }
@@ -38,15 +38,39 @@ extension CatalogNames {
   }
 
   /// `name(type, type)`.
-  func procedureID(named text: String) throws(SQLError) -> UInt32 {
+  private func signature(_ text: String) throws(SQLError) -> (name: String, types: [TypeKind]) {
     guard let open = text.firstIndex(of: "("), text.last == ")" else {
       throw SQLError(.invalidTextRepresentation, "expected a left parenthesis")
     }
     var types: [TypeKind] = []
-    for part in text[text.index(after: open)...].dropLast().split(separator: ",") {
-      types.append(try type(named: String(part)).kind)
+    for part in text[text.index(after: open)...].dropLast().split(separator: ",") where part.uppercased() != "NONE" {
+      types.append(try type(named: String(part)).type.kind)
     }
-    let parts = try QualifiedNameText.parts(of: String(text[..<open]))
+    return (String(text[..<open]), types)
+  }
+
+  func operatorName(_ oid: UInt32, withOperands: Bool) -> String? {
+    guard let found = FunctionCatalog.operators.first(where: { $0.oid == oid }) else { return nil }
+    if withOperands {
+      return "\(found.name)(\(found.left.map(TypeCatalog.name) ?? "NONE"),\(TypeCatalog.name(found.right)))"
+    }
+    return (FunctionCatalog.operators.count { $0.name == found.name } == 1 ? "" : "pg_catalog.") + found.name
+  }
+
+  func operatorID(named text: String, hasOperands: Bool) throws(SQLError) -> UInt32 {
+    let wanted = hasOperands ? try signature(text) : (name: text, types: [])
+    let found = FunctionCatalog.operators.filter {
+      $0.name == wanted.name.trimmingPrefix("pg_catalog.")
+        && (!hasOperands || [$0.left, $0.right].compactMap(\.self) == wanted.types)
+    }
+    guard let only = found.first else { throw SQLError(.undefinedFunction, "operator does not exist: \(text)") }
+    guard found.count == 1 else { throw SQLError(.ambiguousFunction, "more than one operator named \(text)") }
+    return only.oid
+  }
+
+  func procedureID(named text: String) throws(SQLError) -> UInt32 {
+    let (name, types) = try signature(text)
+    let parts = try QualifiedNameText.parts(of: name)
     guard let found = functions(named: parts).first(where: { $0.types == types }) else {
       throw SQLError(.undefinedFunction, "function \"\(text)\" does not exist")
     }

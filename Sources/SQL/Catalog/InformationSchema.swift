@@ -6,7 +6,7 @@ import Values
 enum InformationSchema {
   static let all =
     [catalogName, tables, columns, schemata, views, sequences, enabledRoles] + InformationSchemaConstraints.all
-    + InformationSchemaObjects.all
+    + InformationSchemaObjects.all + InformationSchemaConformance.all
 
   static func text(_ value: String?) -> Datum { value.map { .text($0) } ?? .null }
   static func yes(_ isSo: Bool) -> Datum { .text(isSo ? "YES" : "NO") }
@@ -26,8 +26,9 @@ enum InformationSchema {
     ["table_catalog", "table_schema", "table_name", "table_type", "is_insertable_into", "is_typed"]
   ) { input in
     func row(_ schema: String, _ name: String, isView: Bool) -> Row {
-      [
-        .text(input.facts.database), .text(schema), .text(name), .text(isView ? "VIEW" : "BASE TABLE"), yes(!isView),
+      let kind = TemporarySchema.processID(of: schema) != nil ? "LOCAL TEMPORARY" : isView ? "VIEW" : "BASE TABLE"
+      return [
+        .text(input.facts.database), .text(schema), .text(name), .text(kind), yes(!isView),
         yes(false),
       ]
     }
@@ -44,11 +45,13 @@ enum InformationSchema {
       "identity_cycle", "is_generated", "is_updatable", "column_default",
       "generation_expression", "identity_generation", "identity_start", "identity_increment", "identity_maximum",
       "identity_minimum",
+      "domain_catalog", "domain_schema", "domain_name",
     ] + typeColumns + lengthColumns
   ) { input in
     func row(
       _ schema: String, _ table: String, _ name: String, _ number: Int, _ type: SQLType, isNotNull: Bool = false,
-      isUpdatable: Bool = false, _ defaults: Row? = nil, identity: SequenceDescriptor? = nil, isGenerated: Bool = false
+      isUpdatable: Bool = false, _ defaults: Row? = nil, identity: SequenceDescriptor? = nil, isGenerated: Bool = false,
+      domain: TableDescriptor? = nil
     ) -> Row {
       let names: Row = [
         .text(input.facts.database), .text(schema), .text(table), .text(name), .int4(Int32(number)),
@@ -58,7 +61,9 @@ enum InformationSchema {
       let bounds: Row = [identity?.start, identity?.increment, identity?.maximum, identity?.minimum].map {
         text($0.map { String($0) })
       }
-      return names + (defaults ?? [.null, .null, .null]) + bounds + typeNames(type, input) + lengths(type)
+      let domain = [domain.map { _ in input.facts.database }, domain?.schema, domain?.name].map(text)
+      return Row(
+        [names, defaults ?? [.null, .null, .null], bounds, domain, typeNames(type, input), lengths(type)].joined())
     }
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     func relation(_ oid: UInt32) -> String {
@@ -80,10 +85,12 @@ enum InformationSchema {
           )
         case let other: defaults[0] = text(other?.stored.map { names.naming(DefaultValue.shown($0, relation)) })
         }
+        let domain = column.domain.flatMap { $0.type.isArray ? nil : input.catalog.tables[$0.id] }
         rows.append(
           row(
-            object.schema, object.name, column.name, place + 1, column.type, isNotNull: column.isNotNull,
-            isUpdatable: table.isTable, defaults, identity: identity, isGenerated: isGenerated))
+            object.schema, object.name, column.name, place + 1, column.type,
+            isNotNull: column.isNotNull || domain?.domain?.isNotNull == true,
+            isUpdatable: table.isTable, defaults, identity: identity, isGenerated: isGenerated, domain: domain))
       }
     }
     for view in input.views.tables {

@@ -9,7 +9,9 @@ enum InformationSchemaObjects {
   private typealias Base = InformationSchema
   private static let schema = "information_schema"
 
-  static let all: [VirtualTable] = [routines, domains, usage, privileges, characters, absent].flatMap { $0 }
+  static let all: [VirtualTable] = [
+    routines, domains, usage, privileges, typePrivileges, characters, absent, untracked,
+  ].flatMap { $0 }
 
   /// About kinds of objects that cannot be made here.
   private static let absent = [
@@ -17,6 +19,12 @@ enum InformationSchemaObjects {
     "foreign_data_wrapper_options",
     "foreign_data_wrappers", "foreign_server_options", "foreign_servers", "foreign_table_options", "foreign_tables",
     "transforms", "triggered_update_columns", "triggers", "user_defined_types", "user_mapping_options", "user_mappings",
+  ].map { VirtualTable($0, in: schema, from: .program) }
+
+  /// About dependencies that the catalog does not record: a function's body is bound at each call, and a check has a copy of it.
+  private static let untracked = [
+    "check_constraint_routine_usage", "routine_column_usage", "routine_routine_usage", "routine_sequence_usage",
+    "routine_table_usage",
   ].map { VirtualTable($0, in: schema, from: .program) }
 
   /// A view with rows for each object.
@@ -110,6 +118,28 @@ enum InformationSchemaObjects {
         ]
       }
     },
+    view("column_column_usage", "table_* column_name dependent_column") { object, input in
+      object.visibleColumns.flatMap { column -> [[Row]] in
+        guard case .generated(let value, _)? = column.defaultValue else { return [] }
+        return value.columnsUsed.sorted().map { [input.name(of: object), texts(object.columns[$0].name, column.name)] }
+      }
+    },
+    view("view_routine_usage", "table_* specific_*") { object, input in
+      guard object.isInInformationSchema, let view = object.view else { return [] }
+      let functions = view.dependencies.compactMap { input.catalog.tables[$0.relation] }.filter { $0.function != nil }
+      return functions.map { [input.name(of: object), input.specificName(of: $0)] }
+    },
+    view("data_type_privileges", "object_* object_type dtd_identifier") { object, input in
+      if object.domain != nil { return [[input.name(of: object), texts("DOMAIN", "1")]] }
+      if let function = object.function {
+        return (0...function.parameters.count + function.columns.count).map {
+          [input.specificName(of: object), texts("ROUTINE", "\($0)")]
+        }
+      }
+      return input.columns(of: object).compactMap { object.position(ofColumn: $0.id) }.map {
+        [input.name(of: object), texts("TABLE", "\($0 + 1)")]
+      }
+    },
     view("view_table_usage", "view_* table_*") { object, input in
       input.relations(readBy: object).map { [input.name(of: object), input.name(of: $0.table)] }
     },
@@ -120,11 +150,11 @@ enum InformationSchemaObjects {
     },
   ]
 
+  private static let grant = "grantor grantee privilege_type is_grantable"
+
   /// The one role owns everything, and has all privileges.
   private static let privileges: [VirtualTable] = {
-    let (grant, ofColumns) = (
-      "grantor grantee privilege_type is_grantable", ["INSERT", "SELECT", "UPDATE", "REFERENCES"]
-    )
+    let ofColumns = ["INSERT", "SELECT", "UPDATE", "REFERENCES"]
     let tables = ["table_privileges", "role_table_grants"].map { name in
       view(name, "\(grant) table_* with_hierarchy") { object, input in
         guard object.isInInformationSchema else { return [] }
@@ -149,7 +179,26 @@ enum InformationSchemaObjects {
     return tables + columns + routines
   }()
 
+  private static let typePrivileges =
+    ["udt_privileges", "role_udt_grants"].map { name in
+      view(name, "\(grant) udt_*") { object, input in
+        object.partIDs[.rowType] == nil ? [] : [[input.grant("TYPE USAGE"), input.name(of: object)]]
+      }
+    }
+    + ["usage_privileges", "role_usage_grants"].map { name in
+      view(name, "\(grant) object_* object_type") { object, input in
+        guard object.domain != nil || object.sequence != nil else { return [] }
+        return [[input.grant("USAGE"), input.name(of: object), texts(object.domain == nil ? "SEQUENCE" : "DOMAIN")]]
+      }
+    }
+
   private static let characters = [
+    VirtualTable(
+      "collation_character_set_applicability", in: schema,
+      ["collation_catalog", "collation_schema", "collation_name", "character_set_name"]
+    ) { input in
+      CollationNames.all.keys.sorted().map { texts(input.facts.database, "pg_catalog", $0, "UTF8") }
+    },
     VirtualTable(
       "character_sets", in: schema,
       ["character_set_name", "character_repertoire", "form_of_use", "default_collate_catalog"]

@@ -29,7 +29,7 @@ struct ListedConstraint {
     switch kind {
     case .check:
       let condition = condition ?? ""
-      return "CHECK (\(isPretty ? condition.pretty : condition))"
+      return "CHECK (\(isPretty ? condition.pretty : condition))" + (isValidated ? "" : " NOT VALID")
     case .primaryKey: return "PRIMARY KEY (\(names(columns, of: table)))" + deferral.shown
     case .unique:
       let index = table.index(named: name)
@@ -88,6 +88,7 @@ extension ConstraintDeferral {
 }
 
 extension ListedConstraint {
+  var isValidated: Bool { foreignKey?.isValidated ?? table.checks.first { $0.name == name }?.isValidated ?? true }
   var deferral: ConstraintDeferral { foreignKey?.deferral ?? table.index(named: name)?.deferral ?? .never }
 }
 

@@ -14,7 +14,8 @@ enum OwnCatalog {
     let entry = TypeCatalog.entry(domain.type.kind)
     var row: Row = [
       .oid(object.id.rawValue), .text(object.name), .oid(RelationCatalog.schemaOID(object.schema, in: catalog)),
-      .text("d"), .text(String(entry.category)), .oid(0), .oid(0), .oid(0), .text(String(entry.alignment)),
+      .text("d"), .text(String(entry.category)), .oid(0), .oid(0), .oid(object.partIDs[.rowArrayType] ?? 0),
+      .text(String(entry.alignment)),
       .text(String(entry.storage)),
     ]
     row += [
@@ -23,7 +24,7 @@ enum OwnCatalog {
     ]
     row += [
       .int2(entry.length), .bool(entry.isByValue), .bool(false), .text(","),
-      .oid(domain.base?.rawValue ?? domain.type.kind.oid), .oid(entry.collation),
+      .oid(domain.base.map(catalog.oid) ?? domain.type.kind.oid), .oid(entry.collation),
     ]
     return row + [
       .owner, .bool(true), .int4(TypeCatalog.typmod(domain.type)), .bool(domain.isNotNull),
@@ -56,19 +57,24 @@ enum OwnCatalog {
       case .stable: "s"
       case .volatile: "v"
       }
-    let inputs = function.parameters.map { Datum.oid($0.type.kind.oid) }
+    let inputs = function.parameters.map { Datum.oid($0.declared.map(catalog.oid) ?? $0.type.kind.oid) }
     let names = (function.parameters + function.columns).map(\.name)
     let isTable = function.columns.count > 1 || function.returnsSet && !function.columns.isEmpty
-    let modes = inputs.map { _ in Datum.text("i") } + function.columns.map { _ in .text(isTable ? "t" : "o") }
+    let rest = function.variadicType
+    let hasModes = rest != nil || !function.columns.isEmpty
+    let modes =
+      inputs.indices.map { Datum.text(rest != nil && $0 == inputs.count - 1 ? "v" : "i") }
+      + function.columns.map { _ in .text(isTable ? "t" : "o") }
     func list(_ values: [Datum], of type: TypeKind) -> Datum { .array(ArrayValue(values, of: type)) }
     let front: Row = [
       .oid(object.id.rawValue), .text(function.name), .oid(14), .text("f"), .bool(function.returnsSet),
-      .bool(function.isStrict), .text(volatility), .text("u"), .oid(0), .oid(function.result.kind.oid),
+      .bool(function.isStrict), .text(volatility), .text("u"), .oid(rest?.oid ?? 0),
+      .oid(function.declaredResult.map(catalog.oid) ?? function.result.kind.oid),
     ]
     let types: Row = [
       .array(ArrayValue(inputs, of: .oid, lowerBound: 0)), .int2(Int16(inputs.count)),
-      function.columns.isEmpty ? .null : list(inputs + function.columns.map { .oid($0.type.kind.oid) }, of: .oid),
-      function.columns.isEmpty ? .null : list(modes, of: .quotedChar),
+      !hasModes ? .null : list(inputs + function.columns.map { .oid($0.type.kind.oid) }, of: .oid),
+      !hasModes ? .null : list(modes, of: .quotedChar),
       names.allSatisfy(\.isEmpty) ? .null : list(names.map { .text($0) }, of: .text),
       .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(function.body),
     ]
@@ -93,6 +99,19 @@ enum OwnCatalog {
   }
 }
 
+extension CatalogSnapshot {
+  /// Its row in `pg_type`.
+  func oid(of type: DeclaredType) -> UInt32 {
+    tables[type.id]?.partIDs[type.isArray ? .rowArrayType : .rowType] ?? type.id.rawValue
+  }
+
+  func declaredType(oid: UInt32) -> DeclaredType? {
+    if tables[TableID(oid)]?.domain != nil { return DeclaredType(TableID(oid)) }
+    let owner = tables.values.first { $0.partIDs[.rowType] == oid || $0.partIDs[.rowArrayType] == oid }
+    return owner.map { DeclaredType($0.id, isArray: $0.partIDs[.rowArrayType] == oid) }
+  }
+}
+
 extension CheckConstraint {
   /// Without the word CHECK, and the brackets behind it.
   var condition: String { sql.hasPrefix("CHECK (") ? String(sql.dropFirst(7).dropLast()) : sql }
@@ -103,10 +122,11 @@ extension FunctionDescriptor {
   func shownArguments(withDefaults: Bool) -> String {
     func shown(_ parameter: Parameter) -> String {
       (parameter.name.isEmpty ? "" : "\(Deparser.quoted(parameter.name)) ")
-        + TypeCatalog.format(SQLType(parameter.type.kind))
+        + parameter.typeName
     }
-    let inputs = parameters.map { parameter in
-      shown(parameter) + (withDefaults ? parameter.defaultValue.map { " DEFAULT \($0)" } ?? "" : "")
+    let inputs = parameters.enumerated().map { place, parameter in
+      (isVariadic && place == parameters.count - 1 ? "VARIADIC " : "") + shown(parameter)
+        + (withDefaults ? parameter.defaultValue.map { " DEFAULT \($0)" } ?? "" : "")
     }
     // The columns of a table are said by its result.
     return (inputs + (returnsSet ? [] : columns.map { "OUT \(shown($0))" })).joined(separator: ", ")
@@ -114,9 +134,10 @@ extension FunctionDescriptor {
 
   /// As `pg_get_function_result` shows it.
   var shownResult: String {
-    guard returnsSet else { return TypeCatalog.format(SQLType(result.kind)) }
-    guard !columns.isEmpty else { return "SETOF \(TypeCatalog.format(SQLType(result.kind)))" }
-    let shown = columns.map { "\(Deparser.quoted($0.name)) \(TypeCatalog.format(SQLType($0.type.kind)))" }
+    let type = declaredResult?.mark ?? TypeCatalog.format(SQLType(result.kind))
+    guard returnsSet else { return type }
+    guard !columns.isEmpty else { return "SETOF \(type)" }
+    let shown = columns.map { "\(Deparser.quoted($0.name)) \($0.typeName)" }
     return "TABLE(\(shown.joined(separator: ", ")))"
   }
 

@@ -53,7 +53,8 @@ enum ProgramCatalog {
         ]
       }
       if let domain = object.domain { rows.append(OwnCatalog.type(object, domain, in: input.catalog, function)) }
-      guard let type = object.partIDs[.rowType], let array = object.partIDs[.rowArrayType] else { continue }
+      guard let array = object.partIDs[.rowArrayType] else { continue }
+      let type = input.catalog.oid(of: DeclaredType(object.id))
       let own = Datum.oid(RelationCatalog.schemaOID(object.schema, in: input.catalog))
       let rest: Row = [.int2(-1), .bool(false), .bool(false), .text(","), .oid(0), .oid(0)]
       let record: Row = [
@@ -66,7 +67,8 @@ enum ProgramCatalog {
         .text("x"), function("array_subscript_handler"), function("array_in"), function("array_out"),
         function("array_recv"), function("array_send"),
       ]
-      rows += [record + rest + end, list + rest + end]
+      if object.domain == nil { rows.append(record + rest + end) }
+      rows.append(list + rest + end)
     }
     return rows
   }

@@ -145,7 +145,7 @@ enum RelationCatalog {
             .text(generated), .bool(column.isHidden),
           ])
         if let domain = column.domain {
-          made[2] = .oid(domain.id.rawValue)
+          made[2] = .oid(input.catalog.oid(of: domain.type))
           // The modifier is the domain's.
           made[5] = .int4(-1)
         }
@@ -303,6 +303,8 @@ extension TableDescriptor {
       case .column(let column):
         guard let position = position(ofColumn: column) else { continue }
         listed.append(ListedComment(oid: id.rawValue, relation: classes, column: Int32(position + 1), text: text))
+      case .primaryKeyIndex:
+        listed += partIDs[part].map { [ListedComment(oid: $0, relation: classes, text: text)] } ?? []
       case .constraint:
         listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: constraints, text: text))
       default: break

@@ -181,7 +181,9 @@ struct ColumnTypeChange {
     for check in table.checks where check.expression.columnsUsed.contains(position) && (rewrite != nil || key == nil) {
       let condition = try rebound(check.condition, of: check.name, isCondition: true)
       checks.append(
-        CheckConstraint(name: check.name, expression: condition, sql: "CHECK (\(deparser.text(condition)))"))
+        CheckConstraint(
+          name: check.name, expression: condition, sql: "CHECK (\(deparser.text(condition)))",
+          isValidated: check.isValidated))
     }
     for var index in table.indexes where index.columnsUsed(of: table).contains(position) {
       for (place, key) in index.keys.enumerated()

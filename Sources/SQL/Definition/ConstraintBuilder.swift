@@ -217,17 +217,17 @@ struct ConstraintBuilder {
     }
     var positions: [Int] = []
     if syntax.referencedColumns.isEmpty {
-      if referenced.indexes.contains(where: \.isPrimaryKey) {
+      if referenced.indexes.contains(where: { $0.isPrimaryKey && $0.deferral.isDeferrable }) {
         throw SQLError(
           .objectNotInPrerequisiteState,
           "cannot use a deferrable primary key for referenced table \"\(referenced.name)\"")
       }
-      guard referenced.hasUserKey else {
+      guard let key = referenced.immediateKeyPositions else {
         throw SQLError(
           .undefinedObject, "there is no primary key for referenced table \"\(referenced.name)\"",
           at: constraint.location)
       }
-      positions = referenced.userKeyPositions
+      positions = key
     }
     for name in syntax.referencedColumns {
       guard let position = referenced.position(ofColumnNamed: name), !referenced.columns[position].isHidden else {
@@ -346,5 +346,13 @@ extension TypeKind {
     let integers: Set<TypeKind> = [.int2, .int4, .int8]
     let texts: Set<TypeKind> = [.text, .varchar, .name]
     return self == other || integers.isSuperset(of: [self, other]) || texts.isSuperset(of: [self, other])
+  }
+}
+
+extension TableDescriptor {
+  /// The columns of its primary key, whether the rows or an index keep that. Nil where it has none, or a deferrable one.
+  var immediateKeyPositions: [Int]? {
+    if hasUserKey { return userKeyPositions }
+    return indexes.first { $0.isPrimaryKey && !$0.deferral.isDeferrable }?.userKeys(of: self).compactMap(\.column)
   }
 }

@@ -7,7 +7,7 @@ import Values
 struct DefaultBuilder {
   let context: BindingContext
 
-  /// - Returns: nil for NULL, which is no default.
+  /// - Returns: nil for NULL, which is no default unless it overrides that of a domain.
   func value(_ syntax: ExpressionSyntax, for column: ColumnDescriptor) throws(SQLError) -> DefaultValue? {
     if let sequence = try sequence(named: syntax) {
       guard [.int2, .int4, .int8].contains(column.type.kind) else {
@@ -34,7 +34,7 @@ struct DefaultBuilder {
         "this function in a DEFAULT", hint: "For numbered rows use serial or GENERATED … AS IDENTITY.",
         at: syntax.location)
     }
-    if case .constant(let datum, _) = bound, datum.isNull { return nil }
+    if case .constant(let datum, _) = bound, datum.isNull, column.domain == nil { return nil }
     if case .valueFunction(let name, let precision, _) = syntax {
       let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
       return .expression(bound, sql: precision.map { "\(plain)(\($0))" } ?? plain)
@@ -72,7 +72,7 @@ struct DefaultBuilder {
       throw SQLError("42P17", "generation expression is not immutable", at: syntax.location)
     }
     for position in bound.columnsUsed.sorted() {
-      if case .generated? = table.columns[position].defaultValue {
+      if table.columns[position].isGenerated || table.columns[position].name == column.name {
         throw SQLError(
           "42P17", "cannot use generated column \"\(table.columns[position].name)\" in column generation expression",
           detail: "A generated column cannot reference another generated column.", at: syntax.location)

@@ -89,6 +89,7 @@ struct Deparser {
       return
         "\(arguments[0].operands.isEmpty ? inner : "(\(inner))")[\(arguments.dropFirst().map(text).joined(separator: "]["))]"
     case .slice: return slice(arguments)
+    case .domainRule: return text(arguments[0])
     default: break
     }
     if let name = Self.operatorNames[id], arguments.count <= 2 {

@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Keys
 import Schema
@@ -16,7 +17,7 @@ struct DomainBuilder {
         .datatypeMismatch, "\"\(TypeCatalog.format(type))\" is not a valid base type for a domain",
         at: syntax.type.location)
     }
-    var domain = DomainDescriptor(type: type, base: base?.id, defaultValue: nil, isNotNull: false, checks: [])
+    var domain = DomainDescriptor(type: type, base: base?.type, defaultValue: nil, isNotNull: false, checks: [])
     var nullability: Bool?
     for constraint in syntax.constraints {
       switch constraint.kind {
@@ -69,37 +70,34 @@ struct DomainBuilder {
   }
 }
 
-extension BindingContext {
-  /// The domain that a type's name means; nil for all other types.
-  func domain(_ syntax: TypeNameSyntax) -> TableDescriptor? {
-    if syntax.names.count == 1, (try? TypeCatalog.named(syntax.names[0])) != nil { return nil }
-    return catalog.type(named: syntax.names, searchPath: searchPath) { $0.domain != nil }
+extension ExpressionBinder {
+  /// Tests a value on its way into a domain, as a column of it would. Any other type lets it pass.
+  func checked(_ value: Expression, as declared: DeclaredType?) -> Expression {
+    guard let domain = declared.flatMap(context.catalog.columnDomain), !domain.rules.isEmpty else { return value }
+    func names(_ rule: ColumnDomain.Rule) -> [Expression] {
+      [.constant(.oid(domain.id.rawValue), .oid), .constant(rule.check.map { .text($0.name) } ?? .null, .text)]
+    }
+    if !value.isVolatile, !domain.rules.contains(where: \.isForElements) {
+      // Written out, the rules need not be decoded for each row. But each of them computes the value again.
+      let clauses = domain.rules.map {
+        WhenClause(condition: $0.violation(by: value), result: .call(.domainViolation, names($0), value.type))
+      }
+      return .when(clauses, otherwise: value, value.type)
+    }
+    return domain.rules.reduce(value) { value, rule in
+      let tested = rule.isForElements ? SQLType(value.type.kind.element ?? .text) : value.type
+      var coded = ByteWriter()
+      coded.write(rule.violation(by: .column(0, tested)))
+      let test: [Expression] = [.constant(.bytes(coded.bytes), .bytea), .constant(.bool(rule.isForElements), .boolean)]
+      return .call(.domainRule, [value] + names(rule) + test, value.type)
+    }
   }
 }
 
-extension ExpressionBinder {
-  /// Tests a value on its way into a domain, as a column of it would.
-  func checked(_ value: Expression, for domain: TableDescriptor, at location: Int?) throws(SQLError) -> Expression {
-    guard let rules = context.catalog.columnDomain(domain.id)?.rules, !rules.isEmpty else { return value }
-    // The value is named once more in each rule.
-    guard !value.isVolatile else {
-      throw .unsupported(
-        "a cast of a volatile expression to a domain", hint: "Compute it in a subquery first.", at: location)
-    }
-    let clauses = rules.map { rule in
-      let violation = Expression.call(
-        .domainViolation,
-        [
-          .constant(.oid(domain.id.rawValue), .oid),
-          .constant(rule.check.map { .text($0.name) } ?? .null, .text),
-        ], value.type)
-      let condition =
-        rule.check.map { check in
-          Expression.isBool(
-            check.expression.replacing { if case .column(0, _) = $0 { value } else { nil } }, expected: false)
-        } ?? .isNull(value)
-      return WhenClause(condition: condition, result: violation)
-    }
-    return .when(clauses, otherwise: value, value.type)
+extension ColumnDomain.Rule {
+  /// True where one value breaks the rule.
+  func violation(by value: Expression) -> Expression {
+    guard let check else { return .isNull(value) }
+    return .isBool(check.expression.replacing { if case .column(0, _) = $0 { value } else { nil } }, expected: false)
   }
 }

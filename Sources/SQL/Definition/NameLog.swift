@@ -17,6 +17,7 @@ final class NameLog: Sendable {
     var columns: [Int: Column] = [:]
     var stars: [Int: [Column]] = [:]
     var relations: [Int: TableID] = [:]
+    var wholeRows: Set<Int> = []
   }
   private let entries = Mutex(Entries())
 
@@ -35,7 +36,15 @@ final class NameLog: Sendable {
     entries.withLock { $0.relations[location] = relation }
   }
 
-  func column(at location: Int?) -> Column? { location.flatMap { place in entries.withLock { $0.columns[place] } } }
+  /// The name at this place is that of a relation, though the binder reads its columns there.
+  func note(wholeRowAt location: Int?) {
+    guard let location else { return }
+    entries.withLock { _ = $0.wholeRows.insert(location) }
+  }
+
+  func column(at location: Int?) -> Column? {
+    location.flatMap { place in entries.withLock { $0.wholeRows.contains(place) ? nil : $0.columns[place] } }
+  }
   func star(at location: Int?) -> [Column]? { location.flatMap { place in entries.withLock { $0.stars[place] } } }
   func relation(at location: Int?) -> TableID? {
     location.flatMap { place in entries.withLock { $0.relations[place] } }

@@ -92,7 +92,7 @@ struct QueryWriter {
   private func named(_ key: ExpressionSyntax, in items: [TargetSyntax]) -> ExpressionSyntax {
     guard case .constant(.integer(let number), _) = key, items.indices.contains(Int(number) - 1) else { return key }
     let before = items.prefix(Int(number))
-    let hasStar = before.contains { if case .star = $0.value { true } else { false } }
+    let hasStar = before.contains(where: \.value.isStar)
     return hasStar ? key : before.last?.value ?? key
   }
 
@@ -112,6 +112,7 @@ struct QueryWriter {
       guard let columns = star(names, at) else { return [text(item.value)] }
       return columns.map { $0.sql + alias($0.name, unless: $0.name) }
     }
+    if case .field(let row, "*", _) = item.value { return ["(\(text(row))).*"] }
     let own: String? = if case .column(let names, let at) = item.value { column(names, at).name } else { nil }
     let name = item.name ?? item.value.columnName ?? "?column?"
     return [whole(item.value) + alias(name, unless: own)]
@@ -130,6 +131,9 @@ struct QueryWriter {
     case .relation(let relation): return self.relation(relation)
     case .functions(let functions, let hasOrdinality, let name, let columns):
       let calls = functions.count == 1 ? text(functions[0]) : "ROWS FROM(\(list(functions)))"
+      // The relation keeps its name when a user's function gets another.
+      var name = name
+      if name == nil, case .call(let call)? = functions.first, ownFunction(call) != nil { name = call.name.last }
       return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name, columns)
     case .subquery(let query, let name, let columns, let isLateral):
       let inner = text(query, indent: margin.utf8.count + 11)

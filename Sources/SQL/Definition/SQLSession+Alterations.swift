@@ -110,12 +110,16 @@ extension SQLSession {
     _ relation: RelationSyntax, _ alterations: [AlterationSyntax], ifExists: Bool, _ execution: Execution,
     sink: any ResultSink
   ) async throws(SQLError) {
+    let context = bindingContext()
+    let alterations = context.object(relation)?.partitioning == nil ? alterations : alterations.map(\.keyedByIndex)
     if case .addConstraint(let constraint)? = alterations.first, case .primaryKey = constraint.kind,
       alterations.count == 1
     {
       return try await addPrimaryKey(relation, constraint, ifExists: ifExists, execution, sink: sink)
     }
-    let isOneStep = alterations.count == 1 && alterations[0].isOneStep
+    var isOneStep = alterations.count == 1 && alterations[0].isOneStep
+    // A domain brings a default and rules for the rows that are there.
+    if case .addColumn(let column, _)? = alterations.first, context.domain(column.type) != nil { isOneStep = false }
     let changes = try schemaChanges("ALTER TABLE", execution, isOneStep: isOneStep)
     var found: TableID?
     for alteration in alterations {
@@ -235,7 +239,8 @@ extension SQLSession {
           constraint, columns: names, includes: includes, nullsAreEqual: nullsAreEqual, deferral: deferral)
         _ = try await build.run(new, on: table, ifNotExists: false)
       case .check(let condition):
-        let check = try builder.check(constraint, condition, column: column)
+        var check = try builder.check(constraint, condition, column: column)
+        check.isValidated = !constraint.skipsValidation
         try await changes.change(.alterTable(table.id, .addCheck(check)))
         if constraint.skipsValidation { return }
         do throws(SQLError) {
@@ -264,7 +269,7 @@ extension SQLSession {
         }
         let new = try builder.primaryKey(constraint, columns: column.map { [$0] } ?? names, deferral)
         for key in new.keys {
-          guard let position = key.column else { continue }
+          guard let position = key.column, position != table.partitionPosition else { continue }
           try await setNotNull(true, table.columns[position].name, of: table, changes, execution)
         }
         guard let current = changes.catalog.tables[table.id] else { return }
@@ -297,7 +302,13 @@ extension SQLSession {
     _ name: String, of table: TableDescriptor, _ changes: SchemaChanges, _ execution: Execution
   ) async throws(SQLError) {
     if let check = table.checks.first(where: { $0.name == name }) {
-      return try await requireAll(table.id, check, changes, execution)
+      if check.isValidated { return }
+      try await requireAll(table.id, check, changes, execution)
+      return try await changes.redefine(table.id) { table in
+        for place in table.checks.indices where table.checks[place].name == name {
+          table.checks[place].isValidated = true
+        }
+      }
     }
     guard table.foreignKeys.contains(where: { $0.name == name }) else {
       throw SQLError(
@@ -359,5 +370,16 @@ extension SQLSession {
       return false
     }
     return true
+  }
+}
+
+extension AlterationSyntax {
+  /// The same, with a new primary key as a unique index. The rows of a partitioned table then stay in their tablespaces.
+  fileprivate var keyedByIndex: AlterationSyntax {
+    guard case .addConstraint(var constraint) = self, case .primaryKey(let names, let orders) = constraint.kind,
+      !orders.contains(.hash)
+    else { return self }
+    constraint.kind = .deferrablePrimaryKey(names, .never)
+    return .addConstraint(constraint)
   }
 }

@@ -32,13 +32,21 @@ extension SQLSession {
     let evaluation = execution.executor.evaluation
     // Rows that are there get the same value without being written, unless each needs one of its own.
     var rewritten: Expression?
-    switch column.defaultValue {
+    switch column.insertedDefault {
     case .expression(let value, _) where !value.isVolatile:
       column.missingValue = try value.evaluate(row: [], evaluation)
     case .expression(let value, _), .generated(let value, _): rewritten = value
     case .nextValue, .identity, .rowID, nil: break
     }
     let (isNotNull, value) = (column.isNotNull, column.defaultValue)
+    if rewritten == nil, let domain = column.domain {
+      do throws(SQLError) {
+        try domain.check(column.missingValue ?? .null, evaluation)
+      } catch {
+        table = try await changes.hold(table)
+        guard try await changes.isEmpty(table) else { throw error }
+      }
+    }
     var takesNumbers = false
     if sequence != nil || rewritten != nil || isNotNull && column.missingValue?.isNull ?? true {
       table = try await changes.hold(table)
@@ -330,10 +338,9 @@ extension SQLSession {
   // MARK: - TYPE
 
   func setType(
-    _ syntax: TypeNameSyntax, collation: String?, using: ExpressionSyntax?, of name: String, in found: TableDescriptor,
+    _ syntax: TypeNameSyntax, collation: String?, using: ExpressionSyntax?, of name: String, in table: TableDescriptor,
     _ changes: SchemaChanges, _ execution: Execution
   ) async throws(SQLError) {
-    var table = found
     let position = try position(of: name, in: table)
     guard using == nil || !table.columns[position].isGenerated else {
       throw SQLError(
@@ -345,17 +352,20 @@ extension SQLSession {
       change = try ColumnTypeChange(
         of: position, in: table, to: try bindingContext().type(syntax), using: using, catalog: changes.catalog,
         bindingContext())
-      change.column.domain = bindingContext().domain(syntax).flatMap { changes.catalog.columnDomain($0.id) }
+      change.column.domain = bindingContext().domain(syntax)
       change.column.collation = try CollationNames.oid(of: collation, for: change.column.type, at: syntax.location)
     } catch { throw error.located(in: execution.statement.text) }
-    if let domain = change.column.domain, !domain.rules.isEmpty {
-      table = try await changes.hold(table)
-      guard try await changes.isEmpty(table) else {
-        throw .unsupported(
-          "changing the type of a column with rows to a domain that has rules",
-          hint: "Add a column of the domain, and copy the values.", at: nil)
-      }
+    try await apply(change, at: position, of: table, changes, execution)
+    guard let changed = changes.catalog.tables[table.id] else { return }
+    for rule in change.column.domain?.rules ?? [] {
+      try await requireAll(changed, position, keep: rule, changes, execution)
     }
+  }
+
+  private func apply(
+    _ change: ColumnTypeChange, at position: Int, of table: TableDescriptor, _ changes: SchemaChanges,
+    _ execution: Execution
+  ) async throws(SQLError) {
     if let key = change.key {
       try await rewriteKeys(of: table, changing: position, change.column, key, changes, execution)
       return
@@ -369,16 +379,23 @@ extension SQLSession {
       (new.id, new.isNotNull, new.defaultValue, new.name) = (table.nextColumnID, false, nil, "........apus.new........")
       new.isHidden = true
       let added = new
-      try await changes.redefine(table.id) { $0.columns.append(added) }
+      // Rows that break a check which is NOT VALID have to be written, too.
+      let checks = change.checks(of: table)
+      try await changes.redefine(table.id) { table in
+        table.columns.append(added)
+        for place in table.checks.indices where !table.checks[place].isValidated {
+          table.checks[place].expression = .constant(.bool(true), .boolean)
+        }
+      }
       try await update(table.id, changes) { [Assignment(column: $0.columns.count - 1, value: value)] }
       try await changes.redefine(table.id) { table throws(SQLError) in
         table.columns.removeLast()
         table.replaceColumn(at: position, by: change.column, id: added.id)
         table.retype(position, as: change.column.type)
-        table.checks = change.checks(of: table)
+        table.checks = table.checks.map { old in checks.first { $0.name == old.name } ?? old }
       }
       if change.column.isNotNull { try await requireNoNulls(in: position, of: table.id, changes) }
-      for check in change.checks { try await requireAll(table.id, check, changes, execution) }
+      for check in change.checks where check.isValidated { try await requireAll(table.id, check, changes, execution) }
       for sequence in changes.catalog.sequences(of: table.id) where sequence.sequenceOwner?.column == change.column.id {
         try await changes.redefine(sequence.id) { sequence throws(SQLError) in
           guard case .sequence(var owner?) = sequence.kind else { return }

@@ -5,7 +5,9 @@ import Values
 
 /// `CREATE DOMAIN` and `ALTER DOMAIN`.
 extension SQLSession {
-  func createDomain(_ syntax: CreateDomainSyntax, _ execution: Execution) async throws(SQLError) {
+  func createDomain(_ given: CreateDomainSyntax, _ execution: Execution) async throws(SQLError) {
+    var syntax = given
+    try await placeTemporary(&syntax.name)
     let changes = try schemaChanges("CREATE DOMAIN", execution)
     let context = bindingContext()
     do throws(SQLError) {
@@ -81,7 +83,7 @@ extension SQLSession {
       try await changes.redefine(table.id) { table in
         for id in ids {
           guard let position = table.position(ofColumn: id), let own = table.columns[position].domain else { continue }
-          table.columns[position].domain = catalog.columnDomain(own.id)
+          table.columns[position].domain = catalog.columnDomain(own.type)
         }
       }
     }
@@ -90,29 +92,33 @@ extension SQLSession {
     for (table, ids) in changed {
       guard let current = changes.catalog.tables[table] else { continue }
       for id in ids {
-        if let position = current.position(ofColumn: id) {
-          try await requireAll(current, position, keep: added, changes, execution)
+        guard let position = current.position(ofColumn: id) else { continue }
+        for rule in current.columns[position].domain?.rules ?? []
+        where rule.domain == added.domain && rule.check?.name == added.check?.name {
+          try await requireAll(current, position, keep: rule, changes, execution)
         }
       }
     }
   }
 
-  private func requireAll(
+  /// - Throws: 23502 or 23514 where a stored value breaks the rule.
+  func requireAll(
     _ table: TableDescriptor, _ position: Int, keep rule: ColumnDomain.Rule, _ changes: SchemaChanges,
     _ execution: Execution
   ) async throws(SQLError) {
     let column = table.columns[position]
     let value = Expression.column(position, column.type)
-    let violation =
-      rule.check.map { check in
-        Expression.isBool(
-          check.expression.mapColumns { _ in position }.foldConstants(execution.executor.evaluation), expected: false)
-      } ?? .isNull(value)
+    let evaluation = execution.executor.evaluation
+    let suspect = rule.isForElements ? nil : rule.violation(by: value).foldConstants(evaluation)
     let rows = try await changes.read(
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
-        pipeline: RowPipeline(filter: violation, output: .rows(projection: [], limit: 1)), isOrdered: false))
-    guard try await rows.next() != nil else { return }
+        pipeline: RowPipeline(filter: suspect, output: .rows(projection: [value], limit: nil)), isOrdered: false))
+    var isBroken = false
+    while !isBroken, let batch = try await rows.next() {
+      for row in batch where try rule.isBroken(by: row[0], evaluation) { isBroken = true }
+    }
+    guard isBroken else { return }
     let what = rule.check == nil ? "null values" : "values that violate the new constraint"
     var error = SQLError(
       rule.check == nil ? .notNullViolation : .checkViolation,
@@ -125,6 +131,6 @@ extension SQLSession {
 extension CatalogSnapshot {
   /// Whether one domain is another, or over it.
   fileprivate func isDomain(_ id: TableID, over other: TableID) -> Bool {
-    id == other || (tables[id]?.domain?.base.map { isDomain($0, over: other) } ?? false)
+    id == other || (tables[id]?.domain?.base.map { isDomain($0.id, over: other) } ?? false)
   }
 }

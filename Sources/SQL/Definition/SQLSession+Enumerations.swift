@@ -7,6 +7,8 @@ extension SQLSession {
   func createEnumeration(
     _ name: RelationSyntax, _ labels: [String], _ execution: Execution
   ) async throws(SQLError) {
+    var name = name
+    try await placeTemporary(&name)
     let changes = try schemaChanges("CREATE TYPE", execution)
     let context = bindingContext()
     let schema = try TableBuilder.targetSchema(name, context)
@@ -90,12 +92,6 @@ extension CatalogSnapshot {
     self.type(named: names, searchPath: searchPath) { $0.labels != nil }.map { .enumeration($0.id.rawValue) }
   }
 
-  /// A type that a user made: an enumeration, or what is below a domain.
-  func ownType(named names: [String], searchPath: [String]) -> SQLType? {
-    let found = self.type(named: names, searchPath: searchPath) { $0.labels != nil || $0.domain != nil }
-    return found.map { $0.domain?.type ?? SQLType($0.ownType) }
-  }
-
   func type(
     named names: [String], searchPath: [String], where isMeant: (TableDescriptor) -> Bool
   ) -> TableDescriptor? {
@@ -105,7 +101,7 @@ extension CatalogSnapshot {
     {
       return found
     }
-    for schema in names.count > 1 ? [names[names.count - 2]] : searchPath {
+    for schema in searchPath.schemas(for: names) {
       if let found = relation(schema: schema, name: name), isMeant(found) { return found }
     }
     return nil
@@ -116,7 +112,7 @@ extension CatalogSnapshot {
   func naming(_ text: String, _ name: (TableDescriptor) -> String) -> String {
     guard text.contains("\"#") else { return text }
     return text.replacing(#/(?:'#(\d+)'::)?"#(\d+)"/#) { match in
-      guard let id = UInt32(match.2), let type = tables[TableID(id)], type.labels != nil || type.domain != nil else {
+      guard let id = UInt32(match.2), let type = tables[TableID(id)], type.isType || type.isRelation else {
         return String(match.0)
       }
       guard let number = match.1 else { return name(type) }

@@ -43,6 +43,9 @@ extension SQLSession {
     case .createFunction(let create):
       try await createFunction(create, execution)
       return "CREATE FUNCTION"
+    case .alterFunction(let name, let change):
+      try await alterFunction(name, change, execution)
+      return "ALTER FUNCTION"
     case .dropFunctions(let names, let ifExists, let cascade):
       try await dropFunctions(names, ifExists: ifExists, cascade: cascade, execution, sink: sink)
       return "DROP FUNCTION"
@@ -328,6 +331,9 @@ extension SQLSession {
 
   func comment(_ comment: CommentSyntax, _ execution: Execution, sink: any ResultSink) async throws(SQLError) {
     let changes = try schemaChanges("COMMENT", execution)
+    if comment.type == .index, let table = primaryKeyTable(comment.relation) {
+      return try await changes.redefine(table.id) { $0.comments[.primaryKeyIndex] = comment.text }
+    }
     let found: TableDescriptor
     switch comment.type {
     case .column, .constraint:

@@ -132,6 +132,14 @@ extension SQLSession {
 }
 
 extension SQLSession {
+  /// A partition has no storage of its own that could be replaced, so its rows are deleted.
+  func truncate(partition object: TableDescriptor, sink: any ResultSink) async throws(SQLError) {
+    guard let table = object.partition?.table, catalog.referencing(table).isEmpty else {
+      throw .unsupported("TRUNCATE of a partition that a foreign key refers to", hint: "Use DELETE.")
+    }
+    try await runPart("DELETE FROM \(Deparser.quoted(object.schema)).\(Deparser.quoted(object.name))", sink: sink)
+  }
+
   /// A partition is dropped without a look at its rows, so no foreign key may refer to them.
   private func dropKeys(
     to object: TableDescriptor, cascade: Bool, _ changes: SchemaChanges, sink: any ResultSink

@@ -12,7 +12,7 @@ extension SQLSession {
     }
     var syntax = given
     try await placeTemporary(&syntax.relation)
-    let changes = try schemaChanges("CREATE TABLE", execution, isOneStep: !given.isDroppedAtCommit)
+    let changes = try schemaChanges("CREATE TABLE", execution, isOneStep: given.onCommit == nil)
     let context = bindingContext()
     var table: NewTable
     do {
@@ -25,8 +25,8 @@ extension SQLSession {
       try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice, sink)
       return
     }
-    if syntax.isDroppedAtCommit { transaction?.droppedAtCommit.append(table.name) }
     let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))
+    note(syntax.onCommit, of: table.name)
     if case .done(let skipped) = result {
       for name in skipped {
         try await notice(
@@ -90,11 +90,14 @@ extension SQLSession {
   func truncate(
     _ relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) {
-    let changes = try schemaChanges("TRUNCATE TABLE", execution, isOneStep: !restartsIdentity)
+    let context = bindingContext()
+    let partitions = relations.compactMap(context.object).filter { $0.partition != nil }
+    let changes = try schemaChanges("TRUNCATE TABLE", execution, isOneStep: !restartsIdentity && partitions.isEmpty)
+    for partition in partitions { try await truncate(partition: partition, sink: sink) }
     let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
     var tables: [TableID] = []
     do throws(SQLError) {
-      for relation in relations {
+      for relation in relations where context.object(relation)?.partition == nil {
         let table = try binder.table(relation)
         if !tables.contains(table.id) { tables.append(table.id) }
       }
@@ -111,7 +114,7 @@ extension SQLSession {
         next += 1
       }
     }
-    try await changes.change(.truncate(tables))
+    if !tables.isEmpty { try await changes.change(.truncate(tables)) }
     guard restartsIdentity, Rule.restartsIdentity.holds else { return }
     for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))

@@ -10,6 +10,7 @@ extension SQLSession {
     try await placeTemporary(&syntax.relation)
     let changes = try schemaChanges("CREATE VIEW", execution)
     var context = bindingContext()
+    context.isForDefinition = true
     let names = NameLog()
     context.names = names
     let view: TableDescriptor
@@ -21,6 +22,7 @@ extension SQLSession {
         throw SQLError(.undefinedParameter, "there is no parameter $1")
       }
       var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+      try syntax.query.requireNoChanges()
       let plan = try binder.bindSelect(syntax.query)
       let dependencies = names.dependencies(in: context.catalog)
       var schema = try TableBuilder.targetSchema(syntax.relation, context)
@@ -81,9 +83,10 @@ extension SQLSession {
       guard column.type.kind != .void else {
         throw SQLError(.invalidTableDefinition, "column \"\(name)\" has pseudo-type void")
       }
+      let type = column.type.hasShape ? SQLType(column.type.kind) : column.type
       columns.append(
         ColumnDescriptor(
-          id: UInt16(index + 1), name: name, type: column.type.kind == .unknown ? .text : column.type,
+          id: UInt16(index + 1), name: name, type: type.kind == .unknown ? .text : type,
           isNotNull: false, defaultValue: nil))
     }
     return columns
@@ -99,8 +102,12 @@ extension SQLSession {
     try await placeTemporary(&syntax.relation)
     let changes = try schemaChanges("CREATE TABLE AS", execution, isOneStep: false)
     var context = bindingContext()
+    context.isForDefinition = true
     let names = NameLog()
-    if syntax.isMaterializedView { context.names = names }
+    if syntax.isMaterializedView {
+      try syntax.query.requireNoChanges()
+      context.names = names
+    }
     let table: NewTable
     var view: ViewDefinition?
     do throws(SQLError) {
@@ -114,14 +121,15 @@ extension SQLSession {
       let count = execution.statement.statement.parameterCount
       var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
       var columns = try columns(of: try binder.bindSelect(syntax.query), named: syntax.columnNames)
+      if columns.contains(where: \.type.holdsRows) { throw .unsupported("a stored column of row values") }
       let key = TableBuilder.rowIDKey(name: "\(syntax.relation.name)_pkey", of: &columns, isSpread: false)
       table = NewTable(
         name: TableName(schema: schema, name: syntax.relation.name), columns: columns, primaryKey: key, checks: [],
         sequences: [], sharding: .range(splits: []), tablespace: try tablespace(named: syntax.tablespace))
       if syntax.isMaterializedView { view = try materializedView(syntax.query, names, context.catalog) }
     } catch { throw error.located(in: execution.statement.text) }
-    if syntax.isDroppedAtCommit { transaction?.droppedAtCommit.append(table.name) }
     try await changes.change(.createTable(table, ifNotExists: false))
+    note(syntax.onCommit, of: table.name)
     var query = syntax.query
     if let view {
       guard let made = changes.catalog.table(schema: table.name.schema, name: table.name.name) else {

@@ -56,12 +56,12 @@ struct SequenceBuilder {
     if let maximum = try number("maxvalue") {
       sequence.maximum = maximum
     } else if isNew || given["maxvalue"] != nil || (before.type != sequence.type && before.maximum == wasHighest) {
-      sequence.maximum = isAscending ? highest : -1
+      sequence.maximum = isAscending || !isNew && given["maxvalue"] == nil ? highest : -1
     }
     if let minimum = try number("minvalue") {
       sequence.minimum = minimum
     } else if isNew || given["minvalue"] != nil || (before.type != sequence.type && before.minimum == wasLowest) {
-      sequence.minimum = isAscending ? 1 : lowest
+      sequence.minimum = isAscending && (isNew || given["minvalue"] != nil) ? 1 : lowest
     }
     for (bound, name) in [(sequence.maximum, "MAXVALUE"), (sequence.minimum, "MINVALUE")]
     where !(lowest...highest).contains(bound) {
@@ -98,7 +98,9 @@ struct SequenceBuilder {
 
   /// - Throws: 22023 where the new bounds leave out the value at which the sequence goes on.
   func requireInside(positionOf id: TableID, _ dataPlane: any DataPlane) async throws(SQLError) {
-    if restart == nil { try requireInside(try await dataPlane.position(of: id).value, "RESTART") }
+    guard restart == nil else { return }
+    try await dataPlane.returnValues(of: id)
+    try requireInside(try await dataPlane.position(of: id).value, "RESTART")
   }
 
   private func requireInside(_ value: Int64, _ name: String) throws(SQLError) {

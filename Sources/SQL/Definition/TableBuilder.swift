@@ -290,7 +290,7 @@ struct TableBuilder {
     var descriptor = ColumnDescriptor(
       id: UInt16(columns.count + 1), name: column.name, type: try context.type(column.type),
       isNotNull: isSerial, defaultValue: nil)
-    descriptor.domain = context.domain(column.type).flatMap { context.catalog.columnDomain($0.id) }
+    descriptor.domain = context.domain(column.type)
     descriptor.collation = try CollationNames.oid(of: column.collation, for: descriptor.type, at: column.location)
     if TypeCatalog.entry(descriptor.type.kind).type == "p" {
       throw SQLError(

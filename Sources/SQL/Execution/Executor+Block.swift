@@ -24,8 +24,10 @@ extension Executor {
     // One may read the value of another that stands before it.
     var applied: [AppliedSubquery] = []
     var places: [Int: Int] = [:]
-    let asked = plan.subqueriesAsked
-    for (number, subquery) in plan.subqueries.enumerated() where !subquery.isOverGroups && asked.contains(number) {
+    let asked = plan.subqueriesAsked.filter { !plan.subqueries[$0].isOverGroups }
+    let behindCalls = asked.filter(plan.subqueries.followsCalls)
+    for (number, subquery) in plan.subqueries.enumerated() where asked.contains(number) && !behindCalls.contains(number)
+    {
       places[SubqueryPlan.valueBase + number] = types.count
       applied.append(
         AppliedSubquery(subquery, at: types.count, within(PlanStep.expression)) { $0.mapColumns { places[$0] ?? $0 } })
@@ -50,6 +52,7 @@ extension Executor {
       for expression in windows.flatMap(\.expressions) + sets.map(\.call) { read.formUnion(expression.columnsUsed) }
     }
     for set in sets where set.isInKey { read.formUnion(set.call.columnsUsed) }
+    for input in behindCalls.flatMap({ plan.subqueries[$0].inputs }) { read.formUnion(input.columnsUsed) }
     read = read.filter { $0 < types.count }
     let relations = types.count - applied.count
     // One that reads the value of another reads what that one does.
@@ -76,7 +79,7 @@ extension Executor {
       let kinds = types.map(\.kind)
       // Outer joins compute those of their conditions for each pair.
       let joined = planned.conditions.reduce(into: Set<Int>()) { $0.formUnion($1.columnsUsed) }
-      let first = applied.filter { needed.contains($0.place) }
+      let first = applied.filter { needed.contains($0.place) }.antiJoinsFirst(among: late, over: relations)
       let second = applied.filter { !needed.contains($0.place) && !joined.contains($0.place) }
       let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
       // Each is computed for the rows only that those before it leave.
@@ -91,17 +94,16 @@ extension Executor {
       }
       stages = computing(second, over: stages, kinds, mayEnd: mayEnd)
     }
-    let (inKeys, kinds) = (sets.filter(\.isInKey), types.map(\.kind))
-    if inKeys.isEmpty { return try await output(of: shape, (windows, sets), plan, over: stages, kinds) }
-    // The values of set-returning functions in GROUP BY become columns of the rows that are grouped.
-    let all = kinds + inKeys.map(\.type.kind)
-    stages = RelationStage(SetStage(WholeRows(stages, kinds), inKeys, evaluation), at: Array(all.indices), types: all)
-    func place(_ column: Int) -> Int {
-      let number = column - SetCall.valueBase
-      return number < 0 ? column : number < inKeys.count ? kinds.count + number : column - inKeys.count
+    let kinds = types.map(\.kind)
+    guard isGrouped ? sets.contains(where: \.isInKey) : !windows.isEmpty || !sets.isEmpty else {
+      return try output(of: shape, plan, over: stages)
     }
-    return try await output(
-      of: shape.mapped { $0.mapColumns(place) }, (windows, sets.filter { !$0.isInKey }), plan, over: stages, all)
+    var rows = WidenedRows(WholeRows(stages, kinds), kinds, places: places, self)
+    if case .plain(let projection) = shape { return try output(projection, of: plan, over: rows, with: behindCalls) }
+    // The values of set-returning functions in GROUP BY become columns of the rows that are grouped.
+    rows.addSets(of: plan, inKeys: true, with: behindCalls)
+    stages = RelationStage(rows.rows, at: Array(rows.types.indices), types: rows.types)
+    return try output(of: shape.mapped(rows.settled), plan, over: stages)
   }
 
   /// Adds the values of subqueries: for many rows at a time where that can be, else row by row.
@@ -128,20 +130,9 @@ extension Executor {
 
   /// Groups and projects.
   private func output(
-    of shape: SelectPlan.Shape, _ calls: ([WindowCall], [SetCall]), _ plan: SelectPlan, over input: any BatchCursor,
-    _ inputTypes: [TypeKind]
-  ) async throws(SQLError) -> (any RowCursor, [SQLType]) {
-    let (windows, sets) = calls
-    let hasCalls = !windows.isEmpty || !sets.isEmpty
+    of shape: SelectPlan.Shape, _ plan: SelectPlan, over input: any BatchCursor
+  ) throws(SQLError) -> (any RowCursor, [SQLType]) {
     switch shape {
-    case .plain(let projection) where hasCalls:
-      let rows = extended(WholeRows(input, inputTypes), windows, sets, width: inputTypes.count)
-      return (
-        try projected(
-          rows, projection, having: nil, callsAt: inputTypes.count, windowCount: windows.count,
-          isDistinct: plan.isDistinct),
-        projection.map(\.type)
-      )
     case .plain(let projection):
       let types = projection.map(\.type)
       if plan.isDistinct {
@@ -149,81 +140,43 @@ extension Executor {
       }
       return (ProjectStage(input, projection, evaluation), types)
     case .grouped(let keys, let aggregates, let having, let projection):
-      var groups: any RowCursor =
+      let groups: any RowCursor =
         if let sets = plan.groupingSets {
           try GroupingSetsStage(input, sets, by: keys, aggregates, evaluation, limits)
         } else {
           GroupStage(input, by: keys, aggregates: aggregates, evaluation, limits)
         }
-      var (having, projection) = (having, projection)
-      let width = keys.count + aggregates.count
-      var kinds = keys.map(\.type.kind) + aggregates.map(\.type.kind)
-      var applied: [AppliedSubquery] = []
-      var places: [Int: Int] = [:]
-      let asked = plan.subqueriesAsked
-      for (number, subquery) in plan.subqueries.enumerated() where subquery.isOverGroups && asked.contains(number) {
-        places[SubqueryPlan.valueBase + number] = width + applied.count
-        applied.append(
-          AppliedSubquery(subquery, at: width + applied.count, within(PlanStep.expression)) {
-            $0.mapColumns { places[$0] ?? $0 }
-          })
-        kinds.append(subquery.type.kind)
+      var rows = WidenedRows(groups, keys.map(\.type.kind) + aggregates.map(\.type.kind), self)
+      if let having {
+        rows.add(subqueries: plan.subqueries.asked(by: having.columnsUsed), of: plan)
+        try rows.keep(where: having)
       }
-      if !applied.isEmpty {
-        having = having?.mapColumns { places[$0] ?? $0 }
-        projection = projection.map { $0.mapColumns { places[$0] ?? $0 } }
-        groups = RowSubqueryStage(groups, applied, kinds)
-      }
-      if hasCalls {
-        if let condition = having {
-          let all = kinds.enumerated().map { Expression.column($0.offset, SQLType($0.element)) }
-          groups = try PipelineCursor(
-            groups, RowPipeline(filter: condition, output: .rows(projection: all, limit: nil)), evaluation,
-            memoryMax: limits.memoryBytesMax)
-          having = nil
-        }
-        groups = extended(
-          groups, windows.map { $0.mapped { $0.mapColumns { places[$0] ?? $0 } } },
-          sets.map { $0.mapped { $0.mapColumns { places[$0] ?? $0 } } }, width: kinds.count)
-      }
-      let output = try projected(
-        groups, projection, having: having, callsAt: kinds.count, windowCount: windows.count,
-        isDistinct: plan.isDistinct)
-      return (output, projection.map(\.type))
+      return try output(
+        projection, of: plan, over: rows, with: plan.subqueriesAsked.filter { plan.subqueries[$0].isOverGroups })
     }
   }
 
-  /// Rows with the values of window functions behind them, then with those of functions that yield rows.
-  private func extended(
-    _ rows: any RowCursor, _ windows: [WindowCall], _ sets: [SetCall], width: Int
-  ) -> any RowCursor {
-    var rows = rows
-    if !windows.isEmpty { rows = WindowStage(rows, windows, width: width, evaluation, limits) }
-    if sets.isEmpty { return rows }
-    let calls = sets.map { call in
-      call.mapped { $0.mapColumns { Self.place($0, callsAt: width, windowCount: windows.count) } }
-    }
-    return SetStage(rows, calls, evaluation)
+  /// Computes window functions, set-returning functions and these subqueries, and then the output.
+  private func output(
+    _ projection: [Expression], of plan: SelectPlan, over input: WidenedRows, with subqueries: Set<Int>
+  ) throws(SQLError) -> (any RowCursor, [SQLType]) {
+    var rows = input
+    rows.add(subqueries: subqueries, of: plan)
+    rows.add(plan.windows)
+    rows.addSets(of: plan, inKeys: false, with: subqueries)
+    let (output, types) = (try rows.projected(projection), projection.map(\.type))
+    return (plan.isDistinct ? try distinct(output, types) : output, types)
   }
+}
 
-  /// Where the value of such a function stands; other columns stay where they are.
-  private static func place(_ column: Int, callsAt width: Int, windowCount: Int) -> Int {
-    if column >= SetCall.valueBase { return column - SetCall.valueBase + width + windowCount }
-    return column >= WindowCall.valueBase ? column - WindowCall.valueBase + width : column
-  }
-
-  /// The output over rows behind which the values of such functions stand.
-  private func projected(
-    _ rows: any RowCursor, _ projection: [Expression], having: Expression?, callsAt width: Int, windowCount: Int,
-    isDistinct: Bool
-  ) throws(SQLError) -> any RowCursor {
-    let projection = projection.map { expression in
-      expression.mapColumns { Self.place($0, callsAt: width, windowCount: windowCount) }
-    }
-    let output = try PipelineCursor(
-      rows, RowPipeline(filter: having, output: .rows(projection: projection, limit: nil)), evaluation,
-      memoryMax: limits.memoryBytesMax)
-    return isDistinct ? try distinct(output, projection.map(\.type)) : output
+extension [AppliedSubquery] {
+  /// Subqueries mostly follow a foreign key, where most rows have a partner. So NOT EXISTS leaves fewer rows for the next one than
+  /// EXISTS does.
+  /// - Parameter width: of the relations' row. A subquery that reads more keeps the order as it is.
+  fileprivate func antiJoinsFirst(among conditions: [Expression], over width: Int) -> Self {
+    guard allSatisfy({ $0.isExistenceTest && $0.columnsUsed.allSatisfy { $0 < width } }) else { return self }
+    let negated = conditions.compactMap { if case .not(.column(let place, _)) = $0 { place } else { nil } }
+    return filter { negated.contains($0.place) } + filter { !negated.contains($0.place) }
   }
 }
 
@@ -279,6 +232,17 @@ extension [SubqueryPlan] {
       columns.filter { $0 >= SubqueryPlan.valueBase && $0 < SubqueryPlan.resultBase }.map {
         $0 - SubqueryPlan.valueBase
       })
+  }
+
+  /// What those of them read whose values the expressions need.
+  func inputs(of expressions: [Expression]) -> [Expression] {
+    asked(by: Set(expressions.flatMap(\.columnsUsed))).sorted().flatMap { self[$0].inputs }
+  }
+
+  /// Whether one needs the value of a window function or of a set-returning function.
+  fileprivate func followsCalls(_ number: Int) -> Bool {
+    let own = self[number].inputs
+    return (own + inputs(of: own)).flatMap(\.columnsUsed).contains { $0 >= WindowCall.valueBase }
   }
 
   /// With what is known of them in the place of their values.

@@ -49,13 +49,7 @@ struct JoinOpener {
     }
     let plan = leaf.query.improved(in: executor.catalog)
     let places = leaf.yielded.map { $0 + leaf.offset }
-    if let blocks = try await executor.openBlocks(plan) {
-      let stage = TabletStage(blocks, at: places, types: types.map(\.kind))
-      return executor.counters.map {
-        CountingStage(stage, $0, executor.part + PlanStep.scan, executor.evaluation.clock)
-      } ?? stage
-    }
-    return RelationStage(try await executor.open(plan), at: places, types: types.map(\.kind))
+    return try await executor.openBatches(plan, at: places, types: types.map(\.kind))
   }
 
   private func open(_ join: JoinNode) async throws(SQLError) -> any BatchCursor {

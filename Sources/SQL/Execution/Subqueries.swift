@@ -39,6 +39,7 @@ final class AppliedSubquery {
   }
 
   var type: TypeKind { plan.type.kind }
+  var isExistenceTest: Bool { if case .exists = plan.kind { !isVolatile } else { false } }
 
   /// The query that answers for many rows at a time, if there is one.
   /// - Parameter width: of the outer row, with all that is computed beside it.
@@ -163,7 +164,7 @@ extension Expression {
   /// A comparison with a subquery's row, whose values are known.
   func comparing(with row: Row) -> Expression {
     replacing { node in
-      guard case .column(let place, let type) = node, place >= SubqueryPlan.resultBase else { return nil }
+      guard case .column(let place, let type) = node, SubqueryPlan.results.contains(place) else { return nil }
       return .constant(row[place - SubqueryPlan.resultBase], type)
     }
   }
@@ -281,7 +282,7 @@ extension Executor {
     var rows: [Row] = []
     while rows.count <= Self.listedMax, let more = try await cursor.next() { rows += more }
     if rows.count <= Self.listedMax { return comparison.written(over: rows, isAll: isAll) }
-    guard comparison.columnsUsed.allSatisfy({ $0 >= SubqueryPlan.resultBase }) else { return nil }
+    guard comparison.columnsUsed.allSatisfy(SubqueryPlan.results.contains) else { return nil }
     // It reads nothing of a row, and so it is one value.
     rows += try await all(of: cursor, "A subquery")
     let compared = try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation)
@@ -338,11 +339,16 @@ final class SubqueryStage: BatchCursor {
 
   func next() async throws(SQLError) -> Batch? {
     guard var batch = try await input.next() else { return nil }
-    for subquery in subqueries {
-      var column = ColumnBuilder(subquery.type)
-      for row in 0..<batch.count { column.append(try await subquery.value(for: batch.row(row, types: types))) }
-      batch.columns[subquery.place] = column.finish()
+    // Row by row, since functions of the session see what those before them have done.
+    var columns = subqueries.map { ColumnBuilder($0.type) }
+    for number in 0..<batch.count {
+      var row = batch.row(number, types: types)
+      for (index, subquery) in subqueries.enumerated() {
+        row[subquery.place] = try await subquery.value(for: row)
+        columns[index].append(row[subquery.place])
+      }
     }
+    for (index, subquery) in subqueries.enumerated() { batch.columns[subquery.place] = columns[index].finish() }
     return batch
   }
 }
@@ -352,7 +358,7 @@ final class RowSubqueryStage: RowCursor {
   private let input: any RowCursor
   private let subqueries: [AppliedSubquery]
 
-  init(_ input: any RowCursor, _ subqueries: [AppliedSubquery], _ types: [TypeKind]) {
+  init(_ input: any RowCursor, _ subqueries: [AppliedSubquery]) {
     self.input = input
     self.subqueries = subqueries
   }

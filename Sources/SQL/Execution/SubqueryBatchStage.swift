@@ -86,7 +86,7 @@ final class SubqueryBatchStage: BatchCursor {
     for key in subquery.keys { read.formUnion(key.left.columnsUsed) }
     for place in read where place < types.count { outer.columns[place] = rows.columns[place] }
     outer.columns[place] = .integers(numbers.map { Int64($0) }, Nulls())
-    var kinds = types + subquery.query.outputTypes.map(\.kind)
+    var kinds = types + subquery.query.shape.projection.map(\.type.kind)
     kinds[place] = .int8
     outer.columns += [Column?](repeating: nil, count: kinds.count - types.count)
     return try HashJoin(
@@ -144,30 +144,18 @@ final class SubqueryBatchStage: BatchCursor {
       query.filter = Expression.conjunction((query.filter?.conjuncts ?? []) + [test])
     }
     if query.subqueries.isEmpty { query = query.improved(in: executor.catalog) }
-    let cursor = try await executor.open(query)
-    let outputTypes = query.outputTypes.map(\.kind)
+    let outputTypes = query.shape.projection.map(\.type.kind)
     let width = types.count
     let places = Array(width..<width + outputTypes.count)
-    var builder = BatchBuilder(types: types + outputTypes, places: places)
+    let cursor = try await executor.openBatches(query, at: places, types: types + outputTypes)
     let memory = executor.limits.share()
     var (batches, size): ([Batch], Int) = ([], 0)
-    while let found = try await cursor.next() {
-      for row in found { builder.append(row, at: places) }
-      let batch = builder.finish()
+    while let batch = try await cursor.next() {
       size += batch.sizeEstimate
       guard memory.holds(size) else { throw .tooMuchMemory("A subquery", memory) }
       batches.append(batch)
     }
     return batches
-  }
-}
-
-extension SelectPlan {
-  /// Of its output columns, those that are only there to sort by included.
-  fileprivate var outputTypes: [SQLType] {
-    switch shape {
-    case .plain(let projection), .grouped(_, _, _, let projection): projection.map(\.type)
-    }
   }
 }
 

@@ -34,8 +34,17 @@ final class TabletStage: BatchCursor {
 }
 
 extension Executor {
+  /// The rows of a query as batches of a wide row, in which its columns have these places.
+  func openBatches(_ plan: SelectPlan, at places: [Int], types: [TypeKind]) async throws(SQLError) -> any BatchCursor {
+    guard let blocks = try await openBlocks(plan) else {
+      return RelationStage(try await open(plan), at: places, types: types)
+    }
+    let stage = TabletStage(blocks, at: places, types: types)
+    return counters.map { CountingStage(stage, $0, part + PlanStep.scan, evaluation.clock) } ?? stage
+  }
+
   /// The rows of a plain scan of a table, for stages that work on columns; nil for any other query.
-  func openBlocks(_ plan: SelectPlan) async throws(SQLError) -> (any RowBatches)? {
+  private func openBlocks(_ plan: SelectPlan) async throws(SQLError) -> (any RowBatches)? {
     guard case .table(let table, let keys) = plan.source, case .plain(let projection) = plan.shape, !plan.needsBlock,
       !plan.isDistinct, plan.sort.isEmpty, plan.limit == nil, plan.offset == nil, plan.locking == nil,
       plan.joinLocks.isEmpty, plan.distinctOn.isEmpty

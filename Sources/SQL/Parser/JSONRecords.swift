@@ -27,7 +27,7 @@ struct JSONRecords {
       case .precisionScale(let digits, let scale): name.modifiers = [Int(digits), Int(scale)]
       // That of an interval stands behind its fields, too.
       case .fraction(let digits) where type.kind != .interval: name.modifiers = [Int(digits)]
-      case .fraction, .none: break
+      case .fraction, .none, .shape: break
       }
       return name
     }

@@ -21,7 +21,7 @@ enum DomainChangeSyntax: Sendable {
 /// `CREATE FUNCTION`.
 struct CreateFunctionSyntax: Sendable {
   struct Parameter: Sendable {
-    enum Mode: Sendable { case input, output, both, column }
+    enum Mode: Sendable { case input, output, both, column, variadic }
     var name: String
     var type: TypeNameSyntax
     var mode: Mode
@@ -44,4 +44,12 @@ struct FunctionNameSyntax: Sendable {
   var name: RelationSyntax
   /// Nil where the name alone says which one.
   var arguments: [TypeNameSyntax]?
+}
+
+/// `ALTER FUNCTION`: nil leaves a property as it is.
+struct FunctionChangeSyntax: Sendable {
+  var name: String?
+  var schema: String?
+  var isStrict: Bool?
+  var volatility: Volatility?
 }

@@ -27,6 +27,7 @@ indirect enum StatementSyntax: Sendable {
   case createDomain(CreateDomainSyntax)
   case alterDomain(RelationSyntax, DomainChangeSyntax)
   case createFunction(CreateFunctionSyntax)
+  case alterFunction(FunctionNameSyntax, FunctionChangeSyntax)
   case dropFunctions([FunctionNameSyntax], ifExists: Bool, cascade: Bool)
   case changeOwner(ObjectTypeSyntax, RelationSyntax, role: String?)
   /// Views, sequences, types or schemas; a schema's name is that of the relation.
@@ -139,13 +140,19 @@ struct CreateViewSyntax: Sendable {
 /// `CREATE TABLE … AS`, `SELECT … INTO` and `CREATE MATERIALIZED VIEW`.
 struct CreateTableAsSyntax: Sendable {
   var relation: RelationSyntax
-  var isDroppedAtCommit = false
+  var onCommit: CommitActionSyntax?
   var columnNames: [String]
   var query: SelectSyntax
   var isFilled: Bool
   var ifNotExists: Bool
   var isMaterializedView = false
   var tablespace: String?
+}
+
+/// `ON COMMIT …` of a temporary table.
+enum CommitActionSyntax: String, Sendable {
+  case drop = "ONCOMMIT_DROP"
+  case deleteRows = "ONCOMMIT_DELETE_ROWS"
 }
 
 /// `FOR UPDATE OF t NOWAIT` and its like.
@@ -203,7 +210,7 @@ struct SelectSyntax: Sendable {
 extension SelectSyntax {
   /// How many columns it has, where its list alone says so.
   var columnCount: Int? {
-    let hasStar = items.contains { if case .star = $0.value { true } else { false } }
+    let hasStar = items.contains(where: \.value.isStar)
     return items.isEmpty || hasStar ? nil : items.count
   }
 }
@@ -317,8 +324,7 @@ struct DeleteSyntax: Sendable {
 
 struct CreateTableSyntax: Sendable {
   var relation: RelationSyntax
-  /// `ON COMMIT DROP`.
-  var isDroppedAtCommit = false
+  var onCommit: CommitActionSyntax?
   var columns: [ColumnSyntax]
   var constraints: [ConstraintSyntax]
   var options: [OptionSyntax]

@@ -1,3 +1,4 @@
+import Schema
 import Values
 
 /// Statements that make, change and drop objects.
@@ -60,7 +61,9 @@ extension TreeReader {
       guard let type = objectType(body.string("objectType")) else {
         return .unsupported("this form of ALTER … SET SCHEMA", hint: nil)
       }
-      if type == .function { return .unsupported("ALTER FUNCTION … SET SCHEMA", hint: "Create it there.") }
+      if let function = functionName(body["object"]) {
+        return .alterFunction(function, FunctionChangeSyntax(schema: body.string("newschema")))
+      }
       return .moveToSchema(
         type,
         type == .type || type == .domain ? relation(named: names(of: body["object"])) : relation(body["relation"]),
@@ -126,8 +129,8 @@ extension TreeReader {
         relation(named: names(of: body["object"])),
         .renameConstraint(body.string("subname") ?? "", to: body.string("newname") ?? ""))
     }
-    if body.string("renameType") == "OBJECT_FUNCTION" {
-      return .unsupported("ALTER FUNCTION … RENAME", hint: "Create it under the new name.")
+    if body.string("renameType") == "OBJECT_FUNCTION", let function = functionName(body["object"]) {
+      return .alterFunction(function, FunctionChangeSyntax(name: body.string("newname")))
     }
     guard let type = objectType(body.string("renameType")) else {
       return .unsupported("ALTER \(words(of: body.string("renameType"))) … RENAME", hint: nil)
@@ -162,18 +165,26 @@ extension TreeReader {
         text: body.string("comment").flatMap { $0.isEmpty ? nil : $0 }))
   }
 
+  func commitAction(_ name: String?, of relation: RelationSyntax) throws(SQLError) -> CommitActionSyntax? {
+    guard let action = CommitActionSyntax(rawValue: name ?? "") else { return nil }
+    guard relation.schema == TemporarySchema.alias else {
+      throw SQLError(.invalidTableDefinition, "ON COMMIT can only be used on temporary tables")
+    }
+    return action
+  }
+
   /// Also `SELECT … INTO`.
   mutating func createTableAs(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
     let isSelect = body["intoClause"] != nil
     let into = body["into"] ?? body["intoClause"]
-    if into?.string("onCommit") == "ONCOMMIT_DELETE_ROWS" { return .unsupported("ON COMMIT DELETE ROWS", hint: nil) }
+    let relation = try newRelation(into?["rel"], "table")
     guard let query = isSelect ? body : body["query"]?["SelectStmt"] else {
       return .unsupported("CREATE TABLE AS EXECUTE", hint: "Write the query out.")
     }
     return .createTableAs(
       CreateTableAsSyntax(
-        relation: try newRelation(into?["rel"], "table"),
-        isDroppedAtCommit: into?.string("onCommit") == "ONCOMMIT_DROP", columnNames: into?.names("colNames") ?? [],
+        relation: relation, onCommit: try commitAction(into?.string("onCommit"), of: relation),
+        columnNames: into?.names("colNames") ?? [],
         query: try select(query, mayHaveInto: isSelect),
         isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
         isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW", tablespace: into?.string("tableSpaceName")))

@@ -20,14 +20,18 @@ extension TreeReader {
     if let clause = body["withClause"] { select.with = try with(clause) }
     select.setOperation = try setOperation(body)
     for row in body.list("valuesLists") { select.values.append(try expressions(row["List"]?.list("items") ?? [])) }
-    select.items = try targets(body.list("targetList")).flatMap(\.spreadingStar)
+    select.items = try targets(body.list("targetList"))
     for item in body.list("fromClause") { select.from.append(try fromItem(item)) }
     select.filter = try optional(body["whereClause"])
     try readGroups(body, into: &select)
     select.having = try optional(body["havingClause"])
     for item in body.list("windowClause") {
       guard let window = item["WindowDef"] else { continue }
-      select.windows.append((window.string("name") ?? "", try self.window(window)))
+      let name = window.string("name") ?? ""
+      if select.windows.contains(where: { $0.name == name }) {
+        throw SQLError("42P20", "window \"\(name)\" is already defined", at: window.location)
+      }
+      select.windows.append((name, try self.window(window)))
     }
     select.orderBy = try sortItems(body.list("sortClause"))
     select.limit = try optional(body["limitCount"])

@@ -47,7 +47,7 @@ extension TreeReader {
       case "FUNC_PARAM_OUT": mode = .output
       case "FUNC_PARAM_INOUT": mode = .both
       case "FUNC_PARAM_TABLE": mode = .column
-      case "FUNC_PARAM_VARIADIC": return .unsupported("a VARIADIC parameter", hint: "Take an array.")
+      case "FUNC_PARAM_VARIADIC": mode = .variadic
       default: mode = .input
       }
       create.parameters.append(
@@ -61,9 +61,30 @@ extension TreeReader {
       case ("language", .text(let language)): create.language = language.lowercased()
       case ("as", .list(let parts)): create.body = parts.first ?? ""
       case ("as", .text(let text)): create.body = text
+      default: break
+      }
+    }
+    return properties(body.list("options")) { given in
+      (create.isStrict, create.volatility) = (given.isStrict ?? false, given.volatility ?? .volatile)
+      return .createFunction(create)
+    }
+  }
+
+  func alterFunction(_ body: ParseNode) -> StatementSyntax {
+    guard let function = body["func"] else { return .unsupported("this form of ALTER FUNCTION", hint: nil) }
+    return properties(body.list("actions")) { .alterFunction(name(ofFunction: function), $0) }
+  }
+
+  /// The statement with the options that CREATE and ALTER share, unless one of these is refused.
+  private func properties(_ nodes: [ParseNode], _ statement: (FunctionChangeSyntax) -> StatementSyntax)
+    -> StatementSyntax
+  {
+    var given = FunctionChangeSyntax()
+    for option in options(nodes) {
+      switch (option.name, option.value) {
       case ("volatility", .text(let volatility)):
-        create.volatility = volatility == "immutable" ? .immutable : volatility == "stable" ? .stable : .volatile
-      case ("strict", let value): create.isStrict = value.isTrue
+        given.volatility = volatility == "immutable" ? .immutable : volatility == "stable" ? .stable : .volatile
+      case ("strict", let value): given.isStrict = value.isTrue
       case ("security", let value) where value.isTrue: return .unsupported("SECURITY DEFINER", hint: nil)
       case ("set", _): return .unsupported("a function with settings of its own", hint: nil)
       case ("window", _), ("transform", _), ("support", _): return .unsupported("this option of a function", hint: nil)
@@ -71,7 +92,7 @@ extension TreeReader {
       default: break
       }
     }
-    return .createFunction(create)
+    return statement(given)
   }
 
   /// The text between `BEGIN ATOMIC` and the last `END`, or that behind `RETURN` as a query.
@@ -91,8 +112,11 @@ extension TreeReader {
 
   /// `f`, or `f(int, text)`.
   func functionName(_ node: ParseNode?) -> FunctionNameSyntax? {
-    guard let body = node?["ObjectWithArgs"] else { return nil }
-    return FunctionNameSyntax(
+    node?["ObjectWithArgs"].map(name(ofFunction:))
+  }
+
+  private func name(ofFunction body: ParseNode) -> FunctionNameSyntax {
+    FunctionNameSyntax(
       name: relation(named: body.names("objname")),
       arguments: body.bool("args_unspecified") ? nil : body.list("objargs").map { typeName($0) })
   }

@@ -29,6 +29,7 @@ extension TreeReader {
       return try definition(tag, body)
     case "CreateDomainStmt": return try createDomain(body)
     case "AlterDomainStmt": return try alterDomain(body)
+    case "AlterFunctionStmt": return alterFunction(body)
     case "CreateFunctionStmt": return try createFunction(body)
     case "CopyStmt": return .copy(try copy(body))
     case "ExplainStmt":

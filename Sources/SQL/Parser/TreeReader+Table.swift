@@ -12,13 +12,7 @@ extension TreeReader {
       relation: try newRelation(body["relation"], "table"), columns: [], constraints: [],
       options: options(body.list("options")),
       ifNotExists: body.bool("if_not_exists"), tablespace: body.string("tablespacename"))
-    switch body.string("oncommit") {
-    case "ONCOMMIT_DROP": create.isDroppedAtCommit = true
-    case "ONCOMMIT_DELETE_ROWS":
-      throw .unsupported(
-        "ON COMMIT DELETE ROWS", hint: "Use ON COMMIT DROP, or TRUNCATE.", at: create.relation.location)
-    default: break
-    }
+    create.onCommit = try commitAction(body.string("oncommit"), of: create.relation)
     for element in body.list("tableElts") {
       let (tag, node) = element.tagged
       switch tag {

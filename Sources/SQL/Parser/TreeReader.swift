@@ -113,8 +113,7 @@ struct TreeReader {
       guard let name = item["String"]?.string("sval") else {
         // `(t).*`
         if case .column(let names, let at) = value { return .star(names, at: at) }
-        if case .call(let call) = value, !call.outputNames.isEmpty { return .field(value, "*", at: at) }
-        return .unsupported("the fields of a row value", at: at)
+        return .field(value, "*", at: at)
       }
       value = .field(value, name, at: at)
     }
@@ -263,6 +262,9 @@ struct TreeReader {
         from: [.subquery(subquery.query, alias: "source", columnAliases: names, isLateral: false)])
       subquery.writing = []
       return .subquery(subquery)
+    }
+    if values.count == 1, count > 1, case let star = try expression(values[0]), star.isStar {
+      return .field(.row([star], at: row?.location), "f\(column)", at: row?.location)
     }
     guard values.count == count, values.indices.contains(column - 1) else {
       throw Self.otherColumns(at: row?.location)

@@ -134,7 +134,7 @@ extension SelectPlan {
       if case .constant(.int8(let count), _) = limit { return count > 0 } else { return false }
     case (.scalar, .plain): return limit == nil
     case (.scalar, .grouped(let keys, _, let having, _)):
-      return limit == nil && keys.isEmpty && having == nil && !isDistinct
+      return limit == nil && keys.isEmpty && having == nil && groupingSets == nil && !isDistinct
     case (.exists, .grouped), (.array, _), (.quantified, _), (.call, _): return false
     }
   }

@@ -8,6 +8,7 @@ struct SubqueryPlan: Sendable {
   static let valueBase = 1 << 26
   /// The columns of its rows, as a comparison with them names them.
   static let resultBase = 1 << 27
+  static let results = resultBase..<WindowCall.valueBase
 
   enum Kind: Sendable {
     case exists
@@ -31,7 +32,7 @@ struct SubqueryPlan: Sendable {
   var type: SQLType
   /// Whether the row around it is that of a group.
   var isOverGroups: Bool
-  /// The same for two that are written alike; empty for a function.
+  /// The same for two that are written alike; empty where that is not known.
   var writing: [UInt8] = []
   /// Whether it stands where there is no row: in VALUES, LIMIT or a function of FROM. It runs before the query around it.
   var runsFirst = false
@@ -68,8 +69,10 @@ struct SubqueryPlan: Sendable {
 
   /// Whether the same row may give another value the next time.
   var isVolatile: Bool {
-    if case .call(let source) = kind { source.isVolatile } else { isCorrelated && query.isVolatile }
+    isOrderedCall || isCorrelated && query.isVolatile
   }
+
+  var isOrderedCall: Bool { if case .call(let source) = kind { source.isOrdered } else { false } }
 }
 
 /// A parameter of an inner query, and its value over the row of the outer one.
@@ -84,7 +87,7 @@ final class CommonTable: Sendable {
     case query(SelectPlan)
     /// `first UNION [ALL] next`, where `next` reads the rows that were found last by way of `working`.
     case recursion(first: SelectPlan, next: SelectPlan, working: CommonTable, isAll: Bool)
-    /// The rows of the recursion's last step; whoever runs it provides them.
+    /// The rows of the recursion's last step; `Recursion` provides them.
     case working
     /// What a statement that changes data returns. It runs before the rest.
     case change(StatementPlan.Body, ReturnedQuery?)

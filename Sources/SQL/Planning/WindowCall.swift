@@ -35,6 +35,15 @@ struct WindowCall: Sendable {
     /// Where the order's value has gone by an offset from that of the current row: to `reached`, in the type of `measure`.
     case distance(offset: Expression, reached: Expression)
 
+    fileprivate var fingerprint: [UInt8] {
+      switch self {
+      case .unbounded: [0]
+      case .currentRow: [1]
+      case .offset(let value, let isPreceding): [isPreceding ? 2 : 3] + [value].fingerprint
+      case .distance(_, let reached): [4] + [reached].fingerprint
+      }
+    }
+
     func mapped(_ map: (Expression) -> Expression) -> Bound {
       switch self {
       case .unbounded, .currentRow: self
@@ -60,6 +69,20 @@ struct WindowCall: Sendable {
   /// All that it computes over its input's row.
   var expressions: [Expression] {
     arguments + partition + order.map(\.value) + (aggregate.map { $0.arguments + ($0.filter.map { [$0] } ?? []) } ?? [])
+  }
+
+  /// Whether one call can stand for both.
+  func isSame(as other: WindowCall) -> Bool {
+    function == other.function && countsRows == other.countsRows
+      && aggregate?.fingerprint == other.aggregate?.fingerprint
+      && fingerprints == other.fingerprints && !expressions.contains(where: \.isVolatile)
+  }
+
+  private var fingerprints: [[UInt8]] {
+    let directions: [UInt8] = order.map { ($0.isDescending ? 2 : 0) + ($0.nullsFirst ? 1 : 0) }
+    return [arguments, partition, order.map(\.value)].map(\.fingerprint) + [
+      directions, start.fingerprint, end.fingerprint,
+    ]
   }
 
   func mapped(_ map: (Expression) -> Expression) -> WindowCall {

@@ -142,6 +142,8 @@ final class DatabasePlane: DataPlane {
     try await outer.position(of: sequence)
   }
 
+  func returnValues(of sequence: TableID) async throws(SQLError) { try await outer.returnValues(of: sequence) }
+
   func clusterStatus() async -> ClusterStatus { await outer.clusterStatus() }
   func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
   func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }

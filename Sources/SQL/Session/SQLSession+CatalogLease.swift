@@ -71,7 +71,7 @@ extension StatementSyntax {
     case .createTable, .createTableAs, .refreshView, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate,
       .createSchema,
       .createView, .createSequence, .alterSequence, .createEnumeration, .alterEnumeration, .createDomain, .alterDomain,
-      .createFunction, .dropFunctions, .changeOwner, .dropObjects,
+      .createFunction, .alterFunction, .dropFunctions, .changeOwner, .dropObjects,
       .rename, .moveToSchema, .comment, .privileges, .reindex:
       true
     case .createExtension, .set, .show, .deallocate, .discard, .transaction, .listen, .unlisten, .notify, .fetch,

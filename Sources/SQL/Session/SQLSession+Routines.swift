@@ -53,12 +53,17 @@ extension SQLSession {
       }
     }
     if function.result.kind == .void || rows.isEmpty { return result(nothing) }
-    var values: [Expression] = []
-    for (place, (type, wanted)) in zip(types, plan.types).enumerated() {
-      values.append(
-        try FunctionCatalog.coerce(
-          .column(place, type), to: wanted, context: .assignment, settings: formatSettings, now: now()))
+    var binder = ExpressionBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+    // The fields of a row value were known to the binder of its statement only.
+    let columns = zip(types, rows[0]).enumerated().map { place, column -> Expression in
+      if case .record(let row) = column.1 {
+        return .column(
+          place, binder.context.shapes.type(of: row.fields.map { .init(name: $0.name, type: SQLType($0.type.kind)) }))
+      }
+      return .column(place, SQLType(column.0.kind))
     }
+    let value = try binder.result(of: binder.context.shaped(function), from: columns)
+    let values = (plan.yieldsFields ? binder.fields(of: value)?.map(\.value) : nil) ?? [value]
     for index in rows.indices {
       let row = rows[index]
       rows[index] = []

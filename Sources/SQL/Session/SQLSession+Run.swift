@@ -167,6 +167,8 @@ extension SQLSession {
   /// Carries a statement out up to its first rows.
   func start(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     var execution = begun
+    // The commit has work of its own then, so the statement must not commit by itself.
+    if !emptiedAtCommit.isEmpty || transaction?.droppedAtCommit.isEmpty == false { place.isLast = false }
     // SET may have changed it since the transaction began.
     transaction?.data?.setLockTimeout(milliseconds: UInt64(settings.lockTimeoutMilliseconds))
     if !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
@@ -194,12 +196,21 @@ extension SQLSession {
 
   /// What has a plan, once.
   func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
+    let (executor, plan, random) = (execution.executor, execution.plan, random)
+    if plan.changes.isEmpty { return try await carryOutBody(execution) }
+    try requireWritable("WITH")
+    let keys = plan.keysBetweenChanges(in: executor.catalog)
+    let deferring = keys.isEmpty ? nil : executor.transaction
+    deferring?.setConstraints(keys, isDeferred: true)
+    try await executor.run(plan.changes, before: plan.body, random: { random.next() })
+    let result = try await carryOutBody(execution)
+    deferring?.setConstraints(keys, isDeferred: false)
+    try await deferring?.checkConstraints(deadline: executor.deadline)
+    return result
+  }
+
+  private func carryOutBody(_ execution: Execution) async throws(SQLError) -> StatementResult {
     let executor = execution.executor
-    if !execution.plan.changes.isEmpty {
-      try requireWritable("WITH")
-      let random = self.random
-      try await executor.run(execution.plan.changes, before: execution.plan.body, random: { random.next() })
-    }
     switch execution.plan.body {
     case .joinedWrite(let plan):
       let isUpdate = plan.assigned != nil

@@ -23,6 +23,7 @@ extension SQLSession {
     do throws(SQLError) {
       try await holdCursors()
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
+      if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
     } catch {
       await rollBackTransaction()
       throw error
@@ -208,6 +209,7 @@ extension SQLSession {
   var readTime: String? { transaction?.readTime ?? settings.readTime }
 
   func requireWritable(_ command: String) throws(SQLError) {
+    transaction?.mayHaveWritten = true
     guard settings.isReadOnly || readTime != nil else { return }
     throw SQLError(SQLState(code: "25006"), "cannot execute \(command) in a read-only transaction")
   }

@@ -34,7 +34,8 @@ extension SQLSession {
       try await dropDatabase(name, ifExists: ifExists, execution, sink: sink)
       return .command(tag: "DROP DATABASE")
     case .createTableAs, .refreshView, .createSchema, .createView, .createSequence, .alterSequence, .createEnumeration,
-      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .dropFunctions, .changeOwner, .dropObjects,
+      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .changeOwner,
+      .dropObjects,
       .rename,
       .moveToSchema, .comment:
       return .command(tag: try await define(syntax, execution, sink: sink))
@@ -357,7 +358,8 @@ extension StatementSyntax {
       .truncate,
       .tablespace, .createDatabase, .dropDatabase, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration,
-      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .dropFunctions, .changeOwner, .dropObjects,
+      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .changeOwner,
+      .dropObjects,
       .rename, .moveToSchema,
       .comment:
       true

@@ -31,6 +31,8 @@ package actor SQLSession: Session {
   var place = StatementPlace()
   /// How many functions of several statements are running in each other.
   var routineDepth = 0
+  /// Temporary tables that were made `ON COMMIT DELETE ROWS`.
+  var emptiedAtCommit: [TableID] = []
   /// When the client's latest message came: `statement_timestamp()`.
   var statementTime: Int64 = 0
   /// What the client was last told of the settings that it is told.

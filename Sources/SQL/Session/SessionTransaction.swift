@@ -61,6 +61,7 @@ final class SessionTransaction {
   var statementCount = 0
   /// Temporary tables that it made `ON COMMIT DROP`.
   var droppedAtCommit: [TableName] = []
+  var mayHaveWritten = false
   /// The innermost last.
   var savepoints: [Savepoint] = []
   /// What savepoints take, with the settings that they keep.

@@ -40,6 +40,27 @@ extension SQLSession {
     dataPlane.works(on: schema.id, false)
   }
 
+  /// Notes what `ON COMMIT` says of a new table.
+  func note(_ action: CommitActionSyntax?, of name: TableName) {
+    if action == .drop { transaction?.droppedAtCommit.append(name) }
+    guard action == .deleteRows, let table = catalog.table(schema: name.schema, name: name.name) else { return }
+    emptiedAtCommit.append(table.id)
+  }
+
+  /// `ON COMMIT DELETE ROWS`: right before a transaction commits that may have written.
+  func emptyAtCommit() async throws(SQLError) {
+    guard transaction?.mayHaveWritten == true, let data = transaction?.data else { return }
+    emptiedAtCommit.removeAll { data.catalog.tables[$0] == nil && dataPlane.catalog.tables[$0] == nil }
+    // A newer table may refer to an older one.
+    for table in emptiedAtCommit.reversed().compactMap({ data.catalog.tables[$0] }) where table.isTemporary {
+      data.beginStatement()
+      let all = Mutation.delete(.ranges([table.wholeRange]), filter: nil)
+      _ = try await data.mutate(
+        TableMutation(table: table.id, schemaVersion: table.version, mutation: all, returning: nil),
+        deadline: statementDeadline())
+    }
+  }
+
   /// `ON COMMIT DROP`: right before the transaction commits.
   func dropAtCommit() async throws(SQLError) {
     guard let transaction, let data = transaction.data else { return }
@@ -73,5 +94,13 @@ extension BindingContext {
   func schemas(of relation: RelationSyntax) -> [String] {
     guard let schema = relation.schema else { return schemasSearched }
     return [schema == TemporarySchema.alias ? temporarySchema ?? schema : schema]
+  }
+}
+
+extension [String] {
+  /// Of a search path: the schemas in which a type or function of this name may be.
+  func schemas(for name: [String]) -> [String] {
+    guard let schema = name.dropLast().last else { return self }
+    return schema == TemporarySchema.alias ? prefix(1).filter { TemporarySchema.processID(of: $0) != nil } : [schema]
   }
 }

@@ -62,6 +62,9 @@ package protocol DataPlane: Sendable {
   /// The position of a sequence, or a later one: other nodes may have values that they have not used.
   func position(of sequence: TableID) async throws(SQLError) -> SequencePosition
 
+  /// Gives back the values that this node has taken and not used. They become a gap where another node has taken later ones.
+  func returnValues(of sequence: TableID) async throws(SQLError)
+
   /// Facts for the views of schema `sys`; asks all live nodes, skips those that do not answer in time.
   func clusterStatus() async -> ClusterStatus
 
@@ -83,6 +86,8 @@ package protocol DataPlane: Sendable {
 }
 
 extension DataPlane {
+  package func returnValues(of sequence: TableID) async throws(SQLError) {}
+
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
 
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {

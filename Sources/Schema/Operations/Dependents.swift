@@ -99,7 +99,8 @@ package struct Dependents {
           owned.isOwned = true
           users[owner, default: []].append(owned)
         }
-        if let base = object.domain?.base { users[base, default: []].append(whole) }
+        if let base = object.domain?.base { users[base.id, default: []].append(whole) }
+        for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
         for relation in Set(object.view?.dependencies.map(\.relation) ?? []) {
           users[relation, default: []].append(whole)
         }

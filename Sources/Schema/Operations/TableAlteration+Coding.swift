@@ -12,15 +12,7 @@ extension ByteWriter {
   }
 
   mutating func write(_ key: NewForeignKey) {
-    write(key.name)
-    writeArray(key.columns) { $0.writeCount($1) }
-    writeOptional(key.referencedTable) { $0.writeVarint(UInt64($1.rawValue)) }
-    writeArray(key.referencedColumns) { $0.writeCount($1) }
-    writeOptional(key.referencedIndex) { $0.write($1) }
-    write(key.onDelete.rawValue)
-    write(key.onUpdate.rawValue)
-    write(key.isMatchFull)
-    write(key.deferral.rawValue)
+    write(key, table: { $0.writeOptional($1) { $0.writeVarint(UInt64($1.rawValue)) } }, index: { $0.write($1) })
   }
 
   mutating func write(_ alteration: TableAlteration) {
@@ -74,16 +66,11 @@ extension ByteReader {
   }
 
   mutating func readNewForeignKey() throws(CodingError) -> NewForeignKey {
-    let key = NewForeignKey(
-      name: try readString(), columns: try readPositions(),
-      referencedTable: try readOptional { reader throws(CodingError) in try reader.readTableID() },
-      referencedColumns: try readPositions(),
-      referencedIndex: try readOptional { reader throws(CodingError) in try reader.readString() },
-      onDelete: try readAction(), onUpdate: try readAction(), isMatchFull: try readBool(), deferral: try readDeferral())
-    guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count else {
-      throw .malformed(what: "foreign key")
-    }
-    return key
+    try readForeignKey(
+      table: { reader throws(CodingError) in
+        try reader.readOptional { reader throws(CodingError) in try reader.readTableID() }
+      },
+      index: { reader throws(CodingError) in try reader.readString() })
   }
 
   mutating func readTableAlteration() throws(CodingError) -> TableAlteration {
@@ -103,21 +90,5 @@ extension ByteReader {
     case 9: return .setTablespace(try readTableID())
     default: throw .malformed(what: "table alteration")
     }
-  }
-
-  private mutating func readPositions() throws(CodingError) -> [Int] {
-    try readArray { reader throws(CodingError) in try reader.readNarrow() }
-  }
-
-  private mutating func readDeferral() throws(CodingError) -> ConstraintDeferral {
-    guard let deferral = ConstraintDeferral(rawValue: try readByte()) else { throw .malformed(what: "deferral") }
-    return deferral
-  }
-
-  private mutating func readAction() throws(CodingError) -> ReferentialAction {
-    guard let action = ReferentialAction(rawValue: try readByte()) else {
-      throw .malformed(what: "referential action")
-    }
-    return action
   }
 }

@@ -58,33 +58,10 @@ package struct NewIndex: Sendable {
 }
 
 /// A foreign key to be made. It names an index, as that one may be made in the same step.
-package struct NewForeignKey: Sendable {
-  package var name: String
-  package var columns: [Int]
-  /// Nil for the table itself.
-  package var referencedTable: TableID?
-  package var referencedColumns: [Int]
-  /// Nil for the primary key.
-  package var referencedIndex: String?
-  package var onDelete: ReferentialAction
-  package var onUpdate: ReferentialAction
-  package var isMatchFull: Bool
-  package var deferral: ConstraintDeferral
+/// Its referenced table is nil where that is the table itself.
+package typealias NewForeignKey = ForeignKeyDefinition<TableID?, String>
 
-  package init(
-    name: String, columns: [Int], referencedTable: TableID?, referencedColumns: [Int], referencedIndex: String?,
-    onDelete: ReferentialAction, onUpdate: ReferentialAction, isMatchFull: Bool, deferral: ConstraintDeferral = .never
-  ) {
-    self.deferral = deferral
-    self.name = name
-    self.columns = columns
-    self.referencedTable = referencedTable
-    self.referencedColumns = referencedColumns
-    self.referencedIndex = referencedIndex
-    self.onDelete = onDelete
-    self.onUpdate = onUpdate
-    self.isMatchFull = isMatchFull
-  }
+extension NewForeignKey {
 
   /// - Parameter referenced: as it is, or will be after the same step.
   /// - Throws: 42830 if it has no such key any more.
