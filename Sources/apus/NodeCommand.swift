@@ -75,6 +75,7 @@ struct NodeCommand: ParsableCommand {
         if left != before { (since, before, isExplained) = (.now, left, false) }
         if !isExplained, since.duration(to: .now) > .seconds(10) {
           progress.explain("nothing has moved for 10 s: the rules of the tablespaces may allow no other node. Add one?")
+          progress.explain("tablets that were just merged do not move: they go after two minutes")
           isExplained = true
         }
         Thread.sleep(forTimeInterval: 0.5)

@@ -31,8 +31,9 @@ struct TopologyTourTests {
     try interruptAndResume()
     for prefix in ["yb", "apus"] { try askWhere(prefix) }
     try balance()
-    try splitAndMerge()
     try drain()
+    // After the drains, which would wait two minutes for the merged tablets to go.
+    try splitAndMerge()
     try waitForSilentClock()
   }
 
@@ -104,7 +105,7 @@ struct TopologyTourTests {
 
   /// Where a tablet has one voter, a snapshot needs every node's clock, or else waits for `max_clock_skew_ms`.
   private func waitForSilentClock() throws {
-    try cluster.node(4, "kill")
+    try cluster.node(3, "kill")
     let start = ContinuousClock.now
     #expect(try sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM t") == ["100"])
     #expect(start.duration(to: .now) > .milliseconds(1400))
