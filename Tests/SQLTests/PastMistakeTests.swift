@@ -28,6 +28,13 @@ import Testing
     (["SELECT to_char(1.1::float4, '9.999999999') || '!'"], " 1.10000!"),
     ([#"SELECT '٣' ~ '\d'"#], "f"),
     (["SELECT octet_length(repeat('aaaaaaaaaa', 3400000) || repeat('aaaaaaaaaa', 3400000))"], "ERROR: 54000"),
+    // Its body was bound without end.
+    (
+      [
+        "CREATE FUNCTION f() RETURNS int RETURN 1", "CREATE OR REPLACE FUNCTION f() RETURNS int RETURN f()",
+        "SELECT f()",
+      ], "ERROR: 0A000"
+    ),
   ]
 
   @Test("They have the right answers", arguments: cases.indices)

@@ -119,8 +119,8 @@ extension ExpressionBinder {
 }
 
 extension BindingContext {
-  /// Each body that is being bound takes room on the stack.
-  private static let functionDepthMax = 24
+  /// Each body that is being bound takes room on the stack, and may be bound twice for each body around it.
+  private static let functionDepthMax = 12
 
   /// The functions of a name that users defined, in the order of the search path.
   func ownFunctions(named names: [String]) -> [TableDescriptor] {

@@ -6,7 +6,9 @@ extension ClusterTests {
   /// in `-- fails`, and one whose rows have to come in order in `-- ordered`.
   @Suite("Scripts of features")
   struct FeatureTests {
-    @Test("get PostgreSQL's answers", arguments: ["queries", "calls", "changes", "types", "definitions"])
+    @Test(
+      "get PostgreSQL's answers",
+      arguments: ["queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep"])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       let trial = try Trial(schema: "feature_\(name)")

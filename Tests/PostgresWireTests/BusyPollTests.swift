@@ -1,0 +1,23 @@
+import PostgresWire
+import Testing
+
+@Suite("Busy polling")
+struct BusyPollTests {
+  @Test("follows each answer to a quick client, and few to a slow one")
+  func adapts() {
+    var policy = BusyPoll()
+    func pollCount(finding isFound: Bool) -> Int {
+      var count = 0
+      for _ in 0..<10_000 {
+        policy.answered {
+          count += 1
+          return isFound
+        }
+      }
+      return count
+    }
+    #expect(pollCount(finding: true) == 10_000)
+    #expect(pollCount(finding: false) < 40)
+    #expect(pollCount(finding: true) > 8_000)
+  }
+}
