@@ -16,8 +16,8 @@ import Testing
       [unique, "INSERT INTO o VALUES (1)", "INSERT INTO o VALUES (1) ON CONFLICT (u) DO UPDATE SET t = 'new'"],
       "ERROR: 23505"
     ),
-    (["SELECT (1, rank() OVER ()) = (SELECT 1, 1)"], "ERROR: 0A000"),
-    (["SELECT generate_series(1, 2) > ANY (SELECT 1)"], "ERROR: 0A000"),
+    (["SELECT (1, rank() OVER ()) = (SELECT 1, 1)"], "t"),
+    (["SELECT generate_series(1, 2) > ANY (SELECT 1)"], "ERROR: 42804"),
     (["SELECT * FROM (SELECT 1, 2) s"], "1|2"),
     (["SET TIME ZONE -7", "SELECT timestamptz '2020-01-01 12:00Z'"], "2020-01-01 05:00:00-07"),
     (["SET timezone TO 'nan'"], "ERROR: 22023"),

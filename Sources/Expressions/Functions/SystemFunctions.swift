@@ -110,10 +110,12 @@ private func violation(_ arguments: [Datum], from start: Int) throws(SQLError) -
 private func keepingRule(_ arguments: [Datum], _ context: EvaluationContext) throws(SQLError) -> Datum {
   let value = try arguments.argument(0)
   var values = [value]
-  if case .bool(true) = try arguments.argument(4) { values = value.isNull ? [] : try value.array().elements }
+  if case .bool(true) = try arguments.argument(4) {
+    values = if case .array(let array) = value { array.elements } else { [] }
+  }
   guard case .bytes(let coded) = try arguments.argument(3), case var reader = ByteReader(coded),
     let isBroken = try? reader.readExpression()
-  else { throw SQLError(.internalError, "the rule of a domain cannot be read") }
+  else { throw SQLError(.invalidParameterValue, "the rule of a domain cannot be read") }
   for value in values {
     if case .bool(true) = try isBroken.evaluate(row: [value], context) { throw try violation(arguments, from: 1) }
   }

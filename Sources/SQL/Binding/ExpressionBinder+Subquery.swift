@@ -16,6 +16,9 @@ extension ExpressionBinder {
         tests = [try bindUnsettled(test)]
       }
     }
+    if tests.contains(where: \.readsSets) {
+      throw SQLError(.datatypeMismatch, "row comparison operator must not return a set", at: syntax.location)
+    }
     var (query, whole, outer) = try bindQuery(syntax.query)
     query.isSingleRow = isSingleRow
     let kind: SubqueryPlan.Kind

@@ -57,6 +57,9 @@ extension ExpressionBinder {
   mutating func resolvedOwnFunction(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
     let named = context.ownFunctions(named: call.name)
     if named.isEmpty { return nil }
+    if call.argumentNames.drop(while: \.isEmpty).contains("") {
+      throw SQLError(.syntaxError, "positional argument cannot follow named argument", at: call.location)
+    }
     let given = try unsettled(call.arguments)
     let chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
     context.names?.note(relation: chosen.object.id, at: call.location)

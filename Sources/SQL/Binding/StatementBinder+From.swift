@@ -30,6 +30,10 @@ extension StatementBinder {
   ) throws(SQLError) -> (JoinTree, [Scope]) {
     if case .join(let join) = item { return try bindJoin(join, behind: visible, at: &width) }
     var (source, scope, lateral) = try bindRelation(item, behind: visible)
+    if locksRows, case .subquery(let query) = source, let wide = query.withTableRow {
+      scope.columns += wide.columns[scope.columns.count...].map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
+      source = .subquery(wide)
+    }
     scope.offset = width
     width += scope.columns.count
     return (.leaf(JoinLeaf(source, scope, lateral: lateral)), [scope])

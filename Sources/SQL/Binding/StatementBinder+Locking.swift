@@ -1,3 +1,4 @@
+import Expressions
 import Schema
 import Values
 
@@ -60,20 +61,24 @@ extension StatementBinder {
     guard case .plain(var output) = plan.shape else { return }
     let names = Set(clause.relations.map(\.name))
     for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
-      switch leaf.query.source {
-      case .table(let table, _):
+      if let table = leaf.query.source.lockableTable {
         if tree.isNullable(leaf.offset) {
           throw SQLError(
             .featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
         }
         plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
-        output += table.columns.enumerated().map { .column(leaf.offset + $0.offset, $0.element.type) }
+        let start = leaf.offset + leaf.types.count - table.columns.count
+        output += table.types.enumerated().map { .column(start + $0, $1) }
+        continue
+      }
+      switch leaf.query.source {
+      case .subquery(let query) where !query.readsTable: continue
       case .view, .functions, .values, .nothing: continue
       // The clause does not reach into the tables of WITH.
       case .common(let table) where names.isEmpty && context.commonTables[table.name] === table: continue
       default:
         throw .unsupported(
-          "\(locking.strength.clause) over a subquery among several relations",
+          "\(locking.strength.clause) over a subquery that joins or groups, among several relations",
           hint: "Name the tables whose rows are to be locked: \(locking.strength.clause) OF …")
       }
     }
@@ -105,6 +110,41 @@ extension StatementBinder {
         hint: "Lock the rows of one table, by their keys, and read the others with them.")
     case .nothing, .view, .functions, .values: break
     }
+  }
+}
+
+extension RowSource {
+  /// Of a relation in a join that locks rows: the table whose columns are its last ones.
+  fileprivate var lockableTable: TableDescriptor? {
+    switch self {
+    case .table(let table, _): table
+    case .subquery(let query): query.soleTable
+    default: nil
+    }
+  }
+}
+
+extension SelectPlan {
+  /// The table of which each of its rows is one.
+  fileprivate var soleTable: TableDescriptor? {
+    guard case .plain = shape, !isDistinct, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty else { return nil }
+    return switch source {
+    case .table(let table, _): table
+    case .index(let path), .indexOnly(let path, _): path.table
+    default: nil
+    }
+  }
+
+  /// The same query with that table's row behind its columns, so that a join can lock the row.
+  var withTableRow: SelectPlan? {
+    guard let table = soleTable else { return nil }
+    var wide = self
+    if case .indexOnly(_, let instead) = source {
+      (wide.source, wide.shape, wide.filter) = (instead.source, instead.shape, instead.filter)
+    }
+    wide.shape.projection += table.types.enumerated().map { .column($0, $1) }
+    wide.showAllColumns()
+    return wide
   }
 }
 

@@ -30,9 +30,9 @@ extension StatementBinder {
     }
     let isUnplanned = isForView
     isForView = false
-    let around = (context.commonTables, subqueries)
-    subqueries = []
-    defer { (context.commonTables, subqueries) = around }
+    let around = (context.commonTables, subqueries, locksRows)
+    (subqueries, locksRows) = ([], !syntax.locking.isEmpty)
+    defer { (context.commonTables, subqueries, locksRows) = around }
     if let with = syntax.with { try bindWith(with) }
     if let operation = syntax.setOperation { return try bindSetOperation(operation, syntax) }
     if !syntax.values.isEmpty {

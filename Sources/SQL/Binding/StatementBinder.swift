@@ -20,6 +20,8 @@ struct StatementBinder {
   /// The next query is that of a view or in an expression: a way to its rows is chosen by whoever asked for it, as its
   /// conditions may become others.
   var isForView = false
+  /// Whether the query that is being bound has `FOR UPDATE` or its like.
+  var locksRows = false
   /// The partition that an UPDATE names, in whose place its table is.
   var updatedPartition: TableDescriptor?
 

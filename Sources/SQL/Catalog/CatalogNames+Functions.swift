@@ -155,6 +155,7 @@ extension CatalogNames {
       else { return .null }
       return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
     }
+    if !ofColumn, let key = listedIndex(oid) { return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null }
     guard !ofColumn, let constraint = listedConstraint(oid) else { return .null }
     return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null
   }

@@ -33,10 +33,16 @@ extension SelectPlan {
     outer.subqueries = moved.map { subqueries[$0].mappingInputs(lifted) }
     for number in moved.indices { outer.subqueries[number].isOverGroups = false }
     inner.shape.projection = output
-    inner.columns += output[visibleCount...].map { ResultColumn(name: "?column?", type: $0.type) }
-    (inner.visibleCount, inner.isUnplanned) = (output.count, false)
+    inner.showAllColumns()
+    inner.isUnplanned = false
     outer.source = .subquery(inner)
     return outer
+  }
+
+  /// Has it yield the columns behind its visible ones, too.
+  mutating func showAllColumns() {
+    columns += shape.projection[visibleCount...].map { ResultColumn(name: "?column?", type: $0.type) }
+    visibleCount = columns.count
   }
 }
 

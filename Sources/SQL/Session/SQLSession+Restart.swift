@@ -54,7 +54,7 @@ extension SQLSession {
   /// now, while it could still run again.
   private func finishStep(_ result: StatementResult) async throws(SQLError) {
     transaction?.statementCount += 1
-    guard let current = transaction, current.phase == .implicit, current.statementCount == 1, place.isLast,
+    guard let current = transaction, current.phase == .implicit, current.statementCount == 1, mayCommitByItself,
       result.isComplete
     else { return }
     try await commitStep()

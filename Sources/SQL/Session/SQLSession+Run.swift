@@ -167,8 +167,6 @@ extension SQLSession {
   /// Carries a statement out up to its first rows.
   func start(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     var execution = begun
-    // The commit has work of its own then, so the statement must not commit by itself.
-    if !emptiedAtCommit.isEmpty || transaction?.droppedAtCommit.isEmpty == false { place.isLast = false }
     // SET may have changed it since the transaction began.
     transaction?.data?.setLockTimeout(milliseconds: UInt64(settings.lockTimeoutMilliseconds))
     if !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }

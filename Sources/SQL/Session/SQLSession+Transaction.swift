@@ -145,7 +145,7 @@ extension SQLSession {
     if let data = transaction?.data { return data }
     let isSingle = access < .search || (access == .search && isolation == .readCommitted)
     let staleTime = staleTime(writes: writes)
-    if transaction?.phase == .implicit, place.isLast, isSingle, readTime == nil, staleTime == nil,
+    if transaction?.phase == .implicit, mayCommitByItself, isSingle, readTime == nil, staleTime == nil,
       settings.lockTimeoutMilliseconds == 0 || !writes
     {
       return nil
@@ -330,7 +330,12 @@ extension SQLSession {
   }
 
   /// Whether the running statement is all that its transaction has done so far and will do, and nobody opened a block.
-  var isAlone: Bool { transaction?.phase == .implicit && transaction?.data == nil && place.isLast }
+  var isAlone: Bool { transaction?.phase == .implicit && transaction?.data == nil && mayCommitByItself }
+
+  /// Whether nothing follows the running statement in an implicit transaction: no other statement, and no `ON COMMIT` action.
+  var mayCommitByItself: Bool {
+    place.isLast && emptiedAtCommit.isEmpty && transaction?.droppedAtCommit.isEmpty != false
+  }
 }
 
 extension TransactionSyntax {

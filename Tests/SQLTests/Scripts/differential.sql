@@ -784,8 +784,9 @@ SELECT 1
 
 SELECT INTERVAL '1' DAY;
 ----
-ERROR: 0A000: an interval restricted to fields is not supported
-POSITION: 8
+interval:interval
+1 day
+SELECT 1
 
 SELECT 0x10;
 ----

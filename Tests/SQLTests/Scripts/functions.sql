@@ -236,7 +236,7 @@ select proname, pg_get_function_arguments(oid), pg_get_function_result(oid), pro
 ----
 proname:name|pg_get_function_arguments:text|pg_get_function_result:text|provolatile:"char"|proisstrict:boolean|obj_description:text
 add_one|i integer|integer|v|f|adds
-all_items||TABLE(id integer, name text, price numeric)|v|f|∅
+all_items||SETOF items|v|f|∅
 cheap|below numeric|SETOF text|v|f|∅
 greeting|who text DEFAULT 'you'::text|text|v|f|∅
 listed||TABLE(number integer, label text)|v|f|∅

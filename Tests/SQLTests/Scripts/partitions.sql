@@ -244,11 +244,17 @@ DELETE FROM ONLY users_eu WHERE id = 77;
 ----
 DELETE 0
 
+BEGIN;
+----
+BEGIN
+
 TRUNCATE users_eu;
 ----
-ERROR: 0A000: this for the partition "users_eu" is not supported
-POSITION: 10
-HINT: Do it to the partitioned table.
+TRUNCATE TABLE
+
+ROLLBACK;
+----
+ROLLBACK
 
 CREATE INDEX ON users_eu (email);
 ----

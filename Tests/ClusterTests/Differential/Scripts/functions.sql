@@ -12,6 +12,7 @@ SELECT k, x, n FROM t, backward(ARRAY[k, 2]) WITH ORDINALITY r(x, n);
 CREATE FUNCTION label(int) RETURNS text LANGUAGE sql AS 'SELECT b FROM t WHERE k = $1';
 SELECT label(k), count(*) FROM t GROUP BY label(t.k) ORDER BY label(k); -- ordered
 SELECT label(generate_series(2, 3)), label((rank() OVER ())::int);
+SELECT label(generate_series(1, k)), count(*) FROM t GROUP BY 1;
 WITH t(k, b) AS (VALUES (1, 'hidden')) SELECT label(1);
 CREATE FUNCTION label(r t) RETURNS text LANGUAGE sql AS 'SELECT r.b || $1.k';
 SELECT label(t), label(t.*) FROM t;

@@ -9,8 +9,7 @@ SELECT k, rank() OVER (ORDER BY k) > ALL (SELECT i.a FROM t i WHERE i.k < t.k) F
 SELECT a, rank() OVER (ORDER BY a) IN (SELECT i.k FROM t i WHERE i.a = t.a) FROM t GROUP BY a;
 SELECT row_number() OVER () IN (SELECT generate_series(3, 20000)) FROM t;
 SELECT CASE WHEN rank() OVER (ORDER BY k) > 2 THEN (SELECT i.k FROM t i WHERE i.a = t.a) END FROM t;
-SELECT unnest(c) IN (SELECT i.a FROM t i WHERE i.k <= t.k) FROM t;
-SELECT unnest(c) IN (SELECT i.a FROM t i WHERE i.k <= t.k), count(*) FROM t GROUP BY 1;
+SELECT unnest(c) IN (SELECT i.a FROM t i WHERE i.k <= t.k) FROM t; -- fails
 SELECT a, (SELECT i.k FROM t i WHERE i.a = t.a) FROM t GROUP BY a HAVING count(*) = 1;
 SELECT DISTINCT count(*) FROM t GROUP BY a ORDER BY count(*); -- ordered
 SELECT DISTINCT rank() OVER (ORDER BY a) FROM t ORDER BY rank() OVER (ORDER BY a); -- ordered
@@ -32,12 +31,13 @@ SELECT coalesce(1, nextval('s')), CASE WHEN false THEN nextval('s') END;
 SELECT nextval('s') WHERE false;
 SELECT coalesce(NULL, nextval('s'::regclass)), currval('s'::regclass), nextval('s');
 SELECT nextval('s'), currval('s'), lastval() FROM t;
-SELECT nextval('s'), generate_series(1, 3);
 SELECT nextval('s') + k, k FROM t ORDER BY k DESC LIMIT 2; -- ordered
 SELECT nextval('s') * count(*), a FROM t GROUP BY a ORDER BY a DESC; -- ordered
 SELECT nextval('s'), k FROM t ORDER BY k DESC LIMIT 1 FOR UPDATE;
 INSERT INTO t (k, a) VALUES (coalesce(5, nextval('s')), coalesce(NULL, nextval('s'))) RETURNING *;
 SELECT setval(oid, nextval(oid)) FROM pg_class WHERE oid = 's'::regclass;
+SELECT nextval('s'), generate_series(1, 3);
+SELECT * FROM (SELECT a FROM t ORDER BY k LIMIT 2) q JOIN t ON t.k = q.a, (VALUES (1)) v FOR UPDATE OF q;
 SELECT (SELECT current_setting(n)) FROM (VALUES ('TimeZone')) v(n);
 INSERT INTO t (k) VALUES (generate_series(10, 11)) RETURNING k;
 CREATE TABLE child (k int REFERENCES t);

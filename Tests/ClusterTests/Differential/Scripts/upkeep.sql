@@ -19,10 +19,11 @@ SELECT convalidated FROM pg_constraint WHERE conrelid = 't'::regclass;
 COMMENT ON INDEX t_pkey IS 'the key';
 SELECT obj_description('t_pkey'::regclass, 'pg_class');
 SELECT column_name, dependent_column FROM information_schema.column_column_usage WHERE table_schema = current_schema;
+GRANT USAGE ON SEQUENCE s, low TO CURRENT_USER;
 SELECT object_name, object_type FROM information_schema.usage_privileges WHERE object_schema = current_schema;
 SELECT object_name, dtd_identifier FROM information_schema.data_type_privileges WHERE object_schema = current_schema;
 SELECT udt_name FROM information_schema.role_udt_grants WHERE udt_schema = current_schema AND grantee <> 'PUBLIC';
-SELECT * FROM information_schema.sql_sizing WHERE sizing_id = 35;
+SELECT sizing_name, supported_value FROM information_schema.sql_sizing WHERE sizing_id = 35;
 CREATE MATERIALIZED VIEW m AS TABLE t WITH NO DATA;
 CREATE MATERIALIZED VIEW over_m AS TABLE m WITH NO DATA;
 REFRESH MATERIALIZED VIEW over_m; -- fails
@@ -38,6 +39,9 @@ TABLE scratch;
 COMMIT;
 TABLE scratch;
 DROP TABLE scratch;
+INSERT INTO t VALUES (5, 5);
+SELECT 1 / 0; -- fails
+TABLE t;
 CREATE TABLE p (k int, r int, v text) PARTITION BY RANGE (r);
 CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (10);
 CREATE TABLE p2 PARTITION OF p DEFAULT;
@@ -52,6 +56,7 @@ INSERT INTO p VALUES (1, 1, 'z'), (3, 30, 'y') ON CONFLICT (k, r) DO UPDATE SET 
 SELECT * FROM p GROUP BY k, r;
 CREATE TABLE child (k int, r int, FOREIGN KEY (k, r) REFERENCES p);
 INSERT INTO child VALUES (3, 30);
+SELECT * FROM p2 JOIN child USING (k, r) FOR UPDATE;
 INSERT INTO child VALUES (3, 1); -- fails
 SELECT contype, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'p'::regclass;
 ALTER TABLE p DROP CONSTRAINT p_pkey CASCADE;
