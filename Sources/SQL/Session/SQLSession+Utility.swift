@@ -70,7 +70,8 @@ extension SQLSession {
       let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
       var tables: [TableDescriptor] = []
       do throws(SQLError) {
-        for relation in relations {
+        for var relation in relations {
+          _ = binder.context.replacePartition(&relation)
           // Nothing is kept of system views.
           if case .view = try binder.context.relation(relation) { continue }
           tables.append(try binder.table(relation, orMaterializedView: true))

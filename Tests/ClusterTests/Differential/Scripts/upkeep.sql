@@ -49,6 +49,7 @@ INSERT INTO p VALUES (1, 1, 'a'), (2, 20, 'b'), (2, 20, 'c');
 ALTER TABLE p ADD PRIMARY KEY (k); -- fails
 ALTER TABLE p ADD PRIMARY KEY (k, r); -- fails
 TRUNCATE p2;
+ANALYZE p1;
 ALTER TABLE p ADD PRIMARY KEY (k, r);
 INSERT INTO p VALUES (1, 1); -- fails
 INSERT INTO p VALUES (NULL, 1); -- fails
