@@ -1,10 +1,14 @@
+import NIOCore
+
 /// Decides whether the loop polls a client's socket for a moment before it sleeps.
 ///
 /// Falling asleep and waking up take longer than a read by key does. So a poll pays where a lone client sends its next query at
 /// once. For any other client it is wasted, and each poll that finds nothing doubles the pause before the next.
 package struct BusyPoll: Sendable {
-  /// How long a poll lasts at most. Other work of the loop waits meanwhile.
-  package static let nanoseconds: UInt64 = 100_000
+  /// How long one poll lasts at most.
+  static let patience = TimeAmount.microseconds(100)
+  /// How long the loop goes on with one client. Its other sockets and tasks wait meanwhile.
+  static let turn = TimeAmount.microseconds(400)
   private static let pauseMax = 1_024
 
   /// In answers.
@@ -13,13 +17,16 @@ package struct BusyPoll: Sendable {
 
   package init() {}
 
-  /// - Parameter poll: says whether the client has sent more.
-  package mutating func answered(poll: () -> Bool) {
+  /// Follows an answer.
+  /// - Returns: what the poll has found; nil also where it did not run.
+  package mutating func next<Input>(by poll: () -> Input?) -> Input? {
     if pauseLeft > 0 {
       pauseLeft -= 1
-      return
+      return nil
     }
-    pause = poll() ? pause / 2 : min(2 * pause + 1, Self.pauseMax)
+    let input = poll()
+    pause = input == nil ? min(2 * pause + 1, Self.pauseMax) : pause / 2
     pauseLeft = pause / 2
+    return input
   }
 }

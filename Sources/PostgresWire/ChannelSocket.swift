@@ -10,6 +10,7 @@ final class ChannelSocket: ClientSocket {
   /// Writes that the channel has not finished.
   private let queuedCount = Atomic(0)
   let peer: ClientAddress
+  private static let polledBytes = 1_024
 
   init(_ channel: any Channel) {
     self.channel = channel
@@ -33,17 +34,19 @@ final class ChannelSocket: ClientSocket {
     channel.writeAndFlush(rest).whenComplete { _ in self.queuedCount.subtract(1, ordering: .relaxed) }
   }
 
-  func pollForInput(nanoseconds: UInt64) -> Bool {
-    guard let descriptor, channel.isActive else { return false }
-    let deadline = NIODeadline.now() + .nanoseconds(Int64(nanoseconds))
-    var wanted = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-    while poll(&wanted, 1, 0) == 0 {
-      if NIODeadline.now() > deadline { return false }
+  func poll(until deadline: NIODeadline) -> ByteBuffer? {
+    guard let descriptor, channel.isActive else { return nil }
+    var bytes = ByteBuffer()
+    repeat {
+      let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.polledBytes) {
+        // The channel meets the end of the stream by itself.
+        max(0, recv(descriptor, $0.baseAddress, $0.count, CInt(MSG_DONTWAIT)))
+      }
+      if count > 0 { return bytes }
       // The client may be waiting for this core.
       sched_yield()
-    }
-    // On a busy machine the loop gets its core back sooner by sleeping.
-    return NIODeadline.now() <= deadline
+    } while NIODeadline.now() < deadline
+    return nil
   }
 
   func setReading(_ isOn: Bool) {

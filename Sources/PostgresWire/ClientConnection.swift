@@ -135,8 +135,14 @@ extension ClientConnection {
   /// The same for a client that has the loop to itself.
   func receivedAlone(_ bytes: ByteBuffer) {
     received(bytes)
-    guard inputWaiter != nil, isBetweenMessages, out.readableBytes == 0 else { return }
-    busyPoll.answered { [socket] in socket.pollForInput(nanoseconds: BusyPoll.nanoseconds) }
+    var now = NIODeadline.now()
+    let end = now + BusyPoll.turn
+    while now < end, inputWaiter != nil, isBetweenMessages, isReading, out.readableBytes == 0,
+      let more = busyPoll.next(by: { [socket] in socket.poll(until: now + BusyPoll.patience) })
+    {
+      received(more)
+      now = .now()
+    }
   }
 
   /// Answers what needs no waiting, and wakes the task for the rest. `sendAnswers` has to follow.

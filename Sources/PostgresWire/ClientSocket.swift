@@ -15,12 +15,12 @@ package protocol ClientSocket: Sendable {
   /// Closes without waiting for what was sent.
   func abort()
   /// Keeps the thread awake until the client has sent something, or the time is over.
-  /// - Returns: whether it has.
-  func pollForInput(nanoseconds: UInt64) -> Bool
+  /// - Returns: those bytes. The socket does not deliver them again.
+  func poll(until deadline: NIODeadline) -> ByteBuffer?
 }
 
 extension ClientSocket {
-  package func pollForInput(nanoseconds: UInt64) -> Bool { false }
+  package func poll(until deadline: NIODeadline) -> ByteBuffer? { nil }
 }
 
 /// Where a client connects from.

@@ -9,9 +9,9 @@ struct BusyPollTests {
     func pollCount(finding isFound: Bool) -> Int {
       var count = 0
       for _ in 0..<10_000 {
-        policy.answered {
+        _ = policy.next { () -> Int? in
           count += 1
-          return isFound
+          return isFound ? count : nil
         }
       }
       return count
