@@ -17,8 +17,8 @@ import Testing
       [unique, "INSERT INTO o VALUES (1)", "INSERT INTO o VALUES (1) ON CONFLICT (u) DO UPDATE SET t = 'new'"],
       "ERROR: 23505"
     ),
-    (["SELECT (1, rank() OVER ()) = (SELECT 1, 1)"], "ERROR: 0A000"),
-    (["SELECT generate_series(1, 2) > ANY (SELECT 1)"], "ERROR: 0A000"),
+    (["SELECT (1, rank() OVER ()) = (SELECT 1, 1)"], "t"),
+    (["SELECT generate_series(1, 2) > ANY (SELECT 1)"], "ERROR: 42804"),
     (["SELECT * FROM (SELECT 1, 2) s"], "1|2"),
     (["SET TIME ZONE -7", "SELECT timestamptz '2020-01-01 12:00Z'"], "2020-01-01 05:00:00-07"),
     (["SET timezone TO 'nan'"], "ERROR: 22023"),
@@ -29,6 +29,13 @@ import Testing
     (["SELECT to_char(1.1::float4, '9.999999999') || '!'"], " 1.10000!"),
     ([#"SELECT '٣' ~ '\d'"#], "f"),
     (["SELECT octet_length(repeat('aaaaaaaaaa', 3400000) || repeat('aaaaaaaaaa', 3400000))"], "ERROR: 54000"),
+    // Its body was bound without end.
+    (
+      [
+        "CREATE FUNCTION f() RETURNS int RETURN 1", "CREATE OR REPLACE FUNCTION f() RETURNS int RETURN f()",
+        "SELECT f()",
+      ], "ERROR: 0A000"
+    ),
   ]
 
   @Test("They have the right answers", arguments: cases.indices)

@@ -57,6 +57,9 @@ extension ExpressionBinder {
   mutating func resolvedOwnFunction(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
     let named = context.ownFunctions(named: call.name)
     if named.isEmpty { return nil }
+    if call.argumentNames.drop(while: \.isEmpty).contains("") {
+      throw SQLError(.syntaxError, "positional argument cannot follow named argument", at: call.location)
+    }
     let given = try unsettled(call.arguments)
     let chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
     context.names?.note(relation: chosen.object.id, at: call.location)
@@ -119,8 +122,8 @@ extension ExpressionBinder {
 }
 
 extension BindingContext {
-  /// Each body that is being bound takes room on the stack.
-  private static let functionDepthMax = 24
+  /// Each body that is being bound takes room on the stack, and may be bound twice for each body around it.
+  private static let functionDepthMax = 12
 
   /// The functions of a name that users defined, in the order of the search path.
   func ownFunctions(named names: [String]) -> [TableDescriptor] {
