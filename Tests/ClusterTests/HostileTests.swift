@@ -99,7 +99,7 @@ extension ClusterTests {
   }
 
   /// Takes a while for each value of `k`.
-  private static func slow(_ k: String = "k") -> String { "length(sqrt(1e40000 + \(k))::text)" }
+  private static func slow(_ k: String = "k") -> String { "length(sqrt(2e8000 + \(k))::text)" }
 
   /// Each would run for seconds.
   private static var costlyStatements: [String] {
@@ -121,7 +121,7 @@ extension ClusterTests {
       "CREATE TABLE costly_copy AS SELECT \(slow()) FROM generate_series(1, 1000) k",
       "UPDATE costly SET checked = k", "INSERT INTO costly_default VALUES \(rows)",
       "INSERT INTO costly_index VALUES \(rows)",
-      "CREATE INDEX ON costly ((\(slow())))",
+      "ALTER TABLE costly ADD CHECK (v < \(constant))", "CREATE INDEX ON costly ((\(slow())))",
     ]
   }
 

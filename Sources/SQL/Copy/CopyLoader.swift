@@ -123,7 +123,7 @@ final class CopyLoader {
   func add(_ piece: [UInt8]) { reader.add(piece) }
 
   /// Reads the rows that are there, and sends each batch that is full.
-  func loadFullBatches(random: @Sendable () -> UInt64) async throws(SQLError) {
+  func loadFullBatches(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
     while let row = try reader.next() {
       batch.append((row, try values(of: row)))
       batchBytes += row.raw.count
@@ -135,7 +135,7 @@ final class CopyLoader {
     }
   }
 
-  func finish(random: @Sendable () -> UInt64) async throws(SQLError) {
+  func finish(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
     reader.end()
     try await loadFullBatches(random: random)
     try await send(random: random)
@@ -213,7 +213,7 @@ final class CopyLoader {
     return values
   }
 
-  private func send(random: @Sendable () -> UInt64) async throws(SQLError) {
+  private func send(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
     guard let first = batch.first, let last = batch.last else { return }
     var kept = try await loop.compute(unless: loop.isCurrent) {
       [batch, maker, sources, filter, reader] () throws(SQLError) -> [Row] in

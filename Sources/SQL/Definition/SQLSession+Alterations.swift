@@ -293,7 +293,7 @@ extension SQLSession {
       TableRead(
         table: id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
         pipeline: RowPipeline(
-          filter: .isBool(check.expression.foldConstants(execution.executor.evaluation), expected: false),
+          filter: .isBool(try await folded(check.expression, execution), expected: false),
           output: .rows(projection: [], limit: 1)), isOrdered: false))
     guard try await rows.next() == nil else {
       var error = SQLError(

@@ -374,7 +374,8 @@ extension SQLSession {
     for index in change.indexes {
       try await changes.change(.alterTable(table.id, .dropIndex(relation: index.descriptor.relation)))
     }
-    if let value = change.rewrite?.foldConstants(execution.executor.evaluation) {
+    if let rewrite = change.rewrite {
+      let value = try await folded(rewrite, execution)
       var new = change.column
       (new.id, new.isNotNull, new.defaultValue, new.name) = (table.nextColumnID, false, nil, "........apus.new........")
       new.isHidden = true
@@ -433,7 +434,7 @@ extension SQLSession {
     let copy = retyped.emptyCopy(in: table.tablespace, .range(splits: []), changes.catalog)
     try await TableRewrite(
       changes: changes, table: table, hidden: [], replacement: copy, isMove: true,
-      converted: [position: value.foldConstants(execution.executor.evaluation)]
+      converted: [position: try await folded(value, execution)]
     ).run()
     try await changes.redefine(table.id) { table throws(SQLError) in
       table.columns[position] = column

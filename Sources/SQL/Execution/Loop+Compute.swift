@@ -2,22 +2,27 @@ import Runtime
 import Values
 
 extension Loop {
-  /// Runs a part of the calling task on this loop, which is a thread for queries. Cancellation reaches it there.
+  /// Runs work on this loop, which is a thread for queries. The caller's cancellation reaches it there.
+  ///
+  /// The work has a task of its own. With a mere hop to an actor on this loop, optimized code ran parts of the work on
+  /// the loop that the caller's task prefers.
   /// - Parameter isCheap: whether it stays where it is, as a switch of threads would cost more than the work.
   func compute<T: Sendable>(
-    unless isCheap: Bool = false, _ work: @Sendable () async throws(SQLError) -> T
+    unless isCheap: Bool = false, _ work: @escaping @Sendable () async throws(SQLError) -> T
   ) async throws(SQLError) -> T {
-    if isCheap { try await work() } else { try await Computation(on: self).run(work) }
-  }
-}
-
-private actor Computation {
-  private nonisolated let loop: any Loop
-  nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
-
-  init(on loop: any Loop) { self.loop = loop }
-
-  func run<T: Sendable>(_ work: @Sendable () async throws(SQLError) -> T) async throws(SQLError) -> T {
-    try await work()
+    if isCheap { return try await work() }
+    let task = Task(executorPreference: self) { () -> Result<T, SQLError> in
+      do throws(SQLError) {
+        return .success(try await work())
+      } catch {
+        return .failure(error)
+      }
+    }
+    let result = await withTaskCancellationHandler {
+      await task.value
+    } onCancel: {
+      task.cancel()
+    }
+    return try result.get()
   }
 }

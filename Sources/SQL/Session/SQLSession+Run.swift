@@ -259,6 +259,12 @@ extension SQLSession {
     }
   }
 
+  /// The expression with its constant parts computed.
+  func folded(_ expression: Expression, _ execution: Execution) async throws(SQLError) -> Expression {
+    let context = execution.executor.evaluation
+    return try await queryLoop.compute(unless: expression.isCheap) { expression.foldConstants(context) }
+  }
+
   /// The value of an expression that reads no row.
   func evaluate(_ expression: Expression, _ context: EvaluationContext) async throws(SQLError) -> Datum {
     try await queryLoop.compute(unless: expression.isCheap) { () throws(SQLError) in

@@ -6,20 +6,9 @@ extension SQLSession {
   /// ANALYZE of tables, one after the other. It computes on a thread for queries.
   func analyze(_ tables: [TableDescriptor]) async throws(SQLError) {
     let analysis = TableAnalysis(dataPlane: dataPlane, deadline: statementDeadline())
-    let task = Task(executorPreference: queryLoop) { () -> Result<Void, SQLError> in
-      do throws(SQLError) {
-        for table in tables { try await analysis.run(table.id) }
-        return .success(())
-      } catch {
-        return .failure(error)
-      }
+    try await queryLoop.compute { () throws(SQLError) in
+      for table in tables { try await analysis.run(table.id) }
     }
-    let result = await withTaskCancellationHandler {
-      await task.value
-    } onCancel: {
-      task.cancel()
-    }
-    try result.get()
   }
 
   /// A transaction has committed: counts what it changed, and sees to it that tables of which many rows have changed are analyzed.
