@@ -8,7 +8,7 @@ extension CatalogPlanner {
   package func separate() -> Plan {
     var (plan, counters) = (Plan(), counters)
     var cuts: [TabletID: [[UInt8]]] = [:]
-    let placed = catalog.tables.values.filter { $0.tablespace != TablespaceDescriptor.clusterID }
+    let placed = catalog.tables.values.filter { $0.tablespace != $0.storage.home }
     for (relation, range) in placed.sorted(by: { $0.id < $1.id }).flatMap(catalog.placedRanges) {
       let tablets = catalog.tablets(in: range)
       guard let first = tablets.first, let last = tablets.last, tablets.allSatisfy({ $0.table == nil }) else {

@@ -17,6 +17,10 @@ extension CatalogPlanner {
     guard let new = try change.applied(to: name, newID: TableID(counters.table + 1), in: catalog) else {
       guard let known else { return plan }
       plan.removals = [.tablespace(known.id)]
+      // Its shared tablets go, with the rows that they have kept for readers of earlier times.
+      if known.id != TablespaceDescriptor.clusterID {
+        plan.removals += catalog.retired.keys.filter { $0.home == known.id }.sorted().map { .retired($0) }
+      }
       return plan
     }
     if new == known { return plan }

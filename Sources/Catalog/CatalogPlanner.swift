@@ -111,10 +111,10 @@ package struct CatalogPlanner: Sendable {
     try requireSchema(new.name.schema)
     counters.table += 1
     let id = TableID(counters.table)
-    counters.storage += 1
+    let storage = counters.drawStorage(sharing: new.partitioning == nil && new.sharding.isShared ? new.tablespace : nil)
     var table = TableDescriptor(
       id: id, schema: new.name.schema, name: new.name.name, version: 1, columns: new.columns,
-      primaryKey: new.primaryKey, checks: new.checks, storage: StorageID(table: counters.storage), sequences: [])
+      primaryKey: new.primaryKey, checks: new.checks, storage: storage, sequences: [])
     table.tablespace = new.tablespace
     table.comments = new.comments
     table.partitioning = new.partitioning
@@ -181,9 +181,8 @@ package struct CatalogPlanner: Sendable {
     else { throw Self.duplicate(new.name) }
     counters.table += 1
     let id = TableID(counters.table)
-    counters.storage += 1
-    let relation = new.relation(
-      id, of: table, storage: StorageID(table: table.storage.table, index: counters.storage))
+    let shared = table.partitioning == nil && new.sharding.isShared ? new.tablespace ?? table.tablespace : nil
+    let relation = new.relation(id, of: table, storage: counters.drawStorage(sharing: shared, behind: table.storage))
     try addTablets(for: relation, of: table, new.sharding, to: &plan, counters: &counters)
     plan.put(relation)
     table.indexes.append(new.descriptor(relation: id, state: state))
@@ -207,20 +206,13 @@ package struct CatalogPlanner: Sendable {
 
   // MARK: Tablets
 
-  /// Tablets of its own for a relation that is spread, or lies in another tablespace than the cluster's. Before the first
-  /// relation of all comes the tablet that the others share: it has what no newer one has (`TabletMap`).
+  /// Tablets of its own for a relation that is spread.
   /// - Parameter table: the relation's, which is itself unless it is that of an index.
   private func addTablets(
     for relation: TableDescriptor, of table: TableDescriptor, _ sharding: NewTable.Sharding, to plan: inout Plan,
     counters: inout CatalogCounters
   ) throws(SQLError) {
-    let isShared = { (tablet: TabletDescriptor) in tablet.table == nil }
-    let isMade = plan.puts.contains { if case .tablet(let tablet) = $0 { isShared(tablet) } else { false } }
-    if !isMade, !catalog.tablets.values.contains(where: isShared) {
-      plan.puts += try makeTablets(
-        for: nil, [.everything], in: TablespaceDescriptor.clusterID, counters: &counters
-      ).map { .tablet($0) }
-    }
+    try addSharedTablet(of: relation.storage.home, to: &plan, counters: &counters)
     if table.partitioning != nil {
       return try addTablets(of: catalog.partitions(of: table), for: relation, to: &plan, counters: &counters)
     }
@@ -234,7 +226,7 @@ package struct CatalogPlanner: Sendable {
           hint: "Choose between 1 and \(Self.tabletsPerTableMax) tablets.")
       }
       ranges = TabletBounds.hash(relation.storage, tabletCount: count)
-    case .range(let splits) where splits.isEmpty && relation.tablespace == TablespaceDescriptor.clusterID: return
+    case .range(let splits) where splits.isEmpty: return
     case .range(let splits):
       guard splits.count < Self.tabletsPerTableMax else {
         throw SQLError(.invalidParameterValue, "a table cannot have \(splits.count + 1) tablets")
@@ -243,6 +235,18 @@ package struct CatalogPlanner: Sendable {
     }
     plan.puts += try makeTablets(for: relation.id, ranges, in: relation.tablespace, counters: &counters)
       .map { .tablet($0) }
+  }
+
+  /// With the first relation in a tablespace's keys comes the tablet that all share: it has what no other one has (`TabletMap`).
+  private func addSharedTablet(of tablespace: TableID, to plan: inout Plan, counters: inout CatalogCounters)
+    throws(SQLError)
+  {
+    let isShared = { (tablet: TabletDescriptor) in tablet.home == tablespace && !tablet.isMerged }
+    let isMade = plan.puts.contains { if case .tablet(let tablet) = $0 { isShared(tablet) } else { false } }
+    if isMade || catalog.hasTablespace(tablespace) && catalog.tablets.values.contains(where: isShared) { return }
+    plan.puts += try makeTablets(for: nil, [StorageID.keys(of: tablespace)], in: tablespace, counters: &counters).map {
+      .tablet($0)
+    }
   }
 
   func makeTablets(
@@ -282,7 +286,9 @@ package struct CatalogPlanner: Sendable {
   /// Keeps what earlier snapshots need of a relation whose rows are none any more.
   func retire(_ relation: TableDescriptor, in plan: inout Plan) {
     // The rows of those that share none go with their tablets.
-    guard relation.isStored, catalog.parts(of: relation).allSatisfy({ $0.tablet.table == nil }) else { return }
+    guard relation.isStored, catalog.hasTablespace(relation.storage.home),
+      catalog.parts(of: relation).allSatisfy({ $0.tablet.table == nil })
+    else { return }
     plan.puts.append(.retired(RetiredRelation(relation, until: time)))
   }
   private func truncate(_ ids: [TableID], counters: inout CatalogCounters) throws(SQLError) -> Plan {
@@ -298,14 +304,9 @@ package struct CatalogPlanner: Sendable {
     }
     for id in ids {
       guard let table = catalog.tables[id] else { continue }
-      counters.storage += 1
-      let storage = StorageID(table: counters.storage)
-      try empty(table, into: storage, &plan, counters: &counters)
-      for index in table.indexes {
-        guard let relation = catalog.tables[index.relation] else { continue }
-        counters.storage += 1
-        try empty(
-          relation, into: StorageID(table: storage.table, index: counters.storage), &plan, counters: &counters)
+      let storage = try empty(table, behind: nil, &plan, counters: &counters)
+      for relation in table.indexes.compactMap({ catalog.tables[$0.relation] }) {
+        _ = try empty(relation, behind: storage, &plan, counters: &counters)
       }
     }
     return plan
@@ -313,15 +314,17 @@ package struct CatalogPlanner: Sendable {
 
   /// The relation goes on in a storage without rows, cut into tablets as the old one was.
   private func empty(
-    _ relation: TableDescriptor, into storage: StorageID, _ plan: inout Plan, counters: inout CatalogCounters
-  ) throws(SQLError) {
+    _ relation: TableDescriptor, behind table: StorageID?, _ plan: inout Plan, counters: inout CatalogCounters
+  ) throws(SQLError) -> StorageID {
     let parts = catalog.parts(of: relation)
+    let shares = !catalog.isPartitioned(relation) && parts.allSatisfy { $0.tablet.table == nil }
+    let storage = counters.drawStorage(sharing: shares ? relation.tablespace : nil, behind: table)
+    try addSharedTablet(of: storage.home, to: &plan, counters: &counters)
     var emptied = relation
     emptied.storage = storage
     if catalog.isPartitioned(relation) {
       try addTablets(of: catalog.partitions(of: relation), for: emptied, to: &plan, counters: &counters)
-    } else if relation.tablespace != TablespaceDescriptor.clusterID || parts.contains(where: { $0.tablet.table != nil })
-    {
+    } else if !shares {
       let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
       plan.puts += try makeTablets(
         for: relation.id, try TabletBounds.range(storage, splits: splits), in: relation.tablespace, counters: &counters
@@ -332,6 +335,7 @@ package struct CatalogPlanner: Sendable {
     if !isForTransaction { emptied.readableFrom = time }
     emptied.version += 1
     plan.put(emptied)
+    return storage
   }
 
   private func freeze(_ id: TableID, expectedVersion: UInt32, isFrozen: Bool) throws(SQLError) -> Plan {
@@ -385,4 +389,20 @@ package struct CatalogPlanner: Sendable {
     }
     return plan
   }
+}
+
+extension CatalogCounters {
+  /// - Parameters:
+  ///   - tablespace: whose shared tablets are to have the relation; nil where it gets tablets of its own, or has partitions.
+  ///   - table: of an index, where its table's rows lie.
+  fileprivate mutating func drawStorage(sharing tablespace: TableID?, behind table: StorageID? = nil) -> StorageID {
+    storage += 1
+    if let tablespace, tablespace != TablespaceDescriptor.clusterID { return StorageID(storage, in: tablespace) }
+    guard let table, table.home == TablespaceDescriptor.clusterID else { return StorageID(table: storage) }
+    return StorageID(table: table.table, index: storage)
+  }
+}
+
+extension NewTable.Sharding {
+  fileprivate var isShared: Bool { if case .range(let splits) = self { splits.isEmpty } else { false } }
 }

@@ -205,7 +205,8 @@ package final class NodeCore: Sendable {
     catalogService = CatalogService(
       host: tablets.host(of: .catalog), replica: replica, box: catalog,
       replicationFactor: configuration.replicationFactor, ids: ids, clock: runtime.clock, logger: logger,
-      founderCount: configuration.members.count, members: { members.everyone }, liveNodes: { live.nodes },
+      founderCount: configuration.members.count, members: { members.everyone },
+      liveNodes: { live.nodes(within: clock.maxSkewMicroseconds) },
       awaitCatalog: { other, version, timeout in
         if other == node {
           await commits.requireCatalog(version)

@@ -10,7 +10,7 @@ import Transport
 /// configured when the folder was made: their count, and for each its node (4) and address. Integers are little-endian.
 package struct NodeIdentityFile: Sendable {
   /// Counts incompatible changes of anything in the data folder.
-  package static let formatVersion: UInt32 = 8
+  package static let formatVersion: UInt32 = 9
   private static let name = "identity"
   private static let magic = Array("apusnode".utf8)
 

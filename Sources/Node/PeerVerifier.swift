@@ -28,4 +28,10 @@ struct LiveNodes: Sendable {
     for (peer, status) in transport.peerStatus() where status.isConnected { live.insert(peer) }
     return live
   }
+
+  /// Without the nodes whose clocks are further off than this, in microseconds: their connections stand, and carry nothing.
+  func nodes(within skew: UInt64) -> Set<NodeID> {
+    let peers = transport.peerStatus()
+    return nodes.filter { peers[$0]?.clockOffsetMicroseconds?.magnitude ?? 0 <= skew }
+  }
 }

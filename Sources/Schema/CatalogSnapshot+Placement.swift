@@ -2,11 +2,11 @@ import Keys
 import PlacementRules
 
 extension CatalogSnapshot {
-  /// The tablespace whose rule a tablet follows: the cluster's for one that relations share. The catalog's own tablet has
+  /// The tablespace whose rule a tablet follows. The catalog's own tablet has
   /// none, nor has a tablet whose relation was dropped or has its rows elsewhere now.
   package func tablespace(of tablet: TabletDescriptor) -> TableID? {
     if tablet.id == .catalog { return nil }
-    return tablet.table == nil ? TablespaceDescriptor.clusterID : owner(of: tablet)?.tablespace
+    return tablet.home ?? owner(of: tablet)?.tablespace
   }
 
   /// The rule of a tablet's tablespace; nil where replicas may be anywhere.
@@ -41,7 +41,7 @@ extension CatalogSnapshot {
 
   /// The shared tablets that a table, an index or a partition has yet to leave, since it was put into another tablespace.
   package func sharedTablets(toBeLeftBy object: TableDescriptor) -> [TabletDescriptor] {
-    if object.tablespace == TablespaceDescriptor.clusterID { return [] }
+    if object.tablespace == object.storage.home { return [] }
     return placedRanges(of: object).flatMap { tablets(in: $0.range) }.filter { $0.table == nil }
   }
 
@@ -49,7 +49,8 @@ extension CatalogSnapshot {
   package func neighbour(after tablet: TabletDescriptor) -> TabletDescriptor? {
     guard !tablet.bounds.isEmpty else { return nil }
     let next = tablets.values.lazy.filter {
-      $0.table == tablet.table && !$0.bounds.isEmpty && !KeyRange.isLess($0.lower, tablet.upper)
+      $0.table == tablet.table && $0.home == tablet.home && !$0.bounds.isEmpty
+        && !KeyRange.isLess($0.lower, tablet.upper)
     }.min { KeyRange.isLess($0.lower, $1.lower) }
     guard let next, tablet.table != nil else { return next }
     return next.lower == tablet.upper && owner(of: next)?.id == owner(of: tablet)?.id ? next : nil

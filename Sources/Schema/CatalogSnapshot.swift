@@ -81,7 +81,7 @@ package final class CatalogSnapshot: Sendable {
         let rule =
           isPartitioned
           ? tablespaces.values.map(\.rule).min { $0.replicaCount < $1.replicaCount }
-          : tablespaces[relation?.tablespace ?? TablespaceDescriptor.clusterID]?.rule
+          : tablespaces[relation?.tablespace ?? tablet.home ?? TablespaceDescriptor.clusterID]?.rule
         return min(tablet.replicas.count(where: \.isVoter), rule?.replicaCount ?? .max)
       }.min() ?? 1
   }
@@ -146,7 +146,7 @@ package final class CatalogSnapshot: Sendable {
   /// not belonged to a relation that was dropped, emptied or rewritten; it stays until all transactions that wrote to it
   /// are over. So does one that was merged.
   package func isCurrent(_ tablet: TabletDescriptor) -> Bool {
-    !tablet.isMerged && (tablet.table == nil || owner(of: tablet) != nil)
+    !tablet.isMerged && (tablet.home.map(needsSharedTablets) ?? (owner(of: tablet) != nil))
   }
 
   /// The tablets that another one is to take over, in key order; none once it has.

@@ -1,6 +1,7 @@
 /// The relations whose documents a store has to keep. A compaction drops those of others.
 ///
-/// A relation's documents begin with eight bytes that are drawn for it: two numbers, none of which is used twice.
+/// A relation's documents begin with eight bytes that are drawn for it: two numbers, none of which is used twice. A first
+/// number from 2³¹ on names a tablespace, and only the second one is drawn.
 package struct KeptRelations: Sendable {
   private let prefixes: Set<UInt64>
   /// Relations with greater numbers were made since.
@@ -17,12 +18,13 @@ package struct KeptRelations: Sendable {
   package func drops(anyOf earlier: KeptRelations) -> Bool { earlier.prefixes.contains { !keeps($0) } }
 
   package func keeps(_ prefix: UInt64) -> Bool {
-    prefixes.contains(prefix) || prefix >> 32 > UInt64(newest) || prefix & 0xffff_ffff > UInt64(newest)
+    prefixes.contains(prefix) || prefix >> 63 == 0 && prefix >> 32 > UInt64(newest)
+      || prefix & 0xffff_ffff > UInt64(newest)
   }
 
   /// Whether no relation between two dropped ones is kept, so that they can be rewritten as one range.
   package func keepsNone(between first: UInt64, and last: UInt64) -> Bool {
-    last >> 32 <= UInt64(newest) && !prefixes.contains { first < $0 && $0 < last }
+    (last >> 32 <= UInt64(newest) || first >> 32 == last >> 32) && !prefixes.contains { first < $0 && $0 < last }
   }
 
   package static func firstKey(of prefix: UInt64) -> [UInt8] {

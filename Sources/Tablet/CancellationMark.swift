@@ -1,4 +1,5 @@
 import Runtime
+import Schema
 import Synchronization
 
 /// Tells a thread that its result is not wanted any more.
@@ -10,10 +11,13 @@ final class CancellationMark: Sendable {
 
 extension TabletHost {
   /// Runs `body` on a thread for reads. Its mark is set when the calling task is cancelled.
-  func workUntilCanceled<T: Sendable>(_ body: @escaping @Sendable (CancellationMark) throws -> T) async throws -> T {
+  func workUntilCanceled<T: Sendable>(
+    over selection: KeySelection, _ body: @escaping @Sendable (CancellationMark) throws -> T
+  ) async throws -> T {
+    let isScan = if case .ranges = selection { true } else { false }
     let mark = CancellationMark()
     return try await withTaskCancellationHandler {
-      try await work(on: nextWorker()) { try body(mark) }
+      try await workOnReader(isScan: isScan) { try body(mark) }
     } onCancel: {
       mark.set()
     }

@@ -132,7 +132,7 @@ extension TabletHost {
     do {
       return .done(
         .surrendered(
-          try await work(on: nextWorker()) {
+          try await workOnReader {
             let (versions, isLast) = try store.versions(in: tablet.bounds, after: key, bytesMax: bytesMax)
             return SurrenderedRows(versions: versions, isLast: isLast, time: time)
           }))

@@ -50,7 +50,7 @@ extension TabletHost {
       }
       let trimCount = replica.trimCount
       do {
-        let result = try await workUntilCanceled { slice.run(until: $0) }
+        let result = try await workUntilCanceled(over: request.read.selection) { slice.run(until: $0) }
         // Otherwise a compaction may have dropped what it should have met.
         guard environment.catalog.current.keeps(known.relation.storage, of: known.relation.id) else {
           return .failed(.snapshotTooOld)

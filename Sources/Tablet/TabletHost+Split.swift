@@ -220,7 +220,7 @@ extension TabletHost {
       let store = replicas[id]?.store, let services = environment.peers.services
     else { return }
     let point = SplitPoint(store: store, bounds: tablet.bounds)
-    let best = try? await work(on: nextWorker()) {
+    let best = try? await workOnReader {
       // However little there is, an operator wants it cut.
       if tablet.split != nil { try store.flush() }
       return try point.key(ifAtLeast: bytesMin)

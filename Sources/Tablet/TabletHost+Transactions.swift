@@ -27,7 +27,7 @@ extension TabletHost {
       return
     }
     let overlay = transaction.overlay
-    let ordered = try? await work(on: nextWorker()) {
+    let ordered = try? await workOnReader {
       var overlay = overlay
       _ = overlay.writes()
       return overlay

@@ -32,8 +32,7 @@ package actor TabletHost {
   /// Flushes and checkpoints, one after the other.
   let flusher: any BlockingWorker
   /// Reads that may meet many rows, and costly expressions.
-  let readers: [any BlockingWorker]
-  var nextReader = 0
+  var readers: ReaderPool
   /// The catalog's version when the stores that relations share last let go of those that it has no more.
   var relationsAsOf: UInt64 = 0
   var relationsKept: KeptRelations?
@@ -72,7 +71,7 @@ package actor TabletHost {
     loop = environment.loop
     memoryShare = MemoryShare(of: environment.runtime.memory)
     flusher = environment.runtime.blocking.makeWorker(named: "flush-\(name)")
-    readers = (0..<2).map { environment.runtime.blocking.makeWorker(named: "read-\(name)-\($0)") }
+    readers = ReaderPool(runtime: environment.runtime, name: name)
     let loop = environment.loop
     let relay = HostRelay()
     let delay = environment.settings.delayNanoseconds
@@ -98,7 +97,7 @@ package actor TabletHost {
       replica.store?.close()
     }
     flusher.shutdown()
-    for reader in readers { reader.shutdown() }
+    readers.shutdown()
   }
 
   private func scheduleTick() {
@@ -232,7 +231,8 @@ package actor TabletHost {
     case .failure(let refused): return refused.answer
     case .success(let search):
       do {
-        found = try await search.isShort ? search.run() : workUntilCanceled { try search.run(until: $0) }
+        found =
+          try await search.isShort ? search.run() : workUntilCanceled(over: selection) { try search.run(until: $0) }
       } catch let error as MVCCError {
         return replica.answer(for: error)
       } catch {
@@ -263,11 +263,6 @@ package actor TabletHost {
       all.contenderCount = contenderCount
     }
     return .done(all)
-  }
-
-  func nextWorker() -> any BlockingWorker {
-    nextReader = (nextReader + 1) % readers.count
-    return readers[nextReader]
   }
 
   /// Returns whether this node's replica has applied all that was committed when this was called; false where the leader

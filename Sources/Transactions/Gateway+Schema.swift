@@ -89,7 +89,11 @@ extension Gateway {
     for table in tables {
       let fence = SchemaFence(table.id, version: table.version, owner: owner)
       // Those that it had before it was emptied still take rows from who has not heard of that.
-      let former = catalog.tablets.values.filter { $0.table == table.id }
+      let former =
+        catalog.tablets.values.filter { $0.table == table.id }
+        + catalog.retired.values.filter { $0.relation.id == table.id }.flatMap {
+          catalog.tablets(in: $0.relation.wholeRange)
+        }
       for tablet in Set((catalog.parts(of: table).map(\.tablet) + former).map(\.id)) {
         fences[tablet, default: []].append(fence)
       }

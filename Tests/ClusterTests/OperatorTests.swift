@@ -63,7 +63,7 @@ extension ClusterTests {
 
   @Test("Data that another version, another node or another program wrote")
   func foreignData() throws {
-    let identity = Array("apusnode".utf8) + [8, 0, 0, 0] + [UInt8](repeating: 0, count: 16) + [1, 0, 0, 0]
+    let identity = Array("apusnode".utf8) + [9, 0, 0, 0] + [UInt8](repeating: 0, count: 16) + [1, 0, 0, 0]
     // The incarnation, no founders, and no members.
     let rest: [UInt8] = [1, 0, 0, 0, 0, 0, 0, 0] + [0, 0]
     var otherVersion = identity + rest
@@ -113,7 +113,7 @@ extension ClusterTests {
       return page.contains("ahead of node 1") && page.contains("ahead of node 2")
     }
     #expect(page.contains("[-]clock failed") && page.contains("not ready"), "\(page)")
-    try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE t (k int)")
+    try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE t (k int)", timeout: .seconds(30))
   }
 
   @Test("The wrong script options")

@@ -29,7 +29,7 @@ struct LargeMessageTests {
   @Test("returns its rows in pieces, and changes each once")
   func largeResult() throws {
     try start(payloadBytesMax: 1 << 20)
-    #expect(try outcome("UPDATE t SET v = v || 'y' RETURNING repeat(v, 50000)") == "50 rows")
+    #expect(try outcome("UPDATE t SET v = v || 'y' RETURNING row(repeat(v, 50000))") == "50 rows")
     #expect(try outcome("SELECT FROM t WHERE v = 'xy'") == "50 rows")
   }
 

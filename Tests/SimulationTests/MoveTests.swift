@@ -120,6 +120,42 @@ struct MoveTests {
     try watch.checkStores()
   }
 
+  @Test(
+    "The relations of a tablespace share a tablet, which outlives the tablespace until the last has left",
+    arguments: 1...3)
+  func sharing(seed: UInt64) throws {
+    let (cluster, watch) = try Self.make([3, 4, 5], seed: seed)
+    func homes() throws -> [[UInt32]] {
+      try cluster.run(on: 1) { core in
+        core.catalog.current.tablets.values.filter {
+          $0.home ?? TablespaceDescriptor.clusterID != TablespaceDescriptor.clusterID
+        }
+        .map { $0.members.map(\.rawValue).sorted() }
+      }
+    }
+    try Self.run(
+      [
+        "DROP TABLE t", "CREATE TABLE t (k int PRIMARY KEY, v int UNIQUE) TABLESPACE s", "TRUNCATE t",
+        "CREATE TABLE u (k int REFERENCES t) TABLESPACE s", "CREATE INDEX ON u (k)",
+        "INSERT INTO t SELECT i, i FROM generate_series(1, 60) i",
+      ], on: cluster)
+    try watch.settle()
+    #expect(try homes() == [[3, 4, 5]] && Self.homes(in: cluster) == [3, 4, 5])
+    #expect(
+      try Self.run(["SELECT DISTINCT tablet_id FROM sys.tablets WHERE table_name IS NOT NULL"], on: cluster).count == 1)
+    try Self.run(
+      [
+        "ALTER TABLESPACE pg_default SET (\(Self.placement([1, 2, 3])))", "DROP TABLE u",
+        "ALTER TABLE t SET TABLESPACE pg_default",
+        "DROP TABLESPACE s",
+      ], on: cluster)
+    try watch.settle()
+    cluster.world.advance(nanoseconds: 10_000_000_000)
+    try watch.checkStores()
+    #expect(try homes() == [] && Self.homes(in: cluster) == [1, 2, 3] && Self.isWhole(cluster))
+    #expect(try Self.run(["SELECT FROM t WHERE v = 9"], on: cluster).count == 1)
+  }
+
   /// The relations of which the stores of a node have any row.
   private static func storages(on node: Int, _ cluster: SimulatedCluster) throws -> Set<[UInt8]> {
     try cluster.run(on: node) { core in

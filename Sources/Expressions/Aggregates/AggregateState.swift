@@ -188,7 +188,11 @@ extension Datum {
     case .numeric(let value): value.baseDigits.count > 5 ? value.baseDigits.count * 2 + 48 : 0
     case .array(let array):
       array.elements.reduce(96) { $0 + MemoryLayout<Datum>.stride + $1.heapSizeEstimate }
-    default: 0
+    case .record(let record): 64 * record.fields.count + record.values.sizeEstimate
+    case .range(let range): 80 + (range.lower?.value.heapSizeEstimate ?? 0) + (range.upper?.value.heapSizeEstimate ?? 0)
+    case .null, .bool, .int2, .int4, .int8, .oid, .float4, .float8, .uuid, .date, .time, .timestamp, .timestampTZ,
+      .interval:
+      0
     }
   }
 }

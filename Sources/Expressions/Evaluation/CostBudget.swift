@@ -106,7 +106,7 @@ extension RowPipeline {
 extension BuiltinFunction {
   private static let linearNames: Set<String> = [
     "numeric_add", "numeric_sub", "numeric_uminus", "abs", "round", "length", "char_length", "octet_length", "textcat",
-    "substr", "left", "right", "lower", "upper",
+    "substr", "left", "right", "lower", "upper", "md5",
   ]
 
   /// What a call costs in a `CostBudget`; nil where it may take long.

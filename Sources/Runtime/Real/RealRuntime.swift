@@ -28,6 +28,17 @@ package enum RealRuntime {
     }
   }
 
+  /// Gives new threads 32 MiB of stack, whatever `ulimit -s` says: the deepest expression that the parser lets through takes
+  /// about 10. Only the pages that are used take memory. SwiftNIO has no setting for this, and Swift does not import the function.
+  private static func widenStacks() {
+    guard let symbol = dlsym(nil, "pthread_setattr_default_np") else { return }
+    var attributes = pthread_attr_t()
+    pthread_attr_init(&attributes)
+    defer { pthread_attr_destroy(&attributes) }
+    pthread_attr_setstacksize(&attributes, 32 << 20)
+    _ = unsafeBitCast(symbol, to: (@convention(c) (UnsafePointer<pthread_attr_t>) -> CInt).self)(&attributes)
+  }
+
   /// Starts the loops.
   /// - Parameters:
   ///   - loops: how many, each with a thread; at least one.
@@ -39,6 +50,7 @@ package enum RealRuntime {
     stoodStill: (@Sendable (Standstill) -> Void)? = nil
   ) -> Runtime {
     precondition(loops > 0, "a runtime needs a loop")
+    widenStacks()
     let group = MultiThreadedEventLoopGroup(numberOfThreads: loops + queries)
     let random = RealRandom()
     let all = group.makeIterator().enumerated().map { number, loop in

@@ -4,7 +4,7 @@ import Values
 
 extension SQLSession {
   /// Adds a primary key without writing a row, if each row has its key already (`ProvisionalKey`).
-  /// - Parameter table: has no index and no foreign key.
+  /// - Parameter table: has no index and no foreign key, and its writers wait (`SchemaChanges.hold`).
   /// - Returns: false where the rows have to be copied.
   func adoptProvisionalKeys(
     of table: TableDescriptor, as constraint: ConstraintSyntax, _ changes: SchemaChanges
@@ -18,9 +18,7 @@ extension SQLSession {
       name: constraint.name ?? "\(table.name)_pkey", columns: names, orders: orders, of: &columns, isSpread: false,
       at: constraint.location)
     guard key.hashColumnCount == 0, !key.columns[0].descending else { return false }
-    // From here on writers wait.
-    try await changes.change(.redefine(table))
-    guard let held = changes.catalog.tables[table.id], try await hasKeysOnly(held, rowID, changes) else { return false }
+    guard try await hasKeysOnly(table, rowID, changes) else { return false }
     try await changes.redefine(table.id) { ($0.columns, $0.primaryKey) = (columns, key) }
     return true
   }

@@ -135,7 +135,7 @@ extension SQLSession {
     let changes = try schemaChanges("ALTER TABLE", execution, isOneStep: false)
     let text = execution.statement.text
     let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
-    let table: TableDescriptor
+    var table: TableDescriptor
     do throws(SQLError) {
       table = try binder.table(relation)
     } catch {
@@ -148,6 +148,10 @@ extension SQLSession {
     }
     guard case .primaryKey(let names, let orders) = constraint.kind else { return }
     try requireUnpartitioned(table)
+    table = try await changes.hold(table)
+    if let name = constraint.name, catalog.relation(schema: table.schema, name: name) != nil {
+      throw SQLError(.duplicateTable, "relation \"\(name)\" already exists")
+    }
     if catalog.hasDependents(table) {
       do throws(SQLError) {
         return try await addPrimaryKey(constraint, names: names, orders: orders, to: table, changes)
@@ -176,11 +180,13 @@ extension SQLSession {
     let replacement = TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)")
     let made = NewTable(
       name: replacement, columns: columns, primaryKey: key,
-      checks: table.checks.map { CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql) },
+      checks: table.checks.map {
+        CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql, isValidated: $0.isValidated)
+      },
       sequences: [], sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []),
       tablespace: table.tablespace)
     try await TableRewrite(
-      changes: changes, table: changes.catalog.tables[table.id] ?? table, hidden: [rowID], replacement: made
+      changes: changes, table: table, hidden: [rowID], replacement: made
     ).run()
   }
 }

@@ -10,7 +10,8 @@ import Values
 struct Nesting {
   /// Levels of brackets and chained operators together.
   static let tokenDepthMax = Rule.chainsMayBeLong.holds ? 1_000 : 250
-  /// Levels of the typed tree, which our own recursion walks. A thread of 8 MiB has room for some 2,500 (measured).
+  /// Levels of the typed tree, which our own recursion walks. A level takes up to 9 KiB of stack (measured), and `RealRuntime`
+  /// gives threads 32 MiB.
   static let treeDepthMax = 1_000
   /// What a query inside of another counts for: binding and planning it takes more of the stack.
   static let levelsOfQuery = 4

@@ -106,7 +106,7 @@ extension SQLSession {
       return found.id
     case .oid(let oid):
       let id = TableID(oid)
-      return id == TablespaceDescriptor.clusterID || catalog.tablespaces[id] != nil ? id : nil
+      return catalog.hasTablespace(id) ? id : nil
     default: return nil
     }
   }

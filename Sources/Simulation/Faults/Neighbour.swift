@@ -28,8 +28,9 @@ final class Neighbour: Sendable {
   }
 
   private static func use(_ table: String, _ core: NodeCore, _ client: SimulatedClient) async throws(SQLError) {
+    let tablespace = core.catalog.current.tablespaces.values.map(\.name).min()
     for statement in [
-      "CREATE TABLE \(table) (k bigint PRIMARY KEY, v bigint UNIQUE)",
+      "CREATE TABLE \(table) (k bigint PRIMARY KEY, v bigint UNIQUE) TABLESPACE \(tablespace ?? "pg_default")",
       "INSERT INTO \(table) SELECT i, i FROM generate_series(1, 12) i", "TRUNCATE \(table)",
       "INSERT INTO \(table) VALUES (20, 1) ON CONFLICT DO NOTHING",
     ] { _ = try await core.run(statement, timeout: "4s") }

@@ -5,6 +5,8 @@ final class MemoryIterator {
   private let range: KeyRange
   private(set) var isValid = false
   private var position: SortedMap.Position
+  /// Behind the range.
+  private let end: SortedMap.Position
   private var entry = SortedMap.Entry(key: [], value: [])
 
   init(store: MemoryStore?, contents: SortedMap, range: KeyRange) {
@@ -12,6 +14,7 @@ final class MemoryIterator {
     self.contents = contents
     self.range = range
     position = contents.position(atOrAfter: range.lower)
+    end = contents.position(atOrAfter: range.upper)
     _ = land()
   }
 
@@ -41,13 +44,15 @@ final class MemoryIterator {
 
   func seekToLast() throws(StorageError) -> Bool {
     try requireOpen()
-    return stepBack(from: contents.position(atOrAfter: range.upper))
+    return stepBack(from: end)
   }
 
   func next() throws(StorageError) -> Bool {
     try requireOpen()
     position = contents.position(after: position)
-    return land()
+    isValid = position != end
+    if isValid { entry = contents[position] }
+    return isValid
   }
 
   func previous() throws(StorageError) -> Bool {

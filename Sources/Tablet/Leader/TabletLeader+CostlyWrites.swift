@@ -50,7 +50,9 @@ extension TabletLeader {
 
 extension TabletHost {
   func evaluate(_ costly: CostlyEvaluation) {
-    nextWorker().submit(on: loop, { try costly.rows.run() }) { [weak self] result in
+    let reader = readers.take(forScan: false)
+    reader.worker.submit(on: loop, { try costly.rows.run() }) { [weak self] result in
+      self?.assumeIsolated { $0.readers.release(reader.number) }
       let result = result.mapError {
         $0 as? MVCCError ?? .statement(SQLError(.internalError, "a write could not be evaluated: \($0)"))
       }

@@ -1,0 +1,31 @@
+import Runtime
+
+/// A host's threads for reads and costly expressions. Used on its loop only.
+struct ReaderPool {
+  private let workers: [any BlockingWorker]
+  private var jobCounts: [Int]
+
+  init(runtime: Runtime, name: String) {
+    workers = (0..<3).map { runtime.blocking.makeWorker(named: "read-\(name)-\($0)") }
+    jobCounts = workers.map { _ in 0 }
+  }
+
+  /// The thread with the fewest jobs, until `release`. Scans never get the first one, so rows at keys need not wait for them.
+  mutating func take(forScan isScan: Bool) -> (worker: any BlockingWorker, number: Int) {
+    let number = jobCounts.indices.dropFirst(isScan ? 1 : 0).min { jobCounts[$0] < jobCounts[$1] } ?? 0
+    jobCounts[number] += 1
+    return (workers[number], number)
+  }
+
+  mutating func release(_ number: Int) { jobCounts[number] -= 1 }
+
+  func shutdown() { for worker in workers { worker.shutdown() } }
+}
+
+extension TabletHost {
+  func workOnReader<T: Sendable>(isScan: Bool = true, _ body: @escaping @Sendable () throws -> T) async throws -> T {
+    let reader = readers.take(forScan: isScan)
+    defer { readers.release(reader.number) }
+    return try await work(on: reader.worker, body)
+  }
+}
