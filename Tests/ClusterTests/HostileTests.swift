@@ -103,8 +103,10 @@ extension ClusterTests {
 
   /// Each would run for seconds.
   private static var costlyStatements: [String] {
-    let constant = (1...200).map { slow("\($0)") }.joined(separator: " + ")
-    let ofRow = (1...200).map { slow("k + \($0)") }.joined(separator: " + ")
+    func many(_ k: String) -> String {
+      "greatest(" + (1...200).map { slow("\(k) + \($0)") }.joined(separator: ", ") + ")"
+    }
+    let (constant, ofRow) = (many("0"), many("k"))
     let rows = (1...500).map { "(\($0))" }.joined(separator: ", ")
     return [
       "SELECT sum(\(slow())) FROM costly", "SELECT \(ofRow) FROM costly WHERE k = 1",
@@ -121,7 +123,7 @@ extension ClusterTests {
       "CREATE TABLE costly_copy AS SELECT \(slow()) FROM generate_series(1, 1000) k",
       "UPDATE costly SET checked = k", "INSERT INTO costly_default VALUES \(rows)",
       "INSERT INTO costly_index VALUES \(rows)",
-      "ALTER TABLE costly ADD CHECK (v < \(constant))", "CREATE INDEX ON costly ((\(slow())))",
+      "ALTER TABLE costly ADD CHECK (v < \(slow()))", "CREATE INDEX ON costly ((\(slow())))",
     ]
   }
 
@@ -158,6 +160,22 @@ extension ClusterTests {
     let sums = try owner.execute(
       "SELECT sum(k), sum(v), count(checked) FROM (SELECT * FROM costly FOR UPDATE) c", timeout: .seconds(3))
     #expect(sums.rows == [["500500", "0", "0"]])
+  }
+
+  @Test("Batches of COPY that threads evaluate at the same time meet each other's keys")
+  func overlappingCostlyWrites() throws {
+    let connection = try PostgresConnection(try SharedCluster.running().targets[0])
+    try connection.execute("CREATE TABLE overlapping (k int PRIMARY KEY CHECK (sqrt(2e100 + k) > 0))")
+    try connection.execute("INSERT INTO overlapping VALUES (0)")
+    defer { _ = try? connection.execute("DROP TABLE overlapping") }
+    try connection.send("COPY overlapping FROM STDIN")
+    _ = try connection.nextResult()
+    // The duplicate is alone in the second batch, which overtakes the first.
+    try connection.sendCopy(Array(((1...3_000).map { "\($0)\n" }.joined() + "5\n").utf8))
+    try connection.finishCopy()
+    let error = #expect(throws: PostgresError.self) { try connection.nextResult() }
+    #expect(error?.sqlState == "23505")
+    while try connection.nextResult() != nil {}
   }
 
   @Test("A long text holds no event loop")
