@@ -69,7 +69,8 @@ struct StatusPages: Sendable {
       let damaged = await node.tablets.rebuildCount
       if damaged > 0 { body += "[!]data damaged: \(damaged) replicas here wait to be rebuilt from the other nodes\n" }
     }
-    if !isReady, let absentees = await node.absentees() { body += "waits: \(absentees)\n" }
+    // Single tablets may wait while the catalog goes on.
+    if verbose || !isReady, let absentees = await node.absentees() { body += "waits: \(absentees)\n" }
     body += isReady ? "ready\n" : "not ready\n"
     return HTTPResponse(status: isReady ? 200 : 503, body: body)
   }

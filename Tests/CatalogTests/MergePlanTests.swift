@@ -48,7 +48,10 @@ struct MergePlanTests {
       }
       #expect(Self.owners(in: planned.catalog) == before, "step \(step), \(seed)")
       let parts = planned.catalog.map.parts
-      #expect(parts.first?.range.lower == [] && parts.last?.range.upper == [0xff], "step \(step), \(seed)")
+      #expect(
+        parts.first?.range.lower == []
+          && parts.last?.range.upper == StorageID.keys(of: TablespaceDescriptor.clusterID).upper,
+        "step \(step), \(seed)")
       #expect(
         zip(parts, parts.dropFirst()).allSatisfy { $0.range.upper == $1.range.lower }, "step \(step), \(seed)")
       for tablet in planned.catalog.tablets.values {

@@ -7,7 +7,6 @@ import Testing
 struct GrowthTests {
   private static func started(_ name: String, _ environment: [String: String]) throws -> LocalCluster {
     var cluster = try SharedCluster.scratch(name, sqlPort: 27_000 + Int(getpid()) % 900)
-    while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
     cluster.environment.merge(environment) { $1 }
     try cluster.start()
     return cluster

@@ -7,7 +7,7 @@ import Testing
 extension ClusterTests {
   /// What is lost of node 2, below its folder; all of it but the settings for nil.
   private static let losses: [(name: String, path: String?)] = [
-    ("the folder", nil), ("the log", "wal"), ("the stores", "tablets"), ("one store", "tablets/t1000"),
+    ("the folder", nil), ("the log", "wal"), ("the stores", "tablets"), ("one store", "tablets/t1001"),
   ]
 
   @Test("After a loss, every order of starting brings back every acknowledged row")
@@ -62,9 +62,7 @@ extension ClusterTests {
   }
 
   func scratchCluster(_ name: String, _ port: Int) throws -> LocalCluster {
-    var cluster = try SharedCluster.scratch(name, sqlPort: port + Int(getpid()) % 900)
-    while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
-    return cluster
+    try SharedCluster.scratch(name, sqlPort: port + Int(getpid()) % 900)
   }
 
   private func lose(_ path: String?, of folder: URL) throws {
@@ -77,8 +75,8 @@ extension ClusterTests {
 
   private func awaitComplaint(about absent: Int, at node: Int, of cluster: LocalCluster, _ what: String) throws {
     try Wait.until("\(what): node \(node) says for whom it waits", seconds: 30) {
-      guard let page = try? Wire.http(cluster.sqlPort + 2999 + node, "readyz") else { return false }
-      return page.hasPrefix("HTTP/1.1 503") && page.contains("node \(absent) is not heard")
+      guard let page = try? Wire.http(cluster.sqlPort + 2999 + node, "readyz?verbose") else { return false }
+      return page.contains("node \(absent) is not heard")
     }
   }
 }

@@ -25,11 +25,15 @@ struct DataFolderTests {
     #expect(try count(at: 1, of: cluster) == 10)
   }
 
-  /// Rows are acknowledged by two nodes while the third is away. Then one of the two loses data, and comes back with the
-  /// third, before the one that still has all.
+  /// Rows are acknowledged by two nodes while the third is away. Then one of the two loses data, and the three come back in
+  /// every order.
   @Test("A node that lost data does not vote away what it acknowledged", arguments: SimulatedCluster.Loss.allCases)
   func lostData(loss: SimulatedCluster.Loss) throws {
-    for seed in UInt64(1)...8 {
+    // The node that has all comes last more often: only then can the others decide without it.
+    let orders = [
+      [0, 1, 2], [1, 0, 2], [0, 1, 2], [1, 0, 2], [0, 1, 2], [1, 0, 2], [0, 2, 1], [1, 2, 0], [2, 0, 1], [2, 1, 0],
+    ]
+    for (seed, order) in zip(UInt64(1)..., orders) {
       let (cluster, watch) = try SimulatedCluster.withTable(seed: seed)
       let victim = 1 + Int(seed % 3)
       let (absent, whole) = (1 + (victim % 3), 1 + ((victim + 1) % 3))
@@ -41,10 +45,11 @@ struct DataFolderTests {
       cluster.crash(victim)
       cluster.crash(whole)
       cluster.lose(loss, of: victim, at: seed)
-      try cluster.start(victim)
-      try cluster.start(absent)
+      let nodes = order.map { [victim, absent, whole][$0] }
+      for node in nodes[..<2] { try cluster.start(node) }
       cluster.world.advance(nanoseconds: 15_000_000_000)
-      try cluster.start(whole)
+      if nodes[2] == victim { #expect(try count(at: absent, of: cluster) == 60, "an intact majority serves") }
+      try cluster.start(nodes[2])
       try watch.settle()
       #expect(try count(at: victim, of: cluster) == 60, "\(loss), SEED=\(seed)")
       try watch.checkStores()
