@@ -216,7 +216,7 @@ package actor TabletHost {
     replica.origins.count(origin ?? environment.node)
     sample(request)
     guard let selection = request.searchedSelection, replica.leader?.hasMet(request) != true else {
-      return await writeAnswer { replica.begin(request, found: nil, token: $0) }
+      return await begin(request, found: nil, at: replica)
     }
     // The rows are found as of a time at which nothing more can appear, so that none that is committed is missed.
     let context = request.transaction
@@ -239,6 +239,14 @@ package actor TabletHost {
         return .failed(SQLError(.internalError, "a search for rows could not run: \(error)"))
       }
     }
+    return await begin(request, found: found, at: replica)
+  }
+
+  private func begin(_ request: MutateRequest, found: FoundRows?, at replica: TabletReplica) async -> TabletAnswer<
+    MutateAnswer
+  > {
+    // The gateway's rollback may have overtaken it, and found no transaction. Nothing would stop it then, or free its rows.
+    if request.transaction != nil, Task.isCancelled { return .failed(.withdrawn) }
     return await writeAnswer { replica.begin(request, found: found, token: $0) }
   }
 

@@ -156,6 +156,15 @@ extension ClusterTests {
       }
       try #require(cluster.busyLoops() == busyBefore, "\(statement.prefix(80))…")
     }
+    // The time is over while the leader still searches for the rows.
+    for connection in connections {
+      let error = #expect(throws: PostgresError.self) {
+        try connection.execute(
+          "BEGIN; SET LOCAL statement_timeout = 1; UPDATE costly SET checked = k", timeout: .seconds(3))
+      }
+      try #require(error?.sqlState == "57014")
+      try connection.execute("ROLLBACK")
+    }
     // They have left no change, no lock and no busy thread.
     let sums = try owner.execute(
       "SELECT sum(k), sum(v), count(checked) FROM (SELECT * FROM costly FOR UPDATE) c", timeout: .seconds(3))
