@@ -87,8 +87,9 @@ extension DecimalDigits {
   func multiplied(by other: DecimalDigits, scale: Int) -> DecimalDigits { (self * other).rounded(scale: scale) }
 
   /// The quotient to `scale` digits behind the point. The divisor is not zero.
+  /// - Parameter isCanceled: ends a long division early, with a result that means nothing.
   func divided(
-    by divisor: DecimalDigits, scale: Int, _ rounding: Rounding = .halfAwayFromZero
+    by divisor: DecimalDigits, scale: Int, _ rounding: Rounding = .halfAwayFromZero, isCanceled: () -> Bool = { false }
   ) -> DecimalDigits {
     guard !isZero else { return .zero(scale: max(0, scale)) }
     // Enough groups of quotient that rounding sees the next decimal digit.
@@ -97,14 +98,16 @@ extension DecimalDigits {
     guard groups > 0 else { return .zero(scale: max(0, scale)) }
     var result = DecimalDigits(
       isNegative: isNegative != divisor.isNegative, weight: quotientWeight, scale: max(0, scale),
-      digits: DecimalDigits.quotient(digits, divisor.digits, count: groups))
+      digits: DecimalDigits.quotient(digits, divisor.digits, count: groups, isCanceled))
     result.normalize()
     result.round(scale: scale, rounding)
     return result
   }
 
   /// The first `count` base-10,000 digits of `0.n / 0.d · 10000`: a digit of units first, then fractions, cut off.
-  private static func quotient(_ dividend: [UInt16], _ divisor: [UInt16], count: Int) -> [UInt16] {
+  private static func quotient(_ dividend: [UInt16], _ divisor: [UInt16], count: Int, _ isCanceled: () -> Bool)
+    -> [UInt16]
+  {
     if divisor.count == 1 { return shortQuotient(dividend, UInt32(divisor[0]), count: count) }
     // Scale both so that the divisor's first digit is at least half the base (Knuth's algorithm D, step D1).
     let factor = 10_000 / (UInt32(divisor[0]) + 1)
@@ -114,6 +117,7 @@ extension DecimalDigits {
     if u.count < count + n { u.append(contentsOf: repeatElement(0, count: count + n - u.count)) }
     var result = [UInt16](repeating: 0, count: count)
     for j in 0..<count {
+      if j % 64 == 63, isCanceled() { break }
       let head = u[j] * 10_000 + u[j + 1]
       var guess = head / v[0]
       var rest = head % v[0]

@@ -6,13 +6,14 @@ import Glibc
 
 extension Numeric {
   /// - Throws: 2201F for a negative number.
-  public func sqrt() throws(SQLError) -> Numeric {
+  /// - Parameter isCanceled: ends it early, with a result that means nothing.
+  public func sqrt(isCanceled: () -> Bool = { false }) throws(SQLError) -> Numeric {
     if isNaN { return .nan }
     if isNegative { throw SQLError(.invalidArgumentForPower, "cannot take square root of a negative number") }
     guard let value = decimal else { return self }
     let weight = (value.weight + 1) * 4 / 2 - 1
     let scale = Numeric.resultScale(significantWeight: weight, atLeast: value.scale)
-    return try Numeric(value.squareRoot(scale: scale))
+    return try Numeric(value.squareRoot(scale: scale, isCanceled: isCanceled))
   }
 
   /// With so many digits behind the point, rounded once.
@@ -102,7 +103,8 @@ extension DecimalDigits {
   }
 
   /// Newton's iteration on `x² = self` in growing precision.
-  func squareRoot(scale: Int) -> DecimalDigits {
+  /// - Parameter isCanceled: ends it early, with a result that means nothing.
+  func squareRoot(scale: Int, isCanceled: () -> Bool = { false }) -> DecimalDigits {
     guard !isZero else { return .zero(scale: scale) }
     // A first guess, right to 14 digits, from the leading ones: an even weight of the square is half of it in the root.
     let evenWeight = weight & 1 == 0 ? weight : weight - 1
@@ -119,14 +121,16 @@ extension DecimalDigits {
     let half = DecimalDigits(5, scale: 1)
     while correct < wanted {
       correct = min(correct * 2, max(wanted, 15))
-      root = (root + square.divided(by: root, scale: correct + 4)).multiplied(by: half, scale: correct + 4)
+      root = (root + square.divided(by: root, scale: correct + 4, isCanceled: isCanceled)).multiplied(
+        by: half, scale: correct + 4)
+      if isCanceled() { return root }
     }
     root.shiftDecimal(by: evenWeight / 2 * 4)
     // The last digit is decided exactly, so that a perfect square has an exact root.
     var result = root.rounded(scale: scale + 1, .towardZero)
     let step = DecimalDigits.unit(scale: scale + 1)
     while DecimalDigits.compare(result * result, self) > 0 { result = result - step }
-    while DecimalDigits.compare((result + step) * (result + step), self) <= 0 { result = result + step }
+    while !isCanceled(), DecimalDigits.compare((result + step) * (result + step), self) <= 0 { result = result + step }
     result.round(scale: scale)
     return result
   }

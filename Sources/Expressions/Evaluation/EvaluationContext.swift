@@ -14,7 +14,7 @@ package final class EvaluationContext: Sendable {
   /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
   package let clock: @Sendable () -> Int64
   /// Asked before each call that may take long.
-  private let isCanceled: (@Sendable () -> Bool)?
+  let isCanceled: (@Sendable () -> Bool)?
   /// The same for the session of the last expression that brought its own.
   private let other = Mutex<EvaluationContext?>(nil)
 

@@ -45,7 +45,11 @@ extension FunctionCatalog.Tables {
     numeric(1708) { $0.rounded(scale: 0) }
     numeric(1710) { $0.truncated(scale: 0) }
     numeric("numeric_sign") { $0.isNaN ? .nan : Numeric(Int64($0.signum)) }
-    numeric("numeric_sqrt") { (a) throws(SQLError) -> Numeric in try a.sqrt() }
+    general("numeric_sqrt") { (arguments, context) throws(SQLError) -> Datum in
+      let root = try arguments.argument(0).numeric().sqrt { context.isCanceled?() == true }
+      try context.checkCancellation()
+      return .numeric(root)
+    }
     numeric("numeric_exp") { (a) throws(SQLError) -> Numeric in try a.exp() }
     numeric("numeric_ln") { (a) throws(SQLError) -> Numeric in try a.ln() }
     numeric(1741, 1481) { (a) throws(SQLError) -> Numeric in
