@@ -26,6 +26,11 @@ SELECT 1 WINDOW w AS (), w AS (); -- fails
 SELECT DISTINCT to_json(k) FROM t; -- fails
 WITH RECURSIVE x AS (SELECT (SELECT n FROM y)), y(n) AS (SELECT 5) TABLE x;
 WITH RECURSIVE r AS (SELECT 1 UNION SELECT 2 WHERE EXISTS (TABLE r)) TABLE r; -- fails
+CREATE TABLE many AS SELECT g, nullif(g % 4, 2) AS m FROM generate_series(1, 200) g;
+ANALYZE t, many;
+SELECT k FROM t WHERE a IN (SELECT m FROM many WHERE g > (SELECT max(i.k) FROM t i WHERE i.a = m));
+SELECT k FROM t WHERE k IN (SELECT DISTINCT m FROM many WHERE NOT EXISTS (SELECT FROM t i WHERE i.a = m) ORDER BY m);
+SELECT k FROM t WHERE k > ANY (SELECT m FROM many WHERE EXISTS (SELECT FROM t i WHERE i.a = m));
 CREATE SEQUENCE s;
 SELECT coalesce(1, nextval('s')), CASE WHEN false THEN nextval('s') END;
 SELECT nextval('s') WHERE false;
