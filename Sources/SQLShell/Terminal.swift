@@ -31,9 +31,9 @@ enum Interrupt {
     var interrupt = sigset_t()
     sigemptyset(&interrupt)
     sigaddset(&interrupt, SIGINT)
-    pthread_sigmask(Rule.shellHearsInterrupts.holds ? SIG_UNBLOCK : SIG_BLOCK, &interrupt, nil)
+    pthread_sigmask(SIG_UNBLOCK, &interrupt, nil)
   }
 
   /// Whether SIGINT came since the last call.
-  static func take() -> Bool { isWanted.exchange(false, ordering: .relaxed) }
+  static func take() -> Bool { isWanted.exchange(false, ordering: .relaxed) && Rule.shellHearsInterrupts.holds }
 }

@@ -48,7 +48,7 @@ struct MutantTests {
     case .cutsFrames: .test("CatchUpTests/largeBacklog")
     case .keepsLogForCopies: .test("CatchUpTests/slowCheckpoint")
     case .countsSuspension: .test("leaseClock")
-    case .startsOnFullDisks: .test("FullDiskTests")
+    case .startsOnFullDisks: .test("FullDiskTests/starts")
     case .endsFailedStartsCleanly: .test("ClusterTests/foreignData")
     case .timesSilence: .test("SilenceTests")
     case .admitsIgnorance: .test("ClusterTests/lonelyNode")
