@@ -247,10 +247,12 @@ DELETE 0
 BEGIN;
 ----
 BEGIN
+(in a block)
 
 TRUNCATE users_eu;
 ----
 TRUNCATE TABLE
+(in a block)
 
 ROLLBACK;
 ----
