@@ -129,13 +129,15 @@ final class SubqueryBatchStage: BatchCursor {
     let estimator = RowEstimator(catalog: executor.catalog, context: executor.evaluation)
     /// A key of several columns is looked up for each combination of their values.
     var combinations = 1
+    // The values of `IN (SELECT …)` would multiply them, and are not known yet.
+    let combinationsMax = query.subqueries.contains(where: \.isQuantified) ? 1 : max(100, 2 * rows.count)
     for (key, source) in zip(subquery.keys, subquery.keySources) {
       let values = try executor.distinctValues(of: key.left, as: source.type, in: [rows], atMost: rows.count) ?? []
       var test = Expression.inList(source, values)
       let keysMax = estimator.lookup(in: query.source, by: source)?.keysMax
       // A column that leads to no rows alone may complete a key, if the combinations stay few.
       let product = KeyPlan.product(combinations, values.count)
-      if keysMax.map({ Double(values.count) <= $0 }) ?? (product <= max(100, 2 * rows.count)) {
+      if keysMax.map({ Double(values.count) <= $0 }) ?? (product <= combinationsMax) {
         combinations = product
       } else {
         // As a whole it is no condition on a key: there are too many to be looked up one by one.
