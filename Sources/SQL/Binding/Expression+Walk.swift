@@ -59,9 +59,11 @@ extension [Expression] {
 }
 
 extension AggregateCall {
+  /// All that it computes over an input row.
+  var parts: [Expression] { arguments + order.map(\.key) + (filter.map { [$0] } ?? []) }
+
   /// The same bytes for calls that compute the same; nil where each has to be computed by itself.
   var fingerprint: [UInt8]? {
-    let parts = arguments + order.map(\.key) + (filter.map { [$0] } ?? [])
     if parts.contains(where: \.isVolatile) { return nil }
     let flags = [isDistinct] + order.flatMap { [$0.descending, $0.nullsFirst] }
     return (parts + [.constant(.oid(function.rawValue), .oid)]).fingerprint + flags.map { $0 ? 1 : 0 }

@@ -107,8 +107,20 @@ extension ExpressionBinder {
     isInsideAggregate = true
     defer { isInsideAggregate = false }
     let made = try aggregateCall(name, call)
+    if ExpressionSyntax.call(call).parts.contains(where: \.hasSubquery), readsOnlyOuterColumns(made) {
+      throw .unsupported(
+        "a subquery in an aggregate of an outer query", hint: "Call the aggregate in the query whose columns it reads.",
+        at: call.location)
+    }
     guard let column = grouping?.add(made) else { throw SQLError(.internalError, "an aggregate without groups") }
     return column
+  }
+
+  /// Whether an aggregate and its subqueries read columns of a query around this one, and none of this one.
+  private func readsOnlyOuterColumns(_ call: AggregateCall) -> Bool {
+    let inputs = call.parts + (subqueries?.inputs(of: call.parts) ?? [])
+    return inputs.flatMap(\.columnsUsed).allSatisfy { $0 >= SubqueryPlan.valueBase }
+      && inputs.contains { $0.contains(where: parameters.isOuterColumn) }
   }
 
   /// Binds an aggregate's arguments where the caller has it.

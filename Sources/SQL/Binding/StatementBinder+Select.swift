@@ -58,7 +58,7 @@ extension StatementBinder {
       || syntax.orderBy.contains { scopes.findAggregate(in: $0.expression) }
 
     let (keys, keyPlaces, keysOfItems, keyCalls) =
-      isGrouped ? try bindGroupKeys(syntax.groupBy, items, scopes) : ([], [], [:], [])
+      isGrouped ? try bindGroupKeys(syntax, items, scopes) : ([], [], [:], [])
     let sets = syntax.groupingSets.map { sets in
       let places = sets.map { Set($0.map { keyPlaces[$0] }) }
       return GroupingSets(places, keyCount: keys.count, isDistinct: syntax.isGroupDistinct)
@@ -164,6 +164,15 @@ extension StatementBinder {
         .invalidColumnReference, "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
         at: syntax.distinctOn[0].location)
     }
+    // Here PostgreSQL calls the functions after it has chosen the rows. A plan calls them before.
+    if !sort.isEmpty, output.contains(where: \.readsSets),
+      !(columns + sort.map(\.column)).contains(where: { output[$0].readsSets })
+    {
+      throw .unsupported(
+        "DISTINCT ON with a set-returning function outside of ORDER BY",
+        hint: "Put DISTINCT ON into a subquery, and call the function in the query around it.",
+        at: syntax.distinctOn[0].location)
+    }
     return columns
   }
 
@@ -217,12 +226,12 @@ extension StatementBinder {
 
   /// - Returns: each key once, for each item which it is, which of the targets are keys, and the keys' set-returning calls.
   private mutating func bindGroupKeys(
-    _ items: [ExpressionSyntax], _ targets: [TargetSyntax], _ scopes: Scopes
+    _ query: SelectSyntax, _ targets: [TargetSyntax], _ scopes: Scopes
   ) throws(SQLError) -> ([Expression], [Int], [Int: Int], [SetCall]) {
     var binder = self.binder(scopes, clause: "GROUP BY")
     binder.setCalls = []
     var (keys, places, keysOfTargets): ([Expression], [Int], [Int: Int]) = ([], [], [:])
-    for item in items {
+    for item in query.groupBy {
       var syntax = item
       var chosen: Int?
       switch item {
@@ -246,7 +255,18 @@ extension StatementBinder {
         // A subquery that now stands for others, too, has to run for their rows.
         for number in binder.subqueries?.asked(by: key.columnsUsed) ?? [] { binder.subqueries?[number].guards = [] }
       }
-      let known = keys.firstIndex { $0.isSame(as: key) }
+      var known = keys.firstIndex { $0.isSame(as: key) }
+      if query.groupingSets != nil {
+        // Equal output columns are separate keys: a set may have one and lack the other. An expression names the first.
+        let equal = targets.indices.filter { place in
+          var copy = binder
+          return !targets[place].value.hasSubquery && (try? copy.bind(targets[place].value))?.isSame(as: key) == true
+        }
+        if equal.count > 1 {
+          let place = chosen ?? equal[0]
+          (chosen, known) = (place, keysOfTargets[place])
+        }
+      }
       places.append(known ?? keys.count)
       if let chosen { keysOfTargets[chosen] = known ?? keys.count }
       if known == nil { keys.append(key) }

@@ -114,7 +114,7 @@ struct WindowRun {
     case .currentRow: start = call.countsRows ? place : peers.lowerBound
     case .offset(_, let isPreceding): start = max(0, try offset(startOffset, isPreceding, "starting"))
     case .distance:
-      let reached = try startOffset?.evaluate(try await rows.row(place), context) ?? .null
+      let reached = try boundValue(for: try await rows.row(place), isStart: true)
       while startPlace < rows.count, try await compare(startPlace, reached) < 0 { startPlace += 1 }
       start = startPlace
     }
@@ -124,11 +124,28 @@ struct WindowRun {
     case .currentRow: end = call.countsRows ? place + 1 : peers.upperBound
     case .offset(_, let isPreceding): end = min(rows.count, try offset(endOffset, isPreceding, "ending") + 1)
     case .distance:
-      let reached = try endOffset?.evaluate(try await rows.row(place), context) ?? .null
+      let reached = try boundValue(for: try await rows.row(place), isStart: false)
       while endPlace < rows.count, try await compare(endPlace, reached) <= 0 { endPlace += 1 }
       end = endPlace
     }
     return start < end ? start..<end : 0..<0
+  }
+
+  /// The order's value at which a row's frame starts or ends. Where two infinities cancel out, the bound admits every number.
+  private func boundValue(for row: Row, isStart: Bool) throws(SQLError) -> Datum {
+    let reached = try (isStart ? startOffset : endOffset)?.evaluate(row, context) ?? .null
+    guard Self.isNaN(reached), let own = try measure?.evaluate(row, context), !Self.isNaN(own) else { return reached }
+    let isLowest = isStart != call.order[0].isDescending
+    if case .float8 = reached { return .float8(isLowest ? -.infinity : .infinity) }
+    return .numeric(isLowest ? .negativeInfinity : .infinity)
+  }
+
+  private static func isNaN(_ datum: Datum) -> Bool {
+    switch datum {
+    case .float8(let value): value.isNaN
+    case .numeric(let value): value.isNaN
+    default: false
+    }
   }
 
   private func compare(_ place: Int, _ reached: Datum) async throws(SQLError) -> Int {
@@ -156,7 +173,7 @@ struct WindowRun {
         switch size {
         case .int8(let value): value < 0
         case .float8(let value): value < 0 || value.isNaN
-        case .numeric(let value): Numeric.compare(value, .zero) < 0
+        case .numeric(let value): Numeric.compare(value, .zero) < 0 || value.isNaN
         default: Datum.compare(size, .interval(Interval(months: 0, days: 0, microseconds: 0))) < 0
         }
       if isNegative {

@@ -82,3 +82,16 @@ SELECT g, id FROM a ORDER BY g DESC, id DESC LIMIT 5; -- ordered
 SELECT * FROM a ORDER BY id DESC LIMIT 4 FOR UPDATE; -- ordered
 SELECT * FROM a ORDER BY id DESC LIMIT NULL FOR UPDATE; -- ordered
 ROLLBACK;
+SELECT g AS p, g AS q, count(*) FROM a GROUP BY p, ROLLUP (q);
+SELECT g AS p, g AS q, count(*) FROM a GROUP BY ROLLUP (q), g;
+SELECT g AS p, g AS q, count(*) FROM a GROUP BY CUBE (1, 2);
+SELECT g AS p, g AS q, count(*) FROM a GROUP BY ROLLUP (g);
+SELECT id, (SELECT max((SELECT a.id + b.id)) FROM b) FROM a;
+SELECT DISTINCT ON (g) g, generate_series(1, 2) s FROM a ORDER BY g, s DESC;
+SELECT x, count(*) OVER (ORDER BY x RANGE BETWEEN 'inf' PRECEDING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::float8[]) x;
+SELECT x, count(*) OVER (ORDER BY x RANGE BETWEEN 'inf' PRECEDING AND 'inf' PRECEDING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::float8[]) x;
+SELECT x, count(*) OVER (ORDER BY x RANGE BETWEEN 'inf' FOLLOWING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::float8[]) x;
+SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
+SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' PRECEDING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
+SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' FOLLOWING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
+SELECT count(*) OVER (ORDER BY x RANGE 'NaN' PRECEDING) FROM unnest('{4,7}'::numeric[]) x;
