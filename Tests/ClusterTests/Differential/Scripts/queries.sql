@@ -94,4 +94,4 @@ SELECT x, count(*) OVER (ORDER BY x RANGE BETWEEN 'inf' FOLLOWING AND 'inf' FOLL
 SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
 SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' PRECEDING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
 SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' FOLLOWING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
-SELECT count(*) OVER (ORDER BY x RANGE 'NaN' PRECEDING) FROM unnest('{4,7}'::numeric[]) x;
+SELECT count(*) OVER (ORDER BY x RANGE 'NaN' PRECEDING) FROM unnest('{4,7}'::numeric[]) x; -- fails
