@@ -91,6 +91,9 @@ start_node() { # number
   local number=$1 home="$dir/node$1" pid
   pid=$(pid_of "$number")
   [ -n "$pid" ] && return 0
+  # One that was just killed has lost its command line, and may not have ended yet.
+  pid=$(cat "$home/apus.pid" 2>/dev/null) || true
+  while [ -n "$pid" ] && grep -qs '^apus' "/proc/$pid/comm" && ! grep -qs . "/proc/$pid/cmdline" && runs "$pid"; do sleep 0.02; done
   mkdir -p "$home"
   # A session of its own: the nodes outlive the terminal.
   setsid "$(apus_binary)" start --config "$home/apus.yaml" >>"$home/apus.log" 2>&1 </dev/null &
@@ -125,7 +128,9 @@ wait_ready() { # number seconds
 runs() { # pid
   local state
   state=$(sed 's/^.*) //; s/ .*//' "/proc/$1/stat" 2>/dev/null) || return 1
-  [ -n "$state" ] && [ "$state" != Z ]
+  # The first thread of a killed process is a zombie while others still hold its ports and the lock of its folder.
+  local threads=("/proc/$1/task/"*)
+  [ -n "$state" ] && { [ "$state" != Z ] || [ ${#threads[@]} -gt 1 ]; }
 }
 
 # Ends a node: TERM, and KILL if it does not follow within the seconds given.

@@ -30,6 +30,25 @@ extension CatalogPlanner {
       let key = keys.sorted(by: KeyRange.isLess)[keys.count / 2]
       plan.puts += split(tablet, .plan(key: key, isAutomatic: true), counters: &counters).puts
     }
+    plan.puts += unusedSharedTablets.map { tablet in
+      // It goes as one does that was merged. The tablespace's next relation gets a new one.
+      var keyless = tablet
+      (keyless.lower, keyless.upper) = ([], [])
+      return .tablet(keyless)
+    }
     return completed(plan, counters: counters)
+  }
+
+  /// The shared tablets of tablespaces that have no rows left in any of them. They would keep their nodes from leaving.
+  private var unusedSharedTablets: [TabletDescriptor] {
+    let shared = catalog.tablets.values.filter { $0.home != nil && $0.home != TablespaceDescriptor.clusterID }
+    if shared.isEmpty { return [] }
+    var used = Set(shared.filter { $0.split != nil }.compactMap(\.home) + [TablespaceDescriptor.clusterID])
+    used.formUnion(catalog.retired.keys.map(\.home))
+    let pending = catalog.pending.values.flatMap { $0.states.compactMap(\.table) }
+    for relation in catalog.tables.values + pending where !used.contains(relation.storage.home) {
+      used.formUnion(catalog.parts(of: relation).compactMap(\.tablet.home))
+    }
+    return shared.filter { $0.home.map(used.contains) == false && catalog.isCurrent($0) }.sorted { $0.id < $1.id }
   }
 }

@@ -115,7 +115,9 @@ package struct LocalCluster: Sendable {
       let stat = try? String(contentsOfFile: "/proc/\(process)/stat", encoding: .utf8),
       let parenthesis = stat.lastIndex(of: ")")
     else { return false }
-    return stat[stat.index(after: parenthesis)...].split(separator: " ").first != "Z"
+    // The first thread is a zombie while others still hold the ports and the lock of the folder.
+    let threads = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/task")) ?? []
+    return stat[stat.index(after: parenthesis)...].split(separator: " ").first != "Z" || threads.count > 1
   }
 
   /// Sends a signal to a node: SIGKILL as a power failure would, SIGSTOP and SIGCONT for a pause.

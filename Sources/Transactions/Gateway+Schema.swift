@@ -91,7 +91,8 @@ extension Gateway {
       // Those that it had before it was emptied still take rows from who has not heard of that.
       let former =
         catalog.tablets.values.filter { $0.table == table.id }
-        + catalog.retired.values.filter { $0.relation.id == table.id }.flatMap {
+        + catalog.retired.values.filter { $0.relation.id == table.id && $0.relation.version + 1 == table.version }
+        .flatMap {
           catalog.tablets(in: $0.relation.wholeRange)
         }
       for tablet in Set((catalog.parts(of: table).map(\.tablet) + former).map(\.id)) {

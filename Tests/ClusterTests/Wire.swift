@@ -23,10 +23,7 @@ enum Wire {
           connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
         }
       }
-      guard result == 0 else {
-        close(descriptor)
-        throw SocketError()
-      }
+      guard result == 0 else { throw SocketError() }
     }
 
     deinit { close(descriptor) }

@@ -156,6 +156,29 @@ struct MoveTests {
     #expect(try Self.run(["SELECT FROM t WHERE v = 9"], on: cluster).count == 1)
   }
 
+  @Test(
+    "A tablespace that its last table has left keeps no node from leaving, and takes tables again", arguments: 1...3)
+  func emptied(seed: UInt64) throws {
+    let (cluster, watch) = try Self.make([3, 4, 5], seed: seed)
+    let fill = [
+      "CREATE TABLE t (k int PRIMARY KEY, v int) TABLESPACE s",
+      "INSERT INTO t SELECT i, i FROM generate_series(1, 60) i",
+    ]
+    try Self.run(
+      ["ALTER TABLESPACE pg_default SET (\(Self.placement([1, 2, 3])))", "DROP TABLE t"] + fill, on: cluster)
+    // This replica has yet to make its part of the splits when the shared tablets lose their keys.
+    cluster.crash(3, .kill)
+    try Self.run(["ALTER TABLE t SET TABLESPACE pg_default"], on: cluster)
+    cluster.world.advance(nanoseconds: 15_000_000_000)
+    try cluster.start(3)
+    cluster.world.advance(nanoseconds: 130_000_000_000)
+    #expect(try cluster.run(on: 5) { await $0.tablets.status().map(\.tablet) } == [.catalog] && Self.isWhole(cluster))
+    try Self.run(["ALTER TABLE t RENAME TO u"] + fill, on: cluster)
+    try watch.settle()
+    try watch.checkStores()
+    #expect(try Self.homes(in: cluster) == [3, 4, 5] && Self.isWhole(cluster))
+  }
+
   /// The relations of which the stores of a node have any row.
   private static func storages(on node: Int, _ cluster: SimulatedCluster) throws -> Set<[UInt8]> {
     try cluster.run(on: node) { core in
