@@ -40,8 +40,6 @@ import CRocksDB
     unsafe environment = rocksdb_create_default_env()
     unsafe rocksdb_env_set_low_priority_background_threads(environment, CInt(settings.compactionThreads))
     unsafe rocksdb_env_set_high_priority_background_threads(environment, 1)
-    // Compactions can wait where cores are scarce, and clients cannot. Flushes keep their priority: the log waits for them.
-    unsafe rocksdb_env_lower_thread_pool_cpu_priority(environment)
   }
 
   deinit {
