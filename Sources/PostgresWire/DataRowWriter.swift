@@ -6,6 +6,8 @@ import Values
 /// array that is used again.
 struct DataRowWriter {
   private var scratch: [UInt8] = []
+  /// Kind, length and number of columns.
+  private static let headerBytes = 7
 
   /// Appends one row.
   /// - Throws: 54000 for a row that no message can hold; then nothing of it is in the buffer.
@@ -16,7 +18,11 @@ struct DataRowWriter {
       throw SQLError(.internalError, "a row has \(row.count) values for \(columns.count) columns")
     }
     let start = out.writerIndex
-    out.writeMultipleIntegers(UInt8(ascii: "D"), 0 as UInt32, count)
+    out.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.headerBytes) { room in
+      room[0] = UInt8(ascii: "D")
+      room.storeBytes(of: count.bigEndian, toByteOffset: 5, as: UInt16.self)
+      return Self.headerBytes
+    }
     for index in 0..<row.count {
       write(row[index], column: columns[index], settings: settings, into: &out)
     }
@@ -24,7 +30,7 @@ struct DataRowWriter {
       out.moveWriterIndex(to: start)
       throw SQLError(.programLimitExceeded, "a row is too large to be sent")
     }
-    out.setInteger(length, at: start + 1)
+    out.withVeryUnsafeMutableBytes { $0.storeBytes(of: length.bigEndian, toByteOffset: start + 1, as: Int32.self) }
   }
 
   /// Appends one value with its length in front.
@@ -43,11 +49,8 @@ struct DataRowWriter {
     case (.int2(let value), .binary): out.writeMultipleIntegers(2 as Int32, value)
     case (.oid(let value), .binary) where column.type.kind.enumeration == nil:
       out.writeMultipleIntegers(4 as Int32, value)
-    case (.text(let value), _), (.json(let value), _), (.jsonb(let value), .text):
-      let start = out.writerIndex
-      out.writeInteger(0 as Int32)
-      let length = out.writeString(value)
-      out.setInteger(Int32(truncatingIfNeeded: length), at: start)
+    case (.text(var value), _), (.json(var value), _), (.jsonb(var value), .text):
+      value.withUTF8 { out.writeValue(UnsafeRawBufferPointer($0)) }
     case (.bool(let value), .text):
       out.writeMultipleIntegers(1 as Int32, value ? UInt8(ascii: "t") : UInt8(ascii: "f"))
     case (.bool(let value), .binary): out.writeMultipleIntegers(1 as Int32, value ? 1 as UInt8 : 0)
@@ -63,14 +66,21 @@ struct DataRowWriter {
   }
 
   private func writeScratch(into out: inout ByteBuffer) {
-    out.writeInteger(Int32(truncatingIfNeeded: scratch.count))
-    out.writeBytes(scratch)
+    scratch.withUnsafeBytes { out.writeValue($0) }
   }
 }
 
 extension ByteBuffer {
-  /// Writes a length and the number in decimal digits.
+  /// Writes a length and the bytes.
+  fileprivate mutating func writeValue(_ bytes: UnsafeRawBufferPointer) {
+    writeWithUnsafeMutableBytes(minimumWritableBytes: 4 + bytes.count) { room in
+      room.storeBytes(of: Int32(truncatingIfNeeded: bytes.count).bigEndian, as: Int32.self)
+      UnsafeMutableRawBufferPointer(rebasing: room[4...]).copyMemory(from: bytes)
+      return 4 + bytes.count
+    }
+  }
 
+  /// Writes a length and the number in decimal digits.
   @inline(__always)
   mutating func writeDecimalValue(_ value: Int64) {
     let magnitude = value.magnitude

@@ -107,12 +107,15 @@ extension RaftGroup {
   /// Whether this leader may serve reads by itself at `now`: a quorum's promises cover it, and the state machine has
   /// applied an entry of its own term, and so every entry that any leader before it committed (Raft §8).
   package func leaseIsValid(now: UInt64) -> Bool {
-    guard let leadership, now >= self.now else { return false }
-    return holdsLease(leadership, at: now) && appliedIndex >= leadership.firstIndex
+    // Every request asks, so this copies two numbers and not the leader's whole state.
+    guard let end = leadership?.rounds.leaseEnd, let first = leadership?.firstIndex, now >= self.now else {
+      return false
+    }
+    return holdsLease(until: end, at: now) && appliedIndex >= first
   }
 
-  func holdsLease(_ leadership: Leadership, at now: UInt64) -> Bool {
-    settings.leaseDuration > 0 && now < leadership.rounds.leaseEnd
+  func holdsLease(until end: UInt64, at now: UInt64) -> Bool {
+    settings.leaseDuration > 0 && now < end
   }
 
   /// Whether promises made before a restart may still be in force.

@@ -72,7 +72,7 @@ extension RaftGroup {
       reads.waiting.append(read)
       return
     }
-    if holdsLease(leadership, at: now) {
+    if holdsLease(until: leadership.rounds.leaseEnd, at: now) {
       answer(read, index: commitIndex, effects: &effects)
       return
     }

@@ -7,33 +7,33 @@ import Storage
 import WriteAheadLog
 
 /// What the tablets of one loop share with their node.
-package struct TabletEnvironment: Sendable {
-  package var node: NodeID
-  package var runtime: Runtime
-  package var loop: any Loop
-  package var clock: HybridClock
-  package var log: WriteAheadLog
-  package var reachedTime: ReachedTime
-  package var engine: any StorageEngine
+package final class TabletEnvironment: Sendable {
+  package let node: NodeID
+  package let runtime: Runtime
+  package let loop: any Loop
+  package let clock: HybridClock
+  package let log: WriteAheadLog
+  package let reachedTime: ReachedTime
+  package let engine: any StorageEngine
   /// Rewrites stores that hold much garbage; one for the whole node.
-  package var compactor: Compactor
+  package let compactor: Compactor
   /// The directory that holds a directory for each tablet.
-  package var directory: String
-  package var catalog: CatalogBox
-  package var settings: TabletSettings
-  package var logger: Logger
+  package let directory: String
+  package let catalog: CatalogBox
+  package let settings: TabletSettings
+  package let logger: Logger
   /// Ends the node: a disk failed, or a state that must not be went to disk. Under simulation it crashes the node.
-  package var fatal: @Sendable (String) -> Void
+  package let fatal: @Sendable (String) -> Void
   /// Hands one frame of Raft messages to a node; may drop it.
-  package var post: @Sendable (NodeID, [UInt8]) -> Void
+  package let post: @Sendable (NodeID, [UInt8]) -> Void
   /// Asks another node, with a time limit in nanoseconds.
-  package var call: @Sendable (NodeID, NodeService, [UInt8], UInt64) async throws -> [UInt8]
+  package let call: @Sendable (NodeID, NodeService, [UInt8], UInt64) async throws -> [UInt8]
   /// The way to transactions' other tablets and to their gateways.
-  package var peers: TransactionPeers
+  package let peers: TransactionPeers
   /// All nodes of the cluster that this one knows: any of them may lead the catalog's tablet.
-  package var nodes: @Sendable () -> [NodeID]
+  package let nodes: @Sendable () -> [NodeID]
   /// Asked on the loop.
-  package var processorTimes: @Sendable () -> ProcessorTimes
+  package let processorTimes: @Sendable () -> ProcessorTimes
   package let counters = TabletCounters()
 
   package init(

@@ -1,26 +1,88 @@
 /// An error as a client sees it (PostgreSQL manual, 55.8 "Error and Notice Message Fields").
+///
+/// Its fields lie behind one reference. Nearly every function may throw it, and every result and stack frame has room for it.
 public struct SQLError: Error, Hashable, Sendable {
-  public var state: SQLState
-  public var message: String
-  public var detail: String?
-  public var hint: String?
-  /// Where in the statement's text, in characters from 1.
-  public var position: Int?
-  public var schema: String?
-  public var table: String?
-  public var column: String?
-  public var dataType: String?
-  public var constraint: String?
-  /// Where a long-running input stood, as `COPY t, line 3` (the message field W).
-  public var context: String?
+  private struct Fields: Hashable {
+    var state: SQLState
+    var message: String
+    var detail: String?
+    var hint: String?
+    var position: Int?
+    var schema: String?
+    var table: String?
+    var column: String?
+    var dataType: String?
+    var constraint: String?
+    var context: String?
+  }
+
+  private indirect enum Box: Hashable { case of(Fields) }
+  private var box: Box
+
+  private var fields: Fields {
+    get {
+      switch box {
+      case .of(let fields): fields
+      }
+    }
+    set { box = .of(newValue) }
+  }
 
   public init(
     _ state: SQLState, _ message: String, detail: String? = nil, hint: String? = nil, position: Int? = nil
   ) {
-    self.state = state
-    self.message = message
-    self.detail = detail
-    self.hint = hint
-    self.position = position
+    box = .of(Fields(state: state, message: message, detail: detail, hint: hint, position: position))
   }
+
+  public var state: SQLState {
+    get { fields.state }
+    set { fields.state = newValue }
+  }
+  public var message: String {
+    get { fields.message }
+    set { fields.message = newValue }
+  }
+  public var detail: String? {
+    get { fields.detail }
+    set { fields.detail = newValue }
+  }
+  public var hint: String? {
+    get { fields.hint }
+    set { fields.hint = newValue }
+  }
+  /// Where in the statement's text, in characters from 1.
+  public var position: Int? {
+    get { fields.position }
+    set { fields.position = newValue }
+  }
+  public var schema: String? {
+    get { fields.schema }
+    set { fields.schema = newValue }
+  }
+  public var table: String? {
+    get { fields.table }
+    set { fields.table = newValue }
+  }
+  public var column: String? {
+    get { fields.column }
+    set { fields.column = newValue }
+  }
+  public var dataType: String? {
+    get { fields.dataType }
+    set { fields.dataType = newValue }
+  }
+  public var constraint: String? {
+    get { fields.constraint }
+    set { fields.constraint = newValue }
+  }
+  /// Where a long-running input stood, as `COPY t, line 3` (the message field W).
+  public var context: String? {
+    get { fields.context }
+    set { fields.context = newValue }
+  }
+}
+
+extension SQLError: CustomStringConvertible {
+  /// For logs: code, message and detail.
+  public var description: String { "\(state.code): \(message)" + (detail.map { " (\($0))" } ?? "") }
 }

@@ -33,7 +33,7 @@ package struct HashGrouping: Sendable {
     for key in keys { columns.append(try key.evaluate(batch, context)) }
     let numbers = index.insert(columns, rowCount: batch.count)
     for (row, number) in numbers.enumerated() where Int(number) == groups.count {
-      let values = zip(columns, keyTypes).map { $0.datum(row, as: $1) }
+      let values = columns.indices.map { columns[$0].datum(row, as: keyTypes[$0]) }
       groupBytes += values.sizeEstimate
       groups.append(values)
     }
@@ -45,7 +45,8 @@ package struct HashGrouping: Sendable {
   /// The groups as they travel from a tablet to the gateway (see `GroupMerger`): the key's values, then a state for each
   /// aggregate. None over no rows.
   package func partialRows() -> [Row] {
-    groups.enumerated().map { number, key in key + aggregates.map { $0.state(of: number) } }
+    if aggregates.isEmpty { return groups }
+    return groups.enumerated().map { number, key in key + aggregates.map { $0.state(of: number) } }
   }
 
   /// One row for each group, in the order in which they were first met: the key's values, then the aggregates' results.

@@ -162,6 +162,7 @@ package struct PipelineRunner: Sendable {
   }
 
   private func project(_ row: Row, _ projection: [CompiledExpression]) throws(SQLError) -> Row {
+    if projection.count == 1 { return [try projection[0].evaluate(row, context)] }
     var gathered = GatheredValues(count: projection.count)
     for expression in projection { try gathered.append(try expression.evaluate(row, context)) }
     return gathered.values

@@ -6,7 +6,8 @@ package final class RealFaultPoints: FaultPoints {
   private let isOn: Bool
   private let probabilities: [String: Double]
   private let random: any RandomSource
-  private let counts = Mutex<[String: UInt64]>([:])
+  /// By the address of the name: some probes are on every commit's way, and a string costs an allocation.
+  private let counts = Mutex<[UInt: (name: StaticString, count: UInt64)]>([:])
 
   /// - Parameter perturb: `name:probability` pairs, divided by commas. What does not parse is left out.
   package init(perturb: String?, random: any RandomSource) {
@@ -33,14 +34,15 @@ package final class RealFaultPoints: FaultPoints {
   }
 
   package func probe(_ name: StaticString) {
-    counts.withLock { $0[name.description, default: 0] += 1 }
+    counts.withLock { $0[UInt(bitPattern: name.utf8Start), default: (name, 0)].count += 1 }
   }
 
   package func probeCount(_ name: String) -> UInt64 {
-    counts.withLock { $0[name] ?? 0 }
+    probeCounts.first { $0.name == name }?.count ?? 0
   }
 
   package var probeCounts: [(name: String, count: UInt64)] {
-    counts.withLock { counts in counts.map { (name: $0.key, count: $0.value) } }.sorted { $0.name < $1.name }
+    let all = counts.withLock { $0.values.map { ($0.name.description, $0.count) } }
+    return Dictionary(all, uniquingKeysWith: +).map { (name: $0.key, count: $0.value) }.sorted { $0.name < $1.name }
   }
 }

@@ -7,7 +7,8 @@ final class MemoryIterator {
   private var position: SortedMap.Position
   /// Behind the range.
   private let end: SortedMap.Position
-  private var entry = SortedMap.Entry(key: [], value: [])
+  /// The one that `position` is in, while that is valid.
+  private var chunk = SortedMap.Chunk([])
 
   init(store: MemoryStore?, contents: SortedMap, range: KeyRange) {
     self.store = store
@@ -18,16 +19,19 @@ final class MemoryIterator {
     _ = land()
   }
 
-  // The spans below stay good while `entry` does. It changes only in a move, and `Cursor` hands its spans out as
+  // The spans below stay good while `chunk` does. It changes only in a move, and `Cursor` hands its spans out as
   // borrowed from itself, so none of them lives across a move.
 
   var key: Span<UInt8> {
     @_lifetime(borrow self)
-    get { unsafe _overrideLifetime(entry.key.span.extracting(1...), borrowing: self) }
+    get {
+      unsafe _overrideLifetime(
+        chunk.bytes.span.extracting(chunk.slots[position.offset].key).extracting(1...), borrowing: self)
+    }
   }
   var value: Span<UInt8> {
     @_lifetime(borrow self)
-    get { unsafe _overrideLifetime(entry.value.span, borrowing: self) }
+    get { unsafe _overrideLifetime(chunk.bytes.span.extracting(chunk.slots[position.offset].value), borrowing: self) }
   }
 
   func seek(to key: [UInt8]) throws(StorageError) -> Bool {
@@ -51,7 +55,7 @@ final class MemoryIterator {
     try requireOpen()
     position = contents.position(after: position)
     isValid = position != end
-    if isValid { entry = contents[position] }
+    if isValid, position.offset == 0 { chunk = contents.chunks[position.chunk] }
     return isValid
   }
 
@@ -69,8 +73,9 @@ final class MemoryIterator {
   private func land() -> Bool {
     isValid = false
     guard position != contents.end else { return false }
-    entry = contents[position]
-    isValid = !entry.key.isBefore(range.lower) && entry.key.isBefore(range.upper)
+    chunk = contents.chunks[position.chunk]
+    let slot = chunk.slots[position.offset]
+    isValid = !chunk.isKey(of: slot, before: range.lower) && chunk.isKey(of: slot, before: range.upper)
     return isValid
   }
 

@@ -12,10 +12,8 @@ struct SortedMap: Sendable {
     var offset: Int
   }
 
-  private static let chunkCountMax = 128
-
   /// No chunk is empty; keys ascend within a chunk and from chunk to chunk.
-  private var chunks: [[Entry]] = []
+  private(set) var chunks: [Chunk] = []
   private(set) var count = 0
 
   var start: Position { Position(chunk: 0, offset: 0) }
@@ -31,9 +29,10 @@ struct SortedMap: Sendable {
 
   /// The first entry whose key is not before `key`.
   func position(atOrAfter key: [UInt8]) -> Position {
-    let chunk = chunks.partitionPoint { chunk in chunk[chunk.count - 1].key.isBefore(key) }
+    let chunk = chunks.partitionPoint { $0.isKey(of: $0.slots[$0.count - 1], before: key) }
     guard chunk < chunks.count else { return end }
-    return Position(chunk: chunk, offset: chunks[chunk].partitionPoint { $0.key.isBefore(key) })
+    let found = chunks[chunk]
+    return Position(chunk: chunk, offset: found.slots.partitionPoint { found.isKey(of: $0, before: key) })
   }
 
   func position(after position: Position) -> Position {
@@ -50,39 +49,35 @@ struct SortedMap: Sendable {
 
   mutating func set(_ key: [UInt8], to value: [UInt8]) {
     var place = position(atOrAfter: key)
-    if place != end, self[place].key == key {
-      chunks[place.chunk][place.offset].value = value
-      return
-    }
-    count += 1
     let entry = Entry(key: key, value: value)
+    if place != end, self[place].key == key { return replace(at: place, with: entry) }
+    count += 1
     if place == end {
-      guard let last = chunks.indices.last else { return chunks.append([entry]) }
+      guard let last = chunks.indices.last else { return chunks.append(Chunk([entry])) }
       place = Position(chunk: last, offset: chunks[last].count)
     }
-    chunks[place.chunk].insert(entry, at: place.offset)
-    let size = chunks[place.chunk].count
-    if size > Self.chunkCountMax {
-      let upperHalf = Array(chunks[place.chunk][(size / 2)...])
-      chunks[place.chunk].removeSubrange((size / 2)...)
-      chunks.insert(upperHalf, at: place.chunk + 1)
-    }
+    chunks[place.chunk].replace(place.offset..<place.offset, with: entry)
+    guard chunks[place.chunk].isOverfull else { return }
+    let (whole, middle) = (chunks[place.chunk], chunks[place.chunk].count / 2)
+    chunks.replaceSubrange(place.chunk...place.chunk, with: [Chunk(whole[..<middle]), Chunk(whole[middle...])])
   }
 
   /// The new entry's key must lie between those of the neighbours.
-  mutating func replace(at position: Position, with entry: Entry) { chunks[position.chunk][position.offset] = entry }
+  mutating func replace(at position: Position, with entry: Entry) {
+    chunks[position.chunk].replace(position.offset..<position.offset + 1, with: entry)
+  }
 
   mutating func remove(_ key: [UInt8]) {
     let place = position(atOrAfter: key)
     guard place != end, self[place].key == key else { return }
     count -= 1
-    chunks[place.chunk].remove(at: place.offset)
+    chunks[place.chunk].replace(place.offset..<place.offset + 1, with: nil)
     if chunks[place.chunk].isEmpty { chunks.remove(at: place.chunk) }
   }
 
   /// Drops the entries that `keeps` refuses; asks for each one, in order.
   mutating func filter(_ keeps: (Entry) -> Bool) {
-    chunks = chunks.map { $0.filter(keeps) }.filter { !$0.isEmpty }
+    chunks = chunks.map { Chunk($0.filter(keeps)) }.filter { !$0.isEmpty }
     count = chunks.reduce(0) { $0 + $1.count }
   }
 
