@@ -163,10 +163,11 @@ package struct CatalogPlanner: Sendable {
       plan.skipped = [TableName(schema: table.schema, name: new.name)]
       return plan
     }
-    // Where nobody else writes to the table, it is ready at once, and complete when the transaction commits.
-    try addIndex(
-      new, to: &table, state: isForTransaction ? .ready : .deleteOnly, plan: &plan, counters: &counters)
-    if isForTransaction { table.indexes[table.indexes.count - 1].readableFrom = .max }
+    // A transaction keeps other writers out, and completes the index before it commits. An empty table's is complete as it is.
+    let readableFrom: HybridTime? =
+      isForTransaction ? .max : new.emptyTable.flatMap { $0.catalogVersion == catalog.version ? $0.time : nil }
+    try addIndex(new, to: &table, state: readableFrom == nil ? .deleteOnly : .ready, plan: &plan, counters: &counters)
+    if let readableFrom { table.indexes[table.indexes.count - 1].readableFrom = readableFrom }
     table.version += 1
     plan.put(table)
     return plan

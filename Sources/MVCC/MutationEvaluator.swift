@@ -124,6 +124,21 @@ package struct MutationEvaluator: Sendable {
     return run.finish()
   }
 
+  /// What a mutation of a ready index's entries writes, where that does not depend on the store: the entry of an old row is
+  /// there, and a new one that is not unique meets no other.
+  /// - Parameter keys: its `lockScope`.
+  /// - Returns: nil where it has to be evaluated.
+  package func blindWrites(ofEntries mutation: TableMutation, at keys: [[UInt8]]) throws(SQLError) -> [DocumentWrite]? {
+    switch mutation.mutation {
+    case .delete(.points, filter: nil): return keys.map { DocumentWrite(documentKey: $0, packedRow: nil) }
+    case .insert(let rows, .doNothing) where rows.count == 1:
+      var packed: [UInt8] = []
+      try codec.encode(rows[0], into: &packed)
+      return [DocumentWrite(documentKey: keys[0], packedRow: packed)]
+    case .insert, .update, .delete: return nil
+    }
+  }
+
   /// The keys of the rows that the mutation would change as of a time, sorted: what has to be locked before it is
   /// evaluated, where the mutation does not name them itself.
   /// - Parameter countMax: the search ends with so many of them, and says where to go on.

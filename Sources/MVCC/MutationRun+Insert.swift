@@ -32,7 +32,10 @@ extension MutationRun {
       if !duplicates.isEmpty, duplicates.contains(key) { continue }
 
       let own = pending[key]
-      let stored = own == nil ? try storedRow(at: key, by: &lookup) : nil
+      let stored: Row? =
+        if own != nil { nil } else if rows.count == 1 { try storedRow(at: key) } else {
+          try storedRow(at: key, by: &lookup)
+        }
       guard own?.packedRow != nil || stored != nil else {
         try put(row, at: key, replacing: nil)
         continue

@@ -4,6 +4,8 @@ package enum Rule: String, CaseIterable, Sendable {
 
   /// An operation is answered when the entry that handed it its locks is applied (I-HOT).
   case answersInOrder
+  /// A write that needs no waiting leaves rows alone whose last write is not applied.
+  case briefWritesSeeHotRows
   /// A replica that lost its data takes no part in its group before it is rebuilt.
   case rebuildsLostReplicas
   /// A second process does not start on a data folder.
@@ -29,6 +31,8 @@ package enum Rule: String, CaseIterable, Sendable {
   case snapshotsAskOthers
   /// What a serializable transaction has read is unchanged when it commits.
   case validatesReads
+  /// An index is ready without entries only if its table is empty once writers are kept out.
+  case checksEmptinessBehindFence
   /// A savepoint does not fix the isolation level.
   case levelIsChosenLate
   /// A cursor sees no later write of its transaction.
@@ -60,6 +64,8 @@ package enum Rule: String, CaseIterable, Sendable {
   case snapshotsNeedNoDeadNode
   /// A change of a table waits for its writers, and ends none of them.
   case schemaChangesWait
+  /// A table takes rows again when the gateway that fenced it is gone.
+  case liftsAbandonedFences
   /// `ROLLBACK TO` releases the row locks of the statements that it takes back.
   case savepointsReleaseLocks
   /// A statement waits for no row outside of its snapshot.

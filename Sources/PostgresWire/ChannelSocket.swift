@@ -34,13 +34,13 @@ final class ChannelSocket: ClientSocket {
     channel.writeAndFlush(rest).whenComplete { _ in self.queuedCount.subtract(1, ordering: .relaxed) }
   }
 
-  func poll(until deadline: NIODeadline) -> ByteBuffer? {
+  func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer? {
     guard let descriptor, channel.isActive else { return nil }
     var bytes = ByteBuffer()
     repeat {
       let count = bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: Self.polledBytes) {
         // The channel meets the end of the stream by itself.
-        max(0, recv(descriptor, $0.baseAddress, $0.count, CInt(MSG_DONTWAIT)))
+        max(0, recv(descriptor, $0.baseAddress, $0.count, CInt(takes ? MSG_DONTWAIT : MSG_DONTWAIT | MSG_PEEK)))
       }
       if count > 0 { return bytes }
       // The client may be waiting for this core.

@@ -143,18 +143,18 @@ extension ClientConnection {
   /// Where the client does not keep up with its results, a statement waits.
   private var hasRoomForResults: Bool { out.readableBytes < services.settings.flushBytes && socket.isWritable }
 
-  /// Answers Bind, Describe, Execute and Sync of a read by key in one step. The machine is ready before and after such a round.
+  /// Answers Bind, Describe, Execute and Sync of a brief statement in one step. The machine is ready before and after such a round.
   /// - Returns: false, with nothing done, for anything else.
   func answerRound(of bind: BindRequest) -> Bool {
-    guard isBetweenTransactions, case .ready = machine.phase, bind.portal.isEmpty, hasRoomForResults,
+    guard case .ready = machine.phase, bind.portal.isEmpty, hasRoomForResults,
       let rest = decoder.restOfRound,
-      let result = session?.lookUpAtOnce(
+      let (result, readiness) = session?.roundAtOnce(
         statement: bind.statement, parameters: bind.parameters, parameterFormats: bind.parameterFormats,
         resultFormats: bind.resultFormats)
     else { return false }
     let start = out.writerIndex
     send(.bindComplete)
-    if rest.describes { send(.rowDescription(result.columns)) }
+    if rest.describes { send(result.columns.map { .rowDescription($0) } ?? .noData) }
     guard write(result) else {
       out.moveWriterIndex(to: start)
       return false
@@ -162,16 +162,16 @@ extension ClientConnection {
     send(.commandComplete(tag: result.tag))
     decoder.skip(rest)
     counters.messagesReceived &+= rest.describes ? 3 : 2
-    sendReady(.idle)
+    report(readiness)
     return true
   }
 
-  /// - Returns: false, with nothing written, where a row is too large for a message.
+  /// - Returns: false, with nothing written, where a row is too large for a message. What a write returns never is.
   private func write(_ result: ImmediateResult) -> Bool {
-    let start = out.writerIndex
+    let (start, columns, settings) = (out.writerIndex, result.columns ?? [], result.settings)
     do throws(SQLError) {
       for row in result.rows {
-        try rowWriter.write(row, columns: result.columns, settings: result.settings, into: &out)
+        try rowWriter.write(row, columns: columns, settings: settings, into: &out)
       }
     } catch {
       out.moveWriterIndex(to: start)
@@ -198,15 +198,11 @@ extension ClientConnection {
 
   private func report(_ readiness: SessionReadiness) {
     for changed in readiness.changedSettings { send(.parameterStatus(name: changed.name, value: changed.value)) }
-    sendReady(readiness.status)
-    if let limit = readiness.idleLimit { limitIdleness(limit) }
-  }
-
-  private func sendReady(_ status: TransactionStatus) {
-    isBetweenTransactions = status == .idle
+    isBetweenTransactions = readiness.status == .idle
     if isBetweenTransactions { sendHeard() }
-    send(.readyForQuery(status))
+    send(.readyForQuery(readiness.status))
     flushSoon()
+    if let limit = readiness.idleLimit { limitIdleness(limit) }
   }
 
   private func cancel(_ key: CancelKey) {

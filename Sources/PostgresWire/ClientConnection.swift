@@ -139,9 +139,11 @@ extension ClientConnection {
     received(bytes)
     var now = NIODeadline.now()
     let end = now + BusyPoll.turn
-    while now < end, inputWaiter != nil, isBetweenMessages, isReading, out.readableBytes == 0,
-      let more = busyPoll.next(by: { [socket] in socket.poll(until: now + BusyPoll.patience) })
+    while inputWaiter != nil, isBetweenMessages, isReading, out.readableBytes == 0,
+      let more = busyPoll.next(by: { [socket] in socket.poll(until: now + BusyPoll.patience, takes: now < end) })
     {
+      // The loop looks at its other work, and then finds these bytes without sleeping.
+      guard now < end else { return }
       received(more)
       now = .now()
     }

@@ -15,12 +15,12 @@ package protocol ClientSocket: Sendable {
   /// Closes without waiting for what was sent.
   func abort()
   /// Keeps the thread awake until the client has sent something, or the time is over.
-  /// - Returns: those bytes. The socket does not deliver them again.
-  func poll(until deadline: NIODeadline) -> ByteBuffer?
+  /// - Parameter takes: false where the socket is to deliver the bytes again.
+  func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer?
 }
 
 extension ClientSocket {
-  package func poll(until deadline: NIODeadline) -> ByteBuffer? { nil }
+  package func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer? { nil }
 }
 
 /// Where a client connects from.

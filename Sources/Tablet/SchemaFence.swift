@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import MVCC
+import Mutants
 import Storage
 
 /// The newest version of a relation that a tablet's own log has heard of, kept as a document of the tablet.
@@ -91,6 +92,24 @@ extension TabletReplica {
 }
 
 extension TabletLeader {
+  private static let fencePatienceNanoseconds: UInt64 = 1_000_000_000
+
+  /// A gateway may fence a table before it changes it, and fail in between. The leader then has the table's version raised.
+  /// Where this node's catalog is only behind, the catalog refuses that.
+  func liftAbandonedFences() {
+    let late = fencedSince.filter { now > $0.value + Self.fencePatienceNanoseconds }
+    for id in late.keys.sorted() {
+      fencedSince[id] = nil
+      guard let table = environment.catalog.current.tables[id], !tablet.isCurrent(id, table.version),
+        let services = environment.peers.services, Rule.liftsAbandonedFences.holds
+      else { continue }
+      probe("a leader asks to lift a fence")
+      environment.loop.spawn {
+        _ = await services.change(.freeze(id, expectedVersion: table.version, isFrozen: table.isFrozen))
+      }
+    }
+  }
+
   /// A fence is about to be proposed: from here on nothing that was made under an older version gets into the log. What
   /// is in it already, or prepared, is older than the fence, so a read after the fence sees it or waits for it.
   func raise(_ fence: SchemaFence) {

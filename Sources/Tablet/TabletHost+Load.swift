@@ -55,11 +55,11 @@ extension TabletHost {
     }
   }
 
-  func sample(_ request: MutateRequest) {
+  func sample(_ payload: MutateRequest.Payload, in tablet: TabletID, _ context: TransactionContext?) {
     guard load.meter.overloadedWindows > 0 else { return }
-    let (context, catalog) = (request.transaction, environment.catalog)
-    load.samples[request.tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {
-      switch request.payload {
+    let catalog = environment.catalog
+    load.samples[tablet, default: KeySample()].add(context?.id, isFirst: context?.epoch == nil, tick: ticks) {
+      switch payload {
       case .rows(let mutation): KeyRange(covering: mutation.keys(in: catalog.current).asRanges)
       case .lock(let read, _): KeyRange(covering: read.selection.asRanges)
       case .documents, .entries: nil

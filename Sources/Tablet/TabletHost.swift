@@ -214,7 +214,7 @@ package actor TabletHost {
     if case .entries(let changes) = request.payload { return await mutate(changes, of: request, from: origin) }
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
     replica.origins.count(origin ?? environment.node)
-    sample(request)
+    sample(request.payload, in: request.tablet, request.transaction)
     guard let selection = request.searchedSelection, replica.leader?.hasMet(request) != true else {
       return await begin(request, found: nil, at: replica)
     }

@@ -22,6 +22,11 @@ package struct CommitPoint: Sendable {
     pause: "a gateway pauses before it has a decision forgotten",
     death: "a gateway dies before it has a decision forgotten")
   package static let all = [prepare, decide, resolve, forget]
+
+  /// No step of a transaction: the gateway has fenced an empty table, and the catalog does not know yet.
+  package static let publishIndex = CommitPoint(
+    probe: "an index of an empty table is about to be published",
+    pause: "a gateway pauses between a fence and its index", death: "a gateway dies between a fence and its index")
 }
 
 extension Router {

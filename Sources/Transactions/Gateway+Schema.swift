@@ -7,7 +7,14 @@ import Values
 /// Changes of the catalog, and who waits for whom because of them.
 extension Gateway {
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
+    var change = change
+    var fencedIn: UInt64?
+    if case .createIndex(var index, let table, let ifNotExists) = change {
+      index.emptyTable = try await fence(ifEmpty: table, deadline: deadline)
+      (change, fencedIn) = (.createIndex(index, on: table, ifNotExists: ifNotExists), index.emptyTable?.catalogVersion)
+    }
     let outcome = try await perform(change, for: nil, deadline: deadline)
+    if let fencedIn, outcome.version == fencedIn + 1 { return outcome.result }
     let catalog = self.catalog
     let tables = Self.tablesWritten(under: change, in: catalog).sorted().compactMap { catalog.tables[$0] }
     // The change is made, whatever becomes of the statement: a cancel or a timeout must not let the client think otherwise.
@@ -150,17 +157,21 @@ extension Gateway {
   func awaitWritable(
     _ table: TableID, for transaction: GatewayTransaction?, lockTimeoutMilliseconds: UInt64 = 0, deadline: Deadline?
   ) async throws(SQLError) {
-    let blocker: () -> TransactionID? = {
-      if let holder = self.catalog.holder(of: table, besides: transaction?.id) { return holder }
-      let claimant = self.claims.claimant(of: table, in: self.catalog, now: self.router.now)
-      // The claimant waits for those who have something there already.
-      guard let claimant, claimant != transaction?.id, !(transaction?.uses(table) ?? false) else { return nil }
-      return claimant
-    }
+    let blocker = { self.blocker(ofWritesTo: table, by: transaction) }
     if blocker() == nil { return }
     try await wait(
       for: transaction, on: table, lockTimeoutMilliseconds: lockTimeoutMilliseconds, deadline: deadline
     ) { blocker().map { [$0] } ?? [] }
+  }
+
+  /// The transaction that is changing the table, or has waited for longer to change it.
+  func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
+    let catalog = catalog
+    if let holder = catalog.holder(of: table, besides: transaction?.id) { return holder }
+    let claimant = claims.claimant(of: table, in: catalog, now: router.now)
+    // The claimant waits for those who have something there already.
+    guard let claimant, claimant != transaction?.id, !(transaction?.uses(table) ?? false) else { return nil }
+    return claimant
   }
 
   private static var waitNanoseconds: UInt64 { 20_000_000 }

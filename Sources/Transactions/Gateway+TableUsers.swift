@@ -86,7 +86,7 @@ extension Gateway {
   // MARK: Asking
 
   /// Transactions of all nodes that use the tables, oldest first.
-  private func users(_ request: TableUsersRequest) async -> [TransactionID] {
+  func users(_ request: TableUsersRequest) async -> [TransactionID] {
     let others = await askOthers(.tableUsers, request.encoded()) { reader throws(CodingError) in
       try reader.readArray { reader throws(CodingError) in try reader.readTransactionID() }
     }

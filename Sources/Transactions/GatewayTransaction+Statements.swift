@@ -161,13 +161,7 @@ extension GatewayTransaction {
           // Requests that overlap at the beginning name no epoch. If the tablet's leader was lost in between, the next one has
           // taken the transaction for a new one, and what the others wrote is gone.
           guard participant.epoch == nil || participant.epoch == done.epoch else { return false }
-          participant.epoch = done.epoch
-          participant.lastKept = max(participant.lastKept, statement)
-          // Answers of one tablet may overtake each other, and the older one knows less. Where a part of a transaction has written,
-          // it takes part in the commit, even if it went back since.
-          participant.pendingBytes = max(participant.pendingBytes, done.pendingBytes)
-          participant.locksRows = participant.locksRows || done.locksRows
-          participant.contenderCount = max(participant.contenderCount, done.contenderCount)
+          participant.note(done, of: statement)
           state.participants[tablet.id] = participant
           return true
         }

@@ -28,6 +28,16 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     /// rows.
     var relations: [TableID: Bool] = [:]
 
+    mutating func note(_ done: MutateAnswer, of statement: UInt32) {
+      epoch = done.epoch
+      lastKept = max(lastKept, statement)
+      // Answers of one tablet may overtake each other, and the older one knows less. Where a part of a transaction has written,
+      // it takes part in the commit, even if it went back since.
+      pendingBytes = max(pendingBytes, done.pendingBytes)
+      locksRows = locksRows || done.locksRows
+      contenderCount = max(contenderCount, done.contenderCount)
+    }
+
     mutating func touch(_ relation: TableID, writes: Bool) {
       relations[relation] = (relations[relation] ?? false) || writes
     }
@@ -233,6 +243,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   // MARK: Writes
 
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+    if !Task.isCancelled, let result = mutateAtOnce(mutation) { return result }
     let catalog = catalog
     let table = try table(mutation.table, version: mutation.schemaVersion)
     return try await DependentWrites(in: catalog, through: self, deadline: deadline).mutate(mutation, of: table)

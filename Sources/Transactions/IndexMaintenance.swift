@@ -23,9 +23,12 @@ package enum IndexMaintenance {
           .serializationFailure, "index \"\(index.name)\" was dropped by another statement",
           hint: "Run the statement again.")
       }
+      let columnsUsed = index.columnsUsed(of: table)
+      let concerned = changes.filter { !$0.keeps(columnsUsed) }
+      if concerned.isEmpty { continue }
       var change = EntryChanges(
         of: index, on: table, relation: relation, isDeferred: deferred.contains(index.relation))
-      for row in changes { try change.add(row) }
+      for row in concerned { try change.add(row) }
       removals += change.removals
       if let addition = change.addition { additions.append(addition) }
     }
@@ -38,7 +41,6 @@ private struct EntryChanges {
   private let index: IndexDescriptor
   private let relation: TableDescriptor
   private let maker: IndexEntries
-  private let columnsUsed: [Int]
   private let isDeferred: Bool
   private var removed: [[UInt8]] = []
   /// Of a deferrable constraint: the entries that were removed, and the keys that they have while duplicates are not judged.
@@ -51,16 +53,14 @@ private struct EntryChanges {
     self.index = index
     self.relation = relation
     maker = IndexEntries(of: index, on: table)
-    columnsUsed = index.columnsUsed(of: table).sorted()
   }
 
   mutating func add(_ change: RowChange) throws(SQLError) {
-    if let old = change.old, let new = change.new, old.isIdentical(to: new, at: columnsUsed) { return }
     let old = try change.old.flatMap { row throws(SQLError) in try maker.entry(for: row) }
     let new = try change.new.flatMap { row throws(SQLError) in
       try maker.entry(for: row, isProvisional: isDeferred)
     }
-    if let old, let new, old.isIdentical(to: new, at: Array(old.indices)) { return }
+    if let old, let new, old.isIdentical(to: new, at: old.indices) { return }
     if let old { removed.append(try relation.documentKey(for: old)) }
     // The transaction may have written the old entry with its constraint deferred.
     if index.deferral.isDeferrable, let row = change.old,
@@ -128,10 +128,18 @@ extension TableDescriptor {
   }
 }
 
+extension RowChange {
+  /// Whether it is an update that leaves these columns as they are.
+  fileprivate func keeps(_ positions: Set<Int>) -> Bool {
+    guard let old, let new else { return false }
+    return old.isIdentical(to: new, at: positions)
+  }
+}
+
 extension Row {
   /// Whether values are the same to the last bit: 1.0 and 1.00 are equal, and yet an index has to keep the one that is.
-  fileprivate func isIdentical(to other: Row, at positions: [Int]) -> Bool {
-    var (mine, theirs) = (ByteWriter(), ByteWriter())
+  fileprivate func isIdentical(to other: Row, at positions: some Sequence<Int>) -> Bool {
+    var (mine, theirs) = (ByteWriter(reservingCapacity: 64), ByteWriter(reservingCapacity: 64))
     for position in positions {
       mine.write(self[position])
       theirs.write(other[position])

@@ -2,17 +2,24 @@ import PostgresClient
 import Testing
 
 extension ClusterTests {
-  @Suite("A prepared read by key")
+  @Suite("A prepared statement by key")
   struct LookupRoundTests {
-    @Test("gets the same bytes in one step as message by message, also after its table has changed")
-    func sameBytes() throws {
+    @Test(
+      "gets the same bytes in one step as message by message, also after its table has changed",
+      arguments: [
+        ("", "SELECT v FROM looked_up WHERE k = $1"), ("BEGIN", "SELECT v FROM looked_up WHERE k = $1"),
+        ("BEGIN", "SELECT FROM looked_up WHERE k >= $1"),
+        ("BEGIN", "UPDATE looked_up SET v = v + 1 WHERE k = $1 RETURNING v"),
+        ("BEGIN", "INSERT INTO looked_up VALUES ($1)"), ("BEGIN READ ONLY", "DELETE FROM looked_up WHERE k = $1"),
+      ])
+    func sameBytes(before: String, sql: String) throws {
       let cluster = try SharedCluster.running()
       let other = try PostgresConnection(cluster.targets[0])
       try other.execute("CREATE TABLE looked_up (k int PRIMARY KEY, v int); INSERT INTO looked_up VALUES (1, 7)")
       defer { _ = try? other.execute("DROP TABLE looked_up") }
       // One of the nodes leads the tablet.
       let sockets = try cluster.targets.map { try Wire.Socket(port: $0.port) }
-      let parse = Wire.message("P", Array("q\0SELECT v FROM looked_up WHERE k = $1\0\0\0".utf8)) + Wire.message("S", [])
+      let parse = Wire.message("P", Array("q\0\(sql)\0\0\0".utf8)) + Wire.message("S", [])
       for socket in sockets {
         for bytes in [Wire.startup(), parse] { _ = answer(to: bytes, socket) }
       }
@@ -21,7 +28,11 @@ extension ClusterTests {
         for socket in sockets {
           for (key, isPlain) in [("1", true), ("1", false), ("2", true), ("x", true)] {
             // A named portal goes message by message.
-            let answers = ["", "p"].map { answer(to: round(portal: $0, key: key, isPlain: isPlain), socket) }
+            let answers = ["", "p"].map { portal in
+              _ = answer(to: Wire.message("Q", Array("\(before)\0".utf8)), socket)
+              defer { _ = answer(to: Wire.message("Q", Array("ROLLBACK\0".utf8)), socket) }
+              return answer(to: round(portal: portal, key: key, isPlain: isPlain), socket)
+            }
             #expect(answers[0] == answers[1] && !answers[0].isEmpty, "\(key) after \(change)")
           }
         }

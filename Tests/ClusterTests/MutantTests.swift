@@ -18,6 +18,9 @@ struct MutantTests {
   private static func finder(of rule: Rule) -> Finder {
     switch rule {
     case .answersInOrder: .simulation("guard")
+    case .briefWritesSeeHotRows: .test("BriefWriteTests/unappliedRow")
+    case .checksEmptinessBehindFence: .test("EmptyTableIndexTests/besideInsert")
+    case .liftsAbandonedFences: .test("EmptyTableIndexTests/abandoned")
     case .rebuildsLostReplicas: .test("DataFolderTests/lostData")
     case .locksDataFolder: .test("DataFolderTests/startedTwice")
     case .settlesLostRequests: .simulation("range")

@@ -72,7 +72,7 @@ import Values
       return
     }
     try await session.sync()
-    try await actual.rows(immediate.rows, columns: immediate.columns, settings: immediate.settings)
+    try await actual.rows(immediate.rows, columns: immediate.columns ?? [], settings: immediate.settings)
     #expect(actual.text == expected.text)
     #expect(immediate.tag == tag)
   }

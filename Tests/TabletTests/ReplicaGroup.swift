@@ -164,16 +164,8 @@ final class ReplicaGroup {
     _ mutation: Mutation, in transaction: Transaction? = nil, at replica: Int = 0, retrying first: RequestToken? = nil
   ) -> RequestToken {
     ask { token in
+      let (context, rows) = (transaction.map(nextContext), Self.rows(mutation))
       transaction?.statements.append(token)
-      let context = transaction.map {
-        let statement = UInt32($0.statements.count)
-        return TransactionContext(
-          id: $0.id, isolation: $0.snapshot == nil ? .readCommitted : .repeatableRead, readTime: $0.snapshot,
-          statement: statement, oldestRunning: statement, lastKept: statement - 1, epoch: epoch(of: $0),
-          lockTimeoutMilliseconds: 0)
-      }
-      let rows = TableMutation(
-        table: Self.table.id, schemaVersion: 1, mutation: mutation, returning: [.column(1, .int8)])
       replicas[replica].begin(
         MutateRequest(
           tablet: Self.tablet, id: Self.id(of: first ?? token), floor: 0, payload: .rows(rows), transaction: context),
@@ -185,9 +177,39 @@ final class ReplicaGroup {
   func increase(
     _ key: Int64, in transaction: Transaction? = nil, at replica: Int = 0, retrying first: RequestToken? = nil
   ) throws -> RequestToken {
+    write(try Self.increase(key), in: transaction, at: replica, retrying: first)
+  }
+
+  /// The same without a request: the value, or "declined".
+  /// - Parameter entries: what follows in indexes; nil where that fails.
+  func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0, entries: [TableMutation]? = [])
+    throws -> String
+  {
+    let answer = replicas[replica].mutateAtOnce(Self.rows(try Self.increase(key)), nextContext(of: transaction)) { _ in
+      entries
+    }
+    guard let answer else { return "declined" }
+    let token = ask { answers[$0] = .write(.done(answer)) }
+    transaction.statements.append(token)
+    return self[token]
+  }
+
+  private static func increase(_ key: Int64) throws -> Mutation {
     let int8pl = FunctionID(463)
     let sum = Assignment(column: 1, value: .call(int8pl, [.column(1, .int8), .constant(.int8(1), .int8)], .int8))
-    return write(.update(try Self.row(key), filter: nil, [sum]), in: transaction, at: replica, retrying: first)
+    return .update(try row(key), filter: nil, [sum])
+  }
+
+  private static func rows(_ mutation: Mutation) -> TableMutation {
+    TableMutation(table: table.id, schemaVersion: 1, mutation: mutation, returning: [.column(1, .int8)])
+  }
+
+  private func nextContext(of transaction: Transaction) -> TransactionContext {
+    let statement = UInt32(transaction.statements.count + 1)
+    return TransactionContext(
+      id: transaction.id, isolation: transaction.snapshot == nil ? .readCommitted : .repeatableRead,
+      readTime: transaction.snapshot, statement: statement, oldestRunning: statement, lastKept: statement - 1,
+      epoch: epoch(of: transaction), lockTimeoutMilliseconds: 0)
   }
 
   func step(_ step: TransactionStep, of transaction: Transaction, at replica: Int = 0) -> RequestToken {

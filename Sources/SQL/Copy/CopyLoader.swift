@@ -223,7 +223,7 @@ final class CopyLoader {
       kept.reserveCapacity(rows.count)
       for (index, row) in rows.enumerated() {
         do throws(SQLError) {
-          if let filter, try !filter.isTrue(row: row, maker.executor.evaluation) { continue }
+          if let filter, try !filter.isTrue(row: row, maker.evaluation) { continue }
           try maker.check(row)
         } catch { throw error.in(reader.context(batch[index].row.raw, line: batch[index].row.line)) }
         kept.append(row)

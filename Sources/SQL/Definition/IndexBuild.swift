@@ -15,7 +15,7 @@ import Values
 /// that. If anything fails before the end, the index goes away again; where this node stops, the catalog's leader sees to that.
 ///
 /// In a transaction others wait with writing to the table, so the index is ready at once, for the transaction alone. An index
-/// of an empty table is made so, too: that is over sooner than the states above are gone through.
+/// of an empty table is ready at once for all, where the data plane can prove that it needs no entries.
 struct IndexBuild {
   let changes: SchemaChanges
   let builds: IndexBuilds
@@ -29,31 +29,9 @@ struct IndexBuild {
     queryLoop = session.queryLoop
   }
 
-  private init(_ build: IndexBuild, within transaction: any Transaction) {
-    changes = build.changes.within(transaction)
-    builds = build.builds
-    processID = build.processID
-    queryLoop = build.queryLoop
-  }
-
   /// - Returns: whether it was made; not, where the name is taken and `ifNotExists` says that this is fine.
   /// - Throws: 23505 where the rows have duplicates.
   func run(_ new: NewIndex, on table: TableDescriptor, ifNotExists: Bool) async throws(SQLError) -> Bool {
-    guard changes.transaction == nil, try await changes.isEmpty(table) else {
-      return try await make(new, on: table, ifNotExists: ifNotExists)
-    }
-    let transaction = changes.dataPlane.begin(TransactionOptions(processID: processID))
-    do throws(SQLError) {
-      let isMade = try await IndexBuild(self, within: transaction).make(new, on: table, ifNotExists: ifNotExists)
-      try await transaction.commit(deadline: changes.deadline)
-      return isMade
-    } catch {
-      await transaction.rollback()
-      throw error
-    }
-  }
-
-  private func make(_ new: NewIndex, on table: TableDescriptor, ifNotExists: Bool) async throws(SQLError) -> Bool {
     var new = new
     if case .range(let splits) = new.sharding, splits.isEmpty {
       new.sharding = .range(
@@ -67,6 +45,7 @@ struct IndexBuild {
     guard let made = changes.catalog.tables[table.id]?.index(named: new.name) else {
       throw SQLError(.undefinedObject, "index \"\(new.name)\" was dropped by another statement")
     }
+    if changes.transaction == nil, made.state == .ready { return true }
     let relation = made.relation
     builds.set(IndexBuilds.Build(processID: processID, table: table.id, relation: relation, phase: .waiting))
     changes.dataPlane.works(on: relation, true)

@@ -85,11 +85,7 @@ struct SchemaChanges: Sendable {
   }
 
   func isEmpty(_ table: TableDescriptor) async throws(SQLError) -> Bool {
-    let rows = try await read(
-      TableRead(
-        table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
-        pipeline: RowPipeline(filter: nil, output: .rows(projection: [], limit: 1)), isOrdered: false))
-    return try await rows.next() == nil
+    try await read(TableRead(anyRowOf: table, in: table.wholeRange)).next() == nil
   }
 
   /// Undoes a step of a statement that has failed; in a task of its own, as the statement's may be cancelled by now. A

@@ -24,10 +24,22 @@ package struct ExecutionLimits: Sendable {
 
 /// Carries out plans for one execution: parameters and time are fixed.
 struct Executor: Sendable {
-  let dataPlane: any DataPlane
-  let settings: Settings
-  let facts: SessionFacts
-  let registry: SessionRegistry
+  /// What the session had when the execution began. It lies behind one reference, as each step copies its executor.
+  final class SessionState: Sendable {
+    let dataPlane: any DataPlane
+    let settings: Settings
+    let facts: SessionFacts
+    let registry: SessionRegistry
+
+    init(dataPlane: any DataPlane, settings: Settings, facts: SessionFacts, registry: SessionRegistry) {
+      self.dataPlane = dataPlane
+      self.settings = settings
+      self.facts = facts
+      self.registry = registry
+    }
+  }
+
+  let session: SessionState
   var evaluation: EvaluationContext
   let deadline: Deadline?
   var limits: ExecutionLimits
@@ -41,6 +53,11 @@ struct Executor: Sendable {
   private(set) var part = ""
   /// Rows of WITH that several places read.
   var commonRows = CommonRows()
+
+  var dataPlane: any DataPlane { session.dataPlane }
+  var settings: Settings { session.settings }
+  var facts: SessionFacts { session.facts }
+  var registry: SessionRegistry { session.registry }
 
   /// With the changes of the transaction.
   var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }

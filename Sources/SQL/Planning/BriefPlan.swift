@@ -4,11 +4,17 @@ enum BriefPlan: Sendable {
   case lookup(RowLookup)
   /// A few rows of one table.
   indirect case query(SelectPlan)
+  /// A change of rows that it names.
+  case write(RowWrite)
 
   /// Nil for every other statement.
   init?(_ plan: StatementPlan) {
     if let lookup = RowLookup(plan) {
       self = .lookup(lookup)
+      return
+    }
+    if let write = RowWrite(plan) {
+      self = .write(write)
       return
     }
     guard plan.slots.isEmpty, plan.changes.isEmpty, case .select(let query) = plan.body, query.mayBeBrief else {

@@ -220,6 +220,7 @@ private final class DatabaseTransaction: Transaction {
   }
 
   func readAtOnce(_ read: TableRead) -> [Row]? { cluster.readAtOnce(read) }
+  func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { cluster.mutateAtOnce(mutation) }
 
   func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     try await cluster.mutate(mutation, deadline: deadline)

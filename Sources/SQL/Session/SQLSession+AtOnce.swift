@@ -1,7 +1,7 @@
 import Schema
 import Values
 
-// What needs no waiting: the messages around a query, and the query itself if it reads a few rows whose tablet is led here. No
+// What needs no waiting: the messages around a statement, and the statement itself if it reads or writes a few rows whose tablet is led here. No
 // task, no timer and no cancellation are needed for what is over before anything else can happen on this loop.
 
 extension SQLSession {
@@ -30,7 +30,13 @@ extension SQLSession {
   package nonisolated func executeAtOnce(portal name: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? {
     assumeIsolated { session in
       guard maxRows == 0, let portal = session.portals[name], portal.rows == nil, !portal.isDone else { return nil }
-      return session.beginBlock(portal) ?? session.answer(portal, isLast: syncFollows)
+      if let declined = session.declinedPortal.take(), declined.statement === portal.statement {
+        portal.isLong = declined.isLong
+        return nil
+      }
+      if let begun = session.beginBlock(portal) { return begun }
+      guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
+      return session.briefPlan(of: portal.statement).flatMap { session.answer(portal, by: $0) }
     }
   }
 
@@ -49,19 +55,44 @@ extension SQLSession {
 
   package nonisolated func readyAtOnce() -> SessionReadiness? { assumeIsolated { $0.ready() } }
 
-  package nonisolated func lookUpAtOnce(
+  package nonisolated func roundAtOnce(
     statement name: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat],
     resultFormats: [DataFormat]
-  ) -> ImmediateResult? {
-    assumeIsolated { try? $0.lookUp(name, parameters, parameterFormats, resultFormats) }
+  ) -> (result: ImmediateResult, readiness: SessionReadiness)? {
+    assumeIsolated { session in
+      let result =
+        session.transaction == nil
+        ? try? session.lookUp(name, parameters, parameterFormats, resultFormats)
+        : try? session.answerInBlock(name, parameters, parameterFormats, resultFormats)
+      return result.map { ($0, session.ready()) }
+    }
+  }
+
+  private func answerInBlock(
+    _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], _ resultFormats: [DataFormat]
+  ) throws(SQLError) -> ImmediateResult? {
+    guard transaction?.phase == .block, let statement = prepared[name], let plan = briefPlan(of: statement) else {
+      return nil
+    }
+    let portal = try makePortal("", of: name, parameters, parameterFormats, resultFormats)
+    let result = answer(portal, by: plan)
+    if result == nil { declinedPortal = portal }
+    return result
+  }
+
+  /// Nil where the statement has none, or the session may not use it now.
+  func briefPlan(of statement: CachedStatement) -> BriefPlan? {
+    guard readsThePresent else { return nil }
+    let data = transaction?.data
+    return statement.briefPlan(
+      catalogVersion: catalog.version, viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
+      settingsGeneration: settings.generation)
   }
 
   private func lookUp(
     _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard transaction == nil, let statement = prepared[name], readsThePresent,
-      case .lookup(let lookup)? = statement.briefPlan(
-        catalogVersion: catalog.version, viewOf: nil, settingsGeneration: settings.generation),
+    guard let statement = prepared[name], case .lookup(let lookup)? = briefPlan(of: statement),
       let plan = statement.plan
     else { return nil }
     try requireNotFailed(statement)
@@ -72,7 +103,6 @@ extension SQLSession {
       let rows = dataPlane.readAtOnce(read)
     else { return nil }
     counts.commits += 1
-    activity.becameIdle(.idle, at: clock.wallMicroseconds(), counts)
     return ImmediateResult(rows: rows, columns: columns, settings: format, tag: rows.isEmpty ? "SELECT 0" : "SELECT 1")
   }
 
@@ -89,20 +119,14 @@ extension SQLSession {
     beginImplicitTransaction()
     transaction?.phase = .block
     portal.isDone = true
-    return ImmediateResult(rows: [], columns: [], settings: formatSettings, tag: tag)
+    return ImmediateResult(rows: [], columns: nil, settings: formatSettings, tag: tag)
   }
 
-  /// Runs a query of a few rows, alone or in a block.
-  private func answer(_ portal: Portal, isLast: Bool) -> ImmediateResult? {
-    guard transaction == nil ? isLast : transaction?.phase == .block, readsThePresent else { return nil }
-    let data = transaction?.data
-    guard
-      let plan = portal.statement.briefPlan(
-        catalogVersion: catalog.version, viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
-        settingsGeneration: settings.generation)
-    else { return nil }
+  /// Runs a query of a few rows, alone or in a block, or a block's write of a few.
+  private func answer(_ portal: Portal, by plan: BriefPlan) -> ImmediateResult? {
     do throws(SQLError) {
       messageCame(portal.statement.text)
+      if case .write(let write) = plan { return try run(write, portal) }
       guard let found = try rows(of: plan, portal) else { return nil }
       if transaction != nil {
         transaction?.statementCount += 1
@@ -112,25 +136,47 @@ extension SQLSession {
         counts.commits += 1
       }
       return ImmediateResult(
-        rows: found, columns: portal.columns ?? [], settings: formatSettings,
+        rows: found, columns: portal.columns, settings: formatSettings,
         tag: CommandTag.select.tag(count: found.count))
     } catch {
       return nil
     }
   }
 
+  private func run(_ write: RowWrite, _ portal: Portal) throws(SQLError) -> ImmediateResult? {
+    guard let transaction, !settings.isReadOnly else { return nil }
+    try requireNotFailed(portal.statement)
+    guard try beginStatement(), let mutation = try write.mutation(evaluation(parameters: portal.parameters)),
+      let result = transaction.data?.mutateAtOnce(mutation)
+    else { return nil }
+    portal.isDone = true
+    transaction.statementCount += 1
+    return ImmediateResult(
+      rows: result.returned, columns: portal.columns, settings: formatSettings, tag: note(result, of: write))
+  }
+
+  /// Counts a write that has succeeded.
+  /// - Returns: its command tag.
+  func note(_ result: MutationResult, of write: RowWrite) -> String {
+    transaction?.hasQueried = true
+    transaction?.mayHaveWritten = true
+    transaction?.rowsChanged[write.table.id, default: RowChanges()].add(result.affectedCount, by: write.tag)
+    return write.tag.tag(count: result.affectedCount)
+  }
+
   private func rows(of plan: BriefPlan, _ portal: Portal) throws(SQLError) -> [Row]? {
     switch plan {
     case .lookup(let lookup):
       guard let read = try lookup.read(portal.parameters) else { return transaction == nil ? [] : nil }
-      guard try beginReading() else { return nil }
+      guard try beginStatement() else { return nil }
       return if let data = transaction?.data { data.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
+    case .write: return nil
     case .query(let plan):
       // What reads no table does not begin the transaction of a block.
       if transaction != nil, case .nothing = plan.source { return nil }
       // Above READ COMMITTED it has to be a transaction.
       guard transaction != nil || settings.currentCharacteristics.level.isolation == .readCommitted,
-        try beginReading()
+        try beginStatement()
       else { return nil }
       var executor = executor(parameters: portal.parameters)
       executor.transaction = transaction?.data
@@ -142,7 +188,7 @@ extension SQLSession {
 
   /// Begins a statement of the block's transaction, if there is a block.
   /// - Returns: false where something has to be waited for.
-  private func beginReading() throws(SQLError) -> Bool {
+  private func beginStatement() throws(SQLError) -> Bool {
     guard transaction != nil else { return true }
     if transaction?.data == nil {
       // The first query of a block begins the transaction, and above READ COMMITTED waits for a snapshot.

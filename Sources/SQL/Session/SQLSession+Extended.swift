@@ -88,10 +88,11 @@ extension SQLSession {
     }
   }
 
+  @discardableResult
   func makePortal(
     _ portal: String, of name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
-  ) throws(SQLError) {
+  ) throws(SQLError) -> Portal {
     guard let statement = prepared[name] else { throw Self.noStatement(name) }
     try requireNotFailed(statement)
     if !portal.isEmpty, portals[portal] != nil {
@@ -101,8 +102,9 @@ extension SQLSession {
       throw SQLError(.insufficientResources, "too many portals (\(limits.portalsMax))", hint: "Close some first.")
     }
     if statement.isEmpty {
-      add(Portal(statement: statement, parameters: [], columns: nil), as: portal)
-      return
+      let empty = Portal(statement: statement, parameters: [], columns: nil)
+      add(empty, as: portal)
+      return empty
     }
     let plan = try plan(of: statement)
     let values = try plan.values(of: parameters, parameterFormats, named: name, formatSettings, now: now())
@@ -111,6 +113,7 @@ extension SQLSession {
     let made = Portal(statement: statement, parameters: values, columns: columns)
     made.parameterMemory = memory
     add(made, as: portal)
+    return made
   }
 
   /// - Returns: nil where they take little.
@@ -186,6 +189,10 @@ extension SQLSession {
   private func execute(maxRows: Int, sink: any ResultSink) async throws(SQLError) -> ExecuteOutcome {
     guard case .portal(let portal) = current else { throw SQLError(.internalError, "no portal to run") }
     try requireNotFailed(portal.statement)
+    if portal.columns == nil, let tag = try await runDirectly(portal) {
+      portal.isDone = true
+      return .complete(tag: tag)
+    }
     if portal.rows == nil {
       try await requireCurrentCatalog(for: portal.statement)
       let execution = try begin(portal.statement, parameters: portal.parameters)
@@ -216,6 +223,28 @@ extension SQLSession {
       try await sink.rows(portal.shown(batch), columns: portal.columns ?? [], settings: formatSettings)
     }
     return .suspended
+  }
+
+  /// The most frequent statements that wait need no executor: the COMMIT of a block, and a write by key that stands alone.
+  /// - Returns: the command tag; nil, with nothing written, where the statement has to take the general way.
+  private func runDirectly(_ portal: Portal) async throws(SQLError) -> String? {
+    if transaction?.phase == .block, case .transaction(.commit(chain: false)) = portal.statement.statement.syntax {
+      try await commitTransaction()
+      return "COMMIT"
+    }
+    guard transaction == nil, mayCommitByItself, !settings.isReadOnly, settings.lockTimeoutMilliseconds == 0,
+      case .write(let write)? = briefPlan(of: portal.statement),
+      let mutation = try? write.mutation(evaluation(parameters: portal.parameters))
+    else { return nil }
+    beginImplicitTransaction()
+    let options = TransactionOptions(
+      isolation: settings.currentCharacteristics.level.isolation, processID: facts.processID)
+    do throws(SQLError) {
+      return note(try await dataPlane.mutate(mutation, options: options, deadline: statementDeadline()), of: write)
+    } catch  where error.state == .serializationFailure || error.state == .deadlockDetected {
+      registry.countRestart()
+      return nil
+    }
   }
 
   package func close(statement name: String) {

@@ -140,13 +140,16 @@ extension SQLSession {
     return Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
   }
 
-  func executor(parameters: [Datum]) -> Executor {
+  func evaluation(parameters: [Datum]) -> EvaluationContext {
     let (clock, random) = (self.clock, self.random)
-    let evaluation = EvaluationContext(
+    return EvaluationContext(
       statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime, settings: formatSettings,
       parameters: parameters,
       random: { random.next() },
       clock: { Int64(clamping: clock.wallMicroseconds()) &- Self.epochMicroseconds }, isCanceled: { Task.isCancelled })
+  }
+
+  func executor(parameters: [Datum]) -> Executor {
     var limits = self.limits.execution
     limits.memoryBytesMax = min(limits.memoryBytesMax, settings.workMemoryBytes)
     // Without tablespaces no rule forbids any place.
@@ -154,7 +157,8 @@ extension SQLSession {
       limits.spillSpace = limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
     }
     return Executor(
-      dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, evaluation: evaluation,
+      session: Executor.SessionState(dataPlane: dataPlane, settings: settings, facts: facts, registry: registry),
+      evaluation: evaluation(parameters: parameters),
       deadline: statementDeadline(), limits: limits, sequenceValues: sequenceValues)
   }
 

@@ -22,6 +22,8 @@ package actor SQLSession: Session {
   var settings: Settings
   var prepared = PreparedStatements()
   var portals: [String: Portal] = [:]
+  /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
+  var declinedPortal: Portal?
   /// See `requireRoom`.
   let keptMemory: MemoryShare
   var nextPortalNumber: UInt64 = 1

@@ -55,10 +55,11 @@ package protocol Session: AnyObject, Sendable {
   nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult?
   nonisolated func syncAtOnce() -> Bool
   nonisolated func readyAtOnce() -> SessionReadiness?
-  /// Bind, Execute and Sync of a read by key between two transactions, without a portal. The session is idle afterwards.
-  nonisolated func lookUpAtOnce(
+  /// Bind, Execute and Sync of the unnamed portal: of a read by key between two transactions, or of a brief statement in a block.
+  /// After nil the messages have to follow one by one.
+  nonisolated func roundAtOnce(
     statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
-  ) -> ImmediateResult?
+  ) -> (result: ImmediateResult, readiness: SessionReadiness)?
 }
 
 /// A session that always takes its time.
@@ -71,19 +72,20 @@ extension Session {
   package nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? { nil }
   package nonisolated func syncAtOnce() -> Bool { false }
   package nonisolated func readyAtOnce() -> SessionReadiness? { nil }
-  package nonisolated func lookUpAtOnce(
+  package nonisolated func roundAtOnce(
     statement: String, parameters: [ArraySlice<UInt8>?], parameterFormats: [DataFormat], resultFormats: [DataFormat]
-  ) -> ImmediateResult? { nil }
+  ) -> (result: ImmediateResult, readiness: SessionReadiness)? { nil }
 }
 
 /// All that a statement yields.
 package struct ImmediateResult: Sendable {
   package var rows: [Row]
-  package var columns: [ResultColumn]
+  /// Nil where the statement is none that yields rows.
+  package var columns: [ResultColumn]?
   package var settings: FormatSettings
   /// The command tag, as `SELECT 1`.
   package var tag: String
-  package init(rows: [Row], columns: [ResultColumn], settings: FormatSettings, tag: String) {
+  package init(rows: [Row], columns: [ResultColumn]?, settings: FormatSettings, tag: String) {
     self.rows = rows
     self.columns = columns
     self.settings = settings

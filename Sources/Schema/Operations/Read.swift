@@ -53,3 +53,12 @@ extension KeySelection {
     }
   }
 }
+
+extension TableRead {
+  /// Yields one row without columns if the range has a row.
+  package init(anyRowOf table: TableDescriptor, in range: KeyRange) {
+    self.init(
+      table: table.id, schemaVersion: table.version, selection: .ranges([range]),
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: [], limit: 1)), isOrdered: false)
+  }
+}

@@ -9,6 +9,10 @@ extension ByteWriter {
     writeCount(index.hashColumnCount)
     write(index.sharding)
     writeOptional(index.tablespace) { $0.writeVarint(UInt64($1.rawValue)) }
+    writeOptional(index.emptyTable) { writer, empty in
+      writer.writeVarint(empty.catalogVersion)
+      writer.writeVarint(empty.time.rawValue)
+    }
   }
 
   mutating func write(_ key: NewForeignKey) {
@@ -59,6 +63,9 @@ extension ByteReader {
       hashColumnCount: try readNarrow(), sharding: try readSharding(),
       tablespace: try readOptional { reader throws(CodingError) in try reader.readTableID() })
     (new.deferral, new.isPrimaryKey) = (index.deferral, index.isPrimaryKey)
+    new.emptyTable = try readOptional { reader throws(CodingError) in
+      NewIndex.EmptyTable(catalogVersion: try reader.readVarint(), time: HybridTime(rawValue: try reader.readVarint()))
+    }
     guard !new.keys.isEmpty, (0...new.keys.count).contains(new.hashColumnCount) else {
       throw .malformed(what: "index")
     }

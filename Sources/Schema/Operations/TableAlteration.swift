@@ -18,6 +18,20 @@ package struct NewIndex: Sendable {
   package var tablespace: TableID?
   package var deferral = ConstraintDeferral.never
   package var isPrimaryKey = false
+  /// Set where the index needs no entries.
+  package var emptyTable: EmptyTable?
+
+  /// Says that a table was empty at a time, and that its tablets take no more rows under the version that it had then.
+  package struct EmptyTable: Sendable {
+    /// Of the catalog that named table and tablets. For a later one it proves nothing.
+    package var catalogVersion: UInt64
+    package var time: HybridTime
+
+    package init(catalogVersion: UInt64, time: HybridTime) {
+      self.catalogVersion = catalogVersion
+      self.time = time
+    }
+  }
 
   package init(
     name: String, isUnique: Bool, nullsAreEqual: Bool = false, isConstraint: Bool = false, keys: [IndexKey],

@@ -164,6 +164,9 @@ package protocol Transaction: AnyObject, Sendable {
   /// Carries out a mutation of rows of any number of tablets, as part of the transaction.
   func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
 
+  /// The same if it needs no waiting, on the caller's loop; nil, with nothing done, if it does or would fail.
+  func mutateAtOnce(_ mutation: TableMutation) -> MutationResult?
+
   /// Carries out several mutations of one table as one: what follows from them in indexes and foreign keys is judged after
   /// the last. None of them changes a primary key, and no two a common row.
   func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult]
@@ -200,6 +203,7 @@ extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
+  package func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { nil }
 
   /// Inserts many rows, at once where that is possible (`load`).
   /// - Parameter isFinal: whether nobody can go back to before these rows but by rolling back the whole transaction.

@@ -20,6 +20,8 @@ package final class SchemaWorkload: Workload {
   }
   private struct State {
     var outcomes: [Int64: Outcome] = [:]
+    /// Tables that got an index beside their first row.
+    var indexed: [String] = []
     var operations = 0
     var unknown = 0
   }
@@ -40,7 +42,23 @@ package final class SchemaWorkload: Workload {
           ["INSERT INTO notes VALUES (\(key), \(value)) ON CONFLICT (k) DO UPDATE SET v = \(value)"], client)
       }
       await transact(Int64(client.number * 1_000 + step), client)
+      if client.oneIn(3) { await indexBesideFirstRow("bare\(client.number)_\(step)", client) }
     }
+  }
+
+  private func indexBesideFirstRow(_ table: String, _ client: SimulatedClient) async {
+    let split = client.oneIn(4) ? " SPLIT AT VALUES ((2))" : ""
+    guard case .answer = await run(["CREATE TABLE \(table) (k bigint PRIMARY KEY, v bigint)" + split], client) else {
+      return
+    }
+    let insert = client.loop.spawn {
+      await client.think(maxNanoseconds: 20_000_000)
+      _ = await self.run(["INSERT INTO \(table) VALUES (1, 7), (2, 8)"], client)
+    }
+    if case .answer = await run(["CREATE INDEX \(table)_v ON \(table) (v)"], client) {
+      state.withLock { $0.indexed.append(table) }
+    }
+    await insert.value
   }
 
   private func transact(_ number: Int64, _ client: SimulatedClient) async {
@@ -112,9 +130,15 @@ package final class SchemaWorkload: Workload {
       default: continue
       }
     }
-    guard let entries = try read("notes_v") else { return nil }
-    let (indexed, stored) = (Self.pairs(entries, 0, 1), Self.pairs(notes, 1, 0))
-    return indexed == stored ? nil : "the index has \(indexed), its table \(stored)"
+    for table in ["notes"] + state.withLock({ $0.indexed }) {
+      guard let entries = try read(table + "_v") else {
+        if table == "notes" { continue }
+        return "the index of \(table) is gone"
+      }
+      let (indexed, stored) = (Self.pairs(entries, 0, 1), Self.pairs(try read(table) ?? [], 1, 0))
+      if indexed != stored { return "the index of \(table) has \(indexed), the table \(stored)" }
+    }
+    return nil
   }
 
   package var tally: (operations: Int, unknown: Int) { state.withLock { ($0.operations, $0.unknown) } }

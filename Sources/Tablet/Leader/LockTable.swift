@@ -159,6 +159,16 @@ package struct LockTable: Sendable {
     wish.keys.filter { isFree($0, wish.strength, for: owner) }
   }
 
+  /// Whether the owner could have all of the keys at once.
+  package func isFree(_ wish: Wish, for owner: Owner) -> Bool {
+    ranges.isEmpty && wish.keys.allSatisfy { isFree($0, wish.strength, for: owner) }
+  }
+
+  /// Takes keys for which `isFree` holds.
+  package mutating func take(free wish: Wish, owner: Owner, statement: UInt32) {
+    for key in wish.keys { take(key, wish.strength, owner, statement) }
+  }
+
   private func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner) -> Bool {
     guard let lock = locks[HashedKey(key)] else { return true }
     if let own = lock.holders.first(where: { $0.owner == owner }), own.strength >= strength { return true }

@@ -38,7 +38,7 @@ extension TabletLeader {
   }
 
   /// The transactions that hold locks by intents. One that can no longer be prepared holds none.
-  private var holdersOfIntents: [(writes: SpilledWrites, owner: LockTable.Owner)] {
+  var holdersOfIntents: [(writes: SpilledWrites, owner: LockTable.Owner)] {
     tablet.ledger.staged.compactMap { id, staged in
       guard let spill = staged.spill, let known = transactions[id], staged.prepareTime != nil || known.epoch != 0 else {
         return nil

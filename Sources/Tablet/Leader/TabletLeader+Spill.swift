@@ -21,7 +21,7 @@ extension TabletLeader {
   }
 
   /// How much of one transaction may be in memory before it spills.
-  private var spillBytes: Int {
+  var spillBytes: Int {
     let settings = environment.settings
     if handOver != nil, overlayBytes + locks.memoryEstimate > settings.handedOverBytesMax / 2 {
       return min(settings.spillBytes, settings.spilledPieceBytesMax)

@@ -41,7 +41,7 @@ extension TabletLeader {
     lock(operation, found: found)
   }
 
-  private func openTransaction(_ context: TransactionContext) -> OpenTransaction? {
+  func openTransaction(_ context: TransactionContext) -> OpenTransaction? {
     if let known = transactions[context.id] {
       return context.epoch.map { $0 == known.epoch } ?? true ? known : nil
     }

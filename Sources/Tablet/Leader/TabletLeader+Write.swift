@@ -121,7 +121,7 @@ extension TabletLeader {
         let keys = documents.map(\.documentKey).sorted { KeyRange.isLess($0, $1) }
         return .success(LockTable.Wish(keys: keys, strength: .update))
       case .rows(let mutation):
-        let strength: RowLockStrength = if case .update = mutation.mutation { .noKeyUpdate } else { .update }
+        let strength = mutation.lockStrength
         if let found { return .success(LockTable.Wish(keys: found, strength: strength)) }
         switch evaluator(of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction) {
         case .failure(let refused): return .failure(refused)
@@ -177,7 +177,10 @@ extension TabletLeader {
     if catalog.tables[id]?.version == version, catalog.holder(of: id, besides: transaction?.id) != nil {
       return .failure(Refused(answer: .schemaMismatch(version: table.version)))
     }
-    guard tablet.isCurrent(id, version) else { return .failure(Refused(answer: .notReady)) }
+    guard tablet.isCurrent(id, version) else {
+      if fencedSince[id] == nil { fencedSince[id] = now }
+      return .failure(Refused(answer: .notReady))
+    }
     guard let held = tablet.held(table) else { return .failure(Refused(answer: tablet.answerToUnheld(table))) }
     guard !table.isFrozen else { return .failure(Refused(answer: .failed(.beingRewritten(table.name)))) }
     return .success(
@@ -410,6 +413,7 @@ extension TabletLeader {
   }
 
   func expireWaiters(now: UInt64) {
+    if !fencedSince.isEmpty { liftAbandonedFences() }
     if waitingForLocks.contains(where: { $0.value.lockDeadline < now }) {
       let late = waitingForLocks.filter { $0.value.lockDeadline < now }
       for (_, operation) in late.sorted(by: { $0.key < $1.key }) where waitingForLocks[operation.lockRequest] != nil {
@@ -434,6 +438,11 @@ extension TabletLeader {
       return .outcomeUnknown
     }
   }
+}
+
+extension TableMutation {
+  /// How strongly it locks its rows.
+  var lockStrength: RowLockStrength { if case .update = mutation { .noKeyUpdate } else { .update } }
 }
 
 extension WriteOperation {

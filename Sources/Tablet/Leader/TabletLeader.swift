@@ -71,6 +71,8 @@ final class TabletLeader {
   var handOver: HandOver?
   /// When it began its last hand-over, in monotonic nanoseconds.
   var preferenceTried: UInt64?
+  /// Since when a fence that is ahead of this node's catalog has held up writes to a relation, in monotonic nanoseconds.
+  var fencedSince: [TableID: UInt64] = [:]
 
   init(of tablet: TabletReplica) {
     self.tablet = tablet

@@ -20,8 +20,8 @@ struct Comparison {
   let ours: PostgresConnection
   let reference: PostgresConnection
 
-  init() throws {
-    ours = try PostgresConnection(try SharedCluster.running().targets[0])
+  init(node: Int = 0) throws {
+    ours = try PostgresConnection(try SharedCluster.running().targets[node])
     reference = try ReferenceServer.connect()
   }
 
@@ -33,14 +33,18 @@ struct Comparison {
     }
   }
 
-  func ask(_ sql: String) throws -> (ours: Answer, reference: Answer) {
-    (try Self.answer(of: ours, to: sql), try Self.answer(of: reference, to: sql))
+  func ask(_ sql: String, _ parameters: [String?] = []) throws -> (ours: Answer, reference: Answer) {
+    (try Self.answer(of: ours, to: sql, parameters), try Self.answer(of: reference, to: sql, parameters))
   }
 
   /// - Throws: what ends the connection.
-  private static func answer(of connection: PostgresConnection, to sql: String) throws -> Answer {
+  private static func answer(of connection: PostgresConnection, to sql: String, _ parameters: [String?]) throws
+    -> Answer
+  {
     do throws(PostgresError) {
-      let result = try connection.execute(sql, timeout: .seconds(30))
+      let result =
+        try parameters.isEmpty
+        ? connection.execute(sql, timeout: .seconds(30)) : connection.execute(sql, parameters, timeout: .seconds(30))
       return .done(rows: result.rows, tag: result.commandTag)
     } catch {
       guard let state = error.sqlState, connection.isUsable else { throw error }
