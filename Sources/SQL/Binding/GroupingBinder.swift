@@ -19,7 +19,7 @@ struct GroupingBinder {
   /// The places of the aggregates, by their fingerprints.
   private var places: [[UInt8]: Int] = [:]
 
-  /// With several sets, the last key says which of them a group is of.
+  /// With several sets, one more key says which of them a group is of. Dependent keys follow it, and belong to every set.
   init(keys: [Expression], sets: GroupingSets? = nil) {
     self.keys = keys + (sets == nil ? [] : [.constant(.int4(0), .int4)])
     self.sets = sets
@@ -77,12 +77,13 @@ struct GroupingBinder {
     return .column(Self.aggregateBase + aggregates.count - 1, call.type)
   }
 
-  /// Columns of a table that depend on the keys because those hold its whole primary key: they become keys themselves.
+  /// Columns of a table that depend on the keys because every grouping set holds its whole primary key: they become keys themselves.
   /// - Parameters:
   ///   - offset: the place of the table's first column.
   ///   - primaryKey: positions in the table.
   mutating func addDependentKeys(at offset: Int, primaryKey: [Int], types: [SQLType]) {
-    let keyColumns = Set(keys.compactMap { if case .column(let index, _) = $0 { index } else { nil } })
+    let common = keys.indices.filter { place in sets?.sets.allSatisfy { $0.contains(place) } ?? true }
+    let keyColumns = Set(common.compactMap { if case .column(let index, _) = keys[$0] { index } else { nil } })
     guard !primaryKey.isEmpty, keyColumns.isSuperset(of: primaryKey.map { $0 + offset }) else { return }
     let columns = offset..<offset + types.count
     for column in ungrouped where columns.contains(column.index) {

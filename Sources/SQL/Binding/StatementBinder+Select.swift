@@ -114,7 +114,7 @@ extension StatementBinder {
 
     let shape: SelectPlan.Shape
     if var grouping = binder.grouping {
-      for (offset, table) in sets == nil ? source.keyedTables : [] {
+      for (offset, table) in source.keyedTables {
         grouping.addDependentKeys(at: offset, primaryKey: table.immediateKeyPositions ?? [], types: table.types)
       }
       try grouping.checkAllGrouped()

@@ -67,7 +67,8 @@ struct ConstraintBuilder {
     return try made(
       NewIndex(
         name: name, isUnique: syntax.isUnique, nullsAreEqual: syntax.nullsAreEqual, keys: keys, includes: includes,
-        predicate: try predicate(syntax.filter), hashColumnCount: hashCount, sharding: .range(splits: [])),
+        predicate: try predicate(syntax.filter), hashColumnCount: hashCount, sharding: .range(splits: []),
+        tablespace: try tablespace(named: syntax.tablespace)),
       syntax.split, syntax.splitRows)
   }
 
@@ -93,7 +94,7 @@ struct ConstraintBuilder {
     if constraint.name != nil { try requireFree(name, at: constraint.location) }
     var new = NewIndex(
       name: name, isUnique: true, nullsAreEqual: nullsAreEqual, isConstraint: true, keys: keys, includes: includes,
-      hashColumnCount: 0, sharding: .range(splits: []))
+      hashColumnCount: 0, sharding: .range(splits: []), tablespace: try tablespace(named: constraint.tablespace))
     new.deferral = deferral
     return try made(new, nil, [])
   }
@@ -107,6 +108,16 @@ struct ConstraintBuilder {
     var new = try unique(constraint, columns: columns, includes: [], nullsAreEqual: false, deferral: deferral)
     new.isPrimaryKey = true
     return new
+  }
+
+  /// Nil for an index that lies where its table does.
+  private func tablespace(named name: String?) throws(SQLError) -> TableID? {
+    guard let name else { return nil }
+    guard table.partitioning == nil else {
+      throw .unsupported(
+        "TABLESPACE for an index of a partitioned table", hint: "Leave it out: its entries lie where the rows do.")
+    }
+    return try context.catalog.tablespaceID(named: name)
   }
 
   private func made(

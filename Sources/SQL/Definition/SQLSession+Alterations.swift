@@ -10,19 +10,12 @@ extension SQLSession {
     let changes = try schemaChanges("CREATE INDEX", execution)
     let context = bindingContext()
     let table: TableDescriptor
-    var new: NewIndex
+    let new: NewIndex
     do throws(SQLError) {
       table = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
         .table(syntax.relation, orMaterializedView: true)
       new = try ConstraintBuilder(context: context, table: table).index(syntax)
     } catch { throw error.located(in: execution.statement.text) }
-    if let name = syntax.tablespace {
-      guard table.partitioning == nil else {
-        throw .unsupported(
-          "TABLESPACE for an index of a partitioned table", hint: "Leave it out: its entries lie where the rows do.")
-      }
-      new.tablespace = try tablespace(named: name)
-    }
     if context.catalog.relation(schema: table.schema, name: new.name) != nil {
       let existing = "relation \"\(new.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }

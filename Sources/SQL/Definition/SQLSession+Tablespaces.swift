@@ -69,9 +69,7 @@ extension SQLSession {
   /// - Parameter given: as the statement says; nil for the setting `default_tablespace`.
   func tablespace(named given: String?) throws(SQLError) -> TableID {
     let name = if let given { given } else { try settings.value("default_tablespace") }
-    if name.isEmpty || name == TablespaceDescriptor.clusterName { return TablespaceDescriptor.clusterID }
-    guard let tablespace = catalog.tablespace(named: name) else { throw .undefinedTablespace(name) }
-    return tablespace.id
+    return name.isEmpty ? TablespaceDescriptor.clusterID : try catalog.tablespaceID(named: name)
   }
 
   /// What `default_tablespace` may be set to.
@@ -109,5 +107,14 @@ extension TableDescriptor {
     return NewTable(
       name: TableName(schema: schema, name: "apus_rewrite_\(id.rawValue)"), columns: columns, primaryKey: primaryKey,
       checks: [], sequences: [], sharding: sharding, indexes: indexes, tablespace: tablespace)
+  }
+}
+
+extension CatalogSnapshot {
+  /// - Throws: 42704 where there is no such tablespace.
+  func tablespaceID(named name: String) throws(SQLError) -> TableID {
+    if name == TablespaceDescriptor.clusterName { return TablespaceDescriptor.clusterID }
+    guard let tablespace = tablespace(named: name) else { throw .undefinedTablespace(name) }
+    return tablespace.id
   }
 }

@@ -9,10 +9,21 @@ final class CommonRows: Sendable {
   private let rows = Mutex<[ObjectIdentifier: KeptRows]>([:])
   private let recursions = Mutex<[ObjectIdentifier: Recursion]>([:])
   /// Those of the query around a subquery, whose rows do not change with the subquery's parameters.
-  private let around: CommonRows?
+  private var around: CommonRows? { outer ?? owner }
+  private let outer: CommonRows?
+  private weak let owner: CommonRows?
   let sharedWrites = Mutex(SharedWrites())
 
-  init(around: CommonRows? = nil) { self.around = around }
+  init(around: CommonRows? = nil) {
+    outer = around
+    owner = nil
+  }
+
+  /// For a step of a recursion. The owner keeps the recursion and its open step, so the step must not keep the owner.
+  init(ownedBy owner: CommonRows?) {
+    outer = nil
+    self.owner = owner
+  }
 
   subscript(table: CommonTable) -> KeptRows? {
     get { rows.withLock { $0[ObjectIdentifier(table)] } ?? around?[table] }
@@ -33,7 +44,14 @@ extension Executor {
     if let plan = table.inlined { return try await open(plan) }
     if let rows = commonRows[table] { return rows.cursor }
     let owner = table.isCorrelated ? commonRows : commonRows.outermost
+    func onDemand(_ first: SelectPlan, _ next: Recursion.Term?) -> RecursionCursor {
+      if let known = commonRows[recursion: table] { return RecursionCursor(known, self) }
+      let recursion = Recursion(table, first: first, next: next, owner: owner, limits)
+      owner[recursion: table] = recursion
+      return RecursionCursor(recursion, self)
+    }
     switch table.rows {
+    case .query(let plan) where table.mayBeEndless: return onDemand(plan, nil)
     case .query(let plan):
       var keeper = RowKeeper("WITH \(table.name)", limits)
       let cursor = try await open(plan)
@@ -42,11 +60,7 @@ extension Executor {
       owner[table] = rows
       return rows.cursor
     case .recursion(let first, let next, let working, let isAll):
-      let recursion =
-        commonRows[recursion: table]
-        ?? Recursion(table, first: first, next: next, working: working, isAll: isAll, limits)
-      owner[recursion: table] = recursion
-      return RecursionCursor(recursion, self)
+      return onDemand(first, Recursion.Term(query: next, working: working, isAll: isAll))
     case .working: throw SQLError(.internalError, "the rows of a recursion's last step are missing")
     case .change: throw SQLError(.internalError, "a change of WITH \(table.name) did not run")
     }
@@ -55,7 +69,7 @@ extension Executor {
   /// Computes all rows of a table of WITH now, before the statement changes what they come from.
   func complete(_ table: CommonTable) async throws(SQLError) {
     let cursor = try await open(table)
-    if case .recursion = table.rows { while try await cursor.next() != nil {} }
+    if table.mayBeEndless { while try await cursor.next() != nil {} }
   }
 
   // MARK: - UNION, INTERSECT, EXCEPT

@@ -120,7 +120,7 @@ struct Executor: Sendable {
     if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
     if !bound.joinLocks.isEmpty { return try await openLocked(bound) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
-    let plan = try await resolved(bound)
+    let plan = try await resolved(bound).pruningSource
     if plan.locking != nil, plan.limit != nil, let cursor = try await openLockingFirst(plan) { return cursor }
     let slice = try slice(of: plan)
     let needed = slice.needed

@@ -132,6 +132,8 @@ final class GroupingSetsStage: RowCursor {
 
   private let input: any BatchCursor
   private let keyCount: Int
+  /// The key that holds the number of a group's set. The keys behind it belong to every set.
+  private let numberPlace: Int
   private let aggregates: [AggregateCall]
   private let context: EvaluationContext
   private let limits: ExecutionLimits
@@ -147,13 +149,15 @@ final class GroupingSetsStage: RowCursor {
     _ context: EvaluationContext, _ limits: ExecutionLimits
   ) throws(SQLError) {
     self.input = input
-    keyCount = sets.keyCount
+    keyCount = keys.count
+    numberPlace = sets.keyCount
     self.aggregates = aggregates
     self.context = context
     self.limits = limits
     memory = limits.share()
     for set in sets.sets {
-      let (places, own) = (set.sorted(), set.sorted().map { keys[$0] })
+      let places = set.sorted() + Array(keys.indices.dropFirst(numberPlace + 1))
+      let own = places.map { keys[$0] }
       groupings.append(
         Grouping(keys: own, places: places, groups: try HashGrouping(by: own, aggregates: aggregates, context)))
     }
@@ -171,7 +175,8 @@ final class GroupingSetsStage: RowCursor {
         return groups.map { group in
           var row = Row(repeating: .null, count: keyCount)
           for (index, place) in places.enumerated() { row[place] = group[index] }
-          return row + [.int4(Int32(current))] + group[places.count...]
+          row[numberPlace] = .int4(Int32(current))
+          return row + group[places.count...]
         }
       }
       result = nil

@@ -185,7 +185,10 @@ extension Executor {
       return .value(try await sessionValue(source, copy.evaluation))
     }
     var query = subquery.query
-    if case .exists = subquery.kind, query.limit == nil { query.limit = .constant(.int8(1), .int8) }
+    if case .exists = subquery.kind {
+      query = query.computing(only: [])
+      query.limit = query.limit ?? .constant(.int8(1), .int8)
+    }
     let cursor = try await copy.open(query)
     switch subquery.kind {
     case .exists: return .value(.bool(try await cursor.next() != nil))
@@ -271,6 +274,7 @@ extension Executor {
   }
 
   private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+    if subquery.isPruned { return nil }
     if subquery.runsFirst {
       return .constant(try await AppliedSubquery(subquery, at: 0, self) { $0 }.value(for: []), subquery.type)
     }

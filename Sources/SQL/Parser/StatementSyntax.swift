@@ -393,6 +393,8 @@ struct ConstraintSyntax: Sendable {
   var location: Int?
   /// `NOT VALID`: rows that are there already are not looked at.
   var skipsValidation = false
+  /// `USING INDEX TABLESPACE`.
+  var tablespace: String?
 }
 
 struct ForeignKeySyntax: Sendable {

@@ -96,12 +96,16 @@ extension TreeReader {
   mutating func constraint(_ body: ParseNode) throws(SQLError) -> ConstraintSyntax {
     let location = body.location
     let name = body.string("conname")
-    if body["indexspace"] != nil {
-      throw .unsupported("USING INDEX TABLESPACE", hint: "The index lies in its table's tablespace.", at: location)
+    let tablespace = body.string("indexspace")
+    if tablespace != nil, body.string("contype") == "CONSTR_PRIMARY" {
+      throw .unsupported(
+        "USING INDEX TABLESPACE for a primary key", hint: "The rows lie in their key. Give the table a TABLESPACE.",
+        at: location)
     }
     func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
       ConstraintSyntax(
-        name: name, kind: kind, location: location, skipsValidation: body.bool("skip_validation"))
+        name: name, kind: kind, location: location, skipsValidation: body.bool("skip_validation"),
+        tablespace: tablespace)
     }
     switch body.string("contype") {
     case "CONSTR_NULL", nil: return made(.null)

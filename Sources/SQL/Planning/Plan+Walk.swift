@@ -32,6 +32,17 @@ extension SubqueryPlan {
 }
 
 extension RowSource {
+  /// Whether its rows come from a recursion.
+  var mayBeEndless: Bool {
+    switch self {
+    case .nothing, .view, .table, .index, .indexOnly, .functions, .values: false
+    case .subquery(let query): query.source.mayBeEndless
+    case .joined(let tree): tree.leaves.contains(where: \.query.source.mayBeEndless)
+    case .setOperation(let operation): operation.branches.contains(where: \.source.mayBeEndless)
+    case .common(let table): table.mayBeEndless
+    }
+  }
+
   fileprivate func contains(where test: (Expression) -> Bool) -> Bool {
     switch self {
     case .nothing, .view: false

@@ -38,6 +38,8 @@ struct SubqueryPlan: Sendable {
   var runsFirst = false
   /// Conditions over the row around it, under which CASE or COALESCE asks for its value. It does not run for other rows.
   var guards: [Expression] = []
+  /// Whether it stood only in output columns that are not read. It does not run then.
+  var isPruned = false
 
   /// All that it computes over the row around it.
   var inputs: [Expression] { guards + outer.map(\.value) + (comparison.map { [$0] } ?? []) }
@@ -98,6 +100,8 @@ final class CommonTable: Sendable {
   let rows: Rows
   /// Whether it reads columns of a query around the one that it belongs to: then each run has rows of its own.
   let isCorrelated: Bool
+  /// Whether it is a recursion or reads one. Its rows are computed on demand then.
+  let mayBeEndless: Bool
   private let referenceCount = Atomic(0)
   private let isReadFirst = Atomic(false)
   private let isMaterialized: Bool?
@@ -108,6 +112,12 @@ final class CommonTable: Sendable {
     self.columns = columns
     self.rows = rows
     self.isMaterialized = isMaterialized
+    mayBeEndless =
+      switch rows {
+      case .query(let plan): plan.source.mayBeEndless
+      case .recursion: true
+      case .working, .change: false
+      }
   }
 
   /// Whether its rows differ from one run to the next within a statement, and so those of a table that reads it.

@@ -79,6 +79,25 @@ CREATE INDEX a_b ON a (b) TABLESPACE "Zones";
 ----
 CREATE INDEX
 
+CREATE TABLE u (a int UNIQUE USING INDEX TABLESPACE "Zones", b int) TABLESPACE eu_west;
+----
+CREATE TABLE
+
+ALTER TABLE u ADD UNIQUE (b) USING INDEX TABLESPACE pg_default;
+----
+ALTER TABLE
+
+SELECT indexname, tablespace FROM pg_indexes WHERE tablename = 'u' ORDER BY 1;
+----
+indexname:name|tablespace:name
+u_a_key|Zones
+u_b_key|∅
+SELECT 2
+
+DROP TABLE u;
+----
+DROP TABLE
+
 CREATE TABLE b (id int PRIMARY KEY) TABLESPACE nowhere;
 ----
 ERROR: 42704: tablespace "nowhere" does not exist

@@ -97,3 +97,8 @@ SELECT routine_name, routine_type, is_deterministic FROM information_schema.rout
 SELECT view_name, table_name, column_name FROM information_schema.view_column_usage WHERE view_schema = current_schema;
 SELECT table_name, privilege_type FROM information_schema.table_privileges WHERE table_schema = current_schema;
 SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = current_schema;
+-- A tablespace for the index of a UNIQUE constraint
+CREATE TABLE spaced (a int UNIQUE USING INDEX TABLESPACE pg_default, b int, UNIQUE (a, b) USING INDEX TABLESPACE pg_default DEFERRABLE);
+ALTER TABLE spaced ADD UNIQUE (b) USING INDEX TABLESPACE nowhere; -- fails
+ALTER TABLE spaced ADD UNIQUE (b) USING INDEX TABLESPACE pg_default;
+INSERT INTO spaced VALUES (1, 1), (2, 1); -- fails

@@ -95,3 +95,51 @@ SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf'
 SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' PRECEDING AND 'inf' PRECEDING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
 SELECT x, count(*) OVER (ORDER BY x DESC RANGE BETWEEN 'inf' FOLLOWING AND 'inf' FOLLOWING) FROM unnest('{-inf,4,7,inf,NaN,NULL}'::numeric[]) x;
 SELECT count(*) OVER (ORDER BY x RANGE 'NaN' PRECEDING) FROM unnest('{4,7}'::numeric[]) x; -- fails
+-- Columns that depend on a primary key that every grouping set has
+CREATE TABLE keyed (id int PRIMARY KEY, g int, t text, j json);
+INSERT INTO keyed VALUES (1, 1, 'a', '{}'), (2, 1, NULL, '[1]'), (3, NULL, 'c', NULL);
+SELECT id, g, t, j, grouping(g, id), count(*) FROM keyed GROUP BY id, ROLLUP (g);
+SELECT t, (SELECT t || g), rank() OVER (ORDER BY t) FROM keyed GROUP BY GROUPING SETS ((id), (g, id), (id)) HAVING t > '';
+SELECT g, g + 1, t FROM keyed GROUP BY id, CUBE (g + 1);
+SELECT x.t, y.g, sum(y.id) FROM keyed x JOIN keyed y ON y.id >= x.id GROUP BY x.id, ROLLUP (y.g);
+SELECT t FROM keyed GROUP BY ROLLUP (id); -- fails
+SELECT grouping(t) FROM keyed GROUP BY id, ROLLUP (g); -- fails
+-- GROUPING of an outer query
+SELECT g, (SELECT grouping(g, t)) FROM keyed GROUP BY CUBE (g, t);
+SELECT (SELECT (SELECT grouping(x.g)) + grouping(y.g) FROM keyed y WHERE id = 1 GROUP BY y.g) FROM keyed x GROUP BY ROLLUP (g);
+SELECT g FROM keyed x GROUP BY ROLLUP (g) HAVING EXISTS (SELECT FROM keyed WHERE id = grouping(x.g));
+SELECT (SELECT sum(id + grouping(x.g)) FROM keyed) FROM keyed x GROUP BY ROLLUP (g);
+SELECT (SELECT grouping(t)) FROM keyed GROUP BY g; -- fails
+SELECT (SELECT grouping(g)) FROM keyed; -- fails
+SELECT g FROM keyed WHERE (SELECT grouping(g)) = 0 GROUP BY g; -- fails
+-- Output columns that the outer query does not read
+CREATE VIEW risky AS SELECT id, (SELECT id FROM keyed) AS once, (SELECT id FROM keyed WHERE g = x.g) AS per_row FROM keyed x;
+SELECT id FROM risky;
+SELECT count(*) FROM risky;
+SELECT per_row FROM risky WHERE id = 3;
+SELECT r.id, k.t FROM risky r LEFT JOIN keyed k USING (id);
+SELECT id, (SELECT r.id + 1), sum(id) OVER () FROM (SELECT * FROM risky ORDER BY id LIMIT 2) r;
+SELECT id FROM keyed k WHERE EXISTS (SELECT * FROM risky WHERE id = k.g);
+SELECT EXISTS (SELECT (SELECT id FROM keyed) FROM keyed);
+SELECT g FROM (SELECT g, (SELECT id FROM keyed), count(*) FROM keyed GROUP BY g) s;
+SELECT id FROM (SELECT * FROM risky UNION ALL SELECT * FROM risky) s;
+SELECT s.id FROM keyed k, LATERAL (SELECT k.id, (SELECT id FROM keyed) m) s;
+WITH w AS (SELECT * FROM risky) SELECT id FROM w;
+SELECT id FROM (SELECT id, (SELECT -x.id) n FROM keyed x ORDER BY n LIMIT 1) s;
+SELECT count(*) FROM (SELECT DISTINCT (SELECT x.g) FROM keyed x) s;
+SELECT count(*) FROM (SELECT (SELECT 1) UNION SELECT (SELECT 2)) s;
+SELECT count(*) FROM (SELECT generate_series(1, (SELECT 3)) + (SELECT 1)) s;
+CREATE SEQUENCE drawn;
+SELECT id FROM (SELECT id, nextval('drawn') FROM keyed) s;
+SELECT nextval('drawn');
+SELECT once FROM risky; -- fails
+SELECT id FROM risky ORDER BY per_row; -- fails
+WITH w AS MATERIALIZED (SELECT * FROM risky) SELECT id FROM w; -- fails
+-- Endless recursions below other tables of WITH
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r), s(n) AS (SELECT n FROM r UNION ALL SELECT n FROM s) SELECT * FROM s LIMIT 3;
+WITH RECURSIVE s(n) AS (SELECT 1 UNION (WITH RECURSIVE r(m) AS (SELECT 2 UNION ALL SELECT m + 1 FROM r) SELECT m FROM r UNION ALL SELECT n FROM s)) SELECT * FROM s LIMIT 5;
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r), s AS MATERIALIZED (SELECT n * 2 FROM r) SELECT * FROM s LIMIT 3;
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r), s AS (SELECT n FROM r) SELECT * FROM (TABLE s LIMIT 2) x, (TABLE s LIMIT 3) y;
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r), s AS MATERIALIZED (SELECT n FROM r) SELECT (SELECT n FROM s WHERE n > id LIMIT 1) FROM keyed;
+SELECT * FROM (WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT * FROM r) s WHERE n > 2 LIMIT 3;
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT n FROM r JOIN keyed ON id = n LIMIT 3;
