@@ -45,9 +45,16 @@ extension CatalogPlanner {
     for id in tables.sorted() {
       var table = try table(id, after: plan)
       table.setPartitions(catalog.partitions(of: table).filter { !gone.contains($0.id) })
+      if !isForTransaction { refuseEarlierSnapshots(of: &table) }
       table.version += 1
       plan.put(table)
     }
+  }
+
+  /// The table has lost a partition. Earlier snapshots would miss its rows, also in the indexes.
+  func refuseEarlierSnapshots(of table: inout TableDescriptor) {
+    table.readableFrom = time
+    for position in table.indexes.indices { table.indexes[position].readableFrom = time }
   }
 
   /// Puts a partition into another tablespace.

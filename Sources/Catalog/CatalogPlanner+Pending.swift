@@ -167,14 +167,10 @@ extension CatalogPlanner {
     return planner.publish(owner)
   }
 
-  /// Whether a partition with tablets of its own is dropped. Older snapshots would miss its rows.
-  private func dropsTablets(of table: TableDescriptor, by owner: TransactionID) -> Bool {
+  private func dropsPartition(of table: TableDescriptor, by owner: TransactionID) -> Bool {
     table.partitioning != nil
       && catalog.partitions(of: table).contains { partition in
-        guard let pending = catalog.pending[partition.id], pending.owner == owner, pending.newest == nil else {
-          return false
-        }
-        return catalog.tablets(of: partition).contains { $0.table != nil }
+        catalog.pending[partition.id].map { $0.owner == owner && $0.newest == nil } ?? false
       }
   }
 
@@ -185,9 +181,8 @@ extension CatalogPlanner {
       if var table = pending.newest {
         // Old versions of rows need not lie where a new key looks for them.
         let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
-        if hasNewKey || catalog.isPrivate(id, to: owner) || dropsTablets(of: table, by: owner) {
-          table.readableFrom = time
-        }
+        if hasNewKey || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
+        if dropsPartition(of: table, by: owner) { refuseEarlierSnapshots(of: &table) }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
         }

@@ -286,12 +286,11 @@ package struct CatalogPlanner: Sendable {
 
   /// Keeps what earlier snapshots need of a relation whose rows are none any more.
   func retire(_ relation: TableDescriptor, in plan: inout Plan) {
-    // The rows of those that share none go with their tablets.
-    guard relation.isStored, catalog.hasTablespace(relation.storage.home),
-      catalog.parts(of: relation).allSatisfy({ $0.tablet.table == nil })
-    else { return }
-    plan.puts.append(.retired(RetiredRelation(relation, until: time)))
+    guard relation.isStored, catalog.hasTablespace(relation.storage.home) else { return }
+    let partitions = relation.isIndex ? [] : catalog.partitions(of: relation)
+    plan.puts.append(.retired(RetiredRelation(relation, until: time, partitions: partitions)))
   }
+
   private func truncate(_ ids: [TableID], counters: inout CatalogCounters) throws(SQLError) -> Plan {
     var plan = Plan()
     for id in ids {

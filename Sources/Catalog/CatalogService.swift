@@ -362,9 +362,10 @@ package actor CatalogService {
     let gone = drained.filter { id in catalog.tablets[id].map { !catalog.isCurrent($0) } ?? false }
     if gone.isEmpty { return }
     let version = CatalogRecord.version(catalog.version + 1).document
-    let documents = gone.map {
-      DocumentWrite(documentKey: CatalogRecord.Key.tablet($0).encoded, packedRow: nil)
-    }
+    // In the same write: a reader would look for their rows in a shared tablet, and find none.
+    let storages = Set(gone.compactMap { catalog.retiredOwner(of: $0)?.relation.storage }).sorted()
+    let keys: [CatalogRecord.Key] = gone.map { .tablet($0) } + storages.map { .retired($0) }
+    let documents = keys.map { DocumentWrite(documentKey: $0.encoded, packedRow: nil) }
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     _ = await write([version] + documents, id: ticket.id, floor: ticket.floor)

@@ -131,10 +131,13 @@ package struct MutationEvaluator: Sendable {
   package func blindWrites(ofEntries mutation: TableMutation, at keys: [[UInt8]]) throws(SQLError) -> [DocumentWrite]? {
     switch mutation.mutation {
     case .delete(.points, filter: nil): return keys.map { DocumentWrite(documentKey: $0, packedRow: nil) }
-    case .insert(let rows, .doNothing) where rows.count == 1:
-      var packed: [UInt8] = []
-      try codec.encode(rows[0], into: &packed)
-      return [DocumentWrite(documentKey: keys[0], packedRow: packed)]
+    case .insert(let entries, .doNothing), .insert(let entries, .update):
+      return try entries.map { entry throws(SQLError) in
+        var packed: [UInt8] = []
+        try codec.encode(entry, into: &packed)
+        return DocumentWrite(
+          documentKey: entries.count == 1 ? keys[0] : try table.documentKey(for: entry), packedRow: packed)
+      }
     case .insert, .update, .delete: return nil
     }
   }

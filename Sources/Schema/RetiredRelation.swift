@@ -2,15 +2,18 @@ import Coding
 import Keys
 
 /// A relation as it was until it was dropped, emptied or rewritten. Its rows stay for readers of earlier times, as long as
-/// history is kept.
+/// history is kept. Tablets of its own stay only for snapshots that are open, and it goes with them.
 package struct RetiredRelation: Sendable {
   package var relation: TableDescriptor
   /// Snapshots before this time see it.
   package var until: HybridTime
+  /// Those that a table had then: a query reads only the partitions that its catalog lists.
+  package var partitions: [TableDescriptor]
 
-  package init(_ relation: TableDescriptor, until: HybridTime) {
+  package init(_ relation: TableDescriptor, until: HybridTime, partitions: [TableDescriptor] = []) {
     self.relation = relation
     self.until = until
+    self.partitions = partitions
   }
 }
 
@@ -34,15 +37,18 @@ extension ByteWriter {
   package mutating func write(_ retired: RetiredRelation) {
     write(SchemaFormat.version)
     writeFixed(retired.until.rawValue)
-    write(retired.relation)
+    for object in [retired.relation] + retired.partitions { write(object) }
   }
 }
 
 extension ByteReader {
+  /// It takes the rest of the bytes.
   package mutating func readRetiredRelation() throws(CodingError) -> RetiredRelation {
     try readFormat(SchemaFormat.version, of: "retired relation")
     let until = HybridTime(rawValue: try readFixed())
-    return RetiredRelation(try readTableDescriptor(), until: until)
+    var retired = RetiredRelation(try readTableDescriptor(), until: until)
+    while !isAtEnd { retired.partitions.append(try readTableDescriptor()) }
+    return retired
   }
 }
 
@@ -58,6 +64,12 @@ extension CatalogSnapshot {
     if retired[StorageID(startOf: key)] != nil { return true }
     guard let tablet = tablet(of: key), let relation = tablet.table, tables[relation] != nil else { return false }
     return !isCurrent(tablet)
+  }
+
+  /// The retired relation that a tablet was made for.
+  package func retiredOwner(of tablet: TabletID) -> RetiredRelation? {
+    guard let tablet = tablets[tablet], tablet.table != nil, !tablet.isMerged else { return nil }
+    return retired[StorageID(startOf: tablet.lower)]
   }
 
   /// Whether a relation's rows are still kept where they lay.
@@ -78,10 +90,11 @@ extension CatalogSnapshot {
       retired.relation.indexedTable.map { earlier[$0]?.relation.index(relation: id) != nil } ?? true
     }
     if earlier.isEmpty { return self }
+    let objects = earlier.values.flatMap { [$0.relation] + $0.partitions }
     // What took the name of one of them is newer than the snapshot.
-    let names = Set(earlier.values.map { QualifiedName(schema: $0.relation.schema, name: $0.relation.name) })
+    let names = Set(objects.map { QualifiedName(schema: $0.schema, name: $0.name) })
     var tables = tables.filter { !names.contains(QualifiedName(schema: $0.value.schema, name: $0.value.name)) }
-    for (id, retired) in earlier { tables[id] = retired.relation }
+    for object in objects { tables[object.id] = object }
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
       retired: retired, drawn: drawn, statistics: statistics)

@@ -104,9 +104,7 @@ extension TabletLeader {
         let services = environment.peers.services, Rule.liftsAbandonedFences.holds
       else { continue }
       probe("a leader asks to lift a fence")
-      environment.loop.spawn {
-        _ = await services.change(.freeze(id, expectedVersion: table.version, isFrozen: table.isFrozen))
-      }
+      environment.loop.spawn { _ = await services.change(.nextVersion(of: table)) }
     }
   }
 

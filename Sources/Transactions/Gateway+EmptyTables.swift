@@ -1,4 +1,4 @@
-import Expressions
+import Catalog
 import Keys
 import Mutants
 import Schema
@@ -6,27 +6,58 @@ import Values
 
 /// An index of an empty table takes one write to the catalog ("An index of an empty table" on the page of `Catalog`).
 extension Gateway {
-  /// Has the tablets of an empty table refuse rows until it has its next version, which the caller has to give it.
-  /// - Returns: nil where the table has rows, or is in use.
-  /// - Throws: 57014, and 57P03 where a tablet does not answer.
-  func fence(ifEmpty id: TableID, deadline: Deadline?) async throws(SQLError) -> NewIndex.EmptyTable? {
+  /// - Returns: nil, with nothing done, where the table has rows or is in use. Otherwise also whether its tablets have the
+  ///   table's new version already.
+  /// - Throws: what the change throws; 57P03 where a tablet does not answer.
+  func create(
+    _ index: NewIndex, onEmpty id: TableID, ifNotExists: Bool, deadline: Deadline?
+  ) async throws(SQLError) -> (outcome: CatalogChangeOutcome, isFenced: Bool)? {
     let catalog = catalog
-    guard let table = catalog.tables[id], !table.isFrozen, catalog.pending[id] == nil else { return nil }
+    guard let table = catalog.tables[id], !table.isFrozen, catalog.pending[id] == nil,
+      catalog.relation(schema: table.schema, name: index.name) == nil,
+      (try? await isEmpty(table, in: catalog, deadline: deadline)) == true, await claim(unwritten: id)
+    else { return nil }
     do throws(SQLError) {
-      guard try await isEmpty(table, in: catalog, deadline: deadline), await claim(unwritten: id) else { return nil }
-      var next = table
-      next.version += 1
+      var index = index
+      index.emptyTable = try await fence(empty: table, in: catalog, deadline: deadline)
+      try await router.pass(.publishIndex)
+      let outcome = try await perform(
+        .createIndex(index, on: id, ifNotExists: ifNotExists), for: nil, deadline: deadline)
+      await liftFence(of: table)
+      return (outcome, index.emptyTable != nil && outcome.version == catalog.version + 1)
+    } catch {
+      if error.state != .statementCompletionUnknown { await liftFence(of: table) }
+      throw error
+    }
+  }
+
+  /// Has the table's tablets refuse rows until it has its next version.
+  /// - Returns: nil where a row came before that, or the table or its tablets have changed.
+  private func fence(
+    empty table: TableDescriptor, in catalog: CatalogSnapshot, deadline: Deadline?
+  ) async throws(SQLError) -> NewIndex.EmptyTable? {
+    var next = table
+    next.version += 1
+    do throws(SQLError) {
       try await fence([next], owner: nil, deadline: deadline)
       if Rule.checksEmptinessBehindFence.holds, try await !isEmpty(table, in: catalog, deadline: deadline) {
         router.runtime.faults.probe("a row came just before the fence of an empty table")
         return nil
       }
     } catch  where error.state == .serializationFailure {
-      // The table or its tablets have changed meanwhile.
       return nil
     }
-    try await router.pass(.publishIndex)
     return NewIndex.EmptyTable(catalogVersion: catalog.version, time: clock.now())
+  }
+
+  /// Gives a table its next version where the index did not. The statement's task may be cancelled by now. Where this fails,
+  /// a tablet's leader does it later.
+  private func liftFence(of table: TableDescriptor) async {
+    guard catalog.tables[table.id]?.version == table.version else { return }
+    await router.loop.spawn {
+      _ = try? await self.perform(
+        .nextVersion(of: table), for: nil, deadline: Deadline(nanoseconds: self.router.now + 1_000_000_000))
+    }.value
   }
 
   /// Has new writers wait at their gateways for a moment: the fence would end their transactions.
@@ -37,7 +68,7 @@ extension Gateway {
   }
 
   /// Asks tablet by tablet. A leader that chooses the read's time waits for what is prepared, and sees it if it commits.
-  private func isEmpty(
+  func isEmpty(
     _ table: TableDescriptor, in catalog: CatalogSnapshot, deadline: Deadline?
   ) async throws(SQLError) -> Bool {
     for part in catalog.parts(of: table) {

@@ -7,14 +7,15 @@ import Values
 /// Changes of the catalog, and who waits for whom because of them.
 extension Gateway {
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
-    var change = change
-    var fencedIn: UInt64?
-    if case .createIndex(var index, let table, let ifNotExists) = change {
-      index.emptyTable = try await fence(ifEmpty: table, deadline: deadline)
-      (change, fencedIn) = (.createIndex(index, on: table, ifNotExists: ifNotExists), index.emptyTable?.catalogVersion)
+    let outcome: CatalogChangeOutcome
+    if case .createIndex(let index, let table, let ifNotExists) = change,
+      let made = try await create(index, onEmpty: table, ifNotExists: ifNotExists, deadline: deadline)
+    {
+      if made.isFenced { return made.outcome.result }
+      outcome = made.outcome
+    } else {
+      outcome = try await perform(change, for: nil, deadline: deadline)
     }
-    let outcome = try await perform(change, for: nil, deadline: deadline)
-    if let fencedIn, outcome.version == fencedIn + 1 { return outcome.result }
     let catalog = self.catalog
     let tables = Self.tablesWritten(under: change, in: catalog).sorted().compactMap { catalog.tables[$0] }
     // The change is made, whatever becomes of the statement: a cancel or a timeout must not let the client think otherwise.

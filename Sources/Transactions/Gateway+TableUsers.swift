@@ -41,7 +41,10 @@ extension Gateway {
     question.claimant = transaction.id
     var first = await users(question)
     if first.isEmpty { return }
-    // An index is built beside writers: those who come later are no concern of it.
+    // An index is built beside writers, so later ones are no concern of it. That of an empty table is ready in a moment: they wait.
+    if !question.excludesOthers, let table = catalog.tables[question.tables[0]] {
+      question.excludesOthers = (try? await isEmpty(table, in: catalog, deadline: deadline)) == true
+    }
     let isAlone = !question.excludesOthers
     question.isClaim = question.excludesOthers
     try await wait(

@@ -75,6 +75,12 @@ extension Gateway {
 
   /// Whether no transaction needs a tablet of a dropped table any more.
   package func isDrained(_ tablet: TabletID) async -> Bool {
+    // An open snapshot from before may still read it.
+    if let until = catalog.retiredOwner(of: tablet)?.until,
+      await openTransactions().contains(where: { $0.isolation > .readCommitted && $0.id.start < until })
+    {
+      return false
+    }
     let nobody = TransactionID(start: .zero, client: router.ids.client, gateway: router.node)
     if case .done = await step(.drain, of: nobody, in: tablet, patience: 300_000_000) { return true }
     return false

@@ -31,7 +31,7 @@ extension GatewayTransaction {
     state.withLock { state in
       if context.epoch == nil { state.participants[tablet] = catalog.tablets[tablet].map { Participant(tablet: $0) } }
       for relation in relations {
-        state.note(writing: relation)
+        state.note(writing: relation, by: context.statement)
         state.participants[tablet]?.touch(relation.id, writes: true)
       }
       state.participants[tablet]?.note(answer, of: context.statement)

@@ -79,6 +79,12 @@ extension GatewayTransaction {
       }
     }
     guard await takeBack(mark.sequence, through: statement, tablets) else { throw .transactionLost }
+    // A statement that runs again under a newer version must not leave the older one behind.
+    state.withLock { state in
+      while let last = state.firstWrites.last, last.statement > mark.sequence {
+        state.written[state.firstWrites.removeLast().table] = nil
+      }
+    }
     try await rollBackSchema(to: mark)
   }
 }

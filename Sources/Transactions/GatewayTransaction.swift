@@ -64,6 +64,8 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var interruption: SQLError?
     /// The oldest versions of the tables that it has written, as it knew them.
     var written: [TableID: UInt32] = [:]
+    /// With which statement each of them came.
+    var firstWrites: [(statement: UInt32, table: TableID)] = []
     /// Where their rows lay then; with a snapshot of its own, also those of tables that it has read.
     var storages: [TableID: StorageID] = [:]
     /// Since when one of them is not the newest any more; monotonic nanoseconds.
@@ -87,7 +89,9 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     /// What foreign keys have left to the commit.
     var deferred = DeferredKeys()
 
-    mutating func note(writing table: TableDescriptor) {
+    /// - Parameter statement: nil for one that has no number yet.
+    mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
+      if written[table.id] == nil { firstWrites.append((statement ?? self.statement + 1, table.id)) }
       written[table.id] = min(written[table.id] ?? .max, table.version)
       storages[table.id] = table.storage
     }

@@ -48,11 +48,20 @@ struct EmptyTableIndexTests {
     return try await core.run(sql, timeout: "9s")
   }
 
+  @Test("leaves no fence behind where its statement is cancelled")
+  func cancelled() throws {
+    cluster.world.faults.set("a gateway pauses between a fence and its index", probability: 0.999)
+    #expect(throws: (any Error).self) { try run("SET statement_timeout = 100; COMMIT; CREATE INDEX ON t (v)") }
+    try run("INSERT INTO t VALUES (1, 7)", on: 2)
+    #expect(cluster.world.faults.probeCount("a leader asks to lift a fence") == 0)
+  }
+
   @Test("leaves the table writable where its gateway dies behind the fence")
   func abandoned() throws {
     cluster.world.faults.set("a gateway dies between a fence and its index", probability: 0.999)
     #expect(throws: (any Error).self) { try run("CREATE INDEX ON t (v)") }
-    try run("INSERT INTO t VALUES (1, 7)", on: 2)
+    // The block lasts longer than a change of the table waits for its writers.
+    try run("BEGIN; INSERT INTO t VALUES (1, 7); SELECT pg_sleep(6); COMMIT", on: 2)
     #expect(try run("SELECT FROM t WHERE v = 7").count == 1)
   }
 }

@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Node
+import SQL
 import Schema
 import Simulation
 import Storage
@@ -60,6 +61,61 @@ struct RetiredRelationTests {
       }
       #expect(relations.count == versions.count, "node \(node) has rows of relations that are gone")
       #expect(relations.count { $0 == "kept" } == 3 && relations.count { $0 == "emptied" } == 1)
+    }
+  }
+
+  @Test(
+    "keep tablets of their own while a snapshot from before is open",
+    arguments: ["TRUNCATE s", "DROP TABLE s", "BEGIN; TRUNCATE s; COMMIT"])
+  func ownTablets(change: String) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 9)
+    let (transaction, tablets) = try cluster.run(on: 2) { core in
+      for sql in [
+        "CREATE TABLE s (k bigint PRIMARY KEY, v bigint) SPLIT INTO 2 TABLETS", "INSERT INTO s VALUES (1), (2), (3)",
+      ] {
+        _ = try await core.run(sql, timeout: "9s")
+      }
+      let transaction = core.gateway.beginTransaction(TransactionOptions(isolation: .repeatableRead))
+      try await transaction.fixSnapshot()
+      let tablets = try PairTable("s", at: core).tablets
+      _ = try await core.run(change, timeout: "9s")
+      return (transaction, tablets)
+    }
+    cluster.world.advance(nanoseconds: 20_000_000_000)
+    #expect(try cluster.run(on: 2) { _ in try await Self.count("s", transaction) } == 3)
+    try cluster.run(on: 2) { _ in await transaction.rollback() }
+    cluster.world.advance(nanoseconds: 20_000_000_000)
+    let catalog = try cluster.run(on: 2) { $0.catalog.current }
+    #expect(catalog.retired.isEmpty && tablets.allSatisfy { catalog.tablets[$0] == nil })
+  }
+
+  @Test(
+    "keep their partitions; a snapshot that would miss one is refused",
+    arguments: [
+      ("DROP TABLE p", true), ("DROP TABLE p, p1", true), ("TRUNCATE p; COMMIT; DROP TABLE p1", true),
+      ("DROP TABLE p1", false),
+      ("ALTER TABLE p DETACH PARTITION p1", false),
+    ])
+  func partitions(change: String, keepsRows: Bool) throws {
+    try SimulatedCluster.withTable(seed: 10).0.run(on: 1) { core in
+      let (reader, other) = (try await core.openSession(timeout: "9s"), try await core.openSession(timeout: "9s"))
+      for sql in [
+        "CREATE TABLE p (k int PRIMARY KEY, v int) PARTITION BY LIST (k)",
+        "CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1)",
+        "CREATE TABLE p2 PARTITION OF p FOR VALUES IN (2)", "CREATE INDEX ON p (v)",
+        "INSERT INTO p VALUES (1, 7), (2, 7)",
+      ] { _ = try await other.run(sql) }
+      _ = try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM p; SAVEPOINT s")
+      _ = try await other.run(change)
+      for (condition, count) in [("true", 2), ("k = 1", 1), ("v = 7", 2)] {
+        do throws(SQLError) {
+          let rows = try await reader.run("SELECT FROM p WHERE \(condition)")
+          #expect(rows.count == count, "\(condition)")
+        } catch {
+          #expect(!keepsRows && error.state == .serializationFailure, "\(condition): \(error)")
+          _ = try await reader.run("ROLLBACK TO s")
+        }
+      }
     }
   }
 

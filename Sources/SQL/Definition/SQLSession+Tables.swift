@@ -51,7 +51,7 @@ extension SQLSession {
   func dropTables(
     _ relations: [RelationSyntax], ifExists: Bool, cascade: Bool, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) {
-    let changes = try schemaChanges("DROP TABLE", execution)
+    try requireWritable("DROP TABLE")
     let context = bindingContext()
     var names: [TableName] = []
     var partitions: [TableDescriptor] = []
@@ -86,7 +86,8 @@ extension SQLSession {
       let ids = names.compactMap { context.catalog.table(schema: $0.schema, name: $0.name)?.id }
       try await noticeDependents(of: ids, context.catalog, sink)
     }
-    try await changes.change(.dropTables(names, ifExists: ifExists, cascade: cascade))
+    // In the transaction that has dropped the partitions, if there is one.
+    try await schemaChanges("DROP TABLE", execution).change(.dropTables(names, ifExists: ifExists, cascade: cascade))
   }
 
   /// Empties tables: they get new tablets.

@@ -72,7 +72,7 @@ extension Executor {
 
   private func selection(of rows: RowChoice, in table: TableDescriptor) async throws(SQLError) -> KeySelection? {
     switch rows {
-    case .keys(let keys): try keys.selection(in: table, evaluation, isSearch: true)
+    case .keys(let keys): try selection(of: keys, in: table, isSearch: true)
     case .index(let path): try await keys(of: path)
     }
   }

@@ -207,7 +207,7 @@ struct Executor: Sendable {
     _ table: TableDescriptor, _ keys: KeyPlan, _ pipeline: RowPipeline, direction: ScanDirection?,
     isLocking: Bool = false
   ) throws(SQLError) -> TableRead? {
-    guard !(pipeline.filter?.isNeverTrue ?? false), let selection = try keys.selection(in: table, evaluation) else {
+    guard !(pipeline.filter?.isNeverTrue ?? false), let selection = try selection(of: keys, in: table) else {
       return nil
     }
     var pipeline = pipeline

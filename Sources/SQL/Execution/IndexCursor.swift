@@ -102,11 +102,23 @@ extension Executor {
   /// - Throws: 40001 where the index is newer than the snapshot that is read: entries of rows which were there before it
   ///   may have come later. One that the transaction itself has made is readable for it.
   func requireReadable(_ index: IndexDescriptor) throws(SQLError) {
+    try requireSnapshot(from: index.readableFrom, "index", index.name)
+  }
+
+  /// The keys of a table that a plan names; nil where no row can match.
+  /// - Throws: 40001 where the snapshot may have a partition that is gone, and that the plan therefore leaves out.
+  func selection(of keys: KeyPlan, in table: TableDescriptor, isSearch: Bool = false) throws(SQLError) -> KeySelection?
+  {
+    if table.partitioning != nil { try requireSnapshot(from: table.readableFrom, "table", table.name) }
+    return try keys.selection(in: table, evaluation, isSearch: isSearch)
+  }
+
+  private func requireSnapshot(from time: HybridTime, _ kind: String, _ name: String) throws(SQLError) {
     guard let transaction, transaction.options.isolation > .readCommitted || transaction.options.readTime != nil,
-      transaction.options.readTime ?? transaction.id.start < index.readableFrom, index.readableFrom < .max
+      transaction.options.readTime ?? transaction.id.start < time, time < .max
     else { return }
     throw SQLError(
-      .serializationFailure, "index \"\(index.name)\" is newer than the snapshot of the transaction",
+      .serializationFailure, "\(kind) \"\(name)\" is newer than the snapshot of the transaction",
       hint: "Run the transaction again, or read as of a later time.")
   }
 

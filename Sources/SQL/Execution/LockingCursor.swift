@@ -30,7 +30,7 @@ extension Executor {
     var candidates: any RowCursor
     if case .index(let path) = plan.source {
       candidates = try await open(path, pipeline, direction: plan.direction) ?? ListCursor([])
-    } else if case .table(_, let keys) = plan.source, let selection = try keys.selection(in: table, evaluation) {
+    } else if case .table(_, let keys) = plan.source, let selection = try selection(of: keys, in: table) {
       candidates = TabletCursor(try await self.read(read(selection, direction: plan.direction)))
     } else {
       return ListCursor([])

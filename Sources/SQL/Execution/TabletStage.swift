@@ -50,7 +50,7 @@ extension Executor {
       plan.joinLocks.isEmpty, plan.distinctOn.isEmpty
     else { return nil }
     let filter = plan.filter?.foldConstants(evaluation)
-    guard !(filter?.isNeverTrue ?? false), let selection = try keys.selection(in: table, evaluation),
+    guard !(filter?.isNeverTrue ?? false), let selection = try selection(of: keys, in: table),
       case .ranges = selection
     else { return nil }
     let pipeline = RowPipeline(

@@ -229,6 +229,7 @@ extension SQLSession {
   /// - Returns: the command tag; nil, with nothing written, where the statement has to take the general way.
   private func runDirectly(_ portal: Portal) async throws(SQLError) -> String? {
     if transaction?.phase == .block, case .transaction(.commit(chain: false)) = portal.statement.statement.syntax {
+      passOnLockTimeout()
       try await commitTransaction()
       return "COMMIT"
     }

@@ -168,11 +168,15 @@ extension SQLSession {
       nanoseconds: clock.monotonicNanoseconds() &+ UInt64(settings.statementTimeoutMilliseconds) * 1_000_000)
   }
 
+  /// SET may have changed it since the transaction began.
+  func passOnLockTimeout() {
+    transaction?.data?.setLockTimeout(milliseconds: UInt64(settings.lockTimeoutMilliseconds))
+  }
+
   /// Carries a statement out up to its first rows.
   func start(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     var execution = begun
-    // SET may have changed it since the transaction began.
-    transaction?.data?.setLockTimeout(milliseconds: UInt64(settings.lockTimeoutMilliseconds))
+    passOnLockTimeout()
     if !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
     if case .utility(let syntax) = execution.plan.body {
       if !syntax.isFreeOfSnapshots {

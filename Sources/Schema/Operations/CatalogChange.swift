@@ -225,3 +225,10 @@ extension SQLError {
       hint: "Try again when the ALTER TABLE has ended. If it was interrupted, run it again.")
   }
 }
+
+extension CatalogChange {
+  /// Raises a table's version and changes nothing else. It fails where the table has changed meanwhile.
+  package static func nextVersion(of table: TableDescriptor) -> CatalogChange {
+    .freeze(table.id, expectedVersion: table.version, isFrozen: table.isFrozen)
+  }
+}

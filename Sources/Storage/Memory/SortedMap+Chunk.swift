@@ -36,6 +36,8 @@ extension SortedMap {
       let old = offset(of: range.lowerBound)..<offset(of: range.upperBound)
       let new = entry.map { $0.key + $0.value } ?? []
       bytes.replaceSubrange(old, with: new)
+      // Gives back the room of large values that are gone.
+      if bytes.capacity > 3 * bytes.count + 1_024 { bytes = bytes.map(\.self) }
       for index in range.upperBound..<count { slots[index].start += new.count - old.count }
       slots.removeSubrange(range)
       guard let entry else { return }

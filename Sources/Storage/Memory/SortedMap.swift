@@ -56,15 +56,17 @@ struct SortedMap: Sendable {
       guard let last = chunks.indices.last else { return chunks.append(Chunk([entry])) }
       place = Position(chunk: last, offset: chunks[last].count)
     }
-    chunks[place.chunk].replace(place.offset..<place.offset, with: entry)
-    guard chunks[place.chunk].isOverfull else { return }
-    let (whole, middle) = (chunks[place.chunk], chunks[place.chunk].count / 2)
-    chunks.replaceSubrange(place.chunk...place.chunk, with: [Chunk(whole[..<middle]), Chunk(whole[middle...])])
+    put(entry, at: place, replacing: 0)
   }
 
   /// The new entry's key must lie between those of the neighbours.
-  mutating func replace(at position: Position, with entry: Entry) {
-    chunks[position.chunk].replace(position.offset..<position.offset + 1, with: entry)
+  mutating func replace(at position: Position, with entry: Entry) { put(entry, at: position, replacing: 1) }
+
+  private mutating func put(_ entry: Entry, at place: Position, replacing count: Int) {
+    chunks[place.chunk].replace(place.offset..<place.offset + count, with: entry)
+    guard chunks[place.chunk].isOverfull else { return }
+    let (whole, middle) = (chunks[place.chunk], chunks[place.chunk].count / 2)
+    chunks.replaceSubrange(place.chunk...place.chunk, with: [Chunk(whole[..<middle]), Chunk(whole[middle...])])
   }
 
   mutating func remove(_ key: [UInt8]) {

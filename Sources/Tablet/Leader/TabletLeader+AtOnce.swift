@@ -34,7 +34,7 @@ extension TabletLeader {
     return keep(parts, of: context.statement, in: transaction)
   }
 
-  /// Changes nothing.
+  /// Changes nothing, so a part does not see the parts before it: a unique entry that keeps its key meets itself, and fails.
   /// - Returns: nil unless the mutation writes all of its rows, and no other operation is in their way.
   private func part(_ mutation: TableMutation, _ context: TransactionContext, of known: OpenTransaction?) -> Part? {
     guard let store = tablet.store,

@@ -14,6 +14,18 @@ extension ClusterTests {
       "SELECT u, w FROM pointed WHERE u IN ($1, $2) ORDER BY u",
     ]
 
+    @Test("give an index the new spelling of an equal value", arguments: 0..<3)
+    func equalValue(node: Int) throws {
+      let both = try Comparison(node: node)
+      defer { try? both.prepare(["DROP TABLE spelled"]) }
+      try both.prepare([
+        "CREATE TABLE spelled (k int PRIMARY KEY, v numeric, w int)", "CREATE INDEX ON spelled (v) INCLUDE (w)",
+        "INSERT INTO spelled VALUES (1, 1.0, 0)", "UPDATE spelled SET v = 1.000 WHERE k = 1",
+      ])
+      let answers = try both.ask("SELECT v, w FROM spelled WHERE v = 1")
+      #expect(answers.ours == answers.reference)
+    }
+
     @Test("do in a block what PostgreSQL does, to rows and indexes, through every node", arguments: Seed.sample(1))
     func inBlocks(seed: Seed) throws {
       var random = seed
