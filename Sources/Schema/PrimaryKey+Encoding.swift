@@ -53,7 +53,7 @@ extension StorageID {
   func appendPrefix(to key: inout [UInt8]) { Self.append(number, to: &key) }
 
   private static func append(_ value: UInt64, to bytes: inout [UInt8]) {
-    for shift in stride(from: 56, through: 0, by: -8) { bytes.append(UInt8(truncatingIfNeeded: value >> shift)) }
+    withUnsafeBytes(of: value.bigEndian) { bytes.append(contentsOf: $0) }
   }
 
   private static func bigEndian(_ value: UInt64) -> [UInt8] {

@@ -83,6 +83,7 @@ extension GatewayTransaction {
     state.withLock { state in
       while let last = state.firstWrites.last, last.statement > mark.sequence {
         state.written[state.firstWrites.removeLast().table] = nil
+        if options.isolation == .readCommitted { state.storages[last.table] = nil }
       }
     }
     try await rollBackSchema(to: mark)

@@ -79,6 +79,9 @@ extension String {
 
   /// `String(repeating:count:)` appends one blank after the other: a twentieth of the time of a load with a char(84).
   package static func blanks(_ count: Int) -> String {
-    String(decoding: [UInt8](repeating: UInt8(ascii: " "), count: count), as: UTF8.self)
+    String(unsafeUninitializedCapacity: count) { room in
+      room.initialize(repeating: UInt8(ascii: " "))
+      return count
+    }
   }
 }

@@ -12,16 +12,17 @@ final class CopyLoader {
 
   let table: TableDescriptor
   var firstLoad: FirstLoad?
-  /// Positions in the table of the input's columns.
-  private let targets: [Int]
+  private let fields: CopyFields
   private let sources: [ColumnSource]
   private let filter: Expression?
   private let executor: Executor
-  /// Where rows are completed, checked and sent: the session's loop if that is cheap, else its thread for queries.
+  /// Where rows are sent: the session's loop if its expressions are cheap, else its thread for queries.
   private let loop: any Loop
+  /// Where rows are parsed, completed and checked, while the tablets of the loop write those before.
+  private let queryLoop: any Loop
   private let maker: RowMaker
   private var reader: CopyReader
-  private var batch: [(row: CopyRow, values: Row)] = []
+  private var batch: [CopyRow] = []
   private var batchBytes = 0
   private(set) var loadedCount = 0
   /// Rows of transactions that are over; the last transaction is the session's to commit.
@@ -87,7 +88,7 @@ final class CopyLoader {
         !table.columns[$0].isHidden && !table.columns[$0].isGenerated
       }
     }
-    self.targets = targets
+    fields = CopyFields(targets, of: table, executor.evaluation)
 
     var sources: [ColumnSource] = []
     for (position, column) in table.columns.enumerated() {
@@ -111,11 +112,12 @@ final class CopyLoader {
     budget.charge(checksOf: table)
     budget.charge(table.indexes)
     self.loop = budget.holds ? loop : queryLoop
+    self.queryLoop = queryLoop
     maker = RowMaker(table: table, executor: executor)
-    reader = CopyReader(options, columns: targets.map { [table] in table.columns[$0].name }, table: table.name)
+    reader = CopyReader(options, columns: fields.names, table: table.name)
   }
 
-  var columnCount: Int { targets.count }
+  var columnCount: Int { fields.names.count }
   private var batchRowsMax: Int {
     rowsPerTransaction > 0 ? min(rowsPerTransaction, Self.batchRowsLargest) : Self.batchRowsLargest
   }
@@ -124,14 +126,22 @@ final class CopyLoader {
 
   /// Reads the rows that are there, and sends each batch that is full.
   func loadFullBatches(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
-    while let row = try reader.next() {
-      batch.append((row, try values(of: row)))
+    while let row = try nextRow() {
+      batch.append(row)
       batchBytes += row.raw.count
       // Tablets of the same loop answer in between.
       if batch.count.isMultiple(of: Self.rowsAtOnce) { try await Pace.breathe() }
       if batch.count >= batchRowsMax || batchBytes >= Self.batchBytesMax {
         try await send(random: random)
       }
+    }
+  }
+
+  private func nextRow() throws(SQLError) -> CopyRow? {
+    do { return try reader.next() } catch {
+      // A bad value in an earlier line comes first.
+      for row in batch { _ = try fields.values(of: row, readBy: reader) }
+      throw error
     }
   }
 
@@ -184,40 +194,12 @@ final class CopyLoader {
     throw withCommittedCount(failure)
   }
 
-  private func values(of row: CopyRow) throws(SQLError) -> Row {
-    var values: Row = []
-    values.reserveCapacity(row.fields.count)
-    for (field, target) in zip(row.binary, targets) {
-      let column = table.columns[target]
-      do {
-        values.append(
-          try field.map { bytes throws(SQLError) in
-            try BinaryFormat.parse(bytes, as: column.type, settings: executor.evaluation.settings)
-          } ?? .null)
-      } catch { throw error.in("COPY \(table.name), line \(row.line), column \(column.name)") }
-    }
-    for (field, target) in zip(row.fields, targets) {
-      guard let field else {
-        values.append(.null)
-        continue
-      }
-      let column = table.columns[target]
-      do {
-        values.append(
-          try TextFormat.parse(
-            field, as: column.type, settings: executor.evaluation.settings, now: executor.evaluation.statementTime))
-      } catch {
-        throw error.in(reader.context(column: column.name, field, line: row.line))
-      }
-    }
-    return values
-  }
-
   private func send(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
     guard let first = batch.first, let last = batch.last else { return }
-    var kept = try await loop.compute(unless: loop.isCurrent) {
-      [batch, maker, sources, filter, reader] () throws(SQLError) -> [Row] in
-      let rows = try await maker.unchecked(from: batch.map(\.values), sources, random: random)
+    var kept = try await queryLoop.compute {
+      [batch, fields, maker, sources, filter, reader] () throws(SQLError) -> [Row] in
+      let values = try batch.map { row throws(SQLError) in try fields.values(of: row, readBy: reader) }
+      let rows = try await maker.unchecked(from: values, sources, random: random)
       try await Pace.breathe()
       var kept: [Row] = []
       kept.reserveCapacity(rows.count)
@@ -225,7 +207,7 @@ final class CopyLoader {
         do throws(SQLError) {
           if let filter, try !filter.isTrue(row: row, maker.evaluation) { continue }
           try maker.check(row)
-        } catch { throw error.in(reader.context(batch[index].row.raw, line: batch[index].row.line)) }
+        } catch { throw error.in(reader.context(batch[index].raw, line: batch[index].line)) }
         kept.append(row)
       }
       return kept
@@ -233,7 +215,7 @@ final class CopyLoader {
     firstLoad?.assignKeys(to: &kept)
     let rows = kept
     let lines =
-      first.row.line == last.row.line ? "line \(first.row.line)" : "lines \(first.row.line) to \(last.row.line)"
+      first.line == last.line ? "line \(first.line)" : "lines \(first.line) to \(last.line)"
     batch.removeAll(keepingCapacity: true)
     batchBytes = 0
     if rows.isEmpty { return }

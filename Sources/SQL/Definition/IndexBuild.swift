@@ -34,8 +34,12 @@ struct IndexBuild {
   func run(_ new: NewIndex, on table: TableDescriptor, ifNotExists: Bool) async throws(SQLError) -> Bool {
     var new = new
     if case .range(let splits) = new.sharding, splits.isEmpty {
-      new.sharding = .range(
-        splits: try await queryLoop.compute { [new] () throws(SQLError) in try await sampledSplits(new, table) })
+      do throws(SQLError) {
+        new.sharding = .range(
+          splits: try await queryLoop.compute { [new] () throws(SQLError) in try await sampledSplits(new, table) })
+      } catch  where error.state == .serializationFailure && changes.transaction == nil {
+        // Another statement has just changed the table. The index begins in one tablet, and splits as it grows.
+      }
     }
     if case .done(let skipped) = try await changes.change(
       .createIndex(new, on: table.id, ifNotExists: ifNotExists)), !skipped.isEmpty

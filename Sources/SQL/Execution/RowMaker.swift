@@ -126,8 +126,10 @@ struct RowMaker {
   /// NOT NULL and CHECK.
   func check(_ row: Row) throws(SQLError) {
     if let position = table.partitionPosition, row[position].isNull { throw table.missingPartition(for: row) }
-    for (column, value) in zip(table.columns, row) { try column.domain?.check(value, evaluation) }
-    for (column, value) in zip(table.columns, row) where column.isNotNull && value.isNull {
+    let columns = table.columns
+    for position in row.indices { try columns[position].domain?.check(row[position], evaluation) }
+    for position in row.indices where row[position].isNull && columns[position].isNotNull {
+      let column = columns[position]
       var error = SQLError(
         .notNullViolation,
         "null value in column \"\(column.name)\" of relation \"\(table.name)\" violates not-null constraint",

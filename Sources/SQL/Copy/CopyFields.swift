@@ -1,0 +1,48 @@
+import Expressions
+import Schema
+import Values
+
+/// Makes values of the fields of COPY input, on any thread.
+struct CopyFields: Sendable {
+  private let table: String
+  /// Of the input's columns.
+  let names: [String]
+  private let types: [SQLType]
+  private let settings: FormatSettings
+  private let now: Int64
+
+  /// - Parameter targets: positions in the table of the input's columns.
+  init(_ targets: [Int], of table: TableDescriptor, _ evaluation: EvaluationContext) {
+    self.table = table.name
+    names = targets.map { table.columns[$0].name }
+    types = targets.map { table.columns[$0].type }
+    (settings, now) = (evaluation.settings, evaluation.statementTime)
+  }
+
+  func values(of row: CopyRow, readBy reader: CopyReader) throws(SQLError) -> Row {
+    var values: Row = []
+    values.reserveCapacity(row.fields.count)
+    for (field, place) in zip(row.binary, types.indices) {
+      do {
+        values.append(
+          try field.map { bytes throws(SQLError) in
+            try BinaryFormat.parse(bytes, as: types[place], settings: settings)
+          } ?? .null)
+      } catch { throw error.in("COPY \(table), line \(row.line), column \(names[place])") }
+    }
+    for (field, place) in zip(row.fields, types.indices) {
+      guard let field else {
+        values.append(.null)
+        continue
+      }
+      do {
+        values.append(
+          try TextFormat.parse(
+            field, as: types[place], settings: settings, now: now))
+      } catch {
+        throw error.in(reader.context(column: names[place], field, line: row.line))
+      }
+    }
+    return values
+  }
+}
