@@ -76,8 +76,10 @@ extension Gateway {
   /// Whether no transaction needs a tablet of a dropped table any more.
   package func isDrained(_ tablet: TabletID) async -> Bool {
     // An open snapshot from before may still read it.
-    if let until = catalog.retiredOwner(of: tablet)?.until,
-      await openTransactions().contains(where: { $0.isolation > .readCommitted && $0.id.start < until })
+    if let retired = catalog.retiredOwner(of: tablet),
+      await openTransactions().contains(where: {
+        $0.isolation > .readCommitted && retired.relation.readableFrom <= $0.id.start && $0.id.start < retired.until
+      })
     {
       return false
     }

@@ -172,6 +172,7 @@ extension GatewayTransaction {
       }
       throw error
     }
+    if options.isolation > .readCommitted || options.readTime != nil { try requireSameTable(as: table) }
     let known = state.withLock { state in
       if options.isolation > .readCommitted, state.storages[id] == nil { state.storages[id] = table.storage }
       return state.storages[id]
@@ -187,6 +188,19 @@ extension GatewayTransaction {
       throw Self.tooNew(table)
     }
     return table
+  }
+
+  /// - Throws: 40001 where the table has taken the name of one that the transaction has used. The snapshot would lose its rows.
+  private func requireSameTable(as relation: TableDescriptor) throws(SQLError) {
+    guard state.withLock({ $0.storages[relation.id] == nil }),
+      let table = catalog.tables[relation.indexedTable ?? relation.id], gateway.catalog.pending[table.id]?.owner != id
+    else { return }
+    let name = [table.schema, table.name]
+    let first = state.withLock { state in
+      if state.names[name] == nil { state.names[name] = table.id }
+      return state.names[name]
+    }
+    if first != table.id { throw Self.tooNew(table) }
   }
 
   private static func tooNew(_ table: TableDescriptor) -> SQLError {

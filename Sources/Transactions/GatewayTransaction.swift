@@ -68,6 +68,8 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var firstWrites: [(statement: UInt32, table: TableID)] = []
     /// Where their rows lay then; with a snapshot of its own, also those of tables that it has read.
     var storages: [TableID: StorageID] = [:]
+    /// With a snapshot of its own: the tables that it has used, by schema and name.
+    var names: [[String]: TableID] = [:]
     /// Since when one of them is not the newest any more; monotonic nanoseconds.
     var olderSince: UInt64?
     var lockTimeoutMilliseconds: UInt64

@@ -119,6 +119,19 @@ struct RetiredRelationTests {
     }
   }
 
+  @Test("are not replaced under a snapshot by another table of their name")
+  func sameName() throws {
+    try SimulatedCluster.withTable(seed: 11).0.run(on: 1) { core in
+      let reader = try await core.openSession(timeout: "9s")
+      _ = try await reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM t")
+      for sql in ["ALTER TABLE t RENAME TO old", "CREATE TABLE t (k int)"] {
+        _ = try await core.run(sql, timeout: "9s")
+      }
+      let error = await #expect(throws: SQLError.self) { try await reader.run("SELECT FROM t") }
+      #expect(error?.state == .serializationFailure)
+    }
+  }
+
   @Test("do not lose their rows under a snapshot that was taken while they were emptied")
   func emptiedMeanwhile() throws {
     let cluster = SimulatedCluster(seed: 8)
