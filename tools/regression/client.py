@@ -1,0 +1,129 @@
+"""A session over the simple query protocol that keeps answers as the server sent them, and gives up on a silent server."""
+
+import socket
+import struct
+from dataclasses import dataclass, field
+
+Row = tuple[str | None, ...]
+USER_TYPE = 16384  # stands for every type of a user, whose OID each server chooses
+
+
+class Lost(Exception):
+    """The connection has ended, or the server ignores a cancel request."""
+
+
+@dataclass
+class Answer:
+    """The results of all statements of one query string."""
+
+    names: list[str] = field(default_factory=list)
+    types: list[int] = field(default_factory=list)
+    rows: list[Row] = field(default_factory=list)
+    tags: list[str] = field(default_factory=list)
+    state: str | None = None  # the SQLSTATE of the error
+    message: str = ""
+    timed_out: bool = False
+
+
+def text(data: bytes) -> str:
+    return data.decode(errors="surrogateescape")
+
+
+def message(kind: bytes, body: bytes) -> bytes:
+    return kind + struct.pack("!i", len(body) + 4) + body
+
+
+def data_row(body: bytes) -> Row:
+    values: list[str | None] = []
+    at = 2
+    while at < len(body):
+        (size,) = struct.unpack_from("!i", body, at)
+        values.append(None if size < 0 else text(body[at + 4 : at + 4 + size]))
+        at += 4 + max(size, 0)
+    return tuple(values)
+
+
+class Session:
+    def __init__(self, port: int, database: str, timeout: float) -> None:
+        self.port, self.database, self.timeout = port, database, timeout
+        self.status = "I"  # as in ReadyForQuery: idle, in a transaction, or in a failed one
+        self._connect()
+
+    def _connect(self) -> None:
+        self._key, self._input = b"", bytearray()
+        try:
+            self._socket = socket.create_connection(("127.0.0.1", self.port), self.timeout)
+        except OSError as error:
+            raise Lost(f"port {self.port}: {error}") from error
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        # The regression files expect a zone with summer time.
+        parameters = f"user\0apus\0database\0{self.database}\0TimeZone\0America/Los_Angeles\0\0"
+        answer = self._exchange(message(b"", struct.pack("!i", 3 << 16) + parameters.encode()), b"")
+        if answer.state:
+            raise Lost(answer.message)
+
+    def close(self) -> None:
+        self._socket.close()
+
+    def reconnect(self) -> None:
+        self.close()
+        self._connect()
+
+    def run(self, sql: str, copy_data: bytes = b"") -> Answer:
+        return self._exchange(message(b"Q", sql.encode(errors="surrogateescape") + b"\0"), copy_data)
+
+    def _exchange(self, request: bytes, copy_data: bytes) -> Answer:
+        answer = Answer()
+        try:
+            self._socket.sendall(request)
+            while True:
+                kind, body = self._receive(answer)
+                if kind == b"Z":
+                    self.status = text(body)
+                    return answer
+                self._take(kind, body, answer, copy_data)
+        except OSError as error:
+            raise Lost(answer.message or str(error)) from error
+
+    def _take(self, kind: bytes, body: bytes, answer: Answer, copy_data: bytes) -> None:
+        if kind == b"D":
+            answer.rows.append(data_row(body))
+        elif kind == b"d":
+            answer.rows.append((text(body),))
+        elif kind == b"C":
+            answer.tags.append(text(body[:-1]))
+        elif kind == b"T":
+            at = 2
+            while at < len(body):
+                end = body.index(0, at)
+                answer.names.append(text(body[at:end]))
+                answer.types.append(min(struct.unpack_from("!I", body, end + 7)[0], USER_TYPE))
+                at = end + 19
+        elif kind == b"E":
+            fields = {part[:1]: text(part[1:]) for part in body.split(b"\0")}
+            answer.state, answer.message = fields[b"C"], fields[b"M"]
+        elif kind == b"G":
+            self._socket.sendall((message(b"d", copy_data) if copy_data else b"") + message(b"c", b""))
+        elif kind == b"K":
+            self._key = body
+        elif kind == b"R" and body != bytes(4):
+            raise Lost(f"the server on port {self.port} asks for a password")
+
+    def _receive(self, answer: Answer) -> tuple[bytes, bytes]:
+        while len(self._input) < 5 or len(self._input) <= struct.unpack_from("!i", self._input, 1)[0]:
+            try:
+                data = self._socket.recv(1 << 16)
+            except TimeoutError:
+                if answer.timed_out:
+                    raise Lost(f"no answer in {self.timeout:g} s, and none to a cancel request") from None
+                answer.timed_out = True
+                with socket.create_connection(("127.0.0.1", self.port), self.timeout) as other:
+                    other.sendall(message(b"", struct.pack("!i", 80877102) + self._key))
+                continue
+            if not data:
+                raise ConnectionError("the server closed the connection")
+            self._input += data
+        end = 1 + struct.unpack_from("!i", self._input, 1)[0]
+        kind, body = bytes(self._input[:1]), bytes(self._input[5:end])
+        del self._input[:end]
+        return kind, body
