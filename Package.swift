@@ -85,15 +85,21 @@ let package = Package(
       name: "Schema", dependencies: ["Coding", "Values", "Batches", "Keys", "Expressions", "PlacementRules"],
       swiftSettings: strict),
 
-    .target(name: "Executor", dependencies: ["Mutants", "Values", "Batches", "Expressions"], swiftSettings: strict),
-
     // Floor 5
+    .target(
+      name: "Syntax",
+      dependencies: ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"],
+      swiftSettings: strict),
     .target(
       name: "MVCC",
       dependencies: ["Coding", "Values", "Batches", "Keys", "Storage", "Expressions", "Schema", deque],
       swiftSettings: strict),
 
     // Floor 6
+    .target(
+      name: "SessionState",
+      dependencies: ["Keys", "Mutants", "Schema", "Syntax", "Values"],
+      swiftSettings: strict),
     .target(
       name: "Tablet",
       dependencies: [
@@ -106,6 +112,10 @@ let package = Package(
 
     // Floor 7
     .target(
+      name: "Plan",
+      dependencies: ["Coding", "Expressions", "Keys", "Schema", "SessionState", "Syntax", "Values"],
+      swiftSettings: strict),
+    .target(
       name: "Catalog",
       dependencies: [
         "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Storage", "WriteAheadLog", "Schema",
@@ -115,6 +125,13 @@ let package = Package(
 
     // Floor 8
     .target(
+      name: "Planner",
+      dependencies: [
+        "Batches", "Coding", "Expressions", "Keys", "Mutants", "PlacementRules", "Plan", "Schema", "SessionState",
+        "Syntax", "Values",
+      ],
+      swiftSettings: strict),
+    .target(
       name: "Transactions",
       dependencies: [
         "Mutants", "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Tablet",
@@ -122,19 +139,20 @@ let package = Package(
       ],
       swiftSettings: strict),
 
-    .target(
-      name: "SQL",
-      dependencies: [
-        "Mutants", "Coding", "Values", "Batches", "Keys", "PlacementRules", "Expressions", "Executor", "Schema",
-        "Runtime", "CPGQuery", deque, logging,
-      ],
-      swiftSettings: strict),
-
     // Floor 9
     .target(
-      name: "PostgresWire",
-      dependencies: ["Mutants", "Values", "Schema", "SQL", "Runtime", nio, nioPosix, logging], swiftSettings: strict),
-
+      name: "Executor",
+      dependencies: [
+        "Batches", "Coding", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema", "SessionState",
+        "Values",
+      ],
+      swiftSettings: strict),
+    .target(
+      name: "SystemCatalog",
+      dependencies: [
+        "Expressions", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState", "Syntax", "Values",
+      ],
+      swiftSettings: strict),
     .target(
       name: "Node",
       dependencies: [
@@ -145,10 +163,35 @@ let package = Package(
 
     // Floor 10
     .target(
+      name: "Definitions",
+      dependencies: [
+        "Batches", "Coding", "Executor", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+        "SessionState", "Syntax", "SystemCatalog", "Values",
+      ],
+      swiftSettings: strict),
+
+    // Floor 11
+    .target(
+      name: "SQL",
+      dependencies: [
+        "Definitions", "Executor", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+        "SessionState", "Syntax", "SystemCatalog", "Values",
+      ],
+      swiftSettings: strict),
+
+    // Floor 12
+    .target(
+      name: "PostgresWire",
+      dependencies: ["Mutants", "Values", "Schema", "SessionState", "SQL", "Runtime", nio, nioPosix, logging],
+      swiftSettings: strict),
+
+    // Floor 13
+    .target(
       name: "Server",
       dependencies: [
         "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SQL", "PostgresWire", nio, nioPosix,
+        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "Executor", "SQL", "PostgresWire",
+        nio, nioPosix,
         nioHTTP,
         logging, .product(name: "Yams", package: "Yams"),
       ],
@@ -157,14 +200,14 @@ let package = Package(
       name: "Simulation",
       dependencies: [
         "Checkers", "Coding", "Values", "Keys", "Runtime", "Raft", "Schema", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SQL", deque, heap, logging,
+        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "SQL", deque, heap, logging,
       ],
       swiftSettings: strict),
 
-    // Floor 11
+    // Floor 14
     .target(name: "LiveWorkloads", dependencies: ["Checkers", "PostgresClient"], swiftSettings: strict),
 
-    // Floor 12
+    // Floor 15
     .executableTarget(
       name: "apus",
       dependencies: [
@@ -225,12 +268,14 @@ let package = Package(
     .testTarget(
       name: "SQLTests",
       dependencies: [
-        "SQL", "Transactions", "Catalog", "Schema", "Expressions", "Keys", "Values", "Runtime",
+        "SQL", "Syntax", "SessionState", "Executor", "Transactions", "Catalog", "Schema", "Expressions", "Keys",
+        "Values", "Runtime",
         "Coding",
       ],
       exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
-      name: "PostgresWireTests", dependencies: ["PostgresWire", "SQL", "Values", "Runtime", nio, nioPosix],
+      name: "PostgresWireTests",
+      dependencies: ["PostgresWire", "SessionState", "SQL", "Values", "Runtime", nio, nioPosix],
       swiftSettings: tests),
     .testTarget(name: "ServerTests", dependencies: ["Server", "PlacementRules"], swiftSettings: tests),
     .testTarget(

@@ -27,12 +27,3 @@ package final class ResumedCursor: BatchCursor {
     return try await rest.next()
   }
 }
-
-extension SQLError {
-  /// A stage holds more than it may.
-  package static func tooMuchMemory(_ what: String, _ memoryMax: Int) -> SQLError {
-    SQLError(
-      .outOfMemory, "out of memory", detail: "\(what) needs more than \(memoryMax >> 10) kB.",
-      hint: "Add a WHERE or LIMIT, or raise work_mem.")
-  }
-}

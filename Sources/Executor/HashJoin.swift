@@ -1,26 +1,7 @@
 import Batches
 import Expressions
+import Plan
 import Values
-
-/// Which rows of a join come out without a partner.
-package enum JoinKind: Hashable, Sendable {
-  case inner
-  /// Those of the left side too.
-  case left
-  /// Those of both sides.
-  case full
-}
-
-/// What two sides of a join have to agree in: an expression over the left side's columns and one over the right's, of one
-/// type whose equality it is.
-package struct JoinKey: Sendable {
-  package var left: Expression
-  package var right: Expression
-  package init(left: Expression, right: Expression) {
-    self.left = left
-    self.right = right
-  }
-}
 
 /// What a join whose right side comes in parts, each joined with the whole left side, knows of the left side's rows.
 package final class JoinProgress {

@@ -1,6 +1,6 @@
 import NIOCore
-import SQL
 import Schema
+import SessionState
 import Values
 
 /// A message to the client, but for DataRow and CopyData, which are written straight from values

@@ -1,5 +1,6 @@
 import NIOCore
 import SQL
+import SessionState
 import Values
 
 // What a running statement yields. Everything is appended to the connection's output; `drain` sends it when there is

@@ -1,4 +1,5 @@
 import SQL
+import SessionState
 import Values
 
 /// The server's side of one connection as a value: what each message means in each state, and what is answered.

@@ -1,5 +1,5 @@
 import NIOCore
-import SQL
+import SessionState
 import Values
 
 /// Writes DataRow messages from values. The common types go straight into the buffer; the others through one scratch

@@ -1,4 +1,4 @@
-import SQL
+import SessionState
 import Values
 
 /// A message of a client whose startup is over (PostgreSQL manual, 55.7 "Message Formats").

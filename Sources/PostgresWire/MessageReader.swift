@@ -1,5 +1,5 @@
 import NIOCore
-import SQL
+import SessionState
 import Values
 
 /// Reads the body of one message. Every read is checked against the end of the body; nothing traps.

@@ -1,7 +1,7 @@
 import Keys
 import Node
 import PostgresWire
-import SQL
+import SessionState
 import Tablet
 
 /// `/metrics` in Prometheus' text format (version 0.0.4). Per node; tablets only where asked for, and with a limit, since

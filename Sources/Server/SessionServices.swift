@@ -2,8 +2,8 @@ import Coding
 import Keys
 import Node
 import PostgresWire
-import SQL
 import Schema
+import SessionState
 import Tablet
 import Transactions
 

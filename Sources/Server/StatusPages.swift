@@ -1,10 +1,11 @@
+import Executor
 import Foundation
 import Keys
 import Mutants
 import Node
 import PostgresWire
-import SQL
 import Schema
+import SessionState
 import Tablet
 
 /// What operators and their tools ask of a node over HTTP. The page at `/` lists the others.

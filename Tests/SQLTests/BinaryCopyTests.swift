@@ -1,5 +1,6 @@
 import Foundation
 import SQL
+import SessionState
 import Synchronization
 import Testing
 import Values

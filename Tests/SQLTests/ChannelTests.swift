@@ -1,5 +1,5 @@
-import SQL
 import Schema
+import SessionState
 import Synchronization
 import Testing
 

@@ -1,4 +1,4 @@
-import SQL
+import Syntax
 import Testing
 import Values
 

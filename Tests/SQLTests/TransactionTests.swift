@@ -1,5 +1,6 @@
 import SQL
 import Schema
+import SessionState
 import Synchronization
 import Testing
 import Values

@@ -1,5 +1,10 @@
+import Executor
 import Expressions
+import Plan
+import Planner
 import Schema
+import SessionState
+import Syntax
 import Values
 
 extension SQLSession {

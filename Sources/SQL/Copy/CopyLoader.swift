@@ -1,7 +1,11 @@
+import Definitions
 import Executor
 import Expressions
+import Plan
+import Planner
 import Runtime
 import Schema
+import Syntax
 import Values
 
 /// Rows on their way from COPY input into a table, batch by batch: while one is written, the next is read. All of them

@@ -1,3 +1,6 @@
+import Planner
+import SessionState
+import Syntax
 import Values
 
 /// The options of COPY (PostgreSQL manual, COPY).

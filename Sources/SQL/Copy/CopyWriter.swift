@@ -1,3 +1,4 @@
+import SessionState
 import Values
 
 /// Writes rows in COPY's formats.

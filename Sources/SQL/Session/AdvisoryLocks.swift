@@ -1,40 +1,8 @@
 import Expressions
 import Keys
+import Plan
 import Schema
 import Values
-
-/// What a function of advisory locks is to do.
-struct AdvisoryCall: Sendable {
-  enum Action: Sendable { case lock, tryLock, unlock, unlockAll }
-  var action: Action
-  var isShared: Bool
-  /// Until the transaction ends, not the session.
-  var isOfTransaction: Bool
-
-  /// - Parameter name: as `pg_try_advisory_xact_lock_shared`.
-  init?(_ name: String) {
-    var rest = Substring(name)
-    func drop(_ prefix: String) -> Bool {
-      guard rest.hasPrefix(prefix) else { return false }
-      rest = rest.dropFirst(prefix.count)
-      return true
-    }
-    guard drop("pg_") else { return nil }
-    let isTry = drop("try_")
-    guard drop("advisory_") else { return nil }
-    isOfTransaction = drop("xact_")
-    isShared = rest.hasSuffix("_shared")
-    if isShared { rest = rest.dropLast("_shared".count) }
-    switch (rest, isTry, isOfTransaction, isShared) {
-    case ("lock", _, _, _): action = isTry ? .tryLock : .lock
-    case ("unlock", false, false, _): action = .unlock
-    case ("unlock_all", false, false, false): action = .unlockAll
-    default: return nil
-    }
-  }
-
-  var type: SQLType { action == .lock || action == .unlockAll ? SQLType(.void) : .boolean }
-}
 
 /// The advisory locks of a session, which hold in the whole cluster.
 ///
@@ -89,7 +57,7 @@ final class AdvisoryLocks {
     }
     takenCount += 1
     if call.isOfTransaction {
-      holds[key]?.takenByTransaction = holds[key]?.takenByTransaction ?? takenCount
+      if holds[key]?.takenByTransaction == nil { holds[key]?.takenByTransaction = takenCount }
     } else if call.isShared {
       holds[key]?.shared += 1
     } else {

@@ -1,3 +1,5 @@
+import Plan
+import SessionState
 import Values
 
 // The parameters and formats of a Bind message.

@@ -1,6 +1,10 @@
+import Executor
 import Keys
+import Plan
+import Planner
 import Runtime
 import Schema
+import Syntax
 import Values
 
 /// One statement of a text, with its plan once it has one. Lives on its session's loop.

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import Syntax
 import Values
 
 // `WHERE CURRENT OF`: the query of a cursor over a table yields the keys of its rows, too, behind the columns that the client
@@ -11,10 +12,6 @@ struct CurrentRow {
   /// Of the key's columns.
   let count: Int
   fileprivate(set) var key: [Datum]?
-
-  /// How the parser writes the condition: a call of this with the cursor's name.
-  static let conditionName = "current of"
-  static let keyName = "apus_cursor_key"
 }
 
 extension Portal {
@@ -41,23 +38,6 @@ extension SelectSyntax {
         name: "?key?", value: .column([relation.alias ?? relation.name, name], at: nil), location: nil)
     }
     return (query, table)
-  }
-}
-
-extension StatementBinder {
-  /// `WHERE CURRENT OF` as a condition on the key.
-  func located(_ filter: ExpressionSyntax?, in relation: RelationSyntax) throws(SQLError) -> ExpressionSyntax? {
-    guard case .call(let call)? = filter, call.name == [CurrentRow.conditionName] else { return filter }
-    let table = try self.table(relation)
-    let conditions = table.keyPositions.enumerated().map { place, position in
-      let numbers = [Int32(bitPattern: table.id.rawValue), Int32(place)].map {
-        ExpressionSyntax.constant(.integer($0), at: nil)
-      }
-      let value = FunctionCallSyntax(name: [CurrentRow.keyName], arguments: call.arguments + numbers)
-      let column = ExpressionSyntax.column([relation.alias ?? relation.name, table.columns[position].name], at: nil)
-      return ExpressionSyntax.operation("=", [column, .call(value)], at: nil)
-    }
-    return conditions.count == 1 ? conditions[0] : .and(conditions, at: nil)
   }
 }
 

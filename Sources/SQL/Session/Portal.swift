@@ -1,4 +1,6 @@
+import Executor
 import Runtime
+import SessionState
 import Values
 
 /// A statement with its parameters, and how far it has run. Lives on its session's loop.
@@ -86,31 +88,6 @@ final class PortalRows {
     let taken = Array(waiting.prefix(count))
     waiting = waiting.dropFirst(taken.count)
     return taken
-  }
-}
-
-/// How a command names itself when it is done.
-enum CommandTag {
-  case select, insert, update, delete, show, explain, fetch
-
-  func tag(count: Int) -> String {
-    switch self {
-    case .select: "SELECT \(count)"
-    case .insert: "INSERT 0 \(count)"
-    case .update: "UPDATE \(count)"
-    case .delete: "DELETE \(count)"
-    case .show: "SHOW"
-    case .explain: "EXPLAIN"
-    case .fetch: "FETCH \(count)"
-    }
-  }
-
-  /// Whether Execute with a row limit may stop in the middle (PostgreSQL manual, 55.2.3).
-  var maySuspend: Bool {
-    switch self {
-    case .select: true
-    case .insert, .update, .delete, .show, .explain, .fetch: false
-    }
   }
 }
 

@@ -1,4 +1,6 @@
+import Executor
 import Schema
+import SessionState
 import Values
 
 // What needs no waiting: the messages around a statement, and the statement itself if it reads or writes a few rows whose tablet is led here. No

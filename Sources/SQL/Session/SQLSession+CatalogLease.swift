@@ -1,4 +1,6 @@
+import Plan
 import Schema
+import Syntax
 import Values
 
 // A node that is cut off from the catalog must not say what is there and what is not. Every statement whose names mean

@@ -1,3 +1,5 @@
+import SessionState
+import Syntax
 import Values
 
 // What SET TRANSACTION may still change, by the check hooks of PostgreSQL's `variable.c`.

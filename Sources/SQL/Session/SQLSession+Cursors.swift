@@ -1,4 +1,7 @@
+import Executor
 import Mutants
+import Plan
+import Syntax
 import Values
 
 // Cursors: portals that SQL makes and reads. They end with their transaction unless they are held, and go forward only unless they are

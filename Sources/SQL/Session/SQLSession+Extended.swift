@@ -1,6 +1,9 @@
 import Expressions
+import Plan
 import Runtime
 import Schema
+import SessionState
+import Syntax
 import Values
 
 // The extended query protocol. An error in any of its messages fails the transaction, as one of a statement does.

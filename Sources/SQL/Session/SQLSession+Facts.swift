@@ -1,30 +1,8 @@
+import Keys
+import Plan
 import Schema
+import SystemCatalog
 import Values
-
-/// Functions without arguments about the session, its client and its node (PostgreSQL manual, 9.26.1).
-enum SessionFact: String, Sendable {
-  case clientAddress = "inet_client_addr"
-  case serverAddress = "inet_server_addr"
-  case serverPort = "inet_server_port"
-  case start = "pg_postmaster_start_time"
-  case configurationLoad = "pg_conf_load_time"
-  case query = "current_query"
-  case encoding = "pg_client_encoding"
-  case triggerDepth = "pg_trigger_depth"
-  case cursors = "apus_cursors"
-  case preparedStatements = "apus_prepared_statements"
-
-  var type: SQLType {
-    switch self {
-    case .clientAddress, .serverAddress: SQLType(.inet)
-    case .serverPort, .triggerDepth: .int4
-    case .start, .configurationLoad: .timestampTZ
-    case .query: .text
-    case .encoding: .name
-    case .cursors, .preparedStatements: SQLType(.json)
-    }
-  }
-}
 
 extension SQLSession {
   func value(of fact: SessionFact) -> Datum {
@@ -54,5 +32,12 @@ extension SQLSession {
     case .cursors: return openCursors()
     case .preparedStatements: return preparedStatements()
     }
+  }
+}
+
+extension SQLSession {
+  /// Whether a table's leaders are to be in the region of this session's node: `yb_is_local_table`.
+  func isLocalTable(_ oid: UInt32) -> Bool {
+    catalog.tables[TableID(oid)].map { bindingContext().isLocal($0) } ?? false
   }
 }

@@ -1,4 +1,5 @@
 import Executor
+import Syntax
 import Values
 
 /// A long text is parsed and bound on the thread for queries.

@@ -1,34 +1,18 @@
+import Definitions
 import Expressions
 import Keys
+import Plan
 import Schema
 import Values
-
-/// Functions by which operators, and nodes that join, change which nodes there are, and what lies on them.
-enum NodeFunction: Sendable {
-  /// A node gives up its replicas.
-  case drain
-  /// It may have replicas again.
-  case recommission
-  /// It gives up its replicas, and leaves for good once it has none.
-  case decommission
-  /// Lets a node in that has no data yet.
-  case join
-  /// Cuts a tablet in two.
-  case splitTablet
-  /// Makes one of a tablet and its neighbour.
-  case mergeTablet
-  /// Of all tablets of a table, if they are small.
-  case mergeTablets
-  /// Turns moves for balance on or off.
-  case balance
-}
 
 extension SQLSession {
   /// - Parameter arguments: the node's number, or the tablet's; before it, to join, the address where other nodes reach it.
   func call(_ function: NodeFunction, _ arguments: [Datum]) async throws(SQLError) -> Datum {
     try requireWritable("a change of a node")
     switch (function, arguments.last) {
-    case (.splitTablet, .int8(let tablet)?): return try await splitTablet(tablet)
+    case (.splitTablet, .int8(let tablet)?):
+      try requireNoBlock("apus_split_tablet")
+      return try await TabletSplits(dataPlane: dataPlane, loop: loop, deadline: statementDeadline()).splitTablet(tablet)
     case (.mergeTablet, .int8(let tablet)?): return try await mergeTablet(tablet)
     case (.mergeTablets, .oid(let table)?): return try await mergeTablets(of: TableID(table))
     case (.balance, .bool(let isOn)?):

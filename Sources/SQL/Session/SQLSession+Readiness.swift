@@ -1,3 +1,4 @@
+import SessionState
 import Values
 
 // What a client hears between its statements.

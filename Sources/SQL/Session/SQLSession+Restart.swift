@@ -1,4 +1,6 @@
+import Executor
 import Schema
+import SessionState
 import Values
 
 /// How often, and after what pause, a statement runs again that lost against another transaction.

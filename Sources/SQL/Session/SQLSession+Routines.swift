@@ -1,4 +1,7 @@
+import Executor
 import Expressions
+import Plan
+import Planner
 import Schema
 import Values
 

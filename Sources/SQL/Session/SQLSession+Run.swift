@@ -1,7 +1,12 @@
+import Executor
 import Expressions
 import Keys
+import Plan
+import Planner
 import Runtime
 import Schema
+import SessionState
+import SystemCatalog
 import Values
 
 /// One run of a statement: its plan, and what is fixed for it.
@@ -27,11 +32,8 @@ struct KnownFormat {
 }
 
 extension SQLSession {
-  /// Microseconds from the Unix epoch to 2000-01-01.
-  static let epochMicroseconds: Int64 = 946_684_800_000_000
-
   /// Microseconds since 2000-01-01 UTC.
-  func now() -> Int64 { Int64(clamping: clock.wallMicroseconds()) &- Self.epochMicroseconds }
+  func now() -> Int64 { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds }
 
   /// As the session sees it: with the changes of its own transaction.
   var catalog: CatalogSnapshot { transaction?.data?.catalog ?? dataPlane.catalog }
@@ -146,7 +148,8 @@ extension SQLSession {
       statementTime: statementTime, transactionTime: transaction?.startTime ?? statementTime, settings: formatSettings,
       parameters: parameters,
       random: { random.next() },
-      clock: { Int64(clamping: clock.wallMicroseconds()) &- Self.epochMicroseconds }, isCanceled: { Task.isCancelled })
+      clock: { Int64(clamping: clock.wallMicroseconds()) &- SystemTime.epochMicroseconds },
+      isCanceled: { Task.isCancelled })
   }
 
   func executor(parameters: [Datum]) -> Executor {
@@ -157,7 +160,8 @@ extension SQLSession {
       limits.spillSpace = limits.spillSpace.map(SpillSpace.init(notingSourcesIn:))
     }
     return Executor(
-      session: Executor.SessionState(dataPlane: dataPlane, settings: settings, facts: facts, registry: registry),
+      session: Executor.Session(
+        dataPlane: dataPlane, settings: settings, facts: facts, registry: registry, virtualTables: .standard),
       evaluation: evaluation(parameters: parameters),
       deadline: statementDeadline(), limits: limits, sequenceValues: sequenceValues)
   }
@@ -265,17 +269,9 @@ extension SQLSession {
     }
   }
 
-  /// The expression with its constant parts computed.
-  func folded(_ expression: Expression, _ execution: Execution) async throws(SQLError) -> Expression {
-    let context = execution.executor.evaluation
-    return try await queryLoop.compute(unless: expression.isCheap) { expression.foldConstants(context) }
-  }
-
   /// The value of an expression that reads no row.
   func evaluate(_ expression: Expression, _ context: EvaluationContext) async throws(SQLError) -> Datum {
-    try await queryLoop.compute(unless: expression.isCheap) { () throws(SQLError) in
-      try expression.evaluate(row: [], context)
-    }
+    try await queryLoop.value(of: expression, context)
   }
 
   private func write(_ table: TableDescriptor, _ execution: Execution, _ tag: CommandTag) async throws(SQLError)
@@ -482,18 +478,5 @@ extension SQLSession {
       _ = try await dataPlane.change(change, deadline: statementDeadline())
     }
     if isCalled { sequenceValues.set(value, of: object.id) }
-  }
-}
-
-extension NoticeSeverity {
-  /// In the order of `client_min_messages`.
-  var rank: Int {
-    switch self {
-    case .debug: 0
-    case .log: 1
-    case .info: 2
-    case .notice: 3
-    case .warning: 4
-    }
   }
 }

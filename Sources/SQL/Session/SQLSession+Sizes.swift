@@ -1,43 +1,10 @@
 import Expressions
 import Keys
+import Plan
 import Schema
+import SessionState
+import SystemCatalog
 import Values
-
-/// Functions that say how many bytes objects take (PostgreSQL manual, 9.26.7).
-enum SizeFunction: String, Sendable {
-  case relation = "pg_relation_size"
-  case table = "pg_table_size"
-  case indexes = "pg_indexes_size"
-  case total = "pg_total_relation_size"
-  case database = "pg_database_size"
-  case tablespace = "pg_tablespace_size"
-}
-
-extension ExpressionBinder {
-  mutating func size(_ function: SizeFunction, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
-    var type = SQLType(.regclass)
-    if function == .database || function == .tablespace {
-      // By name or by id: what is no number is a name.
-      var copy = self
-      let given = try copy.bindUnsettled(call.arguments[0]).type.kind
-      type = FunctionCatalog.canCoerce(given, to: .oid, .implicit) && given != .unknown ? .oid : .text
-    }
-    let object = try argument(call, 0, type)
-    if call.arguments.count > 1 {
-      // A relation has further files in PostgreSQL, as for the map of free room.
-      switch try argument(call, 1, .text) {
-      case .constant(.text("main"), _): break
-      case .constant(.null, _): return .constant(.null, .int8)
-      case .constant(.text(let fork), _) where ["fsm", "vm", "init"].contains(fork): return .constant(.int8(0), .int8)
-      default:
-        throw SQLError(
-          .invalidParameterValue, "invalid fork name",
-          hint: "Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".")
-      }
-    }
-    return try slot(.size(function, object), .int8, call)
-  }
-}
 
 extension SQLSession {
   /// - Parameter object: an id, or the name of a database or tablespace.
@@ -87,7 +54,7 @@ extension SQLSession {
   private func databaseName(_ object: Datum) throws(SQLError) -> String? {
     switch object {
     case .text(let name):
-      guard databaseNames.contains(name) else {
+      guard dataPlane.cluster.databaseNames(besides: facts.clusterDatabases).contains(name) else {
         throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
       }
       return name

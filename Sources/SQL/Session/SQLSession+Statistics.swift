@@ -1,5 +1,7 @@
+import Executor
 import Keys
 import Schema
+import SessionState
 import Values
 
 extension SQLSession {

@@ -1,6 +1,9 @@
 import Keys
 import Mutants
+import Plan
 import Schema
+import SessionState
+import Syntax
 import Values
 
 // Beginning and ending transactions; the messages are those of PostgreSQL's `xact.c`.

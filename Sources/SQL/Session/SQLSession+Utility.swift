@@ -1,4 +1,8 @@
+import Executor
+import Planner
 import Schema
+import SessionState
+import Syntax
 import Values
 
 extension SQLSession {
@@ -7,38 +11,11 @@ extension SQLSession {
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     switch syntax {
-    case .createTable(let create):
-      try await createTable(create, execution, sink: sink)
-      return .command(tag: "CREATE TABLE")
-    case .dropTables(let tables, let ifExists, let cascade):
-      try await dropTables(tables, ifExists: ifExists, cascade: cascade, execution, sink: sink)
-      return .command(tag: "DROP TABLE")
-    case .createIndex(let create):
-      try await createIndex(create, execution, sink: sink)
-      return .command(tag: "CREATE INDEX")
-    case .dropIndexes(let indexes, let ifExists, let cascade):
-      try await dropIndexes(indexes, ifExists: ifExists, cascade: cascade, execution, sink: sink)
-      return .command(tag: "DROP INDEX")
-    case .alterTable(let type, let relation, let alterations, let ifExists):
-      try await alterTable(relation, alterations, ifExists: ifExists, execution, sink: sink)
-      return .command(tag: "ALTER \(type.rawValue.uppercased())")
-    case .truncate(let relations, let cascade, let restartsIdentity):
-      try await truncate(relations, cascade: cascade, restartsIdentity: restartsIdentity, execution, sink: sink)
-      return .command(tag: "TRUNCATE TABLE")
-    case .tablespace(let name, let change, let ifExists):
-      return .command(tag: try await changeTablespace(name, change, ifExists: ifExists, execution, sink: sink))
-    case .createDatabase(let name, let options):
-      try await createDatabase(name, options, execution)
-      return .command(tag: "CREATE DATABASE")
-    case .dropDatabase(let name, let ifExists):
-      try await dropDatabase(name, ifExists: ifExists, execution, sink: sink)
-      return .command(tag: "DROP DATABASE")
-    case .createTableAs, .refreshView, .createSchema, .createView, .createSequence, .alterSequence, .createEnumeration,
-      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .changeOwner,
-      .dropObjects,
-      .rename,
-      .moveToSchema, .comment:
-      return .command(tag: try await define(syntax, execution, sink: sink))
+    case .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
+      .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
+      .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
+      .dropFunctions, .changeOwner, .dropObjects, .rename, .moveToSchema, .comment, .privileges, .dropRoles, .reindex:
+      return .command(tag: try await definer(execution, sink: sink).define(syntax))
     case .copy(let copy):
       let count = try await runCopy(copy, execution, sink: sink)
       return .command(tag: "COPY \(count)")
@@ -83,7 +60,7 @@ extension SQLSession {
       return .command(
         tag: try await runTransaction(transaction, asOf: execution.statement.statement.readTime, sink: sink))
     case .lockTables(let relations, let mode, let isNoWait):
-      try await lock(relations, mode: mode, isNoWait: isNoWait, execution)
+      try await lock(relations, mode: mode, isNoWait: isNoWait, execution, sink: sink)
       return .command(tag: "LOCK TABLE")
     case .createExtension(let name, let ifNotExists):
       try await createExtension(name, ifNotExists: ifNotExists, sink: sink)
@@ -95,19 +72,6 @@ extension SQLSession {
       try await declare(cursor, execution, sink: sink)
       return .command(tag: "DECLARE CURSOR")
     case .fetch(let fetch): return try await self.fetch(fetch)
-    case .privileges(let change):
-      do throws(SQLError) {
-        try await changePrivileges(change, sink: sink)
-      } catch { throw error.located(in: execution.statement.text) }
-      return .command(tag: change.command)
-    case .dropRoles(let roles, let ifExists):
-      try await dropRoles(roles, ifExists: ifExists, sink: sink)
-      return .command(tag: "DROP ROLE")
-    case .reindex(let type, let relation):
-      do throws(SQLError) {
-        try await reindex(type, relation, sink: sink)
-      } catch { throw error.located(in: execution.statement.text) }
-      return .command(tag: "REINDEX")
     case .needless(let command, let text):
       if let text { try await notice(SQLError("00000", text), .notice, sink) }
       return .command(tag: command)
@@ -218,7 +182,7 @@ extension SQLSession {
   /// Any stronger one keeps others from writing to it, and from changing it, until the transaction ends; nobody is kept
   /// from reading.
   private func lock(
-    _ relations: [RelationSyntax], mode: Int, isNoWait: Bool, _ execution: Execution
+    _ relations: [RelationSyntax], mode: Int, isNoWait: Bool, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) {
     guard transaction?.phase == .block || !place.isAlone else {
       throw SQLError(.noActiveTransaction, "LOCK TABLE can only be used in transaction blocks")
@@ -237,7 +201,7 @@ extension SQLSession {
       if found.isTable { tables.append(found) }
     }
     if mode <= rowExclusive { return }
-    let changes = try schemaChanges("LOCK TABLE", execution, isOneStep: false)
+    let changes = try definer(execution, sink: sink).schemaChanges("LOCK TABLE", isOneStep: false)
     // The next statement sets it anew.
     if isNoWait { changes.transaction?.setLockTimeout(milliseconds: 1) }
     for table in tables {

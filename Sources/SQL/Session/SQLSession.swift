@@ -1,7 +1,10 @@
+import Definitions
 import Expressions
 import Keys
 import Runtime
 import Schema
+import SessionState
+import SystemCatalog
 import Values
 
 /// One client's session: prepared statements, portals, settings, and the running of statements one after the other.
@@ -137,8 +140,8 @@ package actor SQLSession: Session {
     statementTime = now()
     let start = transaction?.startTime ?? statementTime
     activity.began(
-      sql, at: UInt64(clamping: statementTime &+ Self.epochMicroseconds),
-      transactionStart: UInt64(clamping: start &+ Self.epochMicroseconds),
+      sql, at: UInt64(clamping: statementTime &+ SystemTime.epochMicroseconds),
+      transactionStart: UInt64(clamping: start &+ SystemTime.epochMicroseconds),
       applicationName: settings.applicationName)
   }
 

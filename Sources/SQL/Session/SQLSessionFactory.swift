@@ -1,5 +1,7 @@
+import Executor
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// Bounds of one session.

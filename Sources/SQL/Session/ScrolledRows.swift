@@ -1,14 +1,6 @@
 import Runtime
+import Syntax
 import Values
-
-/// Where FETCH and MOVE go (PostgreSQL manual, FETCH). Nil: all.
-enum CursorMotion: Hashable, Sendable {
-  case forward(Int?)
-  case backward(Int?)
-  /// Counted from 1; below 0 from the end.
-  case absolute(Int)
-  case relative(Int)
-}
 
 /// The rows of a `SCROLL` cursor. It keeps those that it has passed.
 final class ScrolledRows {

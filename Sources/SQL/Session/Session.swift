@@ -1,5 +1,6 @@
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// One client's session, as the wire protocol drives it. Calls never overlap, but for `cancel`, which may come at any
@@ -118,31 +119,6 @@ package struct IdleLimit: Hashable, Sendable {
   }
 }
 
-/// Whom a session serves.
-package struct SessionClient: Sendable {
-  /// An IP address; nil where there is none.
-  package var address: String?
-  /// Ends the connection with a FATAL error, as soon as no statement runs. From any thread.
-  package var end: @Sendable (SQLError) -> Void
-  /// Tells it, between its transactions, what came by a channel that it listens to. From any thread.
-  package var hear: @Sendable (ChannelMessage) -> Void = { _ in }
-  package init(address: String?, end: @escaping @Sendable (SQLError) -> Void) {
-    self.address = address
-    self.end = end
-  }
-}
-
-package enum DataFormat: Int16, Sendable {
-  case text = 0
-  case binary = 1
-}
-
-package enum TransactionStatus: UInt8, Sendable {
-  case idle = 0x49  // I
-  case inBlock = 0x54  // T
-  case failed = 0x45  // E
-}
-
 package enum ExecuteOutcome: Sendable {
   /// The command tag, as `INSERT 0 1`.
   case complete(tag: String)
@@ -157,25 +133,6 @@ package struct StatementDescription: Sendable {
   package init(parameterTypes: [SQLType], columns: [ResultColumn]?) {
     self.parameterTypes = parameterTypes
     self.columns = columns
-  }
-}
-
-/// A column of a result (message RowDescription).
-package struct ResultColumn: Sendable {
-  package var name: String
-  package var type: SQLType
-  /// 0 where the column is not simply a column of a table.
-  package var tableOID: UInt32
-  package var attributeNumber: Int16
-  package var format: DataFormat
-  package init(
-    name: String, type: SQLType, tableOID: UInt32 = 0, attributeNumber: Int16 = 0, format: DataFormat = .text
-  ) {
-    self.name = name
-    self.type = type
-    self.tableOID = tableOID
-    self.attributeNumber = attributeNumber
-    self.format = format
   }
 }
 
@@ -201,14 +158,6 @@ package protocol ResultSink: Sendable {
   func copyOutBegin(format: DataFormat, columnCount: Int) async throws(SQLError)
   func copyOut(_ bytes: [UInt8], rowEnds: [Int]) async throws(SQLError)
   func copyOutEnd() async throws(SQLError)
-}
-
-package enum NoticeSeverity: String, Sendable {
-  case debug = "DEBUG"
-  case info = "INFO"
-  case notice = "NOTICE"
-  case warning = "WARNING"
-  case log = "LOG"
 }
 
 /// Makes sessions; the node gives one to the wire protocol's listener.

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import SessionState
 import Values
 
 /// A transaction as its session knows it (PostgreSQL manual, 55.2.2.1 and 55.2.4).

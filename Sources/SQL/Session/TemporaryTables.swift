@@ -1,4 +1,5 @@
 import Schema
+import Syntax
 import Values
 
 /// `CREATE TEMPORARY TABLE`, and views and sequences of the kind.
@@ -67,40 +68,5 @@ extension SQLSession {
     let ids = transaction.droppedAtCommit.compactMap { data.catalog.relation(schema: $0.schema, name: $0.name)?.id }
     if ids.isEmpty { return }
     _ = try await data.change(.dropObjects(ids, cascade: true), deadline: statementDeadline())
-  }
-}
-
-extension TemporarySchema {
-  /// What statements call the session's own.
-  static let alias = "pg_temp"
-}
-
-extension TableDescriptor {
-  var isTemporary: Bool { TemporarySchema.processID(of: schema) != nil }
-}
-
-extension BindingContext {
-  /// The session's own, if it has one.
-  var temporarySchema: String? { searchPath.first.flatMap { TemporarySchema.processID(of: $0) == nil ? nil : $0 } }
-
-  /// The schemas that a name without one is looked up in: temporary tables first, then `pg_catalog`, unless the path says
-  /// where that comes (PostgreSQL manual, 5.9.5).
-  var schemasSearched: [String] {
-    if searchPath.contains("pg_catalog") { return searchPath }
-    return (temporarySchema.map { [$0] } ?? []) + ["pg_catalog"] + searchPath
-  }
-
-  /// Where a relation of this name may be: `pg_temp` means the session's own schema.
-  func schemas(of relation: RelationSyntax) -> [String] {
-    guard let schema = relation.schema else { return schemasSearched }
-    return [schema == TemporarySchema.alias ? temporarySchema ?? schema : schema]
-  }
-}
-
-extension [String] {
-  /// Of a search path: the schemas in which a type or function of this name may be.
-  func schemas(for name: [String]) -> [String] {
-    guard let schema = name.dropLast().last else { return self }
-    return schema == TemporarySchema.alias ? prefix(1).filter { TemporarySchema.processID(of: $0) != nil } : [schema]
   }
 }

@@ -1,7 +1,7 @@
+import Executor
 import Keys
 import Node
 import Runtime
-import SQL
 
 /// The JSON of `/folder`: what the data folder of this node has of tablets, whatever the catalog says.
 package struct FolderDocument: Codable, Sendable {

@@ -2,6 +2,7 @@ import Node
 import Runtime
 import SQL
 import Schema
+import SessionState
 import Synchronization
 import Values
 

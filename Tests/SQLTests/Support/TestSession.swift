@@ -1,6 +1,7 @@
 import Runtime
 import SQL
 import Schema
+import SessionState
 import Synchronization
 import Values
 

@@ -1,0 +1,110 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Turns DEFAULT and GENERATED into what a column descriptor keeps.
+struct DefaultBuilder {
+  let context: BindingContext
+
+  /// - Returns: nil for NULL, which is no default unless it overrides that of a domain.
+  func value(_ syntax: ExpressionSyntax, for column: ColumnDescriptor) throws(SQLError) -> DefaultValue? {
+    if let sequence = try sequence(named: syntax) {
+      guard [.int2, .int4, .int8].contains(column.type.kind) else {
+        throw .unsupported("nextval as the default of a column that is no integer", at: syntax.location)
+      }
+      return .nextValue(of: sequence.id)
+    }
+    var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    binder.clause = "DEFAULT expressions"
+    if let names = syntax.firstColumn {
+      throw SQLError(.featureNotSupported, "cannot use column reference in DEFAULT expression", at: names)
+    }
+    let (given, bound): (Expression, Expression)
+    do {
+      given = try binder.bindUnsettled(syntax)
+      bound = try binder.assignment(given, to: column, at: syntax.start)
+    } catch {
+      var error = error
+      error.message = error.message.replacing("but expression is of type", with: "but default expression is of type")
+      throw error
+    }
+    if !binder.parameters.slots.isEmpty {
+      throw .unsupported(
+        "this function in a DEFAULT", hint: "For numbered rows use serial or GENERATED … AS IDENTITY.",
+        at: syntax.location)
+    }
+    if case .constant(let datum, _) = bound, datum.isNull, column.domain == nil { return nil }
+    if case .valueFunction(let name, let precision, _) = syntax {
+      let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
+      return .expression(bound, sql: precision.map { "\(plain)(\($0))" } ?? plain)
+    }
+    return .expression(bound, sql: Self.sql(given, assigned: bound, columns: []))
+  }
+
+  /// As PostgreSQL shows it: without what the column's type adds.
+  private static func sql(_ given: Expression, assigned: Expression, columns: [String]) -> String {
+    Deparser(columns: columns).text(given.type.kind == .unknown ? assigned : given)
+  }
+
+  /// The sequence of `nextval('name')`, if that is all.
+  private func sequence(named syntax: ExpressionSyntax) throws(SQLError) -> TableDescriptor? {
+    guard case .call(let call) = syntax, call.name.last == "nextval", call.arguments.count == 1 else { return nil }
+    var argument = call.arguments[0]
+    if case .cast(let operand, let type, _) = argument, ["regclass", "text"].contains(type.names.last) {
+      argument = operand
+    }
+    guard case .constant(.string(let name), _) = argument else { return nil }
+    return try context.sequence(named: name)
+  }
+
+  /// - Parameter table: with all of its columns.
+  func generated(
+    _ syntax: ExpressionSyntax, for column: ColumnDescriptor, of table: TableDescriptor
+  ) throws(SQLError) -> DefaultValue {
+    let scopes = Scopes([try Scope(table: table, alias: nil, at: nil)])
+    var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
+    binder.clause = "column generation expressions"
+    binder.rowsAreMany = true
+    let given = try binder.bindUnsettled(syntax)
+    let bound = try binder.assignment(given, to: column, at: syntax.start)
+    guard bound.volatility == .immutable else {
+      throw SQLError("42P17", "generation expression is not immutable", at: syntax.location)
+    }
+    for position in bound.columnsUsed.sorted() {
+      if table.columns[position].isGenerated || table.columns[position].name == column.name {
+        throw SQLError(
+          "42P17", "cannot use generated column \"\(table.columns[position].name)\" in column generation expression",
+          detail: "A generated column cannot reference another generated column.", at: syntax.location)
+      }
+    }
+    return .generated(bound, sql: Self.sql(given, assigned: bound, columns: table.columns.map(\.name)))
+  }
+}
+
+extension BindingContext {
+  /// - Parameter name: as functions take it: `s`, `"S"` or `schema.s`.
+  /// - Throws: 42P01 where there is nothing of this name, 42809 where it is no sequence.
+  package func sequence(named name: String) throws(SQLError) -> TableDescriptor {
+    let parts = try QualifiedNameText.parts(of: name)
+    let relation = RelationSyntax(schema: parts.count > 1 ? parts[parts.count - 2] : nil, name: parts.last ?? "")
+    guard let found = object(relation) else {
+      throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
+    }
+    guard found.sequence != nil else {
+      throw SQLError(.wrongObjectType, "\"\(found.name)\" is not a sequence")
+    }
+    return found
+  }
+}
+
+extension ExpressionSyntax {
+  /// Where the first column reference stands.
+  var firstColumn: Int? {
+    if case .column(_, let at) = self { return at ?? 0 }
+    if case .call(let call) = self { return call.arguments.compactMap(\.firstColumn).first }
+    return children.compactMap(\.firstColumn).first
+  }
+}

@@ -1,0 +1,75 @@
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// `CREATE DATABASE` and `DROP DATABASE`. Neither is part of a transaction.
+extension Definer {
+  package func createDatabase(_ name: String, _ options: [OptionSyntax]) async throws(SQLError) {
+    try session.requireWritable("CREATE DATABASE")
+    try session.requireNoBlock("CREATE DATABASE")
+    for option in options { try check(option) }
+    guard !databaseNames.contains(name) else { throw SQLError("42P04", "database \"\(name)\" already exists") }
+    guard name.utf8.count <= 63, !name.contains(DatabaseName.mark) else {
+      throw SQLError("42602", "invalid database name \"\(name)\"")
+    }
+    let database = DatabaseName(name: name)
+    // The second one says that it is there.
+    for schema in [database.prefix + "public", database.prefix] {
+      _ = try await dataPlane.cluster.change(
+        .createObject(TableDescriptor(.schema, schema: "", name: schema)), deadline: executor.deadline)
+    }
+  }
+
+  private func check(_ option: OptionSyntax) throws(SQLError) {
+    var text: String?
+    if case .text(let value) = option.value { text = value.lowercased() }
+    if case .number(let value) = option.value { text = String(value) }
+    let isKnown: Bool
+    switch option.name {
+    case "template": isKnown = ["template0", "template1", "default", nil].contains(text)
+    case "encoding": isKnown = ["utf8", "utf-8", "unicode", "6", nil].contains(text)
+    case "lc_collate", "lc_ctype", "locale":
+      isKnown = ["c", "posix", "c.utf-8", "c.utf8", nil].contains(text)
+    case "owner":
+      if let text { try requireRole(text) }
+      isKnown = true
+    case "connection_limit": isKnown = text == "-1"
+    case "tablespace": isKnown = text == "pg_default"
+    default: isKnown = false
+    }
+    guard isKnown else {
+      throw .unsupported(
+        "\(option.name.uppercased().replacing("_", with: " ")) \(text ?? "") of a database",
+        hint: "Databases are in UTF-8, sorted by bytes, and begin empty.")
+    }
+  }
+
+  /// Of all databases that one can connect to.
+  package var databaseNames: [String] { dataPlane.cluster.databaseNames(besides: facts.clusterDatabases) }
+
+  package func dropDatabase(
+    _ name: String, ifExists: Bool
+  ) async throws(SQLError) {
+    try session.requireWritable("DROP DATABASE")
+    try session.requireNoBlock("DROP DATABASE")
+    guard name != facts.database else {
+      throw SQLError("55006", "cannot drop the currently open database")
+    }
+    let database = DatabaseName(name: name)
+    let catalog = dataPlane.cluster.catalog
+    guard let record = catalog.schema(named: database.prefix) else {
+      guard !facts.clusterDatabases.contains(name) else {
+        throw .unsupported("dropping the database \"\(name)\"", hint: "It is the cluster's own. Drop its schemas.")
+      }
+      let missing = "database \"\(name)\" does not exist"
+      guard ifExists else { throw SQLError(.invalidCatalogName, missing) }
+      return try await skip(missing)
+    }
+    let schemas = catalog.tables.values.filter {
+      $0.isSchema && $0.name.hasPrefix(database.prefix) && $0.id != record.id
+    }
+    _ = try await dataPlane.cluster.change(
+      .dropObjects([record.id] + schemas.map(\.id).sorted(), cascade: true), deadline: executor.deadline)
+  }
+}

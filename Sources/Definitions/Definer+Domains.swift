@@ -1,0 +1,136 @@
+import Expressions
+import Keys
+import Schema
+import Syntax
+import Values
+
+/// `CREATE DOMAIN` and `ALTER DOMAIN`.
+extension Definer {
+  package func createDomain(_ given: CreateDomainSyntax) async throws(SQLError) {
+    var syntax = given
+    try await session.placeTemporary(&syntax.name)
+    let changes = try schemaChanges("CREATE DOMAIN")
+    let context = bindingContext()
+    do throws(SQLError) {
+      let schema = try TableBuilder.targetSchema(syntax.name, context)
+      guard context.catalog.relation(schema: schema, name: syntax.name.name) == nil else {
+        throw SQLError(.duplicateObject, "type \"\(syntax.name.name)\" already exists")
+      }
+      let domain = try DomainBuilder(context: context, name: syntax.name.name).build(syntax)
+      try await changes.change(.createObject(TableDescriptor(.domain(domain), schema: schema, name: syntax.name.name)))
+    } catch { throw error.located(in: sourceText) }
+  }
+
+  package func alterDomain(
+    _ name: RelationSyntax, _ change: DomainChangeSyntax
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("ALTER DOMAIN", isOneStep: false)
+    guard let found = try await object(name, .domain, ifExists: false), var domain = found.domain else { return }
+    let builder = DomainBuilder(context: bindingContext(), name: found.name)
+    func place(of constraint: String) throws(SQLError) -> Int {
+      if let place = domain.checks.firstIndex(where: { $0.name == constraint }) { return place }
+      throw SQLError(
+        .undefinedObject, "constraint \"\(constraint)\" of domain \"\(found.name)\" does not exist")
+    }
+    /// What the values that are there have to keep from now on.
+    var added: ColumnDomain.Rule?
+    do throws(SQLError) {
+      switch change {
+      case .setDefault(let value):
+        domain.defaultValue = try value.flatMap { value throws(SQLError) in
+          try builder.value(value, of: domain.type)
+        }
+      case .setNotNull(let isNotNull):
+        if isNotNull, !domain.isNotNull { added = ColumnDomain.Rule(domain: found.id, check: nil) }
+        domain.isNotNull = isNotNull
+      case .addConstraint(let constraint):
+        guard case .check(let condition) = constraint.kind else {
+          throw .unsupported("this constraint of a domain", at: constraint.location)
+        }
+        let check = try builder.check(constraint, condition, of: domain)
+        domain.checks.append(check)
+        if !constraint.skipsValidation { added = ColumnDomain.Rule(domain: found.id, check: check) }
+      case .dropConstraint(let constraint, let ifExists):
+        if ifExists, !domain.checks.contains(where: { $0.name == constraint }) {
+          return try await skip("constraint \"\(constraint)\" of domain \"\(found.name)\" does not exist")
+        }
+        domain.checks.remove(at: try place(of: constraint))
+      case .validateConstraint(let constraint):
+        added = ColumnDomain.Rule(domain: found.id, check: domain.checks[try place(of: constraint)])
+      case .renameConstraint(let constraint, let new):
+        guard !domain.checks.contains(where: { $0.name == new }) else {
+          throw SQLError(.duplicateObject, "constraint \"\(new)\" for domain \(found.name) already exists")
+        }
+        domain.checks[try place(of: constraint)].name = new
+      }
+    } catch { throw error.located(in: sourceText) }
+    let changed = domain
+    try await changes.redefine(found.id) { $0.domain = changed }
+    try await spread(found.id, added, changes)
+  }
+
+  /// Gives the columns of a domain, and of those over it, its rules as they are now.
+  private func spread(
+    _ domain: TableID, _ added: ColumnDomain.Rule?, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let catalog = changes.catalog
+    var changed: [(table: TableID, columns: [UInt16])] = []
+    for table in catalog.sortedTables {
+      let ids = table.columns.filter { column in
+        column.domain.map { catalog.isDomain($0.id, over: domain) } ?? false
+      }.map(\.id)
+      if ids.isEmpty { continue }
+      changed.append((table.id, ids))
+      try await changes.redefine(table.id) { table in
+        for id in ids {
+          guard let position = table.position(ofColumn: id), let own = table.columns[position].domain else { continue }
+          table.columns[position].domain = catalog.columnDomain(own.type)
+        }
+      }
+    }
+    // No transaction writes to any of them any more: one snapshot has all of their rows.
+    guard let added else { return }
+    for (table, ids) in changed {
+      guard let current = changes.catalog.tables[table] else { continue }
+      for id in ids {
+        guard let position = current.position(ofColumn: id) else { continue }
+        for rule in current.columns[position].domain?.rules ?? []
+        where rule.domain == added.domain && rule.check?.name == added.check?.name {
+          try await requireAll(current, position, keep: rule, changes)
+        }
+      }
+    }
+  }
+
+  /// - Throws: 23502 or 23514 where a stored value breaks the rule.
+  func requireAll(
+    _ table: TableDescriptor, _ position: Int, keep rule: ColumnDomain.Rule, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let column = table.columns[position]
+    let value = Expression.column(position, column.type)
+    let evaluation = executor.evaluation
+    let suspect = rule.isForElements ? nil : rule.violation(by: value).foldConstants(evaluation)
+    let rows = try await changes.read(
+      TableRead(
+        table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
+        pipeline: RowPipeline(filter: suspect, output: .rows(projection: [value], limit: nil)), isOrdered: false))
+    var isBroken = false
+    while !isBroken, let batch = try await rows.next() {
+      for row in batch where try rule.isBroken(by: row[0], evaluation) { isBroken = true }
+    }
+    guard isBroken else { return }
+    let what = rule.check == nil ? "null values" : "values that violate the new constraint"
+    var error = SQLError(
+      rule.check == nil ? .notNullViolation : .checkViolation,
+      "column \"\(column.name)\" of table \"\(table.name)\" contains \(what)")
+    (error.schema, error.table, error.column) = (table.schema, table.name, column.name)
+    throw error
+  }
+}
+
+extension CatalogSnapshot {
+  /// Whether one domain is another, or over it.
+  fileprivate func isDomain(_ id: TableID, over other: TableID) -> Bool {
+    id == other || (tables[id]?.domain?.base.map { isDomain($0.id, over: other) } ?? false)
+  }
+}

@@ -1,0 +1,58 @@
+import Schema
+import Syntax
+import Values
+
+extension Definer {
+  /// `ADD CONSTRAINT … UNIQUE USING INDEX i`: the index becomes that of the constraint, and takes on its name. So does that of a
+  /// primary key in PostgreSQL; here the rows themselves lie in the key's order then, and the index goes.
+  package func add(
+    _ constraint: ConstraintSyntax, usingIndex name: String, isPrimaryKey: Bool, to table: TableDescriptor,
+    _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    guard let index = table.index(named: name) else {
+      throw SQLError(.undefinedObject, "index \"\(name)\" does not exist", at: constraint.location)
+    }
+    func refused(_ state: SQLState, _ reason: String) -> SQLError {
+      SQLError(
+        state, reason, detail: "Cannot create a primary key or unique constraint using such an index.",
+        at: constraint.location)
+    }
+    let columns = index.userKeys(of: table).compactMap(\.column)
+    if index.isConstraint {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "index \"\(name)\" is already associated with a constraint",
+        at: constraint.location)
+    }
+    guard index.isUnique else { throw refused(.wrongObjectType, "\"\(name)\" is not a unique index") }
+    guard index.predicate == nil else { throw refused(.wrongObjectType, "\"\(name)\" is a partial index") }
+    guard columns.count == index.userKeys(of: table).count else {
+      throw refused(.wrongObjectType, "index \"\(name)\" contains expressions")
+    }
+    let newName = constraint.name ?? name
+    if newName != name {
+      guard !table.constraintNames.contains(newName) else {
+        throw SQLError(
+          .duplicateObject, "constraint \"\(newName)\" for relation \"\(table.name)\" already exists")
+      }
+      try await notice(
+        SQLError(
+          SQLState(code: "00000"),
+          "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"\(name)\" to \"\(newName)\""), .notice)
+    }
+    guard isPrimaryKey else {
+      return try await changes.redefine(table.id) { table in
+        guard let place = table.indexes.firstIndex(where: { $0.relation == index.relation }) else { return }
+        (table.indexes[place].name, table.indexes[place].isConstraint) = (newName, true)
+      }
+    }
+    guard !table.hasPrimaryKey else {
+      throw SQLError(
+        .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
+    }
+    try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
+    guard let current = changes.catalog.tables[table.id] else { return }
+    var key = constraint
+    key.name = newName
+    try await addPrimaryKey(key, names: columns.map { table.columns[$0].name }, orders: [], to: current, changes)
+  }
+}

@@ -1,0 +1,326 @@
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Schemas, sequences, and what can be said of any object: its name, its schema, a comment, its end.
+extension Definer {
+  package func skip(
+    _ message: String, _ state: SQLState = SQLState(code: "00000")
+  ) async throws(SQLError) {
+    try await notice(SQLError(state, "\(message), skipping"), .notice)
+  }
+
+  // MARK: - Making
+
+  package func createSchema(
+    name: String?, owner: String?, ifNotExists: Bool
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("CREATE SCHEMA")
+    if let owner { try requireRole(owner) }
+    let name = name ?? owner ?? facts.user
+    guard !name.hasPrefix("pg_") else {
+      throw SQLError(
+        SQLState(code: "42939"), "unacceptable schema name \"\(name)\"",
+        detail: "The prefix \"pg_\" is reserved for system schemas.")
+    }
+    if bindingContext().schemaExists(name) {
+      let existing = "schema \"\(name)\" already exists"
+      let state = SQLState(code: "42P06")
+      guard ifNotExists else { throw SQLError(state, existing) }
+      return try await skip(existing, state)
+    }
+    try await changes.change(.createObject(TableDescriptor(.schema, schema: "", name: name)))
+  }
+
+  /// - Throws: 42704 for any role but the one that there is.
+  func requireRole(_ name: String) throws(SQLError) {
+    guard name == facts.user else { throw SQLError(.undefinedObject, "role \"\(name)\" does not exist") }
+  }
+
+  package func createSequence(
+    _ given: RelationSyntax, _ options: [OptionSyntax], ifNotExists: Bool
+  ) async throws(SQLError) {
+    var relation = given
+    try await session.placeTemporary(&relation)
+    let changes = try schemaChanges("CREATE SEQUENCE")
+    let context = bindingContext()
+    do throws(SQLError) {
+      let schema = try TableBuilder.targetSchema(relation, context)
+      if context.catalog.relation(schema: schema, name: relation.name) != nil {
+        let existing = "relation \"\(relation.name)\" already exists"
+        guard ifNotExists else { throw SQLError(.duplicateTable, existing) }
+        return try await skip(existing, .duplicateTable)
+      }
+      let builder = try SequenceBuilder(options)
+      var sequence = TableDescriptor(
+        .sequence(owner: try owner(builder.ownedBy, schema: schema)), schema: schema, name: relation.name)
+      sequence.sequences = [builder.sequence]
+      try await changes.change(.createObject(sequence))
+    } catch { throw error.located(in: sourceText) }
+  }
+
+  /// The column that `OWNED BY` names.
+  private func owner(_ names: [String]?, schema: String) throws(SQLError) -> SequenceOwner? {
+    guard let names, names != ["none"] else { return nil }
+    guard names.count > 1, let column = names.last else {
+      throw SQLError(.syntaxError, "invalid OWNED BY option", hint: "Specify OWNED BY table.column or OWNED BY NONE.")
+    }
+    let relation = RelationSyntax(schema: names.count > 2 ? names[names.count - 3] : nil, name: names[names.count - 2])
+    let table = try StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+      .table(relation)
+    guard table.schema == schema else {
+      throw SQLError(.objectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
+    }
+    guard let found = table.column(named: column), !found.isHidden else {
+      throw SQLError(
+        .undefinedColumn, "column \"\(column)\" of relation \"\(table.name)\" does not exist")
+    }
+    return SequenceOwner(table: table.id, column: found.id, isIdentity: false)
+  }
+
+  package func alterSequence(
+    _ relation: RelationSyntax, _ options: [OptionSyntax], ifExists: Bool
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("ALTER SEQUENCE", isOneStep: false)
+    guard let found = try await object(relation, .sequence, ifExists: ifExists), let old = found.sequence else {
+      return
+    }
+    let builder = try SequenceBuilder(old, options)
+    if builder.sequence != old || builder.ownedBy != nil {
+      if found.sequenceOwner?.isIdentity ?? false, builder.ownedBy != nil {
+        throw SQLError(
+          .featureNotSupported, "cannot change ownership of identity sequence",
+          detail: "Sequence \"\(found.name)\" is linked to a column that is an identity.")
+      }
+      try await builder.requireInside(positionOf: found.id, dataPlane)
+      let owner = builder.ownedBy == nil ? found.sequenceOwner : try owner(builder.ownedBy, schema: found.schema)
+      try await changes.redefine(found.id) { sequence throws(SQLError) in
+        sequence.sequences = [builder.sequence]
+        sequence.kind = .sequence(owner: owner)
+      }
+    }
+    if let next = builder.restart { try await changes.change(.restartSequence(found.id, .before(next))) }
+  }
+
+  // MARK: - Finding
+
+  /// An object that a statement names, of the kind that it says; nil where it is missing and that is fine.
+  /// - Throws: 42P01 or 3F000 where there is none, 42809 where it is of another kind.
+  package func object(
+    _ relation: RelationSyntax, _ type: ObjectTypeSyntax, ifExists: Bool
+  ) async throws(SQLError) -> TableDescriptor? {
+    let context = bindingContext()
+    let found = type == .schema ? context.catalog.schema(named: relation.name) : context.object(relation)
+    guard let found else {
+      let isSystem =
+        type == .schema
+        ? context.virtualTables.hasSchema(relation.name)
+        : (relation.schema.map { [$0] } ?? context.schemasSearched).contains {
+          context.virtualTables.table(schema: $0, name: relation.name) != nil
+        }
+      if isSystem {
+        throw SQLError(
+          .insufficientPrivilege,
+          "permission denied: \"\(relation.name)\" is a system \(type == .schema ? "schema" : "view")")
+      }
+      let missing = "\(type == .domain ? "type" : type.rawValue) \"\(relation.name)\" does not exist"
+      let state: SQLState =
+        switch type {
+        case .schema: SQLState(code: "3F000")
+        case .type, .domain: .undefinedObject
+        default: .undefinedTable
+        }
+      guard ifExists else { throw SQLError(state, missing) }
+      try await skip(missing)
+      return nil
+    }
+    let kind = found.syntaxType
+    guard kind == type || type == .type && kind == .domain else {
+      let article = type == .index ? "an" : "a"
+      throw SQLError(
+        .wrongObjectType, "\"\(found.name)\" is not \(article) \(type.rawValue)",
+        hint: "Use DROP \(kind.rawValue.uppercased()) to remove \(kind == .index ? "an" : "a") \(kind.rawValue).")
+    }
+    return found
+  }
+
+  // MARK: - Dropping
+
+  package func dropObjects(
+    _ type: ObjectTypeSyntax, _ relations: [RelationSyntax], ifExists: Bool, cascade: Bool
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("DROP \(type.rawValue.uppercased())")
+    var ids: [TableID] = []
+    for relation in relations {
+      guard let found = try await object(relation, type, ifExists: ifExists) else { continue }
+      if let owner = found.sequenceOwner, owner.isIdentity, let table = changes.catalog.tables[owner.table],
+        let column = table.column(id: owner.column)
+      {
+        let shown = "column \(column.name) of table \(table.name)"
+        throw SQLError(
+          "2BP01", "cannot drop sequence \(found.name) because \(shown) requires it",
+          hint: "You can drop \(shown) instead.")
+      }
+      if !ids.contains(found.id) { ids.append(found.id) }
+    }
+    if ids.isEmpty { return }
+    if cascade { try await noticeDependents(of: ids, changes.catalog) }
+    try await changes.change(.dropObjects(ids, cascade: cascade))
+  }
+
+  /// Says what goes with the objects, as PostgreSQL does.
+  func noticeDependents(
+    of ids: [TableID], _ catalog: CatalogSnapshot
+  ) async throws(SQLError) {
+    let names = Dependents(of: ids, in: catalog).names
+    guard let first = names.first else { return }
+    let message = names.count == 1 ? "drop cascades to \(first)" : "drop cascades to \(names.count) other objects"
+    let detail = names.count == 1 ? nil : names.map { "drop cascades to \($0)" }.joined(separator: "\n")
+    try await notice(SQLError(SQLState(code: "00000"), message, detail: detail), .notice)
+  }
+
+  // MARK: - Names
+
+  package func rename(_ rename: RenameSyntax) async throws(SQLError) {
+    let changes = try schemaChanges("ALTER \(rename.type.rawValue.uppercased())", isOneStep: false)
+    if rename.type == .schema {
+      guard let schema = try await object(rename.relation, .schema, ifExists: false) else { return }
+      guard !rename.name.hasPrefix("pg_") else {
+        throw SQLError(SQLState(code: "42939"), "unacceptable schema name \"\(rename.name)\"")
+      }
+      return try await changes.redefine(schema.id) { $0.name = rename.name }
+    }
+    if rename.type == .index, let table = primaryKeyTable(rename.relation) {
+      return try await changes.redefine(table.id) { table throws(SQLError) in
+        try table.renameConstraint(rename.relation.name, to: rename.name)
+      }
+    }
+    guard let found = try await altered(rename.relation, ifExists: rename.ifExists) else { return }
+    switch rename.type {
+    case .column: try await renameColumn(rename.part ?? "", of: found, to: rename.name, changes)
+    case .constraint:
+      guard found.constraintNames.contains(rename.part ?? "") else {
+        throw SQLError(
+          .undefinedObject, "constraint \"\(rename.part ?? "")\" for table \"\(found.name)\" does not exist")
+      }
+      try await changes.redefine(found.id) { table throws(SQLError) in
+        try table.renameConstraint(rename.part ?? "", to: rename.name)
+      }
+    default:
+      // An index is renamed where its table lists it.
+      if let base = found.indexedTable {
+        return try await changes.redefine(base) { table throws(SQLError) in
+          try table.renameConstraint(found.name, to: rename.name)
+        }
+      }
+      try await changes.redefine(found.id) { $0.name = rename.name }
+    }
+  }
+
+  /// The table whose primary key an index name means: such an index has no record of its own.
+  func primaryKeyTable(_ relation: RelationSyntax) -> TableDescriptor? {
+    let context = bindingContext()
+    if context.object(relation) != nil { return nil }
+    let schemas = relation.schema.map { [$0] } ?? context.schemasSearched
+    return context.catalog.tables.values.filter {
+      $0.isTable && $0.hasUserKey && $0.primaryKey.constraintName == relation.name && schemas.contains($0.schema)
+    }.min { $0.id < $1.id }
+  }
+
+  /// Any relation of a user: `ALTER TABLE` renames them all.
+  private func altered(
+    _ relation: RelationSyntax, ifExists: Bool
+  ) async throws(SQLError) -> TableDescriptor? {
+    if let found = bindingContext().object(relation) { return found }
+    let missing = "relation \"\(relation.name)\" does not exist"
+    guard ifExists else { throw SQLError(.undefinedTable, missing) }
+    try await skip(missing)
+    return nil
+  }
+
+  package func moveToSchema(
+    _ relation: RelationSyntax, schema: String, ifExists: Bool
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("ALTER TABLE", isOneStep: false)
+    guard let found = try await altered(relation, ifExists: ifExists) else { return }
+    if let owner = found.sequenceOwner, let table = changes.catalog.tables[owner.table] {
+      throw SQLError(
+        .featureNotSupported, "cannot move an owned sequence into another schema",
+        detail: "Sequence \"\(found.name)\" is linked to table \"\(table.name)\".")
+    }
+    guard !found.isTemporary, !schema.hasPrefix(TemporarySchema.alias) else {
+      throw SQLError(.featureNotSupported, "cannot move objects into or out of temporary schemas")
+    }
+    _ = try TableBuilder.targetSchema(RelationSyntax(schema: schema, name: found.name), bindingContext())
+    try await changes.redefine(found.id) { $0.schema = schema }
+  }
+
+  // MARK: - COMMENT
+
+  package func comment(_ comment: CommentSyntax) async throws(SQLError) {
+    let changes = try schemaChanges("COMMENT")
+    if comment.type == .index, let table = primaryKeyTable(comment.relation) {
+      return try await changes.redefine(table.id) { $0.comments[.primaryKeyIndex] = comment.text }
+    }
+    let found: TableDescriptor
+    switch comment.type {
+    case .column, .constraint:
+      guard let relation = bindingContext().object(comment.relation) else {
+        throw SQLError(.undefinedTable, "relation \"\(comment.relation.name)\" does not exist")
+      }
+      found = relation
+    case .function:
+      guard let name = comment.function, let object = try function(name) else { return }
+      found = object
+    default:
+      guard let object = try await object(comment.relation, comment.type, ifExists: false) else { return }
+      found = object
+    }
+    var part = ObjectPart.whole
+    if comment.type == .column {
+      guard let column = found.column(named: comment.part ?? ""), !column.isHidden else {
+        throw SQLError(
+          .undefinedColumn, "column \"\(comment.part ?? "")\" of relation \"\(found.name)\" does not exist")
+      }
+      part = .column(column.id)
+    }
+    if comment.type == .constraint {
+      guard found.constraintNames.contains(comment.part ?? "") else {
+        throw SQLError(
+          .undefinedObject, "constraint \"\(comment.part ?? "")\" for table \"\(found.name)\" does not exist")
+      }
+      part = .constraint(comment.part ?? "")
+    }
+    try await changes.redefine(found.id) { $0.comments[part] = comment.text }
+  }
+}
+
+extension TableDescriptor {
+  var syntaxType: ObjectTypeSyntax {
+    switch kind {
+    case .table: isIndex ? .index : .table
+    case .view: .view
+    case .materializedView: .materializedView
+    case .sequence: .sequence
+    case .schema: .schema
+    case .enumeration: .type
+    case .partition: .table
+    case .domain: .domain
+    case .function: .function
+    }
+  }
+
+  /// Gives a constraint, or an index of the table, another name: they are one where a constraint has an index.
+  mutating func renameConstraint(_ name: String, to new: String) throws(SQLError) {
+    guard !constraintNames.contains(new) else {
+      throw SQLError(.duplicateObject, "constraint \"\(new)\" for relation \"\(self.name)\" already exists")
+    }
+    if primaryKey.constraintName == name { primaryKey.constraintName = new }
+    for index in checks.indices where checks[index].name == name { checks[index].name = new }
+    for index in foreignKeys.indices where foreignKeys[index].name == name { foreignKeys[index].name = new }
+    for index in indexes.indices where indexes[index].name == name { indexes[index].name = new }
+    renameParts(ofConstraint: name, to: new)
+  }
+}

@@ -1,0 +1,120 @@
+import Executor
+import Expressions
+import Keys
+import Schema
+import Syntax
+import Values
+
+/// Another primary key for a table, or none. Rows are kept by their keys, so they are copied to where they lie from then on.
+extension Definer {
+  // MARK: - ADD PRIMARY KEY
+
+  func addPrimaryKey(
+    _ constraint: ConstraintSyntax, names: [String], orders: [ShardingSyntax.KeyOrder], to table: TableDescriptor,
+    _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    try requireUnpartitioned(table)
+    guard !table.hasPrimaryKey, let rowID = table.keyPositions.first else {
+      throw SQLError(
+        .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
+    }
+    try await rekey(table, changes) { columns throws(SQLError) in
+      // The row id stays behind as a dropped column, so that the others keep their places.
+      columns[rowID] = .dropped(columns[rowID], at: rowID)
+      return try TableBuilder.primaryKey(
+        name: constraint.name ?? "\(table.name)_pkey", columns: names, orders: orders, of: &columns, isSpread: false,
+        at: constraint.location)
+    }
+  }
+
+  // MARK: - DROP CONSTRAINT
+
+  func dropPrimaryKey(
+    of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    try requireUnpartitioned(table)
+    let name = table.primaryKey.constraintName
+    var users: [(table: TableDescriptor, key: ForeignKey)] = []
+    for user in changes.catalog.referencing(table.id) {
+      for key in user.foreignKeys where key.referencedTable == table.id && key.referencedIndex == nil {
+        users.append((user, key))
+      }
+    }
+    let dependents = users.map { "constraint \($0.key.name) on table \($0.table.name)" }
+    guard cascade || users.isEmpty else {
+      throw .hasDependents(
+        "constraint \(name) on table \(table.name)", dependents: dependents, on: "index \(name)")
+    }
+    for (user, shown) in zip(users, dependents) {
+      try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(shown)"), .notice)
+      try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name)))
+    }
+    guard let current = changes.catalog.tables[table.id] else { return }
+    try await rekey(current, changes) { columns in
+      var key = TableBuilder.rowIDKey(name: "\(table.name)_rows", of: &columns, isSpread: false)
+      columns[columns.count - 1].id = current.nextColumnID
+      key.constraintName = name
+      return key
+    }
+  }
+
+  // MARK: - Copying
+
+  /// - Parameter key: makes the new key, and brings the columns in line with it.
+  private func rekey(
+    _ table: TableDescriptor, _ changes: SchemaChanges,
+    _ key: (inout [ColumnDescriptor]) throws(SQLError) -> PrimaryKey
+  ) async throws(SQLError) {
+    if changes.transaction?.hasSnapshot ?? false {
+      throw .unsupported(
+        "another primary key in a transaction whose snapshot may be older than some of the table's rows",
+        hint: "Change the table in a READ COMMITTED transaction.")
+    }
+    let catalog = changes.catalog
+    for user in catalog.referencing(table.id) {
+      guard let key = user.foreignKeys.first(where: { $0.referencedTable == table.id }) else { continue }
+      throw .unsupported(
+        "another primary key for a table that constraint \"\(key.name)\" of table \"\(user.name)\" refers to",
+        hint: "Drop the constraint first.")
+    }
+    var columns = table.columns
+    let key = try key(&columns)
+    // Indexes lead to rows by their keys: they are made again.
+    let indexes = table.indexes.map { index in
+      let relation = catalog.tables[index.relation]
+      return ColumnTypeChange.Index(
+        descriptor: index, hashColumnCount: relation?.primaryKey.hashColumnCount ?? 0, tablespace: relation?.tablespace)
+    }
+    // First of all: from here on others wait, and the new columns are made from those that the table has.
+    try await changes.redefine(table.id) { newest throws(SQLError) in
+      guard newest.version == table.version else {
+        throw SQLError(
+          .serializationFailure,
+          "could not change the key of table \"\(table.name)\", which another statement has changed",
+          detail: "Nothing was changed.", hint: "Run the statement again.")
+      }
+      newest.foreignKeys = []
+    }
+    for index in table.indexes {
+      try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
+    }
+    guard let bare = changes.catalog.tables[table.id] else { return }
+    let replacement = NewTable(
+      name: TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)"), columns: columns,
+      primaryKey: key, checks: table.checks, sequences: [],
+      sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: table.tablespace)
+    var rewrite = TableRewrite(changes: changes, table: bare, hidden: [], replacement: replacement)
+    if columns.count > table.columns.count {
+      let (random, time) = (session.random, session.now())
+      let rowIDs = RowIDs()
+      rewrite.rowID = { .uuid(rowIDs.next(at: time, random: { random.next() })) }
+    }
+    try await rewrite.run()
+    try await changes.redefine(table.id) { $0.foreignKeys = table.foreignKeys }
+    for index in indexes {
+      guard let current = changes.catalog.tables[table.id] else { return }
+      _ = try await IndexBuild(self, changes: changes).run(
+        index.rebuilt(on: current), on: current, ifNotExists: false)
+    }
+  }
+}

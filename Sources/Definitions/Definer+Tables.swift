@@ -1,0 +1,194 @@
+import Expressions
+import Keys
+import Mutants
+import Planner
+import Schema
+import Syntax
+import Values
+
+extension Definer {
+  package func createTable(_ given: CreateTableSyntax) async throws(SQLError) {
+    try await noticeLogged(given.relation)
+    if let partition = given.partitionOf {
+      return try await createPartition(given, partition)
+    }
+    var syntax = given
+    try await session.placeTemporary(&syntax.relation)
+    let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil)
+    let context = bindingContext()
+    var table: NewTable
+    do {
+      table = try TableBuilder.build(syntax, context: context)
+    } catch { throw error.located(in: sourceText) }
+    table.tablespace = try tablespace(named: syntax.tablespace)
+    if context.catalog.relation(schema: table.name.schema, name: table.name.name) != nil {
+      let existing = "relation \"\(table.name.name)\" already exists"
+      guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
+      try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice)
+      return
+    }
+    let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))
+    session.note(syntax.onCommit, of: table.name)
+    if case .done(let skipped) = result {
+      // Another session may have emptied it already.
+      let made = changes.catalog.table(schema: table.name.schema, name: table.name.name)
+      if skipped.isEmpty, changes.transaction != nil || made?.version == 1 { session.noteFresh(made) }
+      for name in skipped {
+        try await notice(
+          SQLError(.duplicateTable, "relation \"\(name.name)\" already exists, skipping"), .notice)
+      }
+    }
+  }
+
+  /// `UNLOGGED` asks for less than there is.
+  func noticeLogged(_ relation: RelationSyntax) async throws(SQLError) {
+    guard relation.isUnlogged else { return }
+    try await notice(
+      SQLError(
+        SQLState(code: "00000"), "table \"\(relation.name)\" is logged like any other, and keeps its rows after a crash"
+      ),
+      .notice)
+  }
+
+  package func dropTables(
+    _ relations: [RelationSyntax], ifExists: Bool, cascade: Bool
+  ) async throws(SQLError) {
+    try session.requireWritable("DROP TABLE")
+    let context = bindingContext()
+    var names: [TableName] = []
+    var partitions: [TableDescriptor] = []
+    for relation in relations {
+      do throws(SQLError) {
+        switch try context.relation(relation) {
+        case .table(let view) where view.isMaterializedView:
+          throw SQLError(
+            .wrongObjectType, "\"\(view.name)\" is not a table",
+            hint: "Use DROP MATERIALIZED VIEW to remove a materialized view.")
+        case .table(let table): names.append(TableName(schema: table.schema, name: table.name))
+        case .query(let object, _) where object.partition != nil: partitions.append(object)
+        case .query(let view, _):
+          throw SQLError(
+            .wrongObjectType, "\"\(view.name)\" is not a table", hint: "Use DROP VIEW to remove a view.")
+        case .view(let view):
+          throw SQLError(
+            .insufficientPrivilege, "permission denied: \"\(view.schema).\(view.name)\" is a system view")
+        }
+      } catch {
+        guard error.state == .undefinedTable else { throw error }
+        guard ifExists else {
+          throw SQLError(.undefinedTable, "table \"\(relation.name)\" does not exist")
+        }
+        try await notice(
+          SQLError(SQLState(code: "00000"), "table \"\(relation.name)\" does not exist, skipping"), .notice)
+      }
+    }
+    if !partitions.isEmpty { try await dropPartitions(partitions, cascade: cascade) }
+    if names.isEmpty { return }
+    if cascade {
+      let ids = names.compactMap { context.catalog.table(schema: $0.schema, name: $0.name)?.id }
+      try await noticeDependents(of: ids, context.catalog)
+    }
+    // In the transaction that has dropped the partitions, if there is one.
+    try await schemaChanges("DROP TABLE").change(.dropTables(names, ifExists: ifExists, cascade: cascade))
+  }
+
+  /// Empties tables: they get new tablets.
+  package func truncate(
+    _ relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool
+  ) async throws(SQLError) {
+    let context = bindingContext()
+    let partitions = relations.compactMap(context.object).filter { $0.partition != nil }
+    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && partitions.isEmpty)
+    for partition in partitions { try await truncate(partition: partition) }
+    let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+    var tables: [TableID] = []
+    do throws(SQLError) {
+      for relation in relations where context.object(relation)?.partition == nil {
+        let table = try binder.table(relation)
+        if !tables.contains(table.id) { tables.append(table.id) }
+      }
+    } catch { throw error.located(in: sourceText) }
+    let catalog = changes.catalog
+    if cascade {
+      var next = 0
+      while next < tables.count {
+        for user in catalog.referencing(tables[next]) where !tables.contains(user.id) {
+          try await notice(
+            SQLError(SQLState(code: "00000"), "truncate cascades to table \"\(user.name)\""), .notice)
+          tables.append(user.id)
+        }
+        next += 1
+      }
+    }
+    if !tables.isEmpty { try await changes.change(.truncate(tables)) }
+    if changes.transaction != nil { for id in tables { session.noteFresh(changes.catalog.tables[id]) } }
+    guard restartsIdentity, Rule.restartsIdentity.holds else { return }
+    for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
+      try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
+    }
+  }
+
+  // MARK: - ALTER TABLE … ADD PRIMARY KEY
+
+  /// Copies the table's rows into a replacement with the new key, which then takes the table's place.
+  func addPrimaryKey(
+    _ relation: RelationSyntax, _ constraint: ConstraintSyntax, ifExists: Bool
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("ALTER TABLE", isOneStep: false)
+    let text = sourceText
+    let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+    var table: TableDescriptor
+    do throws(SQLError) {
+      table = try binder.table(relation)
+    } catch {
+      if ifExists, error.state == .undefinedTable {
+        try await notice(
+          SQLError(SQLState(code: "00000"), "relation \"\(relation.name)\" does not exist, skipping"), .notice)
+        return
+      }
+      throw error.located(in: text)
+    }
+    guard case .primaryKey(let names, let orders) = constraint.kind else { return }
+    try requireUnpartitioned(table)
+    table = try await changes.hold(table)
+    if let name = constraint.name, catalog.relation(schema: table.schema, name: name) != nil {
+      throw SQLError(.duplicateTable, "relation \"\(name)\" already exists")
+    }
+    if catalog.hasDependents(table) {
+      do throws(SQLError) {
+        return try await addPrimaryKey(constraint, names: names, orders: orders, to: table, changes)
+      } catch { throw error.located(in: text) }
+    }
+    guard !table.hasPrimaryKey, let rowID = table.keyPositions.first else {
+      throw SQLError(
+        .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
+    }
+    if try await adoptProvisionalKeys(of: table, as: constraint, changes) { return }
+    // The row id goes, and the columns behind it move up.
+    func moved(_ expression: Expression) -> Expression { expression.mapColumns { $0 > rowID ? $0 - 1 : $0 } }
+    var columns = table.columns
+    columns.remove(at: rowID)
+    for position in columns.indices {
+      if case .generated(let value, let sql)? = columns[position].defaultValue {
+        columns[position].defaultValue = .generated(moved(value), sql: sql)
+      }
+    }
+    let key: PrimaryKey
+    do throws(SQLError) {
+      key = try TableBuilder.primaryKey(
+        name: constraint.name ?? "\(table.name)_pkey", columns: names, orders: orders, of: &columns,
+        isSpread: false, at: constraint.location)
+    } catch { throw error.located(in: text) }
+    let replacement = TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)")
+    let made = NewTable(
+      name: replacement, columns: columns, primaryKey: key,
+      checks: table.checks.map {
+        CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql, isValidated: $0.isValidated)
+      },
+      sequences: [], sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []),
+      tablespace: table.tablespace)
+    try await TableRewrite(
+      changes: changes, table: table, hidden: [rowID], replacement: made
+    ).run()
+  }
+}

@@ -1,0 +1,109 @@
+import Keys
+import Schema
+import Values
+
+extension Definer {
+  /// Tablespaces belong to no transaction: a change is there for everybody when it is answered.
+  /// - Returns: the command's tag.
+  func changeTablespace(
+    _ name: String, _ change: TablespaceChange, ifExists: Bool
+  ) async throws(SQLError) -> String {
+    let command = change.command
+    try session.requireWritable(command)
+    try session.requireNoBlock(command)
+    do throws(SQLError) {
+      _ = try await dataPlane.change(.tablespace(name, change), deadline: executor.deadline)
+    } catch {
+      guard ifExists, error.state == .undefinedObject else { throw error }
+      try await notice(SQLError(SQLState(code: "00000"), "\(error.message), skipping"), .notice)
+    }
+    return command
+  }
+
+  /// Has a table or index lie elsewhere from now on. Its replicas move while it is used; no row is rewritten.
+  func setTablespace(
+    of relation: TableDescriptor, to tablespace: TableID, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    guard relation.isStored || relation.partition != nil else {
+      throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or index")
+    }
+    // A table that this transaction has made gets its tablets at once: no split can come before the commit.
+    if dataPlane.catalog.tables[relation.id] == nil, relation.isStored, relation.partitioning == nil, !relation.isIndex,
+      relation.tablespace != tablespace, changes.catalog.parts(of: relation).contains(where: { $0.tablet.table == nil })
+    {
+      return try await move(relation, to: tablespace, .range(splits: []), changes)
+    }
+    try await changes.change(.alterTable(relation.id, .setTablespace(tablespace)))
+  }
+
+  /// Copies a table into tablets of its own, with the indexes that lie beside it. Others can read it meanwhile, and wait with
+  /// writing, as in PostgreSQL.
+  func move(
+    _ table: TableDescriptor, to tablespace: TableID, _ sharding: NewTable.Sharding, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    guard table.indexes.allSatisfy({ $0.state == .ready }) else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "an index of table \"\(table.name)\" is being built or dropped",
+        hint: "Run the statement again when that has ended.")
+    }
+    if let transaction = changes.transaction {
+      guard !transaction.hasSnapshot else {
+        throw .unsupported(
+          "moving a table in a transaction whose snapshot may be older than some of its rows",
+          hint: "Move the table in a READ COMMITTED transaction.")
+      }
+      let copy = table.emptyCopy(in: tablespace, sharding, changes.catalog)
+      return try await TableRewrite(changes: changes, table: table, hidden: [], replacement: copy, isMove: true).run()
+    }
+    let transaction = dataPlane.begin(TransactionOptions(processID: facts.processID))
+    do throws(SQLError) {
+      try await move(table, to: tablespace, sharding, changes.within(transaction))
+      try await transaction.commit(deadline: changes.deadline)
+    } catch {
+      await transaction.rollback()
+      throw error
+    }
+  }
+
+  /// Where a new table or index goes.
+  /// - Parameter given: as the statement says; nil for the setting `default_tablespace`.
+  package func tablespace(named given: String?) throws(SQLError) -> TableID {
+    let name = if let given { given } else { try settings.value("default_tablespace") }
+    return name.isEmpty ? TablespaceDescriptor.clusterID : try catalog.tablespaceID(named: name)
+  }
+}
+
+extension TablespaceChange {
+  fileprivate var command: String {
+    switch self {
+    case .create: "CREATE TABLESPACE"
+    case .set, .reset: "ALTER TABLESPACE"
+    case .drop: "DROP TABLESPACE"
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// A table for the same rows, in another tablespace. Constraints that rows are known to keep are left out.
+  func emptyCopy(in tablespace: TableID, _ sharding: NewTable.Sharding, _ catalog: CatalogSnapshot) -> NewTable {
+    let indexes = self.indexes.compactMap { index -> NewIndex? in
+      guard let relation = catalog.tables[index.relation], relation.tablespace == self.tablespace else { return nil }
+      return NewIndex(
+        name: "apus_rewrite_\(index.relation.rawValue)", isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
+        keys: index.keys, includes: index.includes, predicate: index.predicate,
+        hashColumnCount: relation.primaryKey.hashColumnCount, sharding: .range(splits: []))
+    }
+    return NewTable(
+      name: TableName(schema: schema, name: "apus_rewrite_\(id.rawValue)"), columns: columns, primaryKey: primaryKey,
+      checks: [], sequences: [], sharding: sharding, indexes: indexes, tablespace: tablespace)
+  }
+}
+
+extension CatalogSnapshot {
+  /// - Throws: 42704 where there is no such tablespace.
+  package func tablespaceID(named name: String) throws(SQLError) -> TableID {
+    if name == TablespaceDescriptor.clusterName { return TablespaceDescriptor.clusterID }
+    guard let tablespace = tablespace(named: name) else { throw .undefinedTablespace(name) }
+    return tablespace.id
+  }
+}

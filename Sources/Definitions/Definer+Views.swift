@@ -1,0 +1,243 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// `CREATE VIEW` and `CREATE TABLE AS`.
+extension Definer {
+  package func createView(_ given: CreateViewSyntax) async throws(SQLError) {
+    var syntax = given
+    try await session.placeTemporary(&syntax.relation)
+    let changes = try schemaChanges("CREATE VIEW")
+    var context = bindingContext()
+    context.isForDefinition = true
+    let names = NameLog()
+    context.names = names
+    let view: TableDescriptor
+    var replaced: TableDescriptor?
+    // As a table that it reads is.
+    var becomesTemporary = false
+    do throws(SQLError) {
+      guard statement.parameterCount == 0 else {
+        throw SQLError(.undefinedParameter, "there is no parameter $1")
+      }
+      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+      try syntax.query.requireNoChanges()
+      let plan = try binder.bindSelect(syntax.query)
+      let dependencies = names.dependencies(in: context.catalog)
+      var schema = try TableBuilder.targetSchema(syntax.relation, context)
+      if let own = context.temporarySchema, schema != own,
+        dependencies.contains(where: { context.catalog.tables[$0.relation]?.isTemporary ?? false })
+      {
+        becomesTemporary = true
+        schema = own
+      }
+      replaced = context.catalog.relation(schema: schema, name: syntax.relation.name)
+      if let replaced {
+        guard syntax.replaces else {
+          throw SQLError(.duplicateTable, "relation \"\(syntax.relation.name)\" already exists")
+        }
+        guard replaced.view != nil, !replaced.isStored else {
+          throw SQLError(.wrongObjectType, "\"\(replaced.name)\" is not a view")
+        }
+      }
+      guard binder.parameters.slots.allSatisfy(\.mayBeStored) else {
+        throw .unsupported("a function of the session in a view", hint: "Call it in the query that reads the view.")
+      }
+      var made = TableDescriptor(
+        .view(
+          ViewDefinition(
+            sql: StoredQuery.text(of: syntax.query, names), dependencies: dependencies)),
+        schema: schema, name: syntax.relation.name)
+      made.columns = try columns(of: plan, named: syntax.columnNames)
+      view = made
+    } catch { throw error.located(in: sourceText) }
+    if becomesTemporary {
+      let state = SQLState(code: "00000")
+      try await notice(SQLError(state, "view \"\(view.name)\" will be a temporary view"), .notice)
+    }
+    guard let replaced else {
+      try await changes.change(.createObject(view))
+      return
+    }
+    guard !view.reads(replaced, in: changes.catalog) else {
+      throw SQLError("42P17", "infinite recursion detected in rules for relation \"\(view.name)\"")
+    }
+    try replaced.requireReplaceable(by: view)
+    try await changes.redefine(replaced.id) { object throws(SQLError) in
+      (object.kind, object.columns) = (view.kind, view.columns)
+    }
+  }
+
+  /// The columns that a query's result has as a relation.
+  private func columns(of plan: SelectPlan, named names: [String]) throws(SQLError) -> [ColumnDescriptor] {
+    guard names.count <= plan.columns.count else {
+      throw SQLError(.syntaxError, "too many column names were specified")
+    }
+    var columns: [ColumnDescriptor] = []
+    for (index, column) in plan.columns.enumerated() {
+      let name = index < names.count ? names[index] : column.name
+      guard !columns.contains(where: { $0.name == name }) else {
+        throw SQLError(.duplicateColumn, "column \"\(name)\" specified more than once")
+      }
+      guard column.type.kind != .void else {
+        throw SQLError(.invalidTableDefinition, "column \"\(name)\" has pseudo-type void")
+      }
+      let type = column.type.hasShape ? SQLType(column.type.kind) : column.type
+      columns.append(
+        ColumnDescriptor(
+          id: UInt16(index + 1), name: name, type: type.kind == .unknown ? .text : type,
+          isNotNull: false, defaultValue: nil))
+    }
+    return columns
+  }
+
+  // MARK: - CREATE TABLE AS
+
+  /// - Returns: how many rows the table got; nil where it was not to be filled, or was there already.
+  package func createTable(
+    as given: CreateTableAsSyntax
+  ) async throws(SQLError) -> Int? {
+    var syntax = given
+    try await session.placeTemporary(&syntax.relation)
+    let changes = try schemaChanges("CREATE TABLE AS", isOneStep: false)
+    var context = bindingContext()
+    context.isForDefinition = true
+    let names = NameLog()
+    if syntax.isMaterializedView {
+      try syntax.query.requireNoChanges()
+      context.names = names
+    }
+    let table: NewTable
+    var view: ViewDefinition?
+    do throws(SQLError) {
+      let schema = try TableBuilder.targetSchema(syntax.relation, context)
+      if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
+        let existing = "relation \"\(syntax.relation.name)\" already exists"
+        guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
+        try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice)
+        return nil
+      }
+      let count = statement.parameterCount
+      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
+      var columns = try columns(of: try binder.bindSelect(syntax.query), named: syntax.columnNames)
+      if columns.contains(where: \.type.holdsRows) { throw .unsupported("a stored column of row values") }
+      let key = TableBuilder.rowIDKey(name: "\(syntax.relation.name)_pkey", of: &columns, isSpread: false)
+      table = NewTable(
+        name: TableName(schema: schema, name: syntax.relation.name), columns: columns, primaryKey: key, checks: [],
+        sequences: [], sharding: .range(splits: []), tablespace: try tablespace(named: syntax.tablespace))
+      if syntax.isMaterializedView { view = try materializedView(syntax.query, names, context.catalog) }
+    } catch { throw error.located(in: sourceText) }
+    try await changes.change(.createTable(table, ifNotExists: false))
+    session.note(syntax.onCommit, of: table.name)
+    var query = syntax.query
+    if let view {
+      guard let made = changes.catalog.table(schema: table.name.schema, name: table.name.name) else {
+        throw SQLError(.internalError, "the materialized view is not in the catalog")
+      }
+      try await changes.redefine(made.id) { $0.kind = .materializedView(view, isPopulated: syntax.isFilled) }
+      query = try StoredQuery.parse(view.sql)
+    }
+    guard syntax.isFilled else { return nil }
+    // Nothing can come behind it: the rows may end the transaction.
+    return try await fill(table.name, from: query, isStored: view != nil)
+  }
+
+  private func materializedView(
+    _ query: SelectSyntax, _ names: NameLog, _ catalog: CatalogSnapshot
+  ) throws(SQLError) -> ViewDefinition {
+    let dependencies = names.dependencies(in: catalog)
+    guard !dependencies.contains(where: { catalog.tables[$0.relation]?.isTemporary ?? false }) else {
+      throw SQLError(.featureNotSupported, "materialized views must not use temporary tables or views")
+    }
+    return ViewDefinition(sql: StoredQuery.text(of: query, names), dependencies: dependencies)
+  }
+
+  /// Writes the rows of a query into a new table.
+  /// - Parameter isStored: whether the query is that of a view, which names relations by their ids.
+  /// - Returns: how many they are.
+  private func fill(
+    _ table: TableName, from query: SelectSyntax, isStored: Bool = false
+  ) async throws(SQLError) -> Int? {
+    let insert = InsertSyntax(
+      relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: query,
+      onConflict: nil, returning: [])
+    let filling = ParsedScript.Statement(
+      syntax: .insert(insert), text: statement.text, parameterCount: statement.parameterCount)
+    guard let count = try await session.runLast(filling, isStored: isStored)?.split(separator: " ").last else {
+      throw SQLError(.internalError, "an INSERT that answers with rows")
+    }
+    return Int(count)
+  }
+
+  // MARK: - REFRESH MATERIALIZED VIEW
+
+  /// Empties a materialized view and runs its query again, in one transaction. Others read the rows of before until it
+  /// commits, with CONCURRENTLY or without.
+  func refresh(
+    _ relation: RelationSyntax, isConcurrent: Bool, isFilled: Bool
+  ) async throws(SQLError) {
+    let changes = try schemaChanges("REFRESH MATERIALIZED VIEW", isOneStep: false)
+    guard let found = bindingContext().object(relation) else {
+      throw SQLError(.undefinedTable, "relation \"\(relation.name)\" does not exist")
+    }
+    guard case .materializedView(let view, let wasPopulated) = found.kind else {
+      throw SQLError(.featureNotSupported, "\"\(found.name)\" is not a materialized view")
+    }
+    if isConcurrent {
+      guard wasPopulated else {
+        throw SQLError(
+          .featureNotSupported, "CONCURRENTLY cannot be used when the materialized view is not populated")
+      }
+      guard isFilled else {
+        throw SQLError(.syntaxError, "CONCURRENTLY and WITH NO DATA options cannot be used together")
+      }
+      guard found.indexes.contains(where: { $0.isUnique && $0.predicate == nil }) else {
+        throw SQLError(
+          .objectNotInPrerequisiteState,
+          "cannot refresh materialized view \"\(found.schema).\(found.name)\" concurrently",
+          hint: "Create a unique index with no WHERE clause on one or more columns of the materialized view.")
+      }
+    }
+    try await changes.change(.truncate([found.id]))
+    if wasPopulated != isFilled {
+      try await changes.redefine(found.id) { $0.kind = .materializedView(view, isPopulated: isFilled) }
+    }
+    guard isFilled else { return }
+    _ = try await fill(
+      TableName(schema: found.schema, name: found.name), from: try StoredQuery.parse(view.sql), isStored: true)
+  }
+}
+
+extension TableDescriptor {
+  /// Whether a view reads a relation, by way of others or itself.
+  fileprivate func reads(_ other: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
+    guard let view else { return false }
+    return view.dependencies.contains { dependency in
+      dependency.relation == other.id || catalog.tables[dependency.relation]?.reads(other, in: catalog) ?? false
+    }
+  }
+
+  /// - Throws: 42P16 unless the new view has all columns of this one, and perhaps more behind them.
+  fileprivate func requireReplaceable(by view: TableDescriptor) throws(SQLError) {
+    guard view.columns.count >= columns.count else {
+      throw SQLError(.invalidTableDefinition, "cannot drop columns from view")
+    }
+    for (old, new) in zip(columns, view.columns) {
+      guard old.name == new.name else {
+        throw SQLError(
+          .invalidTableDefinition, "cannot change name of view column \"\(old.name)\" to \"\(new.name)\"",
+          hint: "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead.")
+      }
+      guard old.type == new.type else {
+        throw SQLError(
+          .invalidTableDefinition,
+          "cannot change data type of view column \"\(old.name)\" from \(TypeCatalog.format(old.type)) to "
+            + TypeCatalog.format(new.type))
+      }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+import Planner
+import Runtime
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// What a definition needs of the session that runs it.
+///
+/// Not `Sendable`: every call comes from the statement's own task, on the session's loop.
+package protocol DefiningSession {
+  var loop: any Loop { get }
+  /// Where long computations run.
+  var queryLoop: any Loop { get }
+  var random: any RandomSource { get }
+  var activity: SessionActivity { get }
+  /// With the changes of the session's transaction.
+  var catalog: CatalogSnapshot { get }
+  var hasNoSavepoint: Bool { get }
+
+  /// Microseconds since 2000-01-01 UTC.
+  func now() -> Int64
+  func bindingContext() -> BindingContext
+  /// - Throws: 25006 in a read-only transaction.
+  func requireWritable(_ command: String) throws(SQLError)
+  /// - Throws: 25001 inside a block, or among other statements of a query.
+  func requireNoBlock(_ command: String) throws(SQLError)
+  /// The transaction that takes the statement's changes; nil for a single step of a statement that stands alone.
+  func transaction(isOneStep: Bool) throws(SQLError) -> (any Transaction)?
+  func notice(_ notice: SQLError, _ severity: NoticeSeverity) async throws(SQLError)
+
+  /// Puts a new relation that is named in `pg_temp` into the session's own schema.
+  func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError)
+  /// Notes what `ON COMMIT` says of a new table.
+  func note(_ action: CommitActionSyntax?, of name: TableName)
+  /// Notes a table that the statement has created or emptied (``FreshTables``).
+  func noteFresh(_ table: TableDescriptor?)
+
+  /// Executes SQL as a part of the statement. Its transaction stays open.
+  func runPart(_ sql: String) async throws(SQLError)
+  /// Executes the statement's last part, which may commit its transaction.
+  /// - Parameter isStored: whether it names relations by their ids, as the query of a view does.
+  /// - Returns: its command tag; nil if it yields rows.
+  func runLast(_ part: ParsedScript.Statement, isStored: Bool) async throws(SQLError) -> String?
+}

@@ -1,0 +1,74 @@
+import Coding
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Turns what CREATE DOMAIN and ALTER DOMAIN say into a domain's parts.
+struct DomainBuilder {
+  let context: BindingContext
+  let name: String
+
+  func build(_ syntax: CreateDomainSyntax) throws(SQLError) -> DomainDescriptor {
+    let base = context.domain(syntax.type)
+    let type = try context.type(syntax.type)
+    if TypeCatalog.entry(type.kind).type == "p" {
+      throw SQLError(
+        .datatypeMismatch, "\"\(TypeCatalog.format(type))\" is not a valid base type for a domain",
+        at: syntax.type.location)
+    }
+    var domain = DomainDescriptor(type: type, base: base?.type, defaultValue: nil, isNotNull: false, checks: [])
+    var nullability: Bool?
+    for constraint in syntax.constraints {
+      switch constraint.kind {
+      case .null, .notNull:
+        let isNotNull = if case .notNull = constraint.kind { true } else { false }
+        if let nullability, nullability != isNotNull {
+          throw SQLError(.syntaxError, "conflicting NULL/NOT NULL constraints")
+        }
+        (nullability, domain.isNotNull) = (isNotNull, isNotNull)
+      case .defaultValue(let value):
+        guard domain.defaultValue == nil else { throw SQLError(.syntaxError, "multiple default expressions") }
+        domain.defaultValue = try self.value(value, of: type)
+      case .check(let condition): domain.checks.append(try check(constraint, condition, of: domain))
+      case .unique: throw SQLError(.syntaxError, "unique constraints not possible for domains")
+      case .primaryKey: throw SQLError(.syntaxError, "primary key constraints not possible for domains")
+      case .foreignKey: throw SQLError(.syntaxError, "foreign key constraints not possible for domains")
+      default: throw .unsupported("this constraint of a domain", at: constraint.location)
+      }
+    }
+    return domain
+  }
+
+  func value(_ syntax: ExpressionSyntax, of type: SQLType) throws(SQLError) -> DefaultValue? {
+    let column = ColumnDescriptor(id: 1, name: name, type: type, isNotNull: false, defaultValue: nil)
+    return try DefaultBuilder(context: context).value(syntax, for: column)
+  }
+
+  /// A condition over `VALUE`.
+  func check(
+    _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, of domain: DomainDescriptor
+  ) throws(SQLError) -> CheckConstraint {
+    let value = Scope(name: name, columns: [ScopeColumn(name: "value", type: domain.type)])
+    var binder = ExpressionBinder(
+      context: context, scopes: Scopes([value]), parameters: ParameterTypes(count: 0, given: []))
+    binder.clause = "check constraints"
+    binder.rowsAreMany = true
+    let bound = try binder.bindCondition(condition)
+    let taken = domain.checks.map(\.name)
+    if let name = constraint.name, taken.contains(name) {
+      throw SQLError(.duplicateObject, "constraint \"\(name)\" for domain \(Deparser.quoted(self.name)) already exists")
+    }
+    var free = "\(name)_check"
+    var number = 0
+    while taken.contains(free) {
+      number += 1
+      free = "\(name)_check\(number)"
+    }
+    return CheckConstraint(
+      name: constraint.name ?? free, expression: bound, sql: "CHECK (\(Deparser(verbatim: ["VALUE"]).text(bound)))")
+  }
+}

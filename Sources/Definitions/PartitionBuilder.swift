@@ -1,0 +1,273 @@
+import Batches
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import SystemCatalog
+import Values
+
+/// Turns `FOR VALUES …` into the rows that a partition has.
+struct PartitionBuilder {
+  let context: BindingContext
+  let table: TableDescriptor
+  /// The partition that the new one is a part of; nil for one of the table's own.
+  var parent: TableDescriptor?
+  /// Of the partition, for messages.
+  let name: String
+
+  func partition(_ syntax: PartitionSyntax.Bound) throws(SQLError) -> Partition {
+    let bound = try bound(syntax)
+    for other in siblings {
+      guard let taken = other.partition?.bound else { continue }
+      if case .others = taken, case .others = bound {
+        throw SQLError("42P17", "partition \"\(name)\" conflicts with existing default partition \"\(other.name)\"")
+      }
+      guard !overlaps(bound, taken) else {
+        throw SQLError("42P17", "partition \"\(name)\" would overlap partition \"\(other.name)\"")
+      }
+    }
+    var partition = Partition(table: table.id, bound: bound, condition: try condition(of: bound))
+    partition.parent = parent?.id
+    return partition
+  }
+
+  /// The partitions that divide the same rows.
+  var siblings: [TableDescriptor] {
+    context.catalog.partitions(of: table).filter { $0.partition?.parent == parent?.id }
+  }
+
+  // MARK: - Bounds
+
+  private var partitioning: Partitioning? { parent.map { $0.partition?.partitioning } ?? table.partitioning }
+  private var keyPositions: [Int] { partitioning.map { table.positions(of: $0) } ?? [] }
+  private var key: [ColumnDescriptor] { keyPositions.map { table.columns[$0] } }
+
+  private func bound(_ syntax: PartitionSyntax.Bound) throws(SQLError) -> Partition.Bound {
+    switch (syntax, partitioning?.strategy) {
+    case (.others, .hash):
+      throw SQLError(.invalidTableDefinition, "a hash-partitioned table may not have a default partition")
+    case (.others, _): return .others
+    case (.hash(let modulus, let remainder), .hash):
+      guard modulus > 0 else {
+        throw SQLError(.invalidTableDefinition, "modulus for hash partition must be an integer value greater than zero")
+      }
+      guard (0..<modulus).contains(remainder) else {
+        throw SQLError(.invalidTableDefinition, "remainder for hash partition must be less than modulus")
+      }
+      return .hash(modulus: modulus, remainder: remainder)
+    case (.values(let items), .list):
+      var values: [Datum] = []
+      for item in items { values.append(try value(item, of: key[0])) }
+      return .values(values)
+    case (.range(let from, let to), .range):
+      let bound = (try ends(from), try ends(to))
+      guard isLess(bound.0, bound.1) else {
+        throw SQLError(
+          "42P17", "empty range bound specified for partition \"\(name)\"",
+          detail:
+            "Specified lower bound \(Partition.shown(bound.0, key.map(\.type))) is greater than or equal to upper "
+            + "bound \(Partition.shown(bound.1, key.map(\.type))).")
+      }
+      return .range(from: bound.0, to: bound.1)
+    case (_, let strategy):
+      let kind = strategy == .list ? "list" : strategy == .range ? "range" : "hash"
+      throw SQLError(.invalidTableDefinition, "invalid bound specification for a \(kind) partition")
+    }
+  }
+
+  private func value(_ syntax: ExpressionSyntax, of column: ColumnDescriptor) throws(SQLError) -> Datum {
+    var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    binder.clause = "partition bound"
+    let bound = try binder.bindAssignment(syntax, to: column)
+    return try bound.evaluate(
+      row: [],
+      EvaluationContext(statementTime: context.now, transactionTime: context.now, settings: context.format))
+  }
+
+  private func ends(_ items: [ExpressionSyntax]) throws(SQLError) -> [Partition.RangeEnd] {
+    guard items.count == key.count else {
+      throw SQLError(
+        .invalidTableDefinition, "FROM and TO must specify exactly one value per partitioning column",
+        at: items.first?.location)
+    }
+    var ends: [Partition.RangeEnd] = []
+    for (item, column) in zip(items, key) {
+      if case .column(let names, _) = item, names.count == 1, ["minvalue", "maxvalue"].contains(names[0]) {
+        ends.append(names[0] == "minvalue" ? .minimum : .maximum)
+        continue
+      }
+      let value = try value(item, of: column)
+      guard !value.isNull else {
+        throw SQLError(.invalidTableDefinition, "cannot specify NULL in range bound", at: item.location)
+      }
+      ends.append(.value(value))
+    }
+    return ends
+  }
+
+  private func isLess(_ a: [Partition.RangeEnd], _ b: [Partition.RangeEnd]) -> Bool {
+    for ((first, second), column) in zip(zip(a, b), key) {
+      switch (first, second) {
+      case (.minimum, .minimum), (.maximum, .maximum): continue
+      case (.minimum, _), (_, .maximum): return true
+      case (.maximum, _), (_, .minimum): return false
+      case (.value(let x), .value(let y)):
+        let order = Datum.compare(x, y, as: column.type)
+        if order != 0 { return order < 0 }
+      }
+    }
+    return false
+  }
+
+  private func overlaps(_ a: Partition.Bound, _ b: Partition.Bound) -> Bool {
+    switch (a, b) {
+    case (.values(let x), .values(let y)):
+      x.contains { value in
+        y.contains {
+          $0.isNull || value.isNull ? $0.isNull && value.isNull : Datum.compare($0, value, as: key[0].type) == 0
+        }
+      }
+    case (.range(let fromA, let toA), .range(let fromB, let toB)): isLess(fromA, toB) && isLess(fromB, toA)
+    // Both take the same rows of each modulus that divides the two.
+    case (.hash(let m, let r), .hash(let n, let s)): (r - s) % Self.commonDivisor(m, n) == 0
+    default: false
+    }
+  }
+
+  private static func commonDivisor(_ a: Int, _ b: Int) -> Int { b == 0 ? a : commonDivisor(b, a % b) }
+
+  // MARK: - Conditions
+
+  private func condition(of bound: Partition.Bound) throws(SQLError) -> Expression? {
+    let columns = keyPositions.map { Expression.column($0, table.columns[$0].type) }
+    switch bound {
+    case .others: return nil
+    case .hash(let modulus, let remainder):
+      // 24 bits of a digest of the values as text. (PostgreSQL has functions of its own, which are nowhere to be seen.)
+      let text = key.map { "coalesce(\(Deparser.quoted($0.name))::text, '')" }.joined(separator: " || ',' || ")
+      let digest = "decode(md5(\(text)), 'hex')"
+      let bytes = (0..<3).map { "get_byte(\(digest), \($0)) * \(1 << ($0 * 8))" }.joined(separator: " + ")
+      let query = try StoredQuery.parse("SELECT mod(\(bytes), \(modulus)) = \(remainder)")
+      var binder = ExpressionBinder(
+        context: context, scopes: Scopes([try Scope(table: table, alias: nil, at: nil)]),
+        parameters: ParameterTypes(count: 0, given: []))
+      return try binder.bindCondition(query.items[0].value)
+    case .values(let values):
+      let known = values.filter { !$0.isNull }.map { Expression.constant($0, columns[0].type) }
+      let isListed = known.isEmpty ? nil : Expression.inList(columns[0], known)
+      guard known.count < values.count else { return isListed }
+      return isListed.map { .or([.isNull(columns[0]), $0]) } ?? .isNull(columns[0])
+    case .range(let from, let to):
+      // Rows with NULL belong to the default partition.
+      return .and(
+        columns.map { .not(.isNull($0)) } + [
+          try compared(columns[...], from[...], isLower: true), try compared(columns[...], to[...], isLower: false),
+        ])
+    }
+  }
+
+  /// `(a, b) >= (x, y)`, or `(a, b) < (x, y)`, as the two ends of a range are compared.
+  private func compared(
+    _ columns: ArraySlice<Expression>, _ ends: ArraySlice<Partition.RangeEnd>, isLower: Bool
+  ) throws(SQLError) -> Expression {
+    guard let column = columns.first, let end = ends.first else { return .constant(.bool(isLower), .boolean) }
+    guard case .value(let value) = end else {
+      // Every value is above MINVALUE and below MAXVALUE.
+      if case .minimum = end { return .constant(.bool(isLower), .boolean) }
+      return .constant(.bool(!isLower), .boolean)
+    }
+    var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    let constant = Expression.constant(value, column.type)
+    if columns.count == 1 {
+      return try binder.operation(isLower ? ">=" : "<", left: column, right: constant, operands: [], at: nil)
+    }
+    let beyond = try binder.operation(isLower ? ">" : "<", left: column, right: constant, operands: [], at: nil)
+    let equal = try binder.operation("=", left: column, right: constant, operands: [], at: nil)
+    let rest = try compared(columns.dropFirst(), ends.dropFirst(), isLower: isLower)
+    return .or([beyond, .and([equal, rest])])
+  }
+}
+
+// MARK: - The partitioned table
+
+extension TableBuilder {
+  /// Puts the number of the partition in front of a new table's key.
+  static func partitioning(
+    _ syntax: PartitioningSyntax, of columns: inout [ColumnDescriptor], _ key: inout PrimaryKey, hasUserKey: Bool
+  ) throws(SQLError) -> Partitioning {
+    let partitioning = try Self.partitioning(syntax, of: columns, hasUserKey ? key : nil)
+    guard key.hashColumnCount == 0 else {
+      throw .unsupported(
+        "a hashed key of a partitioned table", hint: "Leave HASH out: the partitions spread the rows.",
+        at: syntax.location)
+    }
+    columns.append(
+      ColumnDescriptor(
+        id: UInt16(columns.count + 1), name: Partitioning.columnName, type: Partitioning.columnType, isNotNull: true,
+        defaultValue: .generated(.constant(.null, Partitioning.columnType), sql: ""), isHidden: true))
+    key.columns.insert(KeyColumn(column: columns.count - 1, descending: false), at: 0)
+    return partitioning
+  }
+
+  /// How rows are divided by their values.
+  /// - Parameter key: the primary key that the user named.
+  static func partitioning(
+    _ syntax: PartitioningSyntax, of columns: [ColumnDescriptor], _ key: PrimaryKey?
+  ) throws(SQLError) -> Partitioning {
+    guard syntax.strategy != .list || syntax.columns.count == 1 else {
+      throw SQLError(
+        .invalidTableDefinition, "cannot use \"list\" partition strategy with more than one column", at: syntax.location
+      )
+    }
+    var positions: [Int] = []
+    for name in syntax.columns {
+      guard let position = columns.firstIndex(where: { $0.name == name && !$0.isHidden }) else {
+        throw SQLError(
+          .undefinedColumn, "column \"\(name)\" named in partition key does not exist", at: syntax.location)
+      }
+      if columns[position].isGenerated {
+        throw SQLError(
+          "42P17", "cannot use generated column in partition key",
+          detail: "Column \"\(name)\" is a generated column.", at: syntax.location)
+      }
+      try KeyEncoder.requireOrder(of: columns[position].type)
+      let isHashable = [.int2, .int4, .int8, .text, .varchar, .uuid].contains(columns[position].type.kind)
+      if syntax.strategy == .hash, !isHashable {
+        throw .unsupported("PARTITION BY HASH over a column of this type", at: syntax.location)
+      }
+      positions.append(position)
+    }
+    if let key, let missing = positions.first(where: { position in !key.columns.contains { $0.column == position } }) {
+      throw .lacksPartitionKey("PRIMARY KEY", columns[missing].name)
+    }
+    return Partitioning(strategy: syntax.strategy, columns: positions.map { columns[$0].id })
+  }
+}
+
+extension ConstraintBuilder {
+  /// The index of a partitioned table is divided as the table is.
+  func ledByPartition(_ index: inout NewIndex) throws(SQLError) {
+    guard let position = table.partitionPosition, index.keys.first?.column != position else { return }
+    if index.isUnique {
+      let missing = context.catalog.allPartitionKeyPositions(of: table)
+        .first { column in !index.keys.contains { $0.column == column } }
+      if let missing { throw .lacksPartitionKey("UNIQUE", table.columns[missing].name) }
+    }
+    guard index.hashColumnCount == 0 else {
+      throw .unsupported(
+        "a hashed index of a partitioned table", hint: "Leave HASH out: the partitions spread the entries.")
+    }
+    let type = Partitioning.columnType
+    index.keys.insert(
+      IndexKey(expression: .column(position, type), sql: Partitioning.columnName, isDescending: false), at: 0)
+  }
+}
+
+extension SQLError {
+  static func lacksPartitionKey(_ kind: String, _ column: String) -> SQLError {
+    SQLError(
+      .featureNotSupported, "unique constraint on partitioned table must include all partitioning columns",
+      detail: "\(kind) constraint lacks column \"\(column)\" which is part of the partition key.")
+  }
+}

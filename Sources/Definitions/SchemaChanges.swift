@@ -1,0 +1,139 @@
+import Executor
+import Expressions
+import Keys
+import Runtime
+import Schema
+import SessionState
+import Values
+
+/// Where a statement's changes of the catalog go: to everybody at once, step by step while others work; or into the
+/// transaction that it is part of, which others see when it commits.
+package struct SchemaChanges: Sendable {
+  package let dataPlane: any DataPlane
+  package let loop: any Loop
+  /// Nil where the statement stands alone.
+  package let transaction: (any Transaction)?
+  /// Whether nobody can go back to before the statement but by rolling back the whole transaction.
+  package let isFinal: Bool
+  /// For what waits without being part of a transaction.
+  package let options: TransactionOptions
+  package let limits: ExecutionLimits
+  package let deadline: Deadline?
+  /// Shows whom others see wait.
+  package let activity: SessionActivity
+
+  /// The same as part of a transaction that ends with the statement.
+  func within(_ transaction: any Transaction) -> SchemaChanges {
+    SchemaChanges(
+      dataPlane: dataPlane, loop: loop, transaction: transaction, isFinal: true, options: options, limits: limits,
+      deadline: deadline, activity: activity)
+  }
+
+  package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
+
+  @discardableResult
+  package func change(_ change: CatalogChange) async throws(SQLError) -> CatalogChangeResult {
+    activity.changes(change.changedTable)
+    defer { activity.changes(nil) }
+    if let transaction { return try await transaction.change(change, deadline: deadline) }
+    try await dataPlane.awaitUsers(of: change, options: options, deadline: deadline)
+    return try await dataPlane.change(change, deadline: deadline)
+  }
+
+  /// Gives an object another descriptor, made from the newest one.
+  package func redefine(
+    _ id: TableID, _ body: (inout TableDescriptor) throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    while true {
+      guard var object = catalog.tables[id] else {
+        throw SQLError(.undefinedTable, "the object was dropped by another statement")
+      }
+      let version = object.version
+      try body(&object)
+      do throws(SQLError) {
+        try await change(.redefine(object))
+        return
+      } catch {
+        // Another statement was first: this one comes after it.
+        guard error.state == .objectNotInPrerequisiteState, catalog.tables[id]?.version != version else { throw error }
+      }
+    }
+  }
+
+  /// Keeps others from writing to a table, so that what is found out about its rows stays true until the transaction ends.
+  /// - Returns: the table as it is from then on.
+  package func hold(_ table: TableDescriptor) async throws(SQLError) -> TableDescriptor {
+    guard let transaction else { return table }
+    try requireAllRows(of: table.id)
+    if dataPlane.catalog.pending[table.id]?.owner != transaction.id { try await redefine(table.id) { _ in } }
+    return catalog.tables[table.id] ?? table
+  }
+
+  /// - Throws: 0A000 where the transaction may not see all rows of a table.
+  func requireAllRows(of table: TableID) throws(SQLError) {
+    // Of a table that it has made itself it knows all.
+    guard let transaction, dataPlane.catalog.tables[table] != nil, transaction.mayMissRows(of: table) else { return }
+    throw .unsupported(
+      "checking the rows of a table in a transaction whose snapshot may be older than some of them",
+      hint: "Change the table in a READ COMMITTED transaction, or before the transaction's first query.")
+  }
+
+  package func read(_ read: TableRead) async throws(SQLError) -> any RowBatches {
+    guard let transaction else { return try await dataPlane.read(read, deadline: deadline) }
+    try requireAllRows(of: read.table)
+    // The snapshot of the statement before may miss the last rows that others wrote.
+    transaction.beginStatement()
+    return try await transaction.read(read, locking: nil, deadline: deadline)
+  }
+
+  package func isEmpty(_ table: TableDescriptor) async throws(SQLError) -> Bool {
+    try await read(TableRead(anyRowOf: table, in: table.wholeRange)).next() == nil
+  }
+
+  /// Undoes a step of a statement that has failed; in a task of its own, as the statement's may be cancelled by now. A
+  /// transaction is rolled back by its session.
+  func takeBack(_ alteration: TableAlteration, of table: TableID) async {
+    guard transaction == nil else { return }
+    let dataPlane = dataPlane
+    await Task(executorPreference: loop) {
+      _ = try? await dataPlane.change(.alterTable(table, alteration), deadline: nil)
+    }.value
+  }
+
+  /// Goes over all rows of a table, for what must become true of them while others write, or as the transaction sees them:
+  /// then others wait.
+  /// - Throws: 0A000 where the transaction does not see all of them.
+  func scan(
+    _ table: TableID, finished: @escaping @Sendable (_ rowCount: Int, _ isLastOfTablet: Bool) -> Void = { _, _ in },
+    _ body: @escaping LockedScan.Body
+  ) async throws(SQLError) {
+    guard let transaction else {
+      let scan = LockedScan(
+        dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
+      return try await scan.run(finished: finished, body)
+    }
+    guard let descriptor = catalog.tables[table] else {
+      throw SQLError(.undefinedTable, "the table was dropped by another statement")
+    }
+    try requireAllRows(of: table)
+    transaction.beginStatement()
+    let rows = try await transaction.read(descriptor.wholeRead, locking: nil, deadline: deadline)
+    while let batch = try await rows.next() {
+      for start in stride(from: 0, to: batch.count, by: limits.insertBatchRows) {
+        let part = Array(batch[start..<min(start + limits.insertBatchRows, batch.count)])
+        try await body(part, descriptor, transaction)
+        finished(part.count, false)
+      }
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// All columns of all rows.
+  fileprivate var wholeRead: TableRead {
+    let projection = columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
+    return TableRead(
+      table: id, schemaVersion: version, selection: .ranges([wholeRange]),
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+  }
+}

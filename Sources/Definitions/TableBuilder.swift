@@ -1,0 +1,462 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Turns CREATE TABLE into a table to be made.
+struct TableBuilder {
+  let context: BindingContext
+  private let syntax: CreateTableSyntax
+  private var columns: [ColumnDescriptor] = []
+  private var sequences: [NewSequence] = []
+  private var indexes: [NewIndex] = []
+  private var foreignKeys: [NewForeignKey] = []
+  private var key: (name: String?, columns: [String], orders: [ShardingSyntax.KeyOrder], at: Int?)?
+  /// An index keeps the primary key, as it can be deferred.
+  private var hasDeferrableKey = false
+  private var comments: [ObjectPart: String] = [:]
+
+  /// PostgreSQL's limit is 1,600; ours keeps a row's offsets small.
+  static let columnCountMax = 1_000
+  static let tabletCountMax = 1_000
+  /// The column that is the key of a table without one.
+  static let rowIDName = "apus_row_id"
+
+  static func build(_ syntax: CreateTableSyntax, context: BindingContext) throws(SQLError) -> NewTable {
+    var builder = TableBuilder(syntax, context)
+    return try builder.build()
+  }
+
+  /// A column for a table that is there, with the sequence that its values come from, if they do. Constraints that name it
+  /// are left to the caller.
+  static func addedColumn(
+    _ column: ColumnSyntax, to table: TableDescriptor, context: BindingContext
+  ) throws(SQLError) -> (ColumnDescriptor, NewSequence?) {
+    guard table.column(named: column.name) == nil else {
+      throw SQLError(
+        .duplicateColumn, "column \"\(column.name)\" of relation \"\(table.name)\" already exists",
+        at: column.location)
+    }
+    var builder = TableBuilder(
+      CreateTableSyntax(
+        relation: RelationSyntax(schema: table.schema, name: table.name), columns: [column], constraints: [],
+        options: [], ifNotExists: false), context)
+    try builder.add(column)
+    guard var made = builder.columns.first else { throw SQLError(.internalError, "a column without a descriptor") }
+    made.id = table.nextColumnID
+    var sequence = builder.sequences.first
+    sequence?.column = made.id
+    return (made, sequence)
+  }
+
+  private init(_ syntax: CreateTableSyntax, _ context: BindingContext) {
+    self.syntax = syntax
+    self.context = context
+  }
+
+  private var tableName: String { syntax.relation.name }
+
+  private mutating func build() throws(SQLError) -> NewTable {
+    let schema = try Self.targetSchema(syntax.relation, context)
+    try checkOptions()
+    for place in 0...syntax.columns.count {
+      for like in syntax.likes where like.place == place { try copyColumns(like) }
+      if place < syntax.columns.count { try add(syntax.columns[place]) }
+    }
+    guard columns.count <= Self.columnCountMax else {
+      throw SQLError(SQLState(code: "54011"), "tables can have at most \(Self.columnCountMax) columns")
+    }
+    for constraint in syntax.constraints { try add(constraint, of: nil) }
+    var primaryKey = try makeKey()
+    let partitioning = try syntax.partitioning.map { syntax throws(SQLError) in
+      try Self.partitioning(syntax, of: &columns, &primaryKey, hasUserKey: key != nil)
+    }
+    if partitioning != nil, self.syntax.split != nil {
+      throw .unsupported("SPLIT for a partitioned table", at: syntax.relation.location)
+    }
+    try addGenerated(schema, primaryKey)
+    var constraints = ConstraintBuilder(
+      context: context,
+      table: TableDescriptor(
+        id: TableID(0), schema: schema, name: tableName, version: 1, columns: columns, primaryKey: primaryKey,
+        checks: [], storage: StorageID(table: 0), sequences: []))
+    constraints.table.partitioning = partitioning
+    for like in syntax.likes { try copyConstraints(like, to: &constraints) }
+    try addConstraints(to: &constraints)
+    let sharding = ShardingBuilder(context: context, key: primaryKey, columns: columns, kind: "tables")
+    var made = NewTable(
+      name: TableName(schema: schema, name: tableName), columns: columns, primaryKey: primaryKey,
+      checks: constraints.table.checks, sequences: sequences,
+      sharding: try sharding.build(syntax.split, syntax.splitRows), indexes: indexes, foreignKeys: foreignKeys)
+    made.comments = comments
+    made.partitioning = partitioning
+    return made
+  }
+
+  // MARK: - LIKE
+
+  private func source(of like: TableLikeSyntax) throws(SQLError) -> TableDescriptor {
+    switch try context.relation(like.relation) {
+    case .table(let table), .query(let table, _): return table
+    case .view: throw .unsupported("LIKE a system view", at: like.relation.location)
+    }
+  }
+
+  private mutating func copyColumns(_ like: TableLikeSyntax) throws(SQLError) {
+    let source = try source(of: like)
+    for column in source.visibleColumns {
+      if columns.contains(where: { $0.name == column.name }) {
+        throw SQLError(
+          .duplicateColumn, "column \"\(column.name)\" specified more than once", at: like.relation.location)
+      }
+      var copied = ColumnDescriptor(
+        id: UInt16(columns.count + 1), name: column.name, type: column.type, isNotNull: column.isNotNull,
+        defaultValue: nil)
+      (copied.domain, copied.collation) = (column.domain, column.collation)
+      switch column.defaultValue {
+      case .expression, .nextValue: if like.options.contains(.defaults) { copied.defaultValue = column.defaultValue }
+      case .identity(let always, let sequence) where like.options.contains(.identity):
+        copied.defaultValue = .identity(always: always, sequence: TableID(0))
+        try addSequence(for: copied, options: [])
+        if let known = context.catalog.tables[sequence]?.sequence { sequences[sequences.count - 1].sequence = known }
+      default: break
+      }
+      if like.options.contains(.comments), let comment = source.comments[.column(column.id)] {
+        comments[.column(copied.id)] = comment
+      }
+      columns.append(copied)
+    }
+    guard like.options.contains(.indexes), source.isTable, source.hasUserKey else { return }
+    guard key == nil else {
+      throw SQLError(
+        .invalidTableDefinition, "multiple primary keys for table \"\(tableName)\" are not allowed",
+        at: like.relation.location)
+    }
+    let names = source.userKeyPositions.map { source.columns[$0].name }
+    let columns = source.primaryKey.columns.filter { $0.column != source.partitionPosition }
+    let orders = columns.enumerated().map { place, column -> ShardingSyntax.KeyOrder in
+      place < source.primaryKey.hashColumnCount ? .hash : column.descending ? .descending : .unspecified
+    }
+    key = (nil, names, orders, like.relation.location)
+  }
+
+  /// Checks, generated columns and indexes, over the columns of their names.
+  private mutating func copyConstraints(
+    _ like: TableLikeSyntax, to builder: inout ConstraintBuilder
+  ) throws(SQLError) {
+    let source = try source(of: like)
+    let made = columns
+    let places = source.columns.map { column in made.firstIndex { $0.name == column.name } ?? 0 }
+    func moved(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] } }
+    if like.options.contains(.constraints) {
+      builder.table.checks += source.checks.map {
+        CheckConstraint(name: $0.name, expression: moved($0.expression), sql: $0.sql)
+      }
+    }
+    if like.options.contains(.generated) {
+      for column in source.columns {
+        guard case .generated(let value, let sql)? = column.defaultValue,
+          let place = columns.firstIndex(where: { $0.name == column.name })
+        else { continue }
+        columns[place].defaultValue = .generated(moved(value), sql: sql)
+      }
+    }
+    guard like.options.contains(.indexes) else { return }
+    for index in source.indexes where index.state.isReadable {
+      let keys = index.userKeys(of: source).map {
+        IndexKey(
+          expression: moved($0.expression), sql: $0.sql, isDescending: $0.isDescending, nullsFirst: $0.nullsFirst)
+      }
+      let hashCount = context.catalog.tables[index.relation]?.primaryKey.hashColumnCount ?? 0
+      let names = keys.map { key in key.column.map { made[$0].name } ?? "expr" }.joined(separator: "_")
+      var copied = NewIndex(
+        name: context.freeRelationName(
+          index.isPrimaryKey ? tableName : "\(tableName)_\(names)",
+          index.isPrimaryKey ? "pkey" : index.isConstraint ? "key" : "idx", schema: builder.table.schema
+        ) { name in builder.takenNames.contains(name) }, isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
+        isConstraint: index.isConstraint, keys: keys, includes: index.includes.map { places[$0] },
+        predicate: index.predicate.map { IndexPredicate(expression: moved($0.expression), sql: $0.sql) },
+        hashColumnCount: hashCount, sharding: hashCount > 0 ? .hash(tabletCount: nil) : .range(splits: []))
+      (copied.deferral, copied.isPrimaryKey) = (index.deferral, index.isPrimaryKey)
+      try builder.ledByPartition(&copied)
+      builder.takenNames.insert(copied.name)
+      builder.table.indexes.append(copied.descriptor(relation: TableID(0), state: .ready))
+      indexes.append(copied)
+    }
+  }
+
+  /// The columns that are computed from others.
+  private mutating func addGenerated(_ schema: String, _ key: PrimaryKey) throws(SQLError) {
+    for column in syntax.columns {
+      for constraint in column.constraints {
+        guard case .generated(let value) = constraint.kind,
+          let position = columns.firstIndex(where: { $0.name == column.name })
+        else { continue }
+        let table = TableDescriptor(
+          id: TableID(0), schema: schema, name: tableName, version: 1, columns: columns, primaryKey: key, checks: [],
+          storage: StorageID(table: 0), sequences: [])
+        guard columns[position].defaultValue == nil else {
+          throw SQLError(
+            .syntaxError,
+            "both default and generation expression specified for column \"\(column.name)\" of table \"\(tableName)\"",
+            at: constraint.location)
+        }
+        columns[position].defaultValue = try DefaultBuilder(context: context)
+          .generated(value, for: columns[position], of: table)
+      }
+    }
+  }
+
+  /// The constraints that may name any column: unique ones first, as foreign keys may refer to them.
+  private mutating func addConstraints(to builder: inout ConstraintBuilder) throws(SQLError) {
+    let all =
+      syntax.columns.flatMap { column in column.constraints.map { ($0, Optional(column.name)) } }
+      + syntax.constraints.map { ($0, nil) }
+    for (constraint, column) in all {
+      switch constraint.kind {
+      case .check(let condition):
+        builder.table.checks.append(try builder.check(constraint, condition, column: column))
+      case .unique(let names, let includes, let nullsAreEqual, let deferral):
+        let index = try builder.unique(
+          constraint, columns: column.map { [$0] } ?? names, includes: includes, nullsAreEqual: nullsAreEqual,
+          deferral: deferral)
+        builder.takenNames.insert(index.name)
+        // Of foreign keys to it, only the name is kept until the index has a relation.
+        builder.table.indexes.append(index.descriptor(relation: TableID(0), state: .ready))
+        indexes.append(index)
+      case .deferrablePrimaryKey(let names, let deferral):
+        let index = try builder.primaryKey(constraint, columns: column.map { [$0] } ?? names, deferral)
+        builder.takenNames.insert(index.name)
+        builder.table.indexes.append(index.descriptor(relation: TableID(0), state: .ready))
+        indexes.append(index)
+      default: break
+      }
+    }
+    for (constraint, column) in all {
+      guard case .foreignKey(let key) = constraint.kind else { continue }
+      let made = try builder.foreignKey(constraint, key, column: column)
+      // There for its name, so that the next one gets another.
+      builder.table.foreignKeys.append(
+        ForeignKey(
+          name: made.name, columns: made.columns, referencedTable: TableID(0),
+          referencedColumns: made.referencedColumns, referencedIndex: nil))
+      foreignKeys.append(made)
+    }
+  }
+
+  static func targetSchema(_ relation: RelationSyntax, _ context: BindingContext) throws(SQLError) -> String {
+    if let own = context.temporarySchema, relation.schema == own { return own }
+    let schema = relation.schema ?? context.searchPath.first { context.schemaExists($0) }
+    guard let schema else {
+      throw SQLError(SQLState(code: "3F000"), "no schema has been selected to create in", at: relation.location)
+    }
+    guard context.schemaExists(schema) else {
+      throw SQLError(SQLState(code: "3F000"), "schema \"\(schema)\" does not exist", at: relation.location)
+    }
+    guard !context.virtualTables.hasSchema(schema), !schema.hasPrefix("pg_") else {
+      throw SQLError(.insufficientPrivilege, "permission denied for schema \(schema)", at: relation.location)
+    }
+    return schema
+  }
+
+  private func checkOptions() throws(SQLError) {
+    for option in syntax.options {
+      switch option.name {
+      // How full a page is to be made: there are no pages to fill here.
+      case "fillfactor":
+        guard case .number(let percent) = option.value, (10...100).contains(percent) else {
+          throw SQLError(
+            .invalidParameterValue, "value out of bounds for option \"fillfactor\"",
+            detail: "Valid values are between \"10\" and \"100\".")
+        }
+      case let name where name.hasPrefix("autovacuum_"): break
+      default:
+        throw SQLError(.invalidParameterValue, "unrecognized parameter \"\(option.name)\"")
+      }
+    }
+  }
+
+  // MARK: - Columns
+
+  private mutating func add(_ column: ColumnSyntax) throws(SQLError) {
+    if columns.contains(where: { $0.name == column.name }) {
+      throw SQLError(
+        .duplicateColumn, "column \"\(column.name)\" specified more than once", at: column.location)
+    }
+    if column.name == Self.rowIDName {
+      throw SQLError(SQLState(code: "42939"), "column name \"\(column.name)\" is reserved", at: column.location)
+    }
+    let isSerial = column.isSerial
+    var descriptor = ColumnDescriptor(
+      id: UInt16(columns.count + 1), name: column.name, type: try context.type(column.type),
+      isNotNull: isSerial, defaultValue: nil)
+    descriptor.domain = context.domain(column.type)
+    descriptor.collation = try CollationNames.oid(of: column.collation, for: descriptor.type, at: column.location)
+    if TypeCatalog.entry(descriptor.type.kind).type == "p" {
+      throw SQLError(
+        .invalidTableDefinition,
+        "column \"\(column.name)\" has pseudo-type \(TypeCatalog.format(descriptor.type))", at: column.location)
+    }
+    if isSerial {
+      descriptor.defaultValue = .nextValue(of: TableID(0))
+      try addSequence(for: descriptor, options: [])
+    }
+    columns.append(descriptor)
+    for constraint in column.constraints { try add(constraint, of: columns.count - 1) }
+  }
+
+  private mutating func addSequence(for column: ColumnDescriptor, options: [OptionSyntax]) throws(SQLError) {
+    var name: String?
+    for option in options where option.name == "sequence_name" {
+      if case .list(let names) = option.value { name = names.last }
+    }
+    sequences.append(
+      NewSequence(
+        name: name
+          ?? context.freeRelationName("\(tableName)_\(column.name)", "seq", schema: schema) { name in
+            sequences.contains { $0.name == name }
+          }, column: column.id, sequence: try SequenceBuilder(type: column.type.kind, options).sequence))
+  }
+
+  private var schema: String { (try? Self.targetSchema(syntax.relation, context)) ?? "" }
+
+  // MARK: - Constraints
+
+  private mutating func add(_ constraint: ConstraintSyntax, of column: Int?) throws(SQLError) {
+    switch constraint.kind {
+    case .null, .check, .unique, .foreignKey, .generated, .usingIndex: break
+    case .notNull: if let column { columns[column].isNotNull = true }
+    case .defaultValue(let value): if let column { try setDefault(value, of: column, at: constraint.location) }
+    case .identity(let always, let options):
+      guard let column else { break }
+      guard [.int2, .int4, .int8].contains(columns[column].type.kind) else {
+        throw SQLError(
+          .invalidParameterValue, "identity column type must be smallint, integer, or bigint",
+          at: constraint.location)
+      }
+      if columns[column].defaultValue != nil {
+        throw SQLError(
+          .syntaxError,
+          "both default and identity specified for column \"\(columns[column].name)\" of table \"\(tableName)\"",
+          at: constraint.location)
+      }
+      columns[column].defaultValue = .identity(always: always, sequence: TableID(0))
+      columns[column].isNotNull = true
+      try addSequence(for: columns[column], options: options)
+    case .primaryKey(let names, let orders):
+      guard key == nil, !hasDeferrableKey else {
+        throw SQLError(
+          .invalidTableDefinition, "multiple primary keys for table \"\(tableName)\" are not allowed",
+          at: constraint.location)
+      }
+      key = (constraint.name, column.map { [columns[$0].name] } ?? names, orders, constraint.location)
+    case .deferrablePrimaryKey(let names, _):
+      guard key == nil, !hasDeferrableKey else {
+        throw SQLError(
+          .invalidTableDefinition, "multiple primary keys for table \"\(tableName)\" are not allowed",
+          at: constraint.location)
+      }
+      hasDeferrableKey = true
+      for position in columns.indices where column == position || names.contains(columns[position].name) {
+        columns[position].isNotNull = true
+      }
+    case .unsupported(let what): throw .unsupported(what, at: constraint.location)
+    }
+  }
+
+  private mutating func setDefault(
+    _ value: ExpressionSyntax, of column: Int, at location: Int?
+  ) throws(SQLError) {
+    if columns[column].defaultValue != nil {
+      throw SQLError(
+        .syntaxError,
+        "multiple default values specified for column \"\(columns[column].name)\" of table \"\(tableName)\"",
+        at: location)
+    }
+    columns[column].defaultValue = try DefaultBuilder(context: context).value(value, for: columns[column])
+  }
+
+  // MARK: - Key and tablets
+
+  private mutating func makeKey() throws(SQLError) -> PrimaryKey {
+    let name = "\(tableName)_pkey"
+    guard let key else {
+      return Self.rowIDKey(name: hasDeferrableKey ? "\(tableName)_rows" : name, of: &columns, isSpread: isSpread)
+    }
+    return try Self.primaryKey(
+      name: key.name ?? name, columns: key.columns, orders: key.orders, of: &columns, isSpread: isSpread, at: key.at)
+  }
+
+  /// Whether the statement says how many tablets there are to be, and not where they begin.
+  private var isSpread: Bool { if case .tablets = syntax.split { true } else { false } }
+
+  /// The key of a table without one: a hidden column behind the others.
+  /// - Parameter isSpread: the rows are to be spread over tablets, so it is hashed.
+  static func rowIDKey(name: String, of columns: inout [ColumnDescriptor], isSpread: Bool) -> PrimaryKey {
+    columns.append(
+      ColumnDescriptor(
+        id: UInt16(columns.count + 1), name: Self.rowIDName, type: .uuid, isNotNull: true, defaultValue: .rowID,
+        isHidden: true))
+    return PrimaryKey(
+      constraintName: name, hashColumnCount: isSpread ? 1 : 0,
+      columns: [KeyColumn(column: columns.count - 1, descending: false)])
+  }
+
+  /// A key over named columns, which become NOT NULL. Where nothing else is said they ascend.
+  /// - Parameter isSpread: the rows are to be spread over tablets, so the first column is hashed unless it has an order.
+  static func primaryKey(
+    name: String, columns names: [String], orders: [ShardingSyntax.KeyOrder], of columns: inout [ColumnDescriptor],
+    isSpread: Bool, at location: Int?
+  ) throws(SQLError) -> PrimaryKey {
+    var keyColumns: [KeyColumn] = []
+    var hashCount = 0
+    for (index, column) in names.enumerated() {
+      guard let position = columns.firstIndex(where: { $0.name == column && !$0.isHidden }) else {
+        throw SQLError(.undefinedColumn, "column \"\(column)\" named in key does not exist", at: location)
+      }
+      if keyColumns.contains(where: { $0.column == position }) {
+        throw SQLError(
+          .duplicateColumn, "column \"\(column)\" appears twice in primary key constraint", at: location)
+      }
+      do {
+        try KeyEncoder.requireOrder(of: columns[position].type)
+      } catch { throw error.at(location) }
+      let order = index < orders.count ? orders[index] : .unspecified
+      let isHashed = order == .hash || (isSpread && order == .unspecified && index == 0)
+      if isHashed {
+        guard hashCount == index else {
+          throw SQLError(
+            .invalidTableDefinition, "hashed columns must come first in the primary key", at: location)
+        }
+        hashCount += 1
+      }
+      columns[position].isNotNull = true
+      keyColumns.append(KeyColumn(column: position, descending: order == .descending))
+    }
+    return PrimaryKey(constraintName: name, hashColumnCount: hashCount, columns: keyColumns)
+  }
+}
+
+extension BindingContext {
+  /// PostgreSQL's `ChooseRelationName`: a name that no relation of the schema has, with a number behind it if need be.
+  func freeRelationName(
+    _ front: String, _ suffix: String, schema: String, isTaken: (String) -> Bool = { _ in false }
+  ) -> String {
+    var number = 0
+    while true {
+      let end = "_\(suffix)\(number == 0 ? "" : String(number))"
+      // Names have 63 bytes.
+      var name = front
+      while name.utf8.count + end.utf8.count > 63 { name.unicodeScalars.removeLast() }
+      name += end
+      if !isTaken(name), catalog.relation(schema: schema, name: name) == nil { return name }
+      number += 1
+    }
+  }
+}
+
+extension ColumnSyntax {
+  var isSerial: Bool { type.names.count == 1 && TypeCatalog.isSerial(type.names[0]) }
+}

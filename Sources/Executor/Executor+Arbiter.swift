@@ -1,0 +1,167 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+extension Executor {
+  /// INSERT … ON CONFLICT where unique indexes tell which rows are duplicates: the stored rows that can be met are looked
+  /// up, those that may be changed are locked, `ConflictResolution` says what is to be done, and then all of it is written
+  /// at once. Where another transaction has inserted the same key in between, the statement looks again.
+  package func insert(_ rows: [Row], _ plan: InsertPlan, _ onConflict: ConflictAction) async throws(SQLError)
+    -> WriteOutcome
+  {
+    let transaction = self.transaction ?? dataPlane.begin(transactionOptions)
+    var executor = self
+    executor.transaction = transaction
+    let isOwner = self.transaction == nil
+    if isOwner { transaction.beginStatement() }
+    do throws(SQLError) {
+      let outcome = try await executor.insert(rows, plan, onConflict, in: transaction)
+      if isOwner { try await transaction.commit(deadline: deadline) }
+      return outcome
+    } catch {
+      if isOwner { await transaction.rollback() }
+      throw error
+    }
+  }
+
+  private static let arbiterAttemptsMax = 20
+
+  private func insert(
+    _ rows: [Row], _ plan: InsertPlan, _ onConflict: ConflictAction, in transaction: any Transaction
+  ) async throws(SQLError) -> WriteOutcome {
+    let keys = try ArbiterKeys(plan.arbiter, of: plan.table, in: catalog)
+    let names = plan.arbiter.names(in: plan.table)
+    let mark = transaction.mark()
+    var previous: SQLError?
+    for _ in 0..<Self.arbiterAttemptsMax {
+      let (subqueries, settled) = applied(plan.subqueries, to: onConflict, behind: 2 * plan.table.columns.count)
+      var resolution =
+        if case .update(let assignments, let filter) = settled {
+          try ConflictResolution(
+            by: keys, updating: try await storedRows(meeting: rows, by: keys), assignments, filter: filter, evaluation)
+        } else {
+          ConflictResolution(by: keys, ignoring: try await takenKeys(of: rows, by: keys), evaluation)
+        }
+      for (position, row) in rows.enumerated() {
+        var values: Row = []
+        if !subqueries.isEmpty, let met = try resolution.row(metBy: row) {
+          for subquery in subqueries { values.append(try await subquery.value(for: met + row + values)) }
+        }
+        try resolution.propose(row, at: position, with: values)
+      }
+      do throws(SQLError) {
+        return try await write(resolution, plan, in: transaction)
+      } catch {
+        guard error.state == .uniqueViolation, let name = error.constraint, names.contains(name) else { throw error }
+        // An update may have given a row a key that another one has: then it fails so each time.
+        if resolution.movesKeys, previous?.detail == error.detail { throw error }
+        guard transaction.options.isolation == .readCommitted else {
+          if resolution.movesKeys { throw error }
+          break
+        }
+        previous = error
+        try await transaction.rollback(to: mark)
+        transaction.beginStatement()
+      }
+    }
+    throw SQLError(
+      .serializationFailure, "could not serialize access due to concurrent update",
+      detail: "Another transaction inserted a row with the same key.", hint: "Run the transaction again.")
+  }
+
+  /// The subqueries that DO UPDATE asks for each row, and what it does with their values behind the stored row and the new one.
+  private func applied(
+    _ subqueries: [SubqueryPlan], to onConflict: ConflictAction, behind width: Int
+  ) -> ([AppliedSubquery], ConflictAction) {
+    var applied: [AppliedSubquery] = []
+    var places: [Int: Int] = [:]
+    for number in subqueries.asked(by: onConflict.columnsUsed).sorted() {
+      let place = width + applied.count
+      places[SubqueryPlan.valueBase + number] = place
+      applied.append(AppliedSubquery(subqueries[number], at: place, self) { $0.mapColumns { places[$0] ?? $0 } })
+    }
+    return (applied, onConflict.mapped { $0.mapColumns { places[$0] ?? $0 } })
+  }
+
+  private func write(
+    _ resolution: ConflictResolution, _ plan: InsertPlan, in transaction: any Transaction
+  ) async throws(SQLError) -> WriteOutcome {
+    let table = plan.table
+    let returning = plan.returning?.map { $0.foldConstants(evaluation) }
+    // The rows are there and locked: each is replaced as a whole.
+    let replacement = table.columns.indices.filter { !table.keyPositions.contains($0) }.map {
+      Assignment(column: $0, value: .column(table.columns.count + $0, table.columns[$0].type))
+    }
+    let parts: [(rows: [(position: Int, row: Row)], onConflict: ConflictAction)] = [
+      (resolution.updated, .update(replacement, filter: nil)), (resolution.inserted, .fail),
+    ].filter { !$0.rows.isEmpty }
+    let results = try await transaction.mutate(
+      together: parts.map { part in
+        TableMutation(
+          table: table.id, schemaVersion: table.version,
+          mutation: .insert(rows: part.rows.map(\.row), onConflict: part.onConflict), returning: returning)
+      }, deadline: deadline)
+    var outcome = WriteOutcome(affectedCount: 0, returned: [])
+    var returned: [(position: Int, row: Row)] = []
+    for (part, result) in zip(parts, results) {
+      outcome.affectedCount += result.affectedCount
+      returned += zip(part.rows, result.returned).map { ($0.position, $1) }
+    }
+    outcome.returned = returned.sorted { $0.position < $1.position }.map(\.row)
+    return outcome
+  }
+
+  /// The keys of these rows that stored ones have. Where another transaction is changing or deleting such a row, its end is
+  /// waited for: the key may be free then. The rows stay unlocked, as nothing is done to them.
+  private func takenKeys(of rows: [Row], by keys: ArbiterKeys) async throws(SQLError) -> Set<[UInt8]> {
+    var wanted: [(relation: TableDescriptor, keys: [[UInt8]])] = []
+    if keys.hasPrimaryKey { wanted.append((keys.table, try documentKeys(of: rows, in: keys.table))) }
+    for (_, relation, entries) in try keys.entries(of: rows) { wanted.append((relation, entries)) }
+    var taken: Set<[UInt8]> = []
+    for (relation, keys) in wanted {
+      let found = try await self.rows(
+        at: keys, of: relation, relation.keyPositions, locking: RowLocking(strength: .keyShare, policy: .waitOnly))
+      for values in found { taken.insert(try relation.documentKey(keyValues: values)) }
+    }
+    return taken
+  }
+
+  /// The stored rows that have, or had a moment ago, a key in common with one of these: locked, in their newest version.
+  private func storedRows(meeting rows: [Row], by keys: ArbiterKeys) async throws(SQLError) -> [Row] {
+    let table = keys.table
+    var documents: Set<[UInt8]> = keys.hasPrimaryKey ? Set(try documentKeys(of: rows, in: table)) : []
+    for (index, relation, entries) in try keys.entries(of: rows) {
+      let found = try await self.rows(
+        at: entries, of: relation, Array(index.layout(of: table).primaryKeyPositions), locking: nil)
+      for values in found { documents.insert(try table.documentKey(keyValues: values)) }
+    }
+    return try await self.rows(
+      at: documents.sorted(by: KeyRange.isLess), of: table, Array(table.columns.indices),
+      locking: RowLocking(strength: .update, policy: .wait))
+  }
+
+  private func documentKeys(of rows: [Row], in table: TableDescriptor) throws(SQLError) -> [[UInt8]] {
+    var keys: Set<[UInt8]> = []
+    for row in rows { keys.insert(try table.documentKey(for: row)) }
+    return keys.sorted(by: KeyRange.isLess)
+  }
+
+  /// These columns of the rows at some document keys.
+  private func rows(
+    at keys: [[UInt8]], of relation: TableDescriptor, _ columns: [Int], locking: RowLocking?
+  ) async throws(SQLError) -> [Row] {
+    if keys.isEmpty { return [] }
+    let found = try await read(
+      TableRead(
+        table: relation.id, schemaVersion: relation.version, selection: .points(keys),
+        pipeline: RowPipeline(
+          filter: nil, output: .rows(projection: columns.map { .column($0, relation.columns[$0].type) }, limit: nil)),
+        isOrdered: false),
+      locking: locking)
+    var rows: [Row] = []
+    while let batch = try await found.next() { rows += batch }
+    return rows
+  }
+}

@@ -1,0 +1,182 @@
+import Batches
+import Expressions
+import Plan
+import Planner
+import Schema
+import Values
+
+/// Queries that no tablet can answer alone: over several relations, or with queries in their expressions.
+extension Executor {
+  /// The output rows of such a query, before its order and its limit, and their types.
+  func openBlock(_ plan: SelectPlan) async throws(SQLError) -> (any RowCursor, [SQLType]) {
+    var types = plan.source.types
+    var tree: JoinTree
+    if case .joined(let joined) = plan.source {
+      tree = joined
+    } else {
+      // The relation alone: everything else of the query happens here.
+      let query = SelectPlan(
+        source: plan.source, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
+        visibleCount: 0, columns: [], locking: plan.locking)
+      tree = .leaf(JoinLeaf(offset: 0, types: types, name: "", columnNames: [], query: query))
+    }
+
+    // The value of each query in an expression gets a column behind those of the relations.
+    // One may read the value of another that stands before it.
+    var applied: [AppliedSubquery] = []
+    var places: [Int: Int] = [:]
+    let asked = plan.subqueriesAsked.filter { !plan.subqueries[$0].isOverGroups }
+    let behindCalls = asked.filter(plan.subqueries.followsCalls)
+    for (number, subquery) in plan.subqueries.enumerated() where asked.contains(number) && !behindCalls.contains(number)
+    {
+      places[SubqueryPlan.valueBase + number] = types.count
+      applied.append(
+        AppliedSubquery(subquery, at: types.count, within(PlanStep.expression)) { $0.mapColumns { places[$0] ?? $0 } })
+      types.append(subquery.type)
+    }
+    func settled(_ expression: Expression) -> Expression {
+      let folded = expression.foldConstants(evaluation)
+      return places.isEmpty ? folded : folded.mapColumns { places[$0] ?? $0 }
+    }
+    let filter = (plan.filter?.conjuncts ?? []).map(settled)
+    if filter.contains(where: \.isNeverTrue) { applied = [] }
+
+    var read: Set<Int> = []
+    for subquery in applied { read.formUnion(subquery.columnsUsed) }
+    if !places.isEmpty { tree = tree.mapped(settled) }
+    let shape = plan.shape.mapped(settled)
+    for expression in shape.inputExpressions { read.formUnion(expression.columnsUsed) }
+    let isGrouped = if case .grouped = shape { true } else { false }
+    let windows = plan.windows.map { $0.mapped(settled) }
+    let sets = plan.sets.map { $0.mapped(settled) }
+    if !isGrouped {
+      for expression in windows.flatMap(\.expressions) + sets.map(\.call) { read.formUnion(expression.columnsUsed) }
+    }
+    for set in sets where set.isInKey { read.formUnion(set.call.columnsUsed) }
+    for input in behindCalls.flatMap({ plan.subqueries[$0].inputs }) { read.formUnion(input.columnsUsed) }
+    read = read.filter { $0 < types.count }
+    let relations = types.count - applied.count
+    // One that reads the value of another reads what that one does.
+    let readBySubqueries = applied.reduce(into: [Int: Set<Int>]()) { known, subquery in
+      let own = subquery.columnsUsed
+      known[subquery.place] = own.reduce(into: own) { $0.formUnion(known[$1] ?? []) }
+    }
+    let (planned, rest) = JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries).plan(
+      tree, filter, read: read.union(filter.flatMap { $0.columnsUsed.filter { $0 >= relations } }))
+
+    let input: any BatchCursor =
+      filter.contains(where: \.isNeverTrue)
+      ? BatchList([]) : try await JoinOpener(executor: self, types: types, subqueries: applied).open(planned)
+    var stages: any BatchCursor = input
+    // What needs no subquery is tested before any runs.
+    let early = rest.filter { $0.columnsUsed.allSatisfy { $0 < relations } }
+    let late = rest.filter { $0.columnsUsed.contains { $0 >= relations } }
+    if !early.isEmpty { stages = FilterStage(stages, early, evaluation) }
+    if !applied.isEmpty {
+      var needed = Set(late.flatMap(\.columnsUsed))
+      for subquery in applied.reversed() where needed.contains(subquery.place) {
+        needed.formUnion(subquery.columnsUsed)
+      }
+      let kinds = types.map(\.kind)
+      // Outer joins compute those of their conditions for each pair.
+      let joined = planned.conditions.reduce(into: Set<Int>()) { $0.formUnion($1.columnsUsed) }
+      let first = applied.filter { needed.contains($0.place) }.antiJoinsFirst(among: late, over: relations)
+      let second = applied.filter { !needed.contains($0.place) && !joined.contains($0.place) }
+      let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
+      // Each is computed for the rows only that those before it leave.
+      var (known, untested) = (Set(0..<relations), late)
+      for subquery in first {
+        stages = computing([subquery], over: stages, kinds, mayEnd: mayEnd)
+        known.insert(subquery.place)
+        let ready = untested.filter { $0.columnsUsed.isSubset(of: known) }
+        if ready.isEmpty { continue }
+        stages = FilterStage(stages, ready, evaluation)
+        untested.removeAll { $0.columnsUsed.isSubset(of: known) }
+      }
+      stages = computing(second, over: stages, kinds, mayEnd: mayEnd)
+    }
+    let kinds = types.map(\.kind)
+    guard isGrouped ? sets.contains(where: \.isInKey) : !windows.isEmpty || !sets.isEmpty else {
+      return try output(of: shape, plan, over: stages)
+    }
+    var rows = WidenedRows(WholeRows(stages, kinds), kinds, places: places, self)
+    if case .plain(let projection) = shape { return try output(projection, of: plan, over: rows, with: behindCalls) }
+    // The values of set-returning functions in GROUP BY become columns of the rows that are grouped.
+    rows.addSets(of: plan, inKeys: true, with: behindCalls)
+    stages = RelationStage(rows.rows, at: Array(rows.types.indices), types: rows.types)
+    return try output(of: shape.mapped(rows.settled), plan, over: stages)
+  }
+
+  /// Adds the values of subqueries: for many rows at a time where that can be, else row by row.
+  private func computing(
+    _ subqueries: [AppliedSubquery], over input: any BatchCursor, _ types: [TypeKind], mayEnd: Bool
+  ) -> any BatchCursor {
+    var (stages, single) = (input, [AppliedSubquery]())
+    for subquery in subqueries {
+      if single.contains(where: { subquery.columnsUsed.contains($0.place) }) {
+        stages = SubqueryStage(stages, single, types)
+        single = []
+      }
+      if let batch = subquery.batch(behind: types.count) {
+        stages = SubqueryBatchStage(
+          stages, batch, at: subquery.place, types, subquery.executor, mayEnd: mayEnd)
+      } else if let membership = subquery.membership {
+        stages = MembershipStage(stages, membership, at: subquery.place, types, subquery.executor)
+      } else {
+        single.append(subquery)
+      }
+    }
+    return single.isEmpty ? stages : SubqueryStage(stages, single, types)
+  }
+
+  /// Groups and projects.
+  private func output(
+    of shape: SelectPlan.Shape, _ plan: SelectPlan, over input: any BatchCursor
+  ) throws(SQLError) -> (any RowCursor, [SQLType]) {
+    switch shape {
+    case .plain(let projection):
+      let types = projection.map(\.type)
+      if plan.isDistinct {
+        return (GroupStage(input, by: projection, aggregates: [], evaluation, limits), types)
+      }
+      return (ProjectStage(input, projection, evaluation), types)
+    case .grouped(let keys, let aggregates, let having, let projection):
+      let groups: any RowCursor =
+        if let sets = plan.groupingSets {
+          try GroupingSetsStage(input, sets, by: keys, aggregates, evaluation, limits)
+        } else {
+          GroupStage(input, by: keys, aggregates: aggregates, evaluation, limits)
+        }
+      var rows = WidenedRows(groups, keys.map(\.type.kind) + aggregates.map(\.type.kind), self)
+      if let having {
+        rows.add(subqueries: plan.subqueries.asked(by: having.columnsUsed), of: plan)
+        try rows.keep(where: having)
+      }
+      return try output(
+        projection, of: plan, over: rows, with: plan.subqueriesAsked.filter { plan.subqueries[$0].isOverGroups })
+    }
+  }
+
+  /// Computes window functions, set-returning functions and these subqueries, and then the output.
+  private func output(
+    _ projection: [Expression], of plan: SelectPlan, over input: WidenedRows, with subqueries: Set<Int>
+  ) throws(SQLError) -> (any RowCursor, [SQLType]) {
+    var rows = input
+    rows.add(subqueries: subqueries, of: plan)
+    rows.add(plan.windows)
+    rows.addSets(of: plan, inKeys: false, with: subqueries)
+    let (output, types) = (try rows.projected(projection), projection.map(\.type))
+    return (plan.isDistinct ? try distinct(output, types) : output, types)
+  }
+}
+
+extension [AppliedSubquery] {
+  /// Subqueries mostly follow a foreign key, where most rows have a partner. So NOT EXISTS leaves fewer rows for the next one than
+  /// EXISTS does.
+  /// - Parameter width: of the relations' row. A subquery that reads more keeps the order as it is.
+  fileprivate func antiJoinsFirst(among conditions: [Expression], over width: Int) -> Self {
+    guard allSatisfy({ $0.isExistenceTest && $0.columnsUsed.allSatisfy { $0 < width } }) else { return self }
+    let negated = conditions.compactMap { if case .not(.column(let place, _)) = $0 { place } else { nil } }
+    return filter { negated.contains($0.place) } + filter { !negated.contains($0.place) }
+  }
+}

@@ -1,0 +1,232 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+extension Executor {
+  /// How often a statement looks again because rows had changed before it could lock them.
+  private static let attemptsMax = 100
+  /// How many rows one statement gives other keys that come from other relations.
+  private static let movedMax = 1_000
+
+  /// The rows of a query, with those of some of its relations locked.
+  ///
+  /// A tablet alone cannot test the condition of a join again. So where a row is not what the query saw when its lock is
+  /// there, the whole query runs again on a newer snapshot, and keeps the locks that it has.
+  func openLocked(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
+    guard let transaction else { throw SQLError(.internalError, "row locks without a transaction") }
+    let slice = try slice(of: bound.subqueries.contains(where: \.runsFirst) ? try await resolved(bound) : bound)
+    let (limit, offset) = (slice.limit, slice.offset)
+    guard case .plain(let output) = bound.shape else { throw SQLError(.internalError, "locks of grouped rows") }
+    var plan = bound
+    plan.joinLocks = []
+    plan.visibleCount = output.count
+    // Rows that are skipped make room for others, so all are candidates then.
+    let skips = bound.joinLocks.contains { $0.locking.policy == .skipLocked }
+    if skips { (plan.limit, plan.offset) = (nil, nil) }
+    for _ in 0..<Self.attemptsMax {
+      let rows = try await all(of: try await open(plan), "A query that locks rows")
+      let wanted =
+        skips ? limit.map { $0.addingReportingOverflow(offset) }.map { $0.overflow ? .max : $0.partialValue } : nil
+      if let locked = try await lock(rows, bound.joinLocks, wanted: wanted) {
+        let cursor = ListCursor(locked)
+        return SliceCursor(
+          cursor, offset: skips ? offset : 0, limit: skips ? limit : nil, visibleCount: bound.visibleCount)
+      }
+      transaction.beginStatement()
+    }
+    throw SQLError(
+      .serializationFailure, "could not serialize access due to concurrent update",
+      hint: "Run the transaction again.")
+  }
+
+  /// - Parameter wanted: how many are enough; nil for all.
+  /// - Returns: nil where a row is another one by now.
+  private func lock(_ rows: [Row], _ locks: [JoinLock], wanted: Int?) async throws(SQLError) -> [Row]? {
+    guard let wanted else { return try await lockAll(rows, locks) }
+    var locked: [Row] = []
+    var next = 0
+    while locked.count < wanted, next < rows.count {
+      let end = min(rows.count, next + wanted - locked.count)
+      guard let some = try await lockAll(Array(rows[next..<end]), locks) else { return nil }
+      locked += some
+      next = end
+    }
+    return locked
+  }
+
+  private func lockAll(_ rows: [Row], _ locks: [JoinLock]) async throws(SQLError) -> [Row]? {
+    var left = rows
+    for lock in locks where !left.isEmpty {
+      let table = lock.table
+      let range = lock.offset..<lock.offset + table.columns.count
+      var seen: [[UInt8]: Row] = [:]
+      var keys: [[UInt8]] = []
+      for row in left {
+        let own = Array(row[range])
+        let key = try table.documentKey(for: own)
+        keys.append(key)
+        seen[key] = own
+      }
+      let projection = table.columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
+      let read = TableRead(
+        table: table.id, schemaVersion: table.version,
+        selection: .points(seen.keys.sorted(by: KeyRange.isLess)),
+        pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+      var found: Set<[UInt8]> = []
+      let batches = try await self.read(read, locking: lock.locking)
+      while let batch = try await batches.next() {
+        for row in batch {
+          let key = try table.documentKey(for: row)
+          guard let old = seen[key], old.isSame(as: row) else { return nil }
+          found.insert(key)
+        }
+      }
+      if found.count == seen.count { continue }
+      // Gone since, or somebody else's.
+      guard lock.locking.policy == .skipLocked else { return nil }
+      left = zip(left, keys).filter { found.contains($0.1) }.map(\.0)
+    }
+    return left
+  }
+
+  // MARK: - UPDATE … FROM and DELETE … USING
+
+  package func write(_ plan: JoinedWritePlan) async throws(SQLError) -> WriteOutcome {
+    let found = try await find(plan)
+    if plan.isShared {
+      let own = commonRows.outermost.sharedWrites.withLock { $0.take(found) }
+      let outcome = try outcome(of: own)
+      try await makeSharedWrites()
+      return outcome
+    }
+    let outcome = try outcome(of: found)
+    try await make(found)
+    return outcome
+  }
+
+  /// The rows that a write is about, locked, with their new values.
+  private func find(_ plan: JoinedWritePlan) async throws(SQLError) -> FoundWrites {
+    var found = FoundWrites(plan: plan)
+    let count = plan.table.columns.count
+    var known: Set<[UInt8]> = []
+    let cursor = try await open(plan.query)
+    while let batch = try await cursor.next() {
+      for row in batch {
+        let key = try plan.table.documentKey(for: Array(row.prefix(count)))
+        // Of several partners one counts, as in PostgreSQL any.
+        guard known.insert(key).inserted else { continue }
+        found.keys.append(key)
+        found.rows.append(row)
+      }
+    }
+    return found
+  }
+
+  /// What RETURNING says of the rows.
+  private func outcome(of found: FoundWrites) throws(SQLError) -> WriteOutcome {
+    var returned: [Row] = []
+    if let returning = found.plan.returning {
+      let expressions = returning.map { CompiledExpression($0.foldConstants(evaluation)) }
+      for row in found.rows {
+        let new = found.plan.updated(row)
+        var values: Row = []
+        for expression in expressions { values.append(try expression.evaluate(new, evaluation)) }
+        returned.append(values)
+      }
+    }
+    return WriteOutcome(affectedCount: found.rows.count, returned: returned)
+  }
+
+  private func make(_ found: FoundWrites) async throws(SQLError) {
+    if found.rows.isEmpty { return }
+    let table = found.plan.table
+    let count = table.columns.count
+    let mutation: Mutation
+    if let assigned = found.plan.assigned, assigned.contains(where: table.keyPositions.contains) {
+      mutation = try moving(found, assigned)
+    } else if let assigned = found.plan.assigned {
+      // The rows are locked, so each of them is there, and takes its new values as if it had been proposed.
+      let assignments = assigned.map { Assignment(column: $0, value: .column(count + $0, table.columns[$0].type)) }
+      mutation = .insert(
+        rows: found.rows.map { Array(found.plan.updated($0).prefix(count)) },
+        onConflict: .update(assignments, filter: nil))
+    } else {
+      mutation = .delete(.points(found.keys.sorted(by: KeyRange.isLess)), filter: nil)
+    }
+    _ = try await mutate(
+      TableMutation(table: table.id, schemaVersion: table.version, mutation: mutation, returning: nil))
+  }
+
+  /// Makes the changes that several parts of the statement have found rows for.
+  private func makeSharedWrites() async throws(SQLError) {
+    for write in commonRows.outermost.sharedWrites.withLock({ $0.end() }) { try await make(write) }
+  }
+
+  /// An update by which rows get other keys: each finds its new values by its old key.
+  private func moving(_ found: FoundWrites, _ assigned: [Int]) throws(SQLError) -> Mutation {
+    guard found.rows.count <= Self.movedMax else {
+      throw .unsupported(
+        "changing the primary keys of more than \(Self.movedMax) rows from other relations",
+        hint: "Change them in several statements.")
+    }
+    let table = found.plan.table
+    let conditions = found.rows.map { row -> Expression in
+      let parts = table.keyPositions.map { position -> Expression in
+        let type = table.columns[position].type
+        return .inList(.column(position, type), [.constant(row[position], type)])
+      }
+      return parts.count == 1 ? parts[0] : .and(parts)
+    }
+    let assignments = assigned.enumerated().map { offset, column in
+      let type = table.columns[column].type
+      let clauses = zip(conditions, found.rows).map { condition, row in
+        WhenClause(condition: condition, result: .constant(row[found.plan.width + offset], type))
+      }
+      return Assignment(column: column, value: .when(clauses, otherwise: nil, type))
+    }
+    return .update(.points(found.keys.sorted(by: KeyRange.isLess)), filter: nil, assignments)
+  }
+
+  // MARK: - WITH that changes data
+
+  /// Makes the changes of WITH, each once, and keeps what they return for the rest of the statement, and what others of its
+  /// tables have to read before.
+  package func run(
+    _ changes: [CommonTable], before main: StatementPlan.Body, random: () -> UInt64
+  ) async throws(SQLError) {
+    for table in changes {
+      guard case .change(let body, let returned) = table.rows else {
+        try await complete(table)
+        continue
+      }
+      if case .joinedWrite(let plan) = body, plan.isShared {
+        let found = try await find(plan)
+        let isRead = table.references > 0
+        let own = commonRows.outermost.sharedWrites.withLock { $0.add(found, isRead: isRead) }
+        commonRows[table] = .memory(try await rows(try self.outcome(of: own).returned, through: returned))
+        continue
+      }
+      let outcome = try await change(body, random: random)
+      commonRows[table] = .memory(try await rows(outcome.returned, through: returned))
+      transaction?.beginStatement()
+    }
+    if !main.isShared { try await makeSharedWrites() }
+  }
+
+  /// What RETURNING gives for the rows that a change yielded.
+  package func rows(_ rows: [Row], through returned: ReturnedQuery?) async throws(SQLError) -> [Row] {
+    guard let returned, !rows.isEmpty else { return rows }
+    commonRows[returned.rows] = .memory(rows)
+    return try await all(of: try await open(returned.query), "RETURNING")
+  }
+}
+
+extension Row {
+  /// Whether all values are held alike.
+  fileprivate func isSame(as other: Row) -> Bool {
+    count == other.count
+      && zip(self, other).allSatisfy { $0.isNull ? $1.isNull : !$1.isNull && Datum.compare($0, $1) == 0 }
+  }
+}

@@ -1,0 +1,472 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// Turns a plan into the nodes that EXPLAIN shows: what runs at the gateway above, what the tablets do below.
+package struct PlanDescriber {
+  package let executor: Executor
+  package let isVerbose: Bool
+  /// How expressions call the values of subqueries, and what these read of the rows around them.
+  var subqueryNames: [Int: String] = [:]
+  var outerNames: [Int: String] = [:]
+  package let numbers = SubqueryNumbers()
+
+  package init(executor: Executor, isVerbose: Bool) {
+    self.executor = executor
+    self.isVerbose = isVerbose
+  }
+
+  private var estimator: RowEstimator { RowEstimator(catalog: executor.catalog, context: executor.evaluation) }
+
+  package func describe(_ plan: StatementPlan) -> ExplainNode {
+    switch plan.body {
+    case .select(let select): return describe(select, "")
+    case .insert(let insert):
+      let child: ExplainNode =
+        switch insert.source {
+        case .values(let rows) where rows.count == 1: node("Result", rows: 1, width: width(of: insert.table))
+        case .values(let rows):
+          node("Values Scan", on: "\"*VALUES*\"", rows: rows.count, width: width(of: insert.table))
+        case .query(let select, _): describe(select, nil)
+        }
+      var node = modify("Insert", insert.table, child)
+      switch insert.onConflict {
+      case .fail: break
+      case .doNothing: node.details.append(.init(name: "Conflict Resolution", value: .text("NOTHING")))
+      case .update: node.details.append(.init(name: "Conflict Resolution", value: .text("UPDATE")))
+      }
+      if insert.arbiter.isNamed {
+        let names = insert.arbiter.names(in: insert.table).map { Deparser.quoted($0) }
+        node.details.append(.init(name: "Conflict Arbiter Indexes", value: .text(names.joined(separator: ", "))))
+      }
+      return node
+    case .update(let update):
+      return modify("Update", update.table, scan(update.table, update.rows, filter: update.filter))
+    case .delete(let delete):
+      return modify("Delete", delete.table, scan(delete.table, delete.rows, filter: delete.filter))
+    case .joinedWrite(let plan):
+      return modify(plan.assigned == nil ? "Delete" : "Update", plan.table, describe(plan.query, nil))
+    case .explain, .utility, .routine: return node("Result", rows: 1, width: 0)
+    }
+  }
+
+  private func modify(_ operation: String, _ table: TableDescriptor, _ child: ExplainNode) -> ExplainNode {
+    ExplainNode(
+      title: "\(operation) on \(shownName(table))",
+      members: [
+        ("Node Type", "ModifyTable"), ("Operation", operation), ("Relation Name", table.name), ("Alias", table.name),
+      ], rows: 0, width: 0, children: [child])
+  }
+
+  private func node(_ type: String, on relation: String? = nil, rows: Int = 0, width: Int) -> ExplainNode {
+    ExplainNode(
+      title: relation.map { "\(type) on \($0)" } ?? type, members: [("Node Type", type)], rows: rows, width: width)
+  }
+
+  private func shownName(_ table: TableDescriptor) -> String {
+    let name = Deparser.quoted(table.name)
+    return isVerbose || table.schema != "public" ? "\(Deparser.quoted(table.schema)).\(name)" : name
+  }
+
+  // MARK: - Queries
+
+  /// - Parameter part: how the counters call the query's part of the plan; nil where it is not counted by itself.
+  package func describe(_ plan: SelectPlan, _ part: String?) -> ExplainNode {
+    var describer = self
+    let subplans = describer.nameSubqueries(of: plan, part)
+    return describer.describe(plan, part, with: subplans)
+  }
+
+  private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {
+    let (way, filter, rest) = way(to: plan)
+    let (source, names) = describe(way, filter: filter, isOrdered: plan.isSortedBySource, part)
+    let deparser = if case .joined = plan.source { self.deparser(verbatim: names) } else { self.deparser(names) }
+    var node = source
+    if plan.direction == .backward { node.turnBackward() }
+    if let rest { node.details.append(.init(name: "Filter", value: .text(deparser.text(rest)))) }
+    node.children += subplans
+    func step(_ name: String) -> String? { part.map { $0 + name } }
+    if case .joined = plan.source {} else { node.rows = shown(estimator.inputRows(of: plan.overRows)) }
+    let groupRows = shown(estimator.shaped(Double(node.rows), plan.overRows))
+    let isTable = plan.source.isTable && !plan.needsBlock
+    var output: [Expression]
+    var outputNames: [String]
+    switch plan.shape {
+    case .plain(let projection):
+      output = projection
+      outputNames = projection.map { deparser.text($0) }
+      node = windows(of: plan, over: node)
+      if plan.isDistinct { node = aggregate(node, keys: outputNames, isPartial: isTable, groupRows, part) }
+    case .grouped(let keys, let aggregates, let having, let projection):
+      let groupNames = keys.map { deparser.text($0) } + aggregates.map { deparser.text($0) }
+      let shown = keys.prefix(plan.groupingSets?.keyCount ?? keys.count).map { deparser.text($0) }
+      node = aggregate(node, keys: shown, isPartial: isTable && plan.groupingSets == nil, groupRows, part)
+      let upper = self.deparser(verbatim: groupNames)
+      if let having { node.details.append(.init(name: "Filter", value: .text(upper.text(having)))) }
+      node = windows(of: plan, over: node)
+      output = projection
+      outputNames = projection.map { upper.text($0) }
+      if plan.isDistinct { node = aggregate(node, keys: outputNames, isPartial: false, groupRows, nil) }
+    }
+    let width = output.prefix(plan.visibleCount).reduce(0) { $0 + Self.width(of: $1.type) }
+    node.width = width
+    if isVerbose {
+      node.details.insert(
+        .init(name: "Output", value: .list(Array(outputNames.prefix(plan.visibleCount)))), at: 0)
+    }
+    let limit = constant(plan.limit)
+    if !plan.sort.isEmpty, !plan.isSortedBySource {
+      let keys = plan.sort.map { key in
+        outputNames[key.column] + (key.descending ? " DESC" : "")
+          + (key.nullsFirst == key.descending ? "" : key.nullsFirst ? " NULLS FIRST" : " NULLS LAST")
+      }
+      if isTable, limit != nil, !plan.hasTies, case .plain = plan.shape, !plan.isDistinct, plan.locking == nil {
+        // Each tablet sends the first of its rows only.
+        node.details.append(.init(name: "Storage Sort Key", value: .list(keys)))
+        node.details.append(
+          .init(name: "Storage Limit", value: .number(limit.map { $0 + (constant(plan.offset) ?? 0) } ?? 0)))
+      }
+      node = ExplainNode(
+        title: "Sort", members: [("Node Type", "Sort")], details: [.init(name: "Sort Key", value: .list(keys))],
+        rows: node.rows, width: width, step: step(PlanStep.sort), children: [node])
+    }
+    if plan.locking != nil {
+      node = ExplainNode(
+        title: "LockRows", members: [("Node Type", "LockRows")], rows: node.rows, width: width, children: [node])
+    }
+    if plan.limit != nil || plan.offset != nil {
+      let rows = min(limit ?? node.rows, node.rows)
+      node = ExplainNode(
+        title: "Limit", members: [("Node Type", "Limit")], rows: rows, width: width, step: step(PlanStep.limit),
+        children: [node])
+    }
+    return node
+  }
+
+  private func shown(_ rows: Double) -> Int { Int(min(max(1, rows.rounded()), 1e15)) }
+
+  private func constant(_ expression: Expression?) -> Int? {
+    guard let expression, case .int8(let value)? = try? expression.evaluate(row: [], executor.evaluation) else {
+      return nil
+    }
+    return Int(clamping: value)
+  }
+
+  /// How a query reads its only table. Where the gateway does the rest, that is chosen when the query runs; conditions with
+  /// subqueries are tested behind it.
+  private func way(to plan: SelectPlan) -> (RowSource, filter: Expression?, rest: Expression?) {
+    guard plan.needsBlock, case .table(let table, _) = plan.source else { return (plan.source, plan.filter, nil) }
+    let conditions = plan.filter?.conjuncts ?? []
+    func hasSubquery(_ condition: Expression) -> Bool {
+      condition.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
+    }
+    let all = table.types.enumerated().map { Expression.column($0.offset, $0.element) }
+    let query = SelectPlan(
+      source: plan.source, filter: Expression.conjunction(conditions.filter { !hasSubquery($0) }), shape: .plain(all),
+      sort: [], isDistinct: false, limit: nil, offset: nil, visibleCount: all.count, columns: []
+    ).improved(in: executor.catalog)
+    return (query.source, query.filter, Expression.conjunction(conditions.filter(hasSubquery)))
+  }
+
+  private func windows(of plan: SelectPlan, over child: ExplainNode) -> ExplainNode {
+    guard !plan.windows.isEmpty else { return child }
+    return ExplainNode(
+      title: "WindowAgg", members: [("Node Type", "WindowAgg")], rows: child.rows, width: child.width, children: [child]
+    )
+  }
+
+  private func aggregate(
+    _ child: ExplainNode, keys: [String], isPartial: Bool, _ rows: Int, _ part: String?
+  ) -> ExplainNode {
+    let name = keys.isEmpty ? "Aggregate" : "HashAggregate"
+    func make(_ prefix: String, _ mode: String, _ step: String?, _ child: ExplainNode) -> ExplainNode {
+      ExplainNode(
+        title: prefix + name,
+        members: [
+          ("Node Type", "Aggregate"), ("Strategy", keys.isEmpty ? "Plain" : "Hashed"), ("Partial Mode", mode),
+        ], details: keys.isEmpty ? [] : [.init(name: "Group Key", value: .list(keys))],
+        rows: rows, width: child.width, step: step, children: [child])
+    }
+    let step = part.map { $0 + PlanStep.group }
+    guard isPartial else { return make("", "Simple", step, child) }
+    // Of what tablets group, only the groups are seen.
+    var scan = child
+    scan.step = nil
+    return make("Finalize ", "Finalize", step, make("Partial ", "Partial", child.step, scan))
+  }
+
+  private func describe(
+    _ source: RowSource, filter: Expression?, isOrdered: Bool, _ part: String?
+  ) -> (ExplainNode, names: [String]) {
+    var node: ExplainNode
+    var names: [String] = []
+    switch source {
+    case .table(let table, let keys):
+      node = scan(table, keys, filter: filter, isOrdered: isOrdered)
+      node.step = part.map { $0 + PlanStep.scan }
+      return (node, table.columns.map(\.name))
+    case .index(let path):
+      node = scan(path, filter: filter, isIndexOnly: false)
+      node.step = part.map { $0 + PlanStep.scan }
+      return (node, path.table.columns.map(\.name))
+    case .indexOnly(let path, _):
+      node = scan(path, filter: filter, isIndexOnly: true)
+      node.step = part.map { $0 + PlanStep.scan }
+      return (node, path.relation.columns.map(\.name))
+    case .nothing: node = self.node("Result", rows: 1, width: 0)
+    case .view(let view):
+      names = view.columns.map(\.name)
+      node = self.node("System View Scan", on: "\(view.schema).\(view.name)", width: 0)
+      node.members.append(("Relation Name", view.name))
+    case .functions(let functions, _):
+      names = functions.flatMap { function in function.types.map { _ in function.name } }
+      node = self.node(
+        "Function Scan", on: functions.map(\.name).joined(separator: ", "),
+        width: functions.flatMap(\.types).reduce(0) { $0 + Self.width(of: $1) })
+    case .values(let rows):
+      names = rows.first?.indices.map { "column\($0 + 1)" } ?? []
+      node = self.node("Values Scan", on: "\"*VALUES*\"", rows: rows.count, width: 0)
+    case .subquery(let plan):
+      names = plan.columns.map(\.name)
+      node = self.node("Subquery Scan", width: 0)
+      node.children = [describe(plan, part.map { $0 + PlanStep.subquery + "/" })]
+    case .joined(let tree): return describe(tree, filter: filter, part)
+    case .setOperation(let operation):
+      names = operation.branches[0].columns.map(\.name)
+      node = self.node(operation.title, width: 0)
+      node.children = operation.branches.enumerated().map { number, branch in
+        describe(branch, part.map { $0 + PlanStep.branch(number) + "/" })
+      }
+    case .common(let table):
+      names = table.columns.map(\.name)
+      node = self.node("CTE Scan", on: Deparser.quoted(table.name), width: 0)
+      node.children = table.queries.map { query in
+        var child = describe(query, nil)
+        child.subplan = ("InitPlan", "CTE \(Deparser.quoted(table.name))")
+        return child
+      }
+    }
+    node.step = part.map { $0 + PlanStep.scan }
+    if let filter {
+      // Without a relation there is one row, or none.
+      let name = if case .nothing = source { "One-Time Filter" } else { "Filter" }
+      node.details.append(.init(name: name, value: .text(deparser(names).text(filter))))
+    }
+    return (node, names)
+  }
+
+  /// Joins as they are planned. Which side is looked up by the other's keys shows when they run.
+  private func describe(
+    _ tree: JoinTree, filter: Expression?, _ part: String?
+  ) -> (ExplainNode, names: [String]) {
+    let names = tree.leaves.sorted { $0.offset < $1.offset }.flatMap { leaf in
+      leaf.columnNames.map { "\(leaf.name).\($0)" }
+    }
+    let all = Set(names.indices)
+    let (planned, rest) = JoinPlanner(catalog: executor.catalog, executor.evaluation).plan(
+      tree, filter?.conjuncts ?? [], read: all)
+    var node = describe(planned, names, part)
+    if let rest = Expression.conjunction(rest) {
+      node.details.append(.init(name: "Filter", value: .text(deparser(names).text(rest))))
+    }
+    return (node, names)
+  }
+
+  private func describe(_ tree: JoinTree, _ names: [String], _ part: String?) -> ExplainNode {
+    guard case .join(let join) = tree else {
+      let leaf = tree.leaves[0]
+      var node = describe(leaf.query.improved(in: executor.catalog), part.map { $0 + PlanStep.relation(leaf) + "/" })
+      node.rename(to: leaf.name)
+      return node
+    }
+    let (left, right) = (join.left.places, join.right.places)
+    let keys = join.conditions.filter { JoinKey($0, left: left, right: right) != nil }
+    let others = join.conditions.filter { JoinKey($0, left: left, right: right) == nil }
+    let isLateral = join.right.leaves.count == 1 && !join.right.leaves[0].lateral.isEmpty
+    let type = keys.isEmpty || isLateral ? "Nested Loop" : "Hash Join"
+    let kind =
+      switch join.kind {
+      case .inner: ""
+      case .left: " Left"
+      case .full: " Full"
+      }
+    let title =
+      type == "Hash Join" && join.kind != .inner ? "Hash\(kind) Join" : "\(type)\(kind)\(kind.isEmpty ? "" : " Join")"
+    var node = ExplainNode(
+      title: title, members: [("Node Type", type), ("Join Type", kind.isEmpty ? "Inner" : String(kind.dropFirst()))],
+      rows: shown(join.rowCount), width: 0, step: part.map { $0 + PlanStep.join(tree) },
+      children: [describe(join.left, names, part), describe(join.right, names, part)])
+    node.width = node.children.reduce(0) { $0 + $1.width }
+    let deparser = self.deparser(verbatim: names)
+    if let condition = Expression.conjunction(keys) {
+      node.details.append(.init(name: "Hash Cond", value: .text(deparser.text(condition))))
+    }
+    if let condition = Expression.conjunction(others) {
+      node.details.append(.init(name: "Join Filter", value: .text(deparser.text(condition))))
+    }
+    return node
+  }
+
+  private func scan(_ table: TableDescriptor, _ rows: RowChoice, filter: Expression?) -> ExplainNode {
+    switch rows {
+    case .keys(let keys): estimated(scan(table, keys, filter: filter), .table(table, keys), filter)
+    case .index(let path): estimated(scan(path, filter: filter, isIndexOnly: false), .index(path), filter)
+    }
+  }
+
+  private func estimated(_ node: ExplainNode, _ source: RowSource, _ filter: Expression?) -> ExplainNode {
+    var node = node
+    let query = SelectPlan(
+      source: source, filter: filter, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
+      visibleCount: 0, columns: [])
+    node.rows = shown(estimator.inputRows(of: query))
+    return node
+  }
+
+  /// A read of entries, and of the rows that they lead to.
+  private func scan(_ path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
+    let type = isIndexOnly ? "Index Only Scan" : "Index Scan"
+    let selection = selection(of: path.keys, path.relation)
+    let entries = deparser(verbatim: path.relation.columns.map { shownColumn($0.name, of: path) })
+    var node = ExplainNode(
+      title: "\(type) using \(Deparser.quoted(path.index.name)) on \(shownName(path.table))",
+      members: [
+        ("Node Type", type), ("Scan Direction", "Forward"), ("Index Name", path.index.name),
+        ("Relation Name", path.table.name), ("Alias", path.table.name),
+      ],
+      rows: 0, width: width(of: path.table))
+    let conditions = path.keys.isWhole ? [] : conditions(of: path.keys, path.relation, entries)
+    if !conditions.isEmpty { node.details.append(.init(name: "Index Cond", value: .text(conditions.shown))) }
+    if isIndexOnly {
+      node.addFilter("Storage Filter", filter, besides: conditions, entries)
+    } else {
+      node.addFilter("Index Filter", path.entryFilter, besides: conditions, entries)
+      let deparser = self.deparser(path.table.columns.map(\.name))
+      node.addFilter("Storage Filter", filter, besides: conditions, deparser)
+    }
+    addReach(of: selection, path.relation, to: &node)
+    return node
+  }
+
+  /// An expression's column is named by the expression already.
+  private func shownColumn(_ name: String, of path: IndexPath) -> String {
+    path.index.keys.contains { $0.column == nil && $0.sql == name } ? name : Deparser.quoted(name)
+  }
+
+  private func selection(of keys: KeyPlan, _ table: TableDescriptor) -> KeySelection? {
+    (try? keys.selection(in: table, executor.evaluation)).flatMap { $0 }
+  }
+
+  private func tabletCount(of table: TableDescriptor) -> Int { executor.dataPlane.catalog.parts(of: table).count }
+
+  /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
+  private func addReach(of selection: KeySelection?, _ table: TableDescriptor, to node: inout ExplainNode) {
+    if selection == nil, !outerNames.isEmpty { return }
+    let reached = selection.map { executor.dataPlane.tabletCount(of: $0, in: table) } ?? 0
+    node.details.append(.init(name: "Tablets", value: .text("\(reached) of \(tabletCount(of: table))")))
+  }
+
+  /// A read of a table's rows, with all that its tablets do.
+  private func scan(_ table: TableDescriptor, _ keys: KeyPlan, filter: Expression?, isOrdered: Bool = false)
+    -> ExplainNode
+  {
+    let name = shownName(table)
+    let selection = selection(of: keys, table)
+    let deparser = self.deparser(table.columns.map(\.name))
+    var node: ExplainNode
+    var conditions: [String] = []
+    if !isOrdered, keys.isWhole || selection == .ranges([table.wholeRange]) {
+      node = ExplainNode(
+        title: "Seq Scan on \(name)",
+        members: [("Node Type", "Seq Scan"), ("Relation Name", table.name), ("Alias", table.name)],
+        rows: 0, width: width(of: table))
+    } else {
+      conditions = self.conditions(of: keys, table, deparser)
+      node = ExplainNode(
+        title: "Index Scan using \(Deparser.quoted(table.primaryKey.constraintName)) on \(name)",
+        members: [
+          ("Node Type", "Index Scan"), ("Scan Direction", "Forward"), ("Index Name", table.primaryKey.constraintName),
+          ("Relation Name", table.name), ("Alias", table.name),
+        ], details: conditions.isEmpty ? [] : [.init(name: "Index Cond", value: .text(conditions.shown))],
+        rows: 0, width: width(of: table))
+    }
+    node.addFilter("Storage Filter", filter, besides: conditions, deparser)
+    addReach(of: selection, table, to: &node)
+    return node
+  }
+
+  private func conditions(of keys: KeyPlan, _ table: TableDescriptor, _ deparser: Deparser) -> [String] {
+    var parts: [String] = []
+    func column(_ index: Int) -> (Expression, isShown: Bool) {
+      let position = table.primaryKey.columns[index].column
+      // The tie of a unique index is nobody's column.
+      return (.column(position, table.columns[position].type), !table.isIndex || table.columns[position].name != "tie")
+    }
+    func add(_ lower: [KeyPlan.Bound], _ upper: [KeyPlan.Bound], on expression: Expression) {
+      let name = deparser.text(expression)
+      for bound in lower { parts.append("(\(name) \(bound.isInclusive ? ">=" : ">") \(deparser.text(bound.value)))") }
+      for bound in upper { parts.append("(\(name) \(bound.isInclusive ? "<=" : "<") \(deparser.text(bound.value)))") }
+    }
+    for (index, candidate) in keys.candidates.enumerated() {
+      let (expression, isShown) = column(index)
+      guard isShown else { continue }
+      switch candidate {
+      case .values(let values) where values.count == 1:
+        parts.append("(\(deparser.text(expression)) = \(deparser.text(values[0])))")
+      case .values(let values): parts.append(deparser.text(.inList(expression, values)))
+      case .elements(let array):
+        parts.append("(\(deparser.text(expression)) = ANY (\(deparser.text(array))))")
+      case .span(let span): add(span.lower, span.upper, on: expression)
+      }
+    }
+    if keys.candidates.count < table.primaryKey.columns.count {
+      add(keys.lower, keys.upper, on: column(keys.candidates.count).0)
+    }
+    return parts
+  }
+
+  private func width(of table: TableDescriptor) -> Int {
+    table.visibleColumns.reduce(0) { $0 + Self.width(of: $1.type) }
+  }
+
+  /// Bytes that PostgreSQL takes a value to have where it knows no better.
+  private static func width(of type: SQLType) -> Int {
+    let length = Int(TypeCatalog.entry(type.kind).length)
+    if length > 0 { return length }
+    if case .length(let count) = type.modifier { return Int(count) + 4 }
+    return 32
+  }
+}
+
+extension [String] {
+  /// Conditions that must all hold.
+  fileprivate var shown: String { count == 1 ? self[0] : "(\(joined(separator: " AND ")))" }
+}
+
+extension ExplainNode {
+  /// What is tested of each row; not what the keys that are read say already.
+  fileprivate mutating func addFilter(
+    _ name: String, _ filter: Expression?, besides conditions: [String], _ deparser: Deparser
+  ) {
+    let tested = (filter?.conjuncts ?? []).map(deparser.text).filter { !conditions.contains($0) }
+    if !tested.isEmpty { details.append(.init(name: name, value: .text(tested.shown))) }
+  }
+}
+
+extension SelectPlan {
+  /// The same over the table's rows, where an index has all that it reads: only there are statistics.
+  fileprivate var overRows: SelectPlan { if case .indexOnly(_, let instead) = source { instead } else { self } }
+}
+
+extension SetOperationPlan {
+  fileprivate var title: String {
+    switch kind {
+    case .union: isAll ? "Append" : "HashAggregate"
+    case .intersect: "HashSetOp Intersect\(isAll ? " All" : "")"
+    case .except: "HashSetOp Except\(isAll ? " All" : "")"
+    }
+  }
+}

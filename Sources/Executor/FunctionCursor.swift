@@ -1,0 +1,114 @@
+import Expressions
+import Plan
+import Values
+
+/// One call of a function that yields rows, or of one that yields a value, ready to run.
+struct CompiledSetCall {
+  private let function: BuiltinFunction?
+  private let arguments: [CompiledExpression]
+  private let value: CompiledExpression?
+
+  init(_ call: Expression, _ context: EvaluationContext) {
+    let folded = call.mapOperands { $0.foldConstants(context) }
+    if case .call(let id, let operands, _) = folded, let found = FunctionCatalog.function(id), found.returnsSet {
+      function = found
+      arguments = operands.map { CompiledExpression($0) }
+      value = nil
+    } else {
+      function = nil
+      arguments = []
+      value = CompiledExpression(folded)
+    }
+  }
+
+  func rows(for row: Row, _ context: EvaluationContext) throws(SQLError) -> FunctionRows {
+    guard let function else { return .list([[try value?.evaluate(row, context) ?? .null]]) }
+    var values: Row = []
+    for argument in arguments { values.append(try argument.evaluate(row, context)) }
+    return try function.rows(values, types: arguments.map(\.type), context)
+  }
+}
+
+/// The rows of functions in FROM, side by side.
+final class FunctionCursor: RowCursor {
+  private var rows: [FunctionRows] = []
+  private let widths: [Int]
+  private let hasOrdinality: Bool
+  private var number: Int64 = 0
+  private static let batchCount = 1_000
+
+  init(_ functions: [FunctionSource], hasOrdinality: Bool, _ context: EvaluationContext) throws(SQLError) {
+    for function in functions { rows.append(try CompiledSetCall(function.call, context).rows(for: [], context)) }
+    widths = functions.map(\.types.count)
+    self.hasOrdinality = hasOrdinality
+  }
+
+  func next() throws(SQLError) -> [Row]? {
+    if rows.count == 1, !hasOrdinality {
+      let batch = try rows[0].next(Self.batchCount)
+      return batch.isEmpty ? nil : batch
+    }
+    var batch: [Row] = []
+    while batch.count < Self.batchCount {
+      var (row, isOver): (Row, Bool) = ([], true)
+      for index in rows.indices {
+        if let part = try rows[index].next() {
+          row += part
+          isOver = false
+        } else {
+          row += Row(repeating: .null, count: widths[index])
+        }
+      }
+      if isOver { break }
+      number += 1
+      if hasOrdinality { row.append(.int8(number)) }
+      batch.append(row)
+    }
+    return batch.isEmpty ? nil : batch
+  }
+}
+
+/// Puts the values of functions that yield rows behind each row of the input, which comes as often as they have rows.
+final class SetStage: RowCursor {
+  private let input: any RowCursor
+  private let calls: [(call: CompiledSetCall, column: Int)]
+  private let context: EvaluationContext
+  /// Rows of the input that are still to be taken, and what the functions have left for the current one.
+  private var waiting: ArraySlice<Row> = []
+  private var current: (row: Row, sets: [FunctionRows])?
+  private static let batchCount = 1_000
+
+  init(_ input: any RowCursor, _ calls: [SetCall], _ context: EvaluationContext) {
+    self.input = input
+    self.calls = calls.map { (CompiledSetCall($0.call, context), $0.column) }
+    self.context = context
+  }
+
+  func next() async throws(SQLError) -> [Row]? {
+    var batch: [Row] = []
+    while batch.count < Self.batchCount {
+      if current == nil {
+        if waiting.isEmpty {
+          guard let rows = try await input.next() else { break }
+          waiting = rows[...]
+        }
+        guard let row = waiting.popFirst() else { continue }
+        var sets: [FunctionRows] = []
+        for call in calls { sets.append(try call.call.rows(for: row, context)) }
+        current = (row, sets)
+      }
+      guard var (row, sets) = current else { continue }
+      current = nil
+      var isOver = true
+      for index in sets.indices {
+        let part = try sets[index].next()
+        if part != nil { isOver = false }
+        row.append(part.map { calls[index].column < $0.count ? $0[calls[index].column] : .null } ?? .null)
+      }
+      if isOver { continue }
+      current = (Array(row.dropLast(sets.count)), sets)
+      batch.append(row)
+    }
+    return batch.isEmpty ? nil : batch
+  }
+}

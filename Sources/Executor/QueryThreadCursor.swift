@@ -1,0 +1,45 @@
+import Plan
+import Runtime
+import Values
+
+/// A query whose stages run on a thread for queries, so that no computation of a client holds up the session's loop, which
+/// also drives consensus.
+package final class QueryThreadCursor: RowCursor {
+  private let run: QueryRun
+
+  package init(_ plan: SelectPlan, _ executor: Executor, on loop: any Loop) { run = QueryRun(plan, executor, on: loop) }
+
+  package func next() async throws(SQLError) -> [Row]? { try await run.next() }
+}
+
+/// The stages of one query. They belong to this actor, and so to its loop.
+private actor QueryRun {
+  private nonisolated let loop: any Loop
+  nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
+  private let plan: SelectPlan
+  private let executor: Executor
+  private var cursor: (any RowCursor)?
+
+  init(_ plan: SelectPlan, _ executor: Executor, on loop: any Loop) {
+    self.plan = plan
+    self.executor = executor
+    self.loop = loop
+  }
+
+  func next() async throws(SQLError) -> [Row]? {
+    if let cursor { return try await cursor.next() }
+    let cursor = try await executor.open(plan)
+    self.cursor = cursor
+    return try await cursor.next()
+  }
+}
+
+extension SelectPlan {
+  /// Whether it reads rows by their whole keys and computes next to nothing here: a switch of threads would cost more.
+  package var isLookup: Bool {
+    guard case .table(_, let keys) = source, keys.isPoints, !keys.hasSpan, subqueries.isEmpty, sort.isEmpty else {
+      return false
+    }
+    if case .plain = shape { return true } else { return false }
+  }
+}

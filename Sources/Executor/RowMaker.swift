@@ -1,0 +1,159 @@
+import Expressions
+import Keys
+import Mutants
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// Makes whole rows of a table: values, defaults, sequences, and the checks that need no other row.
+package struct RowMaker {
+  package let table: TableDescriptor
+  package let evaluation: EvaluationContext
+  /// Where values of sequences come from, and where the session notes them.
+  private var sequences: (source: any DataPlane, taken: SequenceValues)?
+  private let rowIDs = RowIDs()
+
+  package init(table: TableDescriptor, executor: Executor) {
+    self.init(table: table, evaluation: executor.evaluation)
+    sequences = (executor.dataPlane, executor.sequenceValues)
+  }
+
+  /// For rows that take nothing of a sequence.
+  package init(table: TableDescriptor, evaluation: EvaluationContext) {
+    self.table = table
+    self.evaluation = evaluation
+  }
+
+  /// A row of VALUES that takes nothing of a sequence.
+  package func row(_ sources: [ColumnSource]) throws(SQLError) -> Row {
+    var row = try values(sources, over: [], random: evaluation.random)
+    try generate(sources, in: &row)
+    try check(row)
+    return row
+  }
+
+  /// Rows of VALUES.
+  package func rows(_ sources: [[ColumnSource]], random: () -> UInt64) async throws(SQLError) -> [Row] {
+    var rows: [Row] = []
+    rows.reserveCapacity(sources.count)
+    for row in sources { rows.append(try values(row, over: [], random: random)) }
+    for column in table.columns.indices {
+      for (sequence, missing) in Self.sequences(asked: sources, column) {
+        try await fill(&rows, column, missing, from: sequence)
+      }
+    }
+    for (index, row) in sources.enumerated() { try generate(row, in: &rows[index]) }
+    for row in rows { try check(row) }
+    return rows
+  }
+
+  /// The rows that take a column's value from a sequence, which is the same one for all.
+  private static func sequences(asked sources: [[ColumnSource]], _ column: Int) -> [(TableID, [Int])] {
+    var (found, rows): (TableID?, [Int]) = (nil, [])
+    for index in sources.indices {
+      guard case .sequence(let sequence) = sources[index][column] else { continue }
+      found = sequence
+      rows.append(index)
+    }
+    return found.map { [($0, rows)] } ?? []
+  }
+
+  /// The columns that are computed from the others.
+  private func generate(_ sources: [ColumnSource], in row: inout Row) throws(SQLError) {
+    for (column, source) in sources.enumerated() {
+      if case .generated(let value) = source { row[column] = try value.evaluate(row: row, evaluation) }
+    }
+  }
+
+  /// Rows over those of a query.
+  package func rows(
+    from input: [Row], _ sources: [ColumnSource], random: () -> UInt64
+  ) async throws(SQLError) -> [Row] {
+    let rows = try await unchecked(from: input, sources, random: random)
+    for row in rows { try check(row) }
+    return rows
+  }
+
+  /// Rows over those of COPY, which says itself where a row does not pass.
+  package func unchecked(
+    from input: [Row], _ sources: [ColumnSource], random: () -> UInt64
+  ) async throws(SQLError) -> [Row] {
+    var rows: [Row] = []
+    rows.reserveCapacity(input.count)
+    for row in input { rows.append(try values(sources, over: row, random: random)) }
+    for column in table.columns.indices {
+      if case .sequence(let sequence) = sources[column] {
+        try await fill(&rows, column, Array(rows.indices), from: sequence)
+      }
+    }
+    for index in rows.indices { try generate(sources, in: &rows[index]) }
+    return rows
+  }
+
+  private func values(
+    _ sources: [ColumnSource], over input: Row, random: () -> UInt64
+  ) throws(SQLError) -> Row {
+    var row: Row = []
+    row.reserveCapacity(sources.count)
+    for source in sources {
+      switch source {
+      case .value(.constant(let datum, _)): row.append(datum)
+      case .value(.column(let index, _)) where index < input.count: row.append(input[index])
+      case .value(let expression): row.append(try expression.evaluate(row: input, evaluation))
+      case .sequence, .generated: row.append(.null)
+      case .rowID: row.append(.uuid(rowIDs.next(at: evaluation.clock(), random: random)))
+      }
+    }
+    return row
+  }
+
+  /// Gives these rows the next values of a sequence.
+  private func fill(
+    _ rows: inout [Row], _ column: Int, _ missing: [Int], from sequence: TableID
+  ) async throws(SQLError) {
+    if missing.isEmpty { return }
+    let descriptor = table.columns[column]
+    let values = try await sequences?.source.nextValues(of: sequence, count: missing.count) ?? []
+    guard values.count == missing.count else { throw SQLError(.internalError, "too few sequence values") }
+    if let last = values.last, Rule.defaultsSetLastValue.holds { sequences?.taken.took(last, of: sequence) }
+    for (index, value) in zip(missing, values) {
+      guard let datum = Datum.int8(value).exactly(as: descriptor.type) else {
+        throw SQLError(.numericValueOutOfRange, "\(TypeCatalog.format(descriptor.type)) out of range")
+      }
+      rows[index][column] = datum
+    }
+  }
+
+  /// NOT NULL and CHECK.
+  package func check(_ row: Row) throws(SQLError) {
+    if let position = table.partitionPosition, row[position].isNull { throw table.missingPartition(for: row) }
+    let columns = table.columns
+    for position in row.indices { try columns[position].domain?.check(row[position], evaluation) }
+    for position in row.indices where row[position].isNull && columns[position].isNotNull {
+      let column = columns[position]
+      var error = SQLError(
+        .notNullViolation,
+        "null value in column \"\(column.name)\" of relation \"\(table.name)\" violates not-null constraint",
+        detail: failing(row))
+      (error.schema, error.table, error.column) = (table.schema, table.name, column.name)
+      throw error
+    }
+    for constraint in table.checks {
+      guard case .bool(false) = try constraint.expression.evaluate(row: row, evaluation) else { continue }
+      if constraint.name.isEmpty { throw SQLError(.checkViolation, constraint.sql, detail: failing(row)) }
+      var error = SQLError(
+        .checkViolation, "new row for relation \"\(table.name)\" violates check constraint \"\(constraint.name)\"",
+        detail: failing(row))
+      (error.schema, error.table, error.constraint) = (table.schema, table.name, constraint.name)
+      throw error
+    }
+  }
+
+  private func failing(_ row: Row) -> String {
+    let values = zip(table.columns, row).filter { !$0.0.isHidden }.map { column, value in
+      value.isNull ? "null" : TextFormat.text(value, as: column.type, settings: evaluation.settings)
+    }
+    return "Failing row contains (\(values.joined(separator: ", ")))."
+  }
+}

@@ -1,0 +1,431 @@
+import Batches
+import Expressions
+import Plan
+import Planner
+import Runtime
+import Values
+
+/// A query in an expression, as its values are asked for row by row. What depends on the same values of the outer row is
+/// computed once.
+final class AppliedSubquery {
+  /// The column that its value becomes.
+  let place: Int
+  private let plan: SubqueryPlan
+  let executor: Executor
+  private let parameters: [CompiledExpression]
+  private let premises: [CompiledExpression]
+  private let isVolatile: Bool
+  private var known: [GroupKey: SubqueryResult] = [:]
+  private var knownSize = 0
+  private let memory: MemoryShare
+
+  /// - Parameter settle: brings what its parameters read to the places of the row.
+  init(_ plan: SubqueryPlan, at place: Int, _ executor: Executor, _ settle: (Expression) -> Expression) {
+    let plan = plan.mappingInputs { settle($0.foldConstants(executor.evaluation)) }
+    isVolatile = plan.isVolatile
+    self.plan = plan
+    self.place = place
+    self.executor = executor
+    memory = executor.limits.share()
+    parameters = plan.outer.map { CompiledExpression($0.value) }
+    let outer = Dictionary(plan.outer.map { ($0.parameter, $0.value) }) { first, _ in first }
+    premises =
+      plan.guards.map { CompiledExpression($0) }
+      + plan.premises.map { premise in
+        CompiledExpression(
+          premise.replacing { node in
+            if case .parameter(let number, _) = node { outer[number] } else { nil }
+          }.foldConstants(executor.evaluation))
+      }
+  }
+
+  var type: TypeKind { plan.type.kind }
+  var isExistenceTest: Bool { if case .exists = plan.kind { !isVolatile } else { false } }
+
+  /// The query that answers for many rows at a time, if there is one.
+  /// - Parameter width: of the outer row, with all that is computed beside it.
+  func batch(behind width: Int) -> SubqueryBatch? { SubqueryBatch(plan, behind: width, executor.evaluation) }
+
+  /// `x = ANY (SELECT …)` of a query that is the same for all rows: what is compared, and with what of the query's rows.
+  var membership: Membership? {
+    guard !plan.isCorrelated, case .quantified(let comparison, isAll: false) = plan.kind,
+      case .call(let function, let operands, _) = comparison, Comparison(function) == .equal,
+      operands[0].type.kind == operands[1].type.kind,
+      operands[0].columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }),
+      operands[1].columnsUsed.allSatisfy({ $0 >= SubqueryPlan.resultBase })
+    else { return nil }
+    return Membership(
+      query: plan.query, test: operands[0], value: operands[1].mapColumns { $0 - SubqueryPlan.resultBase })
+  }
+
+  /// The columns of the outer row that it reads.
+  var columnsUsed: Set<Int> {
+    Set(plan.inputs.flatMap(\.columnsUsed).filter { $0 < SubqueryPlan.valueBase })
+  }
+
+  func value(for row: Row) async throws(SQLError) -> Datum {
+    for premise in premises {
+      if try premise.isTrue(row, executor.evaluation) { continue }
+      if case .exists = plan.kind { return .bool(false) } else { return .null }
+    }
+    var values: Row = []
+    for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
+    if isVolatile { return try await executor.run(plan, with: values).value(for: row, executor.evaluation) }
+    let key = GroupKey(values)
+    let result: SubqueryResult
+    if let found = known[key] {
+      result = found
+    } else {
+      result = try await executor.run(plan, with: values)
+      knownSize += result.sizeEstimate + values.sizeEstimate
+      if !memory.holds(knownSize) {
+        known = [:]
+        knownSize = 0
+        memory.hold(0)
+      }
+      known[key] = result
+    }
+    return try result.value(for: row, executor.evaluation)
+  }
+}
+
+/// What one run of a subquery gave.
+package enum SubqueryResult {
+  case value(Datum)
+  /// For comparisons with its rows.
+  case rows(ComparedRows)
+
+  package var sizeEstimate: Int {
+    switch self {
+    case .value(let value): 64 + value.heapSizeEstimate
+    case .rows(let rows): rows.sizeEstimate
+    }
+  }
+
+  package func value(for row: Row, _ context: EvaluationContext) throws(SQLError) -> Datum {
+    switch self {
+    case .value(let value): value
+    case .rows(let rows): try rows.holds(for: row, context)
+    }
+  }
+}
+
+/// The rows of `x operator ANY (SELECT …)`, ready for one `x` after the other.
+package struct ComparedRows {
+  private let isAll: Bool
+  /// Of the equality `x = column`, which is most of them: the values, found by hash, and whether there is a NULL.
+  private var members: (test: CompiledExpression, type: TypeKind, values: Set<GroupKey>, hasNull: Bool)?
+  /// The comparison with each row.
+  private var comparisons: [CompiledExpression] = []
+  package let sizeEstimate: Int
+
+  init(_ rows: [Row], _ comparison: Expression, isAll: Bool, _ context: EvaluationContext) throws(SQLError) {
+    self.isAll = isAll
+    sizeEstimate = 64 + rows.reduce(0) { $0 + 2 * $1.sizeEstimate }
+    if !isAll, case .call(let function, let operands, _) = comparison, Comparison(function) == .equal,
+      operands[0].type.kind == operands[1].type.kind,
+      operands[0].columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase })
+    {
+      let type = operands[1].type.kind
+      let column = CompiledExpression(operands[1].mapColumns { $0 - SubqueryPlan.resultBase })
+      var values: Set<GroupKey> = []
+      var hasNull = false
+      for row in rows {
+        let value = try column.evaluate(row, context)
+        if value.isNull { hasNull = true } else { values.insert(GroupKey([value.groupable(as: type)])) }
+      }
+      members = (CompiledExpression(operands[0]), type, values, hasNull)
+      return
+    }
+    comparisons = rows.map { CompiledExpression(comparison.comparing(with: $0)) }
+  }
+
+  /// Kleene's OR over all rows, or AND.
+  package func holds(for row: Row, _ context: EvaluationContext) throws(SQLError) -> Datum {
+    if let members {
+      if members.values.isEmpty, !members.hasNull { return .bool(false) }
+      let value = try members.test.evaluate(row, context)
+      if value.isNull { return .null }
+      if members.values.contains(GroupKey([value.groupable(as: members.type)])) { return .bool(true) }
+      return members.hasNull ? .null : .bool(false)
+    }
+    var result = Datum.bool(isAll)
+    for comparison in comparisons {
+      switch try comparison.evaluate(row, context) {
+      case .bool(let value) where value != isAll: return .bool(value)
+      case .null: result = .null
+      default: break
+      }
+    }
+    return result
+  }
+}
+
+extension Expression {
+  /// A comparison with a subquery's row, whose values are known.
+  func comparing(with row: Row) -> Expression {
+    replacing { node in
+      guard case .column(let place, let type) = node, SubqueryPlan.results.contains(place) else { return nil }
+      return .constant(row[place - SubqueryPlan.resultBase], type)
+    }
+  }
+}
+
+extension Executor {
+  /// Runs a subquery for one row of the query around it.
+  package func run(_ subquery: SubqueryPlan, with values: [Datum]) async throws(SQLError) -> SubqueryResult {
+    var copy = self
+    if subquery.isCorrelated {
+      var parameters = evaluation.parameters
+      for (outer, value) in zip(subquery.outer, values) { parameters[outer.parameter] = value }
+      copy = with(parameters: parameters)
+      copy.commonRows = CommonRows(around: commonRows)
+    }
+    if case .call(let source) = subquery.kind {
+      guard let sessionValue else { throw SQLError(.internalError, "a function of the session without one") }
+      return .value(try await sessionValue(source, copy.evaluation))
+    }
+    var query = subquery.query
+    if case .exists = subquery.kind {
+      query = query.computing(only: [])
+      query.limit = query.limit ?? .constant(.int8(1), .int8)
+    }
+    let cursor = try await copy.open(query)
+    switch subquery.kind {
+    case .exists: return .value(.bool(try await cursor.next() != nil))
+    case .scalar: return .value(try await cursor.onlyRow()?[0] ?? .null)
+    case .array:
+      let rows = try await copy.all(of: cursor, "A subquery")
+      let array = Expression.call(.array, rows.map { .constant($0[0], query.columns[0].type) }, subquery.type)
+      let element = subquery.type.kind.element ?? .text
+      return .value(rows.isEmpty ? .array(ArrayValue([], of: element)) : try array.evaluate(row: [], evaluation))
+    case .quantified(let comparison, let isAll):
+      let rows = try await copy.all(of: cursor, "A subquery")
+      return .rows(try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation))
+    case .call: throw SQLError(.internalError, "a function is no query")
+    }
+  }
+
+  /// The row of a row subquery.
+  func singleRow(of plan: SelectPlan) async throws(SQLError) -> Row {
+    var query = plan
+    query.isSingleRow = false
+    return try await open(query).onlyRow() ?? Row(repeating: .null, count: plan.visibleCount)
+  }
+
+  /// All rows of a cursor, as far as memory goes.
+  package func all(of cursor: any RowCursor, _ what: String) async throws(SQLError) -> [Row] {
+    let memory = limits.share()
+    var (all, size): ([Row], Int) = ([], 0)
+    while let rows = try await cursor.next() {
+      for row in rows { size += row.sizeEstimate }
+      guard memory.holds(size) else { throw .tooMuchMemory(what, memory) }
+      all += rows
+    }
+    return all
+  }
+
+  // MARK: - Subqueries that are the same for all rows
+
+  /// The most values of `IN (SELECT …)` that are sent to the tablets.
+  static var listedMax: Int { 10_000 }
+
+  /// Runs the subqueries that do not depend on the row around them, and puts their results into the expressions. So a
+  /// condition with one can go to the tablets, and choose a key.
+  func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
+    guard !plan.subqueries.isEmpty else { return plan }
+    let results = try await results(of: plan.subqueries, mayPostpone: true)
+    var plan = plan
+    func put(_ expression: Expression) -> Expression { expression.putting(results) }
+    plan.filter = plan.filter.map(put)
+    plan.shape = plan.shape.mapped(put)
+    plan.windows = plan.windows.map { $0.mapped(put) }
+    plan.sets = plan.sets.map { $0.mapped(put) }
+    (plan.limit, plan.offset) = (plan.limit.map(put), plan.offset.map(put))
+    switch plan.source {
+    case .joined(let tree): plan.source = .joined(tree.mapped(put))
+    case .values(let rows): plan.source = .values(rows.map { $0.map(put) })
+    case .functions(var functions, let hasOrdinality):
+      for index in functions.indices { functions[index].call = put(functions[index].call) }
+      plan.source = .functions(functions, hasOrdinality: hasOrdinality)
+    default: break
+    }
+    plan.subqueries = plan.subqueries.putting(results)
+    return plan.improved(in: catalog)
+  }
+
+  /// What stands for the value of each subquery; nil where it differs from row to row, or is too large to be written out.
+  /// - Parameter mayPostpone: whether a guarded subquery that fails is left to the rows that ask for its value.
+  func results(of subqueries: [SubqueryPlan], mayPostpone: Bool = false) async throws(SQLError) -> [Expression?] {
+    // What they read, and what the statement around them reads or searches, is of one time.
+    if subqueries.readTables { try await transaction?.takeSnapshot() }
+    var results: [Expression?] = []
+    for subquery in subqueries {
+      // It may read the values of subqueries that stand before it.
+      let subquery = subquery.mappingInputs { $0.putting(results) }
+      do throws(SQLError) {
+        results.append(try await within(PlanStep.expression).result(of: subquery))
+      } catch {
+        let isOfValues = error.state.code.hasPrefix("21") || error.state.code.hasPrefix("22")
+        guard mayPostpone, isOfValues, !subquery.guards.isEmpty, !subquery.runsFirst else { throw error }
+        results.append(nil)
+      }
+    }
+    return results
+  }
+
+  private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+    if subquery.isPruned { return nil }
+    if subquery.runsFirst {
+      return .constant(try await AppliedSubquery(subquery, at: 0, self) { $0 }.value(for: []), subquery.type)
+    }
+    if subquery.isCorrelated { return nil }
+    guard case .quantified(let comparison, let isAll) = subquery.kind else {
+      return .constant(try await run(subquery, with: []).value(for: [], evaluation), subquery.type)
+    }
+    let cursor = try await open(subquery.query)
+    var rows: [Row] = []
+    while rows.count <= Self.listedMax, let more = try await cursor.next() { rows += more }
+    if rows.count <= Self.listedMax { return comparison.written(over: rows, isAll: isAll) }
+    guard comparison.columnsUsed.allSatisfy(SubqueryPlan.results.contains) else { return nil }
+    // It reads nothing of a row, and so it is one value.
+    rows += try await all(of: cursor, "A subquery")
+    let compared = try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation)
+    return .constant(try compared.holds(for: [], evaluation), .boolean)
+  }
+}
+
+extension RowCursor {
+  /// - Throws: 21000 where there are several.
+  fileprivate func onlyRow() async throws(SQLError) -> Row? {
+    guard let rows = try await next() else { return nil }
+    guard rows.count == 1, try await next() == nil else { throw .moreThanOneRow }
+    return rows[0]
+  }
+}
+
+extension Expression {
+  /// A comparison with all rows of a subquery, written out.
+  fileprivate func written(over rows: [Row], isAll: Bool) -> Expression {
+    if rows.isEmpty { return .constant(.bool(isAll), .boolean) }
+    if !isAll, case .call(let function, let operands, _) = self, Comparison(function) == .equal,
+      operands[0].type.kind == operands[1].type.kind, case .column(let place, let type) = operands[1]
+    {
+      return .inList(operands[0], rows.map { .constant($0[place - SubqueryPlan.resultBase], type) })
+    }
+    let parts = rows.map { comparing(with: $0) }
+    return parts.count == 1 ? parts[0] : isAll ? .and(parts) : .or(parts)
+  }
+}
+
+// MARK: - Stages
+
+/// Computes subqueries for each row, as further columns.
+final class SubqueryStage: BatchCursor {
+  private let input: any BatchCursor
+  private let subqueries: [AppliedSubquery]
+  private let types: [TypeKind]
+
+  init(_ input: any BatchCursor, _ subqueries: [AppliedSubquery], _ types: [TypeKind]) {
+    self.input = input
+    self.subqueries = subqueries
+    self.types = types
+  }
+
+  func next() async throws(SQLError) -> Batch? {
+    guard var batch = try await input.next() else { return nil }
+    // Row by row, since functions of the session see what those before them have done.
+    var columns = subqueries.map { ColumnBuilder($0.type) }
+    for number in 0..<batch.count {
+      var row = batch.row(number, types: types)
+      for (index, subquery) in subqueries.enumerated() {
+        row[subquery.place] = try await subquery.value(for: row)
+        columns[index].append(row[subquery.place])
+      }
+    }
+    for (index, subquery) in subqueries.enumerated() { batch.columns[subquery.place] = columns[index].finish() }
+    return batch
+  }
+}
+
+/// The same over the rows of groups.
+final class RowSubqueryStage: RowCursor {
+  private let input: any RowCursor
+  private let subqueries: [AppliedSubquery]
+
+  init(_ input: any RowCursor, _ subqueries: [AppliedSubquery]) {
+    self.input = input
+    self.subqueries = subqueries
+  }
+
+  func next() async throws(SQLError) -> [Row]? {
+    guard var rows = try await input.next() else { return nil }
+    for index in rows.indices {
+      for subquery in subqueries { rows[index].append(try await subquery.value(for: rows[index])) }
+    }
+    return rows
+  }
+}
+
+/// Joins each row with the rows that the relations behind it have for it.
+final class LateralStage: BatchCursor {
+  private let input: any BatchCursor
+  private let join: JoinNode
+  private let leftPlaces: Set<Int>
+  private let opener: JoinOpener
+  private let condition: PairCondition?
+  private var waiting: (Batch, row: Int)?
+  private var current: (row: Batch, partners: HashJoin, hasPartner: Bool)?
+
+  init(_ input: any BatchCursor, _ join: JoinNode, _ opener: JoinOpener) {
+    self.input = input
+    self.join = join
+    leftPlaces = join.left.places
+    self.opener = opener
+    condition = opener.pairCondition(join.conditions)
+  }
+
+  func next() async throws(SQLError) -> Batch? {
+    while true {
+      if let (row, partners, hasPartner) = current {
+        if let pairs = try await partners.next() {
+          current?.hasPartner = true
+          return pairs
+        }
+        current = nil
+        if join.kind == .left, !hasPartner { return try await joined(row, .left, with: nil).next() }
+      }
+      if waiting == nil {
+        guard let batch = try await input.next() else { return nil }
+        waiting = (batch, 0)
+      }
+      guard let (batch, place) = waiting, place < batch.count else {
+        waiting = nil
+        continue
+      }
+      waiting = (batch, place + 1)
+      let row = batch.taking([Int32(place)])
+      current = (row, try joined(row, .inner, with: try await partners(of: row)), false)
+    }
+  }
+
+  private func partners(of row: Batch) async throws(SQLError) -> any BatchCursor {
+    try await opener.openPart(join.right.reading(row.row(0, types: opener.types.map(\.kind)), of: leftPlaces))
+  }
+
+  /// The row with its partners, which stream by: there may be many.
+  private func joined(
+    _ row: Batch, _ kind: JoinKind, with partners: (any BatchCursor)?
+  ) throws(SQLError) -> HashJoin {
+    let (own, others) = (row.columns.indices.filter { row.columns[$0] != nil }, opener.yielded(by: join.right))
+    let types = opener.types.map(\.kind)
+    guard let partners else {
+      return try HashJoin(
+        kind, left: BatchList([row]), leftPlaces: own, right: [], rightPlaces: others, keys: [], condition: nil,
+        types: types, opener.executor.evaluation)
+    }
+    return try HashJoin(
+      kind, left: partners, leftPlaces: others, right: [row], rightPlaces: own, keys: [], condition: condition,
+      types: types, opener.executor.evaluation)
+  }
+}

@@ -1,0 +1,80 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// ANALYZE of one table: looks at a sample of the rows that are committed, and tells all nodes what it found.
+///
+/// Tablets step over the rows that they leave out without unpacking them, so it costs a fraction of a scan. It belongs to no
+/// transaction, as nothing depends on its result but the choice of plans.
+package struct TableAnalysis: Sendable {
+  package let dataPlane: any DataPlane
+  package let deadline: Deadline?
+
+  package init(dataPlane: any DataPlane, deadline: Deadline?) {
+    self.dataPlane = dataPlane
+    self.deadline = deadline
+  }
+
+  /// Rows of each tablet from which it draws its conclusions.
+  private static let sampleSize = 10_000
+
+  /// Does nothing for a table that was dropped, or that only a transaction sees.
+  package func run(_ id: TableID) async throws(SQLError) {
+    guard let table = dataPlane.catalog.tables[id], table.isTable else { return }
+    let positions = table.columns.indices.filter { table.columns[$0].isAnalyzed }
+    let projection = positions.map { Expression.column($0, table.columns[$0].type) }
+    let rows = try await dataPlane.read(
+      TableRead(
+        table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
+        pipeline: RowPipeline(filter: nil, output: .sample(projection: projection, size: Self.sampleSize)),
+        isOrdered: false), deadline: deadline)
+    var sample = TableSample()
+    while let batch = try await rows.next() { sample.add(batch) }
+    let (kept, rowCount) = sample.even()
+    var statistics = TableStatistics(storage: table.storage, rowCount: rowCount, columns: [:])
+    for (place, position) in positions.enumerated() {
+      try await Pace.breathe()
+      statistics.columns[table.columns[position].id] = ColumnStatistics(
+        kept.map { $0[place] }, of: table.columns[position].type, rowCount: rowCount,
+        isUnique: table.isUnique(position))
+    }
+    _ = try await dataPlane.change(.describe(table.id, statistics), deadline: deadline)
+  }
+}
+
+/// Sampled rows of several tablets, each with the number of rows that it stands for.
+package struct TableSample {
+  private var rows: [(row: Row, share: Double)] = []
+
+  package init() {}
+
+  package mutating func add(_ batch: [Row]) {
+    for var row in batch {
+      guard case .float8(let share)? = row.popLast() else { continue }
+      rows.append((row, share))
+    }
+  }
+
+  /// Rows that all stand for equally many, and how many there are in the table: of a tablet whose rows were sampled more
+  /// densely than another's, some are left out.
+  package func even() -> (rows: [Row], rowCount: Double) {
+    let rowCount = rows.reduce(0) { $0 + $1.share }.rounded()
+    let coarsest = rows.reduce(0) { max($0, $1.share) }
+    var (kept, due): ([Row], Double) = ([], 0)
+    for (row, share) in rows {
+      due += share / coarsest
+      guard due >= 0.999_999 else { continue }
+      due -= 1
+      kept.append(row)
+    }
+    return (kept, rowCount)
+  }
+}
+
+extension ColumnDescriptor {
+  /// Conditions are seldom on whole documents and arrays, which may be large; a dropped column is read by no query.
+  fileprivate var isAnalyzed: Bool {
+    !isHidden && type.kind != .json && type.kind != .jsonb && type.kind.element == nil
+  }
+}

@@ -1,0 +1,129 @@
+import Batches
+import Expressions
+import Plan
+import Runtime
+import Values
+
+/// Rows of a query's input, whole.
+final class WholeRows: RowCursor {
+  private let input: any BatchCursor
+  private let types: [TypeKind]
+
+  init(_ input: any BatchCursor, _ types: [TypeKind]) {
+    self.input = input
+    self.types = types
+  }
+
+  func next() async throws(SQLError) -> [Row]? { try await input.next()?.rows(types: types) }
+}
+
+/// Computes window functions, as further columns behind those of the rows. What memory does not hold goes to files.
+final class WindowStage: RowCursor {
+  private let input: any RowCursor
+  private let calls: [WindowCall]
+  private let width: Int
+  private let context: EvaluationContext
+  private let limits: ExecutionLimits
+  private let memory: MemoryShare
+  private var computed: (any RowCursor)?
+
+  init(
+    _ input: any RowCursor, _ calls: [WindowCall], width: Int, _ context: EvaluationContext, _ limits: ExecutionLimits
+  ) {
+    self.input = input
+    self.calls = calls.map { $0.mapped { $0.foldConstants(context) } }
+    self.width = width
+    self.context = context
+    self.limits = limits
+    memory = limits.share()
+  }
+
+  func next() async throws(SQLError) -> [Row]? {
+    if let computed { return try await computed.next() }
+    let cursor = try await compute()
+    computed = cursor
+    return try await cursor.next()
+  }
+
+  private func compute() async throws(SQLError) -> any RowCursor {
+    var (rows, size): ([Row], Int) = ([], 0)
+    while let more = try await input.next() {
+      try await Pace.breathe()
+      for row in more { size += 2 * row.sizeEstimate }
+      rows += more
+      if memory.holds(size) { continue }
+      guard let space = limits.spillSpace else { throw .tooMuchMemory("A window function", memory) }
+      memory.hold(0)
+      return calls.enumerated().reduce(ResumedRows(rows, then: input) as any RowCursor) { rows, call in
+        SpilledWindow(rows, call.element, width: width + call.offset, context, in: space, limits.memoryBytesMax)
+      }
+    }
+    for call in calls {
+      let values = try await values(of: call, over: rows)
+      for (index, value) in values.enumerated() { rows[index].append(value) }
+    }
+    return ListCursor(rows)
+  }
+
+  /// Over rows in memory, which stay in their order.
+  private func values(of call: WindowCall, over rows: [Row]) async throws(SQLError) -> [Datum] {
+    let (partition, order) = (
+      call.partition.map { CompiledExpression($0) }, call.order.map { CompiledExpression($0.value) }
+    )
+    var partitions: [GroupKey: Int] = [:]
+    var members: [[Int]] = []
+    var orders: [Row] = []
+    orders.reserveCapacity(rows.count)
+    for (index, row) in rows.enumerated() {
+      var (key, place): (Row, Row) = ([], [])
+      for part in partition { key.append(try part.evaluate(row, context).groupable(as: part.type.kind)) }
+      for part in order { place.append(try part.evaluate(row, context)) }
+      orders.append(place)
+      let number = partitions[GroupKey(key), default: members.count]
+      if number == members.count {
+        partitions[GroupKey(key)] = number
+        members.append([])
+      }
+      members[number].append(index)
+    }
+    let sorter = call.sorter
+    var result = [Datum](repeating: .null, count: rows.count)
+    for partition in members {
+      try await Pace.breathe()
+      let sorted = partition.sorted { a, b in
+        let order = sorter.compare(orders[a], orders[b])
+        return order != 0 ? order < 0 : a < b
+      }
+      var run = WindowRun(call, .memory(rows, orders, sorted), context)
+      for index in sorted { result[index] = try await run.next() }
+    }
+    return result
+  }
+}
+
+extension WindowCall {
+  /// Compares the values of ORDER BY.
+  var sorter: RowSorter {
+    RowSorter(
+      keys: order.enumerated().map {
+        SortKey(column: $0.offset, descending: $0.element.isDescending, nullsFirst: $0.element.nullsFirst)
+      }, types: order.map(\.value.type))
+  }
+}
+
+/// Rows that were read already, and then those of a cursor.
+private final class ResumedRows: RowCursor {
+  private var first: [Row]?
+  private let rest: any RowCursor
+  init(_ first: [Row], then rest: any RowCursor) {
+    self.first = first
+    self.rest = rest
+  }
+  func next() async throws(SQLError) -> [Row]? {
+    if let rows = first {
+      first = nil
+      return rows
+    }
+    return try await rest.next()
+  }
+}

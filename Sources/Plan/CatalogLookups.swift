@@ -1,0 +1,91 @@
+import Keys
+import Schema
+import Syntax
+import Values
+
+// Questions about the catalog that planning, execution and definitions share.
+
+extension CatalogSnapshot {
+  /// Tables, views, sequences and schemas, by id; not the relations of indexes.
+  package var sortedObjects: [TableDescriptor] {
+    tables.values.filter { !$0.isIndex && !$0.name.isEmpty && !$0.isOfOtherDatabase }.sorted { $0.id < $1.id }
+  }
+
+  package var sortedTables: [TableDescriptor] { sortedObjects.filter(\.isTable) }
+
+  /// A table whose rows are changed, and those that follow it by their foreign keys.
+  package func tablesChanged(with table: TableDescriptor, isDelete: Bool) -> [TableDescriptor] {
+    var found = [table]
+    func follow(_ table: TableDescriptor, isDelete: Bool) {
+      for other in referencing(table.id) where !found.contains(where: { $0.id == other.id }) {
+        let actions = other.foreignKeys.filter { $0.referencedTable == table.id }.map {
+          isDelete ? $0.onDelete : $0.onUpdate
+        }
+        guard actions.contains(where: { $0 != .noAction && $0 != .restrict }) else { continue }
+        found.append(other)
+        follow(other, isDelete: isDelete && actions.contains(.cascade))
+      }
+    }
+    follow(table, isDelete: isDelete)
+    return found
+  }
+
+  /// Its row in `pg_type`.
+  package func oid(of type: DeclaredType) -> UInt32 {
+    tables[type.id]?.partIDs[type.isArray ? .rowArrayType : .rowType] ?? type.id.rawValue
+  }
+
+  package func type(
+    named names: [String], searchPath: [String], where isMeant: (TableDescriptor) -> Bool
+  ) -> TableDescriptor? {
+    let name = names.last ?? ""
+    if names.count == 1, name.hasPrefix("#"), let id = UInt32(name.dropFirst()), let found = tables[TableID(id)],
+      isMeant(found)
+    {
+      return found
+    }
+    for schema in searchPath.schemas(for: names) {
+      if let found = relation(schema: schema, name: name), isMeant(found) { return found }
+    }
+    return nil
+  }
+
+  /// - Parameter names: with a schema or without; or the mark by which stored SQL names the type (`TypeCatalog.name`).
+  package func enumeration(named names: [String], searchPath: [String]) -> TypeKind? {
+    self.type(named: names, searchPath: searchPath) { $0.labels != nil }.map { .enumeration($0.id.rawValue) }
+  }
+}
+
+extension TableDescriptor {
+  /// Whether it is a type that a user made.
+  package var isType: Bool { labels != nil || domain != nil }
+
+  /// The columns of its primary key, whether the rows or an index keep that. Nil where it has none, or a deferrable one.
+  package var immediateKeyPositions: [Int]? {
+    if hasUserKey { return userKeyPositions }
+    return indexes.first { $0.isPrimaryKey && !$0.deferral.isDeferrable }?.userKeys(of: self).compactMap(\.column)
+  }
+
+  /// Whether it has a primary key, be it its rows' own or one that can be deferred.
+  package var hasPrimaryKey: Bool { hasUserKey || indexes.contains(where: \.isPrimaryKey) }
+
+  /// Whether a key of this column alone says that no value comes twice.
+  package func isUnique(_ position: Int) -> Bool {
+    if userKeyPositions == [position] { return true }
+    return indexes.contains { index in
+      index.isUnique && index.state.isReadable && index.predicate == nil
+        && index.userKeys(of: self).map(\.column) == [position]
+    }
+  }
+
+  /// The type that an enumeration is.
+  package var ownType: TypeKind { .enumeration(id.rawValue) }
+}
+
+extension [String] {
+  /// Of a search path: the schemas in which a type or function of this name may be.
+  package func schemas(for name: [String]) -> [String] {
+    guard let schema = name.dropLast().last else { return self }
+    return schema == TemporarySchema.alias ? prefix(1).filter { TemporarySchema.processID(of: $0) != nil } : [schema]
+  }
+}

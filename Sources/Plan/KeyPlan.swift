@@ -1,0 +1,48 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// Which keys a condition leaves possible: rows outside of them cannot satisfy it. Rows inside may still fail it, so the
+/// condition itself stays the filter, but for the parts that are `exact`.
+package struct KeyPlan: Sendable {
+  package struct Bound: Sendable {
+    package var value: Expression
+    package var isInclusive: Bool
+  }
+  /// For each leading key column, the values that it may have.
+  package var candidates: [Candidates]
+  /// On the key column behind those.
+  package var lower: [Bound]
+  package var upper: [Bound]
+  /// Whether the candidates cover the whole key.
+  package var isPoints: Bool
+
+  package enum Candidates: Sendable {
+    /// One of these.
+    case values([Expression])
+    /// One of an array's elements: `k = ANY ($1)`.
+    case elements(Expression)
+    /// Any integer of a hashed column between bounds.
+    case span(IntegerSpan)
+
+    package var isOneValue: Bool { if case .values(let values) = self { values.count == 1 } else { false } }
+    package var isSpan: Bool { if case .span = self { true } else { false } }
+    /// Whether an execution may find more of them than keys are worth.
+    package var isOpen: Bool { if case .values = self { false } else { true } }
+  }
+
+  package static let whole = KeyPlan(candidates: [], lower: [], upper: [], isPoints: false)
+  package var isWhole: Bool { candidates.isEmpty && lower.isEmpty && upper.isEmpty }
+  /// Whether an execution may find that there are too many keys, and has to look at every row instead.
+  package var hasSpan: Bool { candidates.contains { $0.isSpan } }
+
+  /// The most keys, or key ranges, of one selection; with more it is cheaper to look at every row.
+  static let selectionCountMax = 100_000
+
+  /// Of two counts; `Int.max` where that is too little.
+  package static func product(_ a: Int, _ b: Int) -> Int {
+    let (product, isOverflow) = a.multipliedReportingOverflow(by: b)
+    return isOverflow ? .max : product
+  }
+}

@@ -1,0 +1,73 @@
+import Expressions
+import Schema
+
+extension StatementPlan {
+  /// Whether the session's loop may compute what the gateway computes of it: it has one table, and cheap expressions.
+  package func isCheap(in catalog: CatalogSnapshot) -> Bool {
+    guard changes.isEmpty, returned == nil else { return false }
+    var budget = CostBudget()
+    switch body {
+    case .select(let plan): budget.charge(plan)
+    case .insert(let plan):
+      guard plan.subqueries.isEmpty, case .values(let rows) = plan.source, rows.count <= Self.cheapRowsMax else {
+        return false
+      }
+      budget.charge(plan.onConflict)
+      budget.charge(plan.returning ?? [])
+      budget.charge(checksOf: plan.table)
+      budget.charge(changeOf: plan.table, isDelete: false, in: catalog)
+      return rows.allSatisfy { row in
+        var budget = budget
+        budget.charge(row)
+        return budget.holds
+      }
+    case .update(let plan):
+      guard plan.subqueries.isEmpty else { return false }
+      budget.charge(plan.rows, plan.filter, returning: plan.returning)
+      budget.charge(plan.assignments)
+      budget.charge(changeOf: plan.table, isDelete: false, in: catalog)
+    case .delete(let plan):
+      guard plan.subqueries.isEmpty else { return false }
+      budget.charge(plan.rows, plan.filter, returning: plan.returning)
+      budget.charge(changeOf: plan.table, isDelete: true, in: catalog)
+    case .joinedWrite, .explain, .routine, .utility: return false
+    }
+    return budget.holds
+  }
+
+  private static let cheapRowsMax = 2_000
+}
+
+extension CostBudget {
+  package mutating func charge(_ sources: [ColumnSource]) {
+    for source in sources {
+      switch source {
+      case .value(.constant), .sequence, .rowID: break
+      case .value(let expression), .generated(let expression): charge(expression)
+      }
+    }
+  }
+
+  fileprivate mutating func charge(_ plan: SelectPlan) {
+    guard plan.subqueries.isEmpty, plan.sets.isEmpty, plan.windows.isEmpty else { return exhaust() }
+    switch plan.source {
+    case .nothing: break
+    case .table(_, let keys): charge(keys.expressions)
+    case .indexOnly(let path, _): charge(path.keys.expressions)
+    case .index, .view, .functions, .values, .subquery, .joined, .setOperation, .common: return exhaust()
+    }
+    charge(plan.ownExpressions)
+  }
+
+  fileprivate mutating func charge(_ rows: RowChoice, _ filter: Expression?, returning: [Expression]?) {
+    // The filter of a path through an index is the whole condition.
+    if case .keys(let keys) = rows { charge(keys.expressions) }
+    charge(filter)
+    charge(returning ?? [])
+  }
+
+  /// The gateway makes the entries of indexes, also in the tables to which foreign keys carry the change.
+  fileprivate mutating func charge(changeOf table: TableDescriptor, isDelete: Bool, in catalog: CatalogSnapshot) {
+    for changed in catalog.tablesChanged(with: table, isDelete: isDelete) { charge(changed.indexes) }
+  }
+}

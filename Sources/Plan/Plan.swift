@@ -1,0 +1,491 @@
+import Expressions
+import Keys
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// A statement, bound and planned: plain data over typed expressions, the same for every execution of its text. What an
+/// execution adds is the parameters' values.
+package final class StatementPlan: Sendable {
+  package indirect enum Body: Sendable {
+    case select(SelectPlan)
+    case insert(InsertPlan)
+    case update(UpdatePlan)
+    case delete(DeletePlan)
+    case joinedWrite(JoinedWritePlan)
+    case explain(ExplainPlan)
+    case routine(RoutinePlan)
+    /// What is not planned, but carried out from its syntax.
+    case utility(StatementSyntax)
+  }
+  package let body: Body
+  /// Of the user's parameters, then of the slots.
+  package let parameterTypes: [SQLType]
+  package let userParameterCount: Int
+  package let slots: [SlotSource]
+  /// Nil where the statement yields no rows.
+  package let columns: [ResultColumn]?
+  /// Whether another execution may use it.
+  package let isReusable: Bool
+  /// The tables of WITH that change data, and those that read what these change. They run first, each once.
+  package let changes: [CommonTable]
+  package let returned: ReturnedQuery?
+
+  // What follows from these, and is asked at each execution.
+
+  package let rowAccess: RowAccess
+  package let writes: Bool
+  /// Whether its rows come of several reads that must be of one snapshot.
+  package let readsInSteps: Bool
+
+  package init(
+    body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
+    isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil
+  ) {
+    self.body = body
+    self.parameterTypes = parameterTypes
+    self.userParameterCount = userParameterCount
+    self.slots = slots
+    self.columns = columns
+    self.isReusable = isReusable
+    self.changes = changes
+    self.returned = returned
+    rowAccess = changes.isEmpty && returned == nil ? body.rowAccess : .several
+    writes = !changes.isEmpty || body.writes
+    readsInSteps = body.readsInSteps
+  }
+}
+
+/// What RETURNING makes of the rows that a change yields, where it has subqueries: a query over them.
+package struct ReturnedQuery: Sendable {
+  package let rows: CommonTable
+  package var query: SelectPlan
+
+  package init(rows: CommonTable, query: SelectPlan) {
+    self.rows = rows
+    self.query = query
+  }
+}
+
+/// UPDATE or DELETE whose rows a query finds, as it reads other relations or has a subquery for each row.
+package struct JoinedWritePlan: Sendable {
+  package var table: TableDescriptor
+  /// Yields the columns of its relations, those of the table first, and behind them the new values. It locks the table's
+  /// rows.
+  package var query: SelectPlan
+  /// How many columns the relations have.
+  package var width: Int
+  /// The columns that get the new values; nil deletes the rows.
+  package var assigned: [Int]?
+  /// Over the relations' columns, with those of the table as they are afterwards.
+  package var returning: [Expression]?
+  /// Whether another part of the statement changes rows of the same table.
+  package var isShared = false
+
+  package init(
+    table: TableDescriptor, query: SelectPlan, width: Int, assigned: [Int]? = nil, returning: [Expression]? = nil,
+    isShared: Bool = false
+  ) {
+    self.table = table
+    self.query = query
+    self.width = width
+    self.assigned = assigned
+    self.returning = returning
+    self.isShared = isShared
+  }
+
+  /// A row of the query with the table's columns as they are afterwards.
+  package func updated(_ row: Row) -> Row {
+    var new = row
+    for (offset, column) in (assigned ?? []).enumerated() { new[column] = row[width + offset] }
+    return new
+  }
+}
+
+/// Rows of one relation of a query that are to be locked.
+package struct JoinLock: Sendable {
+  package var table: TableDescriptor
+  /// The output column that is the first of the table's: they are all there.
+  package var offset: Int
+  package var locking: RowLocking
+
+  package init(table: TableDescriptor, offset: Int, locking: RowLocking) {
+    self.table = table
+    self.offset = offset
+    self.locking = locking
+  }
+}
+
+/// Where a query's rows come from.
+package indirect enum RowSource: Sendable {
+  /// One row without columns.
+  case nothing
+  case table(TableDescriptor, KeyPlan)
+  /// The table's rows that an index leads to.
+  case index(IndexPath)
+  /// The entries themselves, which have all that the query reads: its expressions are over them. And the same query over
+  /// the rows, for who wants to lock those.
+  case indexOnly(IndexPath, instead: SelectPlan)
+  case view(VirtualTable)
+  /// The rows of functions, side by side, and their number where that is asked for.
+  case functions([FunctionSource], hasOrdinality: Bool)
+  case values([[Expression]])
+  case subquery(SelectPlan)
+  /// Several relations: rows have the columns of all of them, one relation behind the other.
+  case joined(JoinTree)
+  case setOperation(SetOperationPlan)
+  case common(CommonTable)
+}
+
+/// `UNION`, `INTERSECT` or `EXCEPT` over queries whose columns have the same types.
+package struct SetOperationPlan: Sendable {
+  package var kind: SetOperationSyntax.Kind
+  package var isAll: Bool
+  package var branches: [SelectPlan]
+  package var types: [SQLType]
+
+  package init(kind: SetOperationSyntax.Kind, isAll: Bool, branches: [SelectPlan], types: [SQLType]) {
+    self.kind = kind
+    self.isAll = isAll
+    self.branches = branches
+    self.types = types
+  }
+}
+
+/// In key order, or against it.
+package enum ScanDirection: Sendable { case forward, backward }
+
+package struct SelectPlan: Sendable {
+  package var source: RowSource
+  /// Over the source's row.
+  package var filter: Expression?
+  package var shape: Shape
+  /// Over the shape's output row.
+  package var sort: [SortKey]
+  package var isDistinct: Bool
+  package var limit: Expression?
+  package var offset: Expression?
+  /// `FETCH … WITH TIES`: rows that the order puts beside the last one come, too.
+  package var hasTies = false
+  /// Of a row subquery: no row counts as a row of NULLs, and a second one is an error.
+  package var isSingleRow = false
+  /// How many of the output columns the client sees; the rest is there to sort by.
+  package var visibleCount: Int
+  package var columns: [ResultColumn]
+  /// The direction in which the source yields rows in the order asked for; nil where it does in neither.
+  package var direction: ScanDirection?
+  package var isSortedBySource: Bool { direction != nil }
+  /// How the rows of the table that is its source are locked.
+  package var locking: RowLocking?
+  /// Where it has several relations, whose rows are locked.
+  package var joinLocks: [JoinLock] = []
+  /// Queries inside of its expressions.
+  package var subqueries: [SubqueryPlan] = []
+  /// Window functions of its output, over the source's row or, where there are groups, over the group's.
+  package var windows: [WindowCall] = []
+  /// Functions of its output that yield rows, over the same row.
+  package var sets: [SetCall] = []
+  /// `DISTINCT ON`: the output columns of which each combination comes once, with the first row of the order.
+  package var distinctOn: [Int] = []
+  /// Where the keys of its groups are those of several groupings.
+  package var groupingSets: GroupingSets?
+  /// Whether it is the query of a view, for whose rows no way was chosen yet.
+  package var isUnplanned = false
+
+  package init(
+    source: RowSource, filter: Expression? = nil, shape: Shape, sort: [SortKey], isDistinct: Bool,
+    limit: Expression? = nil, offset: Expression? = nil, hasTies: Bool = false, isSingleRow: Bool = false,
+    visibleCount: Int, columns: [ResultColumn], direction: ScanDirection? = nil, locking: RowLocking? = nil,
+    joinLocks: [JoinLock] = [], subqueries: [SubqueryPlan] = [], windows: [WindowCall] = [], sets: [SetCall] = [],
+    distinctOn: [Int] = [], groupingSets: GroupingSets? = nil, isUnplanned: Bool = false
+  ) {
+    self.source = source
+    self.filter = filter
+    self.shape = shape
+    self.sort = sort
+    self.isDistinct = isDistinct
+    self.limit = limit
+    self.offset = offset
+    self.hasTies = hasTies
+    self.isSingleRow = isSingleRow
+    self.visibleCount = visibleCount
+    self.columns = columns
+    self.direction = direction
+    self.locking = locking
+    self.joinLocks = joinLocks
+    self.subqueries = subqueries
+    self.windows = windows
+    self.sets = sets
+    self.distinctOn = distinctOn
+    self.groupingSets = groupingSets
+    self.isUnplanned = isUnplanned
+  }
+
+  package enum Shape: Sendable {
+    case plain([Expression])
+    /// `having` and `projection` see the group row: keys, then aggregates.
+    case grouped(by: [Expression], aggregates: [AggregateCall], having: Expression?, projection: [Expression])
+  }
+}
+
+/// How a value of a new row comes to be.
+package enum ColumnSource: Sendable {
+  /// Over the source row (no columns for VALUES).
+  case value(Expression)
+  /// The next value of a sequence.
+  case sequence(TableID)
+  /// Over the new row, when it has its other values.
+  case generated(Expression)
+  case rowID
+
+  /// What a column gets where no value is given.
+  package init(defaultOf column: ColumnDescriptor) {
+    self =
+      switch column.insertedDefault {
+      case .expression(let expression, _): .value(expression)
+      case .nextValue(let sequence), .identity(_, let sequence): .sequence(sequence)
+      case .generated(let expression, _): .generated(expression)
+      case .rowID: .rowID
+      case nil: .value(.constant(.null, column.type))
+      }
+  }
+}
+
+package struct InsertPlan: Sendable {
+  package var table: TableDescriptor
+  package var source: Source
+  package var onConflict: ConflictAction
+  package var arbiter = ConflictArbiter.primaryKey
+  package var returning: [Expression]?
+  /// Queries inside of VALUES and of ON CONFLICT DO UPDATE; only the latter can read the row that is written.
+  package var subqueries: [SubqueryPlan] = []
+
+  package init(
+    table: TableDescriptor, source: Source, onConflict: ConflictAction,
+    arbiter: ConflictArbiter = ConflictArbiter.primaryKey, returning: [Expression]? = nil,
+    subqueries: [SubqueryPlan] = []
+  ) {
+    self.table = table
+    self.source = source
+    self.onConflict = onConflict
+    self.arbiter = arbiter
+    self.returning = returning
+    self.subqueries = subqueries
+  }
+
+  package enum Source: Sendable {
+    /// A source for every column of each row.
+    case values([[ColumnSource]])
+    /// One for every column, over the query's rows.
+    case query(SelectPlan, [ColumnSource])
+  }
+}
+
+package struct UpdatePlan: Sendable {
+  package var table: TableDescriptor
+  package var rows: RowChoice
+  package var filter: Expression?
+  package var assignments: [Assignment]
+  package var returning: [Expression]?
+  /// Queries inside of its expressions; none of them reads the row that is written.
+  package var subqueries: [SubqueryPlan] = []
+  /// The same as a query that finds the rows: for subqueries that yield too much to be written out for the tablets.
+  package var joined: JoinedWritePlan?
+
+  package init(
+    table: TableDescriptor, rows: RowChoice, filter: Expression? = nil, assignments: [Assignment],
+    returning: [Expression]? = nil, subqueries: [SubqueryPlan] = [], joined: JoinedWritePlan? = nil
+  ) {
+    self.table = table
+    self.rows = rows
+    self.filter = filter
+    self.assignments = assignments
+    self.returning = returning
+    self.subqueries = subqueries
+    self.joined = joined
+  }
+}
+
+package struct DeletePlan: Sendable {
+  package var table: TableDescriptor
+  package var rows: RowChoice
+  package var filter: Expression?
+  package var returning: [Expression]?
+  /// Queries inside of its expressions; none of them reads the row that is written.
+  package var subqueries: [SubqueryPlan] = []
+  /// The same as a query that finds the rows: for subqueries that yield too much to be written out for the tablets.
+  package var joined: JoinedWritePlan?
+
+  package init(
+    table: TableDescriptor, rows: RowChoice, filter: Expression? = nil, returning: [Expression]? = nil,
+    subqueries: [SubqueryPlan] = [], joined: JoinedWritePlan? = nil
+  ) {
+    self.table = table
+    self.rows = rows
+    self.filter = filter
+    self.returning = returning
+    self.subqueries = subqueries
+    self.joined = joined
+  }
+}
+
+/// Which rows UPDATE and DELETE look at: by their keys, or by way of an index.
+package enum RowChoice: Sendable {
+  case keys(KeyPlan)
+  case index(IndexPath)
+}
+
+package struct ExplainPlan: Sendable {
+  package enum Format: Sendable { case text, json, yaml, xml }
+  package var statement: StatementPlan
+  package var format: Format
+  package var isAnalyze: Bool
+  package var isVerbose: Bool
+  package var showsCosts: Bool
+  package var showsTiming: Bool
+  package var showsSummary: Bool
+  package var showsBuffers: Bool
+
+  package init(
+    statement: StatementPlan, format: Format, isAnalyze: Bool, isVerbose: Bool, showsCosts: Bool, showsTiming: Bool,
+    showsSummary: Bool, showsBuffers: Bool
+  ) {
+    self.statement = statement
+    self.format = format
+    self.isAnalyze = isAnalyze
+    self.isVerbose = isVerbose
+    self.showsCosts = showsCosts
+    self.showsTiming = showsTiming
+    self.showsSummary = showsSummary
+    self.showsBuffers = showsBuffers
+  }
+}
+
+extension RowSource {
+  /// The queries that its rows are made of.
+  package var queries: [SelectPlan] {
+    switch self {
+    case .nothing, .table, .index, .indexOnly, .view, .functions, .values: []
+    case .subquery(let inner): [inner]
+    case .joined(let tree): tree.leaves.map(\.query)
+    case .setOperation(let operation): operation.branches
+    case .common(let table): table.queries
+    }
+  }
+
+  /// The table whose rows it is, by whichever way.
+  package var table: TableID? {
+    switch self {
+    case .table(let table, _): table.id
+    case .index(let path), .indexOnly(let path, _): path.table.id
+    case .nothing, .view, .functions, .values, .subquery, .joined, .setOperation, .common: nil
+    }
+  }
+  package var isTable: Bool { table != nil }
+}
+
+extension SelectPlan {
+  /// All columns of all rows of a source.
+  package init(allOf source: RowSource, _ columns: [ResultColumn]) {
+    self.init(
+      source: source, filter: nil, shape: .plain(columns.enumerated().map { .column($0.offset, $0.element.type) }),
+      sort: [],
+      isDistinct: false, limit: nil, offset: nil, visibleCount: columns.count, columns: columns)
+  }
+
+  /// The queries below this one: those that its rows come from, and those in its expressions.
+  package var inner: [SelectPlan] { source.queries + subqueries.map(\.query) }
+
+  /// The locks that it takes, or that a query below it takes.
+  package var innermostLocking: RowLocking? {
+    locking ?? joinLocks.first?.locking ?? inner.lazy.compactMap(\.innermostLocking).first
+  }
+
+  package var readsTable: Bool { source.isTable || inner.contains(where: \.readsTable) }
+
+  /// How many reads of tables it takes; where it is more than one, they are of one snapshot.
+  private var readCount: Int {
+    let own = if case .index = source { 2 } else { source.isTable ? 1 : 0 }
+    let below = inner.reduce(0) { $0 + $1.readCount }
+    return own + min(2, repeatsQueries ? 2 * below : below)
+  }
+
+  /// Whether a query below it may run more than once: for each row, or for each step of a recursion.
+  private var repeatsQueries: Bool {
+    if !subqueries.isEmpty { return true }
+    switch source {
+    case .joined(let tree): return tree.leaves.contains { !$0.lateral.isEmpty }
+    case .common(let table): return if case .recursion = table.rows { true } else { false }
+    default: return false
+    }
+  }
+
+  package var rowAccess: StatementPlan.RowAccess {
+    innermostLocking != nil || readsInSteps ? .several : readsTable ? .single : .none
+  }
+
+  package var readsInSteps: Bool { readCount > 1 }
+}
+
+extension [SubqueryPlan] {
+  package var readTables: Bool { contains { $0.query.readsTable } }
+}
+
+extension StatementPlan {
+  /// What a statement needs of the cluster's rows.
+  package enum RowAccess: Comparable {
+    case none
+    /// A single read, or a single mutation, which is a transaction of its own if nothing else belongs to it.
+    case single
+    /// A mutation of rows that it has to look for: READ COMMITTED, if it is a transaction of its own.
+    case search
+    /// Several steps that must see and do one thing, or locks that someone has to hold.
+    case several
+  }
+}
+
+extension StatementPlan.Body {
+  fileprivate var readsInSteps: Bool {
+    guard case .select(let plan) = self else { return false }
+    return plan.innermostLocking != nil || plan.readsInSteps
+  }
+
+  fileprivate var rowAccess: StatementPlan.RowAccess {
+    switch self {
+    case .joinedWrite: return .several
+    case .select(let plan): return plan.rowAccess
+    case .insert(let plan):
+      switch (plan.source, plan.arbiter) {
+      case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
+      case (.query(let query, _), _) where query.readsTable: return .several
+      case (_, let arbiter) where !arbiter.indexes.isEmpty: return .several
+      default: return .single
+      }
+    case .update(let plan): return plan.subqueries.readTables || plan.joined != nil ? .several : plan.rows.access
+    case .delete(let plan): return plan.subqueries.readTables || plan.joined != nil ? .several : plan.rows.access
+    case .explain(let plan): return plan.isAnalyze ? plan.statement.rowAccess : .none
+    // COPY, which is none without a table, asks for its transaction itself, as the statements of a function do.
+    case .utility, .routine: return .none
+    }
+  }
+
+  fileprivate var writes: Bool {
+    switch self {
+    case .insert, .update, .delete, .joinedWrite: true
+    case .explain(let plan): plan.isAnalyze && plan.statement.writes
+    case .select(let plan): plan.innermostLocking != nil
+    case .utility, .routine: false
+    }
+  }
+}
+
+extension RowChoice {
+  /// What reads and writes of these rows need.
+  var access: StatementPlan.RowAccess {
+    switch self {
+    case .keys(let keys): keys.isPoints && !keys.hasSpan ? .single : .search
+    case .index: .several
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import Expressions
+import Values
+
+extension RowSource {
+  /// Of its columns, in their places.
+  package var types: [SQLType] {
+    switch self {
+    case .nothing: []
+    case .table(let table, _): table.types
+    case .index(let path): path.table.types
+    case .indexOnly(let path, _): path.relation.types
+    case .view(let view): view.columns.map(\.type)
+    case .functions(let functions, let hasOrdinality): functions.flatMap(\.types) + (hasOrdinality ? [.int8] : [])
+    case .values(let rows): rows.first?.map(\.type) ?? []
+    case .subquery(let plan): plan.columns.map(\.type)
+    case .joined(let tree): tree.types
+    case .setOperation(let operation): operation.types
+    case .common(let table): table.columns.map(\.type)
+    }
+  }
+}
+
+extension SelectPlan {
+  /// Whether the gateway has to put its rows together.
+  package var needsBlock: Bool {
+    if case .joined = source { return true }
+    return groupingSets != nil || !windows.isEmpty || !sets.isEmpty || !subqueriesAsked.isEmpty
+  }
+
+  /// The subqueries whose values its expressions still ask for, by their places in the list.
+  package var subqueriesAsked: Set<Int> {
+    if subqueries.isEmpty { return [] }
+    var columns = filter?.columnsUsed ?? []
+    for expression in shape.inputExpressions + windows.flatMap(\.expressions) + sets.map(\.call) {
+      columns.formUnion(expression.columnsUsed)
+    }
+    if case .joined(let tree) = source { for condition in tree.conditions { columns.formUnion(condition.columnsUsed) } }
+    if case .grouped(_, _, let having, let projection) = shape {
+      for expression in projection + (having.map { [$0] } ?? []) { columns.formUnion(expression.columnsUsed) }
+    }
+    return subqueries.asked(by: columns)
+  }
+}
+
+extension [SubqueryPlan] {
+  /// Those whose values are among these columns, and those that they ask themselves.
+  package func asked(by columns: Set<Int>) -> Set<Int> {
+    var columns = columns
+    for (number, subquery) in enumerated().reversed() where columns.contains(SubqueryPlan.valueBase + number) {
+      for input in subquery.inputs { columns.formUnion(input.columnsUsed) }
+    }
+    return Set(
+      columns.filter { $0 >= SubqueryPlan.valueBase && $0 < SubqueryPlan.resultBase }.map {
+        $0 - SubqueryPlan.valueBase
+      })
+  }
+
+  /// What those of them read whose values the expressions need.
+  package func inputs(of expressions: [Expression]) -> [Expression] {
+    asked(by: Set(expressions.flatMap(\.columnsUsed))).sorted().flatMap { self[$0].inputs }
+  }
+
+  /// Whether one needs the value of a window function or of a set-returning function.
+  package func followsCalls(_ number: Int) -> Bool {
+    let own = self[number].inputs
+    return (own + inputs(of: own)).flatMap(\.columnsUsed).contains { $0 >= WindowCall.valueBase }
+  }
+
+  /// With what is known of them in the place of their values.
+  package func putting(_ results: [Expression?]) -> [SubqueryPlan] {
+    map { $0.mappingInputs { $0.putting(results) } }
+  }
+}
+
+extension SelectPlan.Shape {
+  package func mapped(_ map: (Expression) -> Expression) -> SelectPlan.Shape {
+    switch self {
+    case .plain(let projection): return .plain(projection.map(map))
+    case .grouped(let keys, let aggregates, let having, let projection):
+      let aggregates = aggregates.map { call in
+        var call = call
+        call.arguments = call.arguments.map(map)
+        call.filter = call.filter.map(map)
+        for index in call.order.indices { call.order[index].key = map(call.order[index].key) }
+        return call
+      }
+      return .grouped(
+        by: keys.map(map), aggregates: aggregates, having: having.map(map), projection: projection.map(map))
+    }
+  }
+
+  /// What is computed over the source's rows.
+  package var inputExpressions: [Expression] {
+    switch self {
+    case .plain(let projection): projection
+    case .grouped(let keys, let aggregates, _, _):
+      keys + aggregates.flatMap { $0.arguments + ($0.filter.map { [$0] } ?? []) + $0.order.map(\.key) }
+    }
+  }
+}

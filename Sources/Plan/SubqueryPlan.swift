@@ -1,0 +1,169 @@
+import Expressions
+import Synchronization
+import Values
+
+/// A query inside of an expression. Expressions name its value as a column, number `valueBase` plus its place in the list of
+/// the query around it, until that one runs.
+package struct SubqueryPlan: Sendable {
+  package static let valueBase = 1 << 26
+  /// The columns of its rows, as a comparison with them names them.
+  package static let resultBase = 1 << 27
+  package static let results = resultBase..<WindowCall.valueBase
+
+  package enum Kind: Sendable {
+    case exists
+    /// `ARRAY (SELECT …)`: the values of all rows.
+    case array
+    /// The value of its only row; NULL without one.
+    case scalar
+    /// Whether the comparison holds for any of its rows, or for all. It reads the outer query's row, and the subquery's
+    /// from `resultBase` on.
+    case quantified(Expression, isAll: Bool)
+    /// No query, but a function of the session; its arguments are the parameters.
+    case call(SlotSource)
+  }
+
+  package var kind: Kind
+  package var query: SelectPlan
+  /// The same before a way to its rows was chosen; nil where it is not correlated (see `SubqueryBatch`).
+  package var whole: SelectPlan?
+  /// What it reads of the row around it, as parameters; where that is nothing, it runs once.
+  package var outer: [OuterValue]
+  package var type: SQLType
+  /// Whether the row around it is that of a group.
+  package var isOverGroups: Bool
+  /// The same for two that are written alike; empty where that is not known.
+  package var writing: [UInt8] = []
+  /// Whether it stands where there is no row: in VALUES, LIMIT or a function of FROM. It runs before the query around it.
+  package var runsFirst = false
+  /// Conditions over the row around it, under which CASE or COALESCE asks for its value. It does not run for other rows.
+  package var guards: [Expression] = []
+  /// Whether it stood only in output columns that are not read. It does not run then.
+  package var isPruned = false
+
+  package init(
+    kind: Kind, query: SelectPlan, whole: SelectPlan? = nil, outer: [OuterValue], type: SQLType, isOverGroups: Bool,
+    writing: [UInt8] = [], runsFirst: Bool = false, guards: [Expression] = [], isPruned: Bool = false
+  ) {
+    self.kind = kind
+    self.query = query
+    self.whole = whole
+    self.outer = outer
+    self.type = type
+    self.isOverGroups = isOverGroups
+    self.writing = writing
+    self.runsFirst = runsFirst
+    self.guards = guards
+    self.isPruned = isPruned
+  }
+
+  /// All that it computes over the row around it.
+  package var inputs: [Expression] { guards + outer.map(\.value) + (comparison.map { [$0] } ?? []) }
+
+  package func mappingInputs(_ map: (Expression) -> Expression) -> SubqueryPlan {
+    var copy = self
+    copy.guards = guards.map(map)
+    for index in outer.indices { copy.outer[index].value = map(outer[index].value) }
+    if case .quantified(let comparison, let isAll) = kind { copy.kind = .quantified(map(comparison), isAll: isAll) }
+    return copy
+  }
+
+  package var isCorrelated: Bool { !outer.isEmpty }
+
+  /// Conditions over the parameters alone: where one does not hold, there is no row, and so the query need not run.
+  package var premises: [Expression] {
+    guard isCorrelated, case .plain = query.shape else { return [] }
+    switch kind {
+    case .exists, .scalar: break
+    case .array, .quantified, .call: return []
+    }
+    let parameters = Set(outer.map(\.parameter))
+    return (query.filter?.conjuncts ?? []).filter { condition in
+      condition.columnsUsed.isEmpty && !condition.isVolatile
+        && condition.contains { if case .parameter(let number, _) = $0 { parameters.contains(number) } else { false } }
+    }
+  }
+  package var isQuantified: Bool { if case .quantified = kind { true } else { false } }
+
+  /// Whether the same row may give another value the next time.
+  package var isVolatile: Bool {
+    isOrderedCall || isCorrelated && query.isVolatile
+  }
+
+  package var isOrderedCall: Bool { if case .call(let source) = kind { source.isOrdered } else { false } }
+}
+
+/// A parameter of an inner query, and its value over the row of the outer one.
+package struct OuterValue: Sendable {
+  package var parameter: Int
+  package var value: Expression
+
+  package init(parameter: Int, value: Expression) {
+    self.parameter = parameter
+    self.value = value
+  }
+}
+
+/// A table of `WITH`.
+package final class CommonTable: Sendable {
+  package enum Rows: Sendable {
+    case query(SelectPlan)
+    /// `first UNION [ALL] next`, where `next` reads the rows that were found last by way of `working`.
+    case recursion(first: SelectPlan, next: SelectPlan, working: CommonTable, isAll: Bool)
+    /// The rows of the recursion's last step; `Recursion` provides them.
+    case working
+    /// What a statement that changes data returns. It runs before the rest.
+    case change(StatementPlan.Body, ReturnedQuery?)
+  }
+
+  package let name: String
+  package let columns: [ScopeColumn]
+  package let rows: Rows
+  /// Whether it reads columns of a query around the one that it belongs to: then each run has rows of its own.
+  package let isCorrelated: Bool
+  /// Whether it is a recursion or reads one. Its rows are computed on demand then.
+  package let mayBeEndless: Bool
+  private let referenceCount = Atomic(0)
+  private let isReadFirst = Atomic(false)
+  private let isMaterialized: Bool?
+
+  package init(name: String, columns: [ScopeColumn], rows: Rows, isMaterialized: Bool?, isCorrelated: Bool = false) {
+    self.isCorrelated = isCorrelated
+    self.name = name
+    self.columns = columns
+    self.rows = rows
+    self.isMaterialized = isMaterialized
+    mayBeEndless =
+      switch rows {
+      case .query(let plan): plan.source.mayBeEndless
+      case .recursion: true
+      case .working, .change: false
+      }
+  }
+
+  /// Whether its rows differ from one run to the next within a statement, and so those of a table that reads it.
+  package var varies: Bool { if case .working = rows { true } else { isCorrelated } }
+
+  /// How many places read it. Counted while a statement is bound.
+  package var references: Int {
+    get { referenceCount.load(ordering: .relaxed) }
+    set { referenceCount.store(newValue, ordering: .relaxed) }
+  }
+
+  /// Says, while a statement is bound, that its rows are kept before the statement changes anything.
+  package func readFirst() { isReadFirst.store(true, ordering: .relaxed) }
+
+  /// The query that may run in its place: PostgreSQL's rule for tables that one place reads (manual, 7.8.3).
+  package var inlined: SelectPlan? {
+    guard case .query(let plan) = rows, !isReadFirst.load(ordering: .relaxed) else { return nil }
+    return isMaterialized ?? (references > 1) ? nil : plan
+  }
+
+  package var queries: [SelectPlan] {
+    switch rows {
+    case .query(let plan): [plan]
+    case .recursion(let first, let next, _, _): [first, next]
+    case .working, .change: []
+    }
+  }
+}

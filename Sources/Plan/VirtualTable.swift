@@ -1,0 +1,79 @@
+import Expressions
+import Schema
+import SessionState
+import Values
+
+/// A view whose rows this node computes: read by the same executor as a table, at the gateway.
+package struct VirtualTable: Sendable {
+  package var schema: String
+  package var name: String
+  /// Below 16,384: PostgreSQL's own OID where it has one.
+  package var oid: UInt32
+  package var columns: [(name: String, type: SQLType)]
+  /// How many of the last columns are no part of `*`.
+  package var hiddenCount = 0
+  package var rows: @Sendable (VirtualTables.Input) async -> [Row]
+
+  package init(
+    schema: String, name: String, oid: UInt32, columns: [(name: String, type: SQLType)], hiddenCount: Int = 0,
+    rows: @escaping @Sendable (VirtualTables.Input) async -> [Row]
+  ) {
+    self.schema = schema
+    self.name = name
+    self.oid = oid
+    self.columns = columns
+    self.hiddenCount = hiddenCount
+    self.rows = rows
+  }
+}
+
+/// All views there are.
+package struct VirtualTables: Sendable {
+  /// What views are made from, as one execution sees it.
+  package struct Input: Sendable {
+    package var catalog: CatalogSnapshot
+    package var dataPlane: any DataPlane
+    package var settings: Settings
+    package var facts: SessionFacts
+    package var registry: SessionRegistry
+    package var views: VirtualTables
+    /// Rows for which it does not hold are not needed.
+    package var filter: Expression?
+    /// Set where only the rows about these tables are needed.
+    package var chosen: [TableDescriptor]?
+
+    package init(
+      catalog: CatalogSnapshot, dataPlane: any DataPlane, settings: Settings, facts: SessionFacts,
+      registry: SessionRegistry, views: VirtualTables, filter: Expression? = nil, chosen: [TableDescriptor]? = nil
+    ) {
+      self.catalog = catalog
+      self.dataPlane = dataPlane
+      self.settings = settings
+      self.facts = facts
+      self.registry = registry
+      self.views = views
+      self.filter = filter
+      self.chosen = chosen
+    }
+
+    package var tables: [TableDescriptor] { chosen ?? catalog.sortedTables }
+  }
+
+  package let tables: [VirtualTable]
+  private let byName: [String: Int]
+  private let byOID: [UInt32: Int]
+  private let schemas: Set<String>
+
+  package init(_ tables: [VirtualTable]) {
+    self.tables = tables
+    var byName: [String: Int] = [:]
+    for (index, table) in tables.enumerated() { byName["\(table.schema).\(table.name)"] = index }
+    self.byName = byName
+    byOID = Dictionary(tables.enumerated().map { ($1.oid, $0) }, uniquingKeysWith: { first, _ in first })
+    schemas = Set(tables.map(\.schema))
+  }
+
+  package func table(schema: String, name: String) -> VirtualTable? { byName["\(schema).\(name)"].map { tables[$0] } }
+  package func table(oid: UInt32) -> VirtualTable? { byOID[oid].map { tables[$0] } }
+  package func hasSchema(_ name: String) -> Bool { schemas.contains(name) }
+}

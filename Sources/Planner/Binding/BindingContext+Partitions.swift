@@ -1,0 +1,88 @@
+import Expressions
+import Keys
+import Schema
+import Syntax
+import Values
+
+/// A partition can be named like a table: it stands for the rows of its table that are in it.
+extension BindingContext {
+  /// A partition as a view of its table.
+  package func view(of object: TableDescriptor, _ partition: Partition) -> (TableDescriptor, ViewDefinition)? {
+    guard let table = catalog.tables[partition.table] else { return nil }
+    let columns = table.visibleColumns
+    let list = columns.map { "t.\(Deparser.quoted($0.name))" }.joined(separator: ", ")
+    let numbers = numbers(of: object).map { "\($0)::int2" }
+    let isOwn = numbers.count == 1 ? "= \(numbers[0])" : "IN (\(numbers.joined(separator: ", ")))"
+    let sql = "SELECT \(list) FROM \"#\(table.id.rawValue)\" t WHERE t.\(Partitioning.columnName) \(isOwn)"
+    var view = object
+    view.columns = columns
+    return (view, ViewDefinition(sql: sql, dependencies: []))
+  }
+
+  /// Of the partitions that have a partition's rows.
+  package func numbers(of object: TableDescriptor) -> [Int16] {
+    let numbers = catalog.leaves(of: object).compactMap(\.partition?.number).sorted()
+    // No row has this one.
+    return numbers.isEmpty ? [0] : numbers
+  }
+
+  /// The condition of a statement that names a partition.
+  package func condition(
+    of object: TableDescriptor, and filter: ExpressionSyntax?, on relation: RelationSyntax
+  ) -> ExpressionSyntax {
+    let column = ExpressionSyntax.column([relation.alias ?? relation.name, Partitioning.columnName], at: nil)
+    let type = TypeNameSyntax(names: ["int2"], modifiers: [], isArray: false, location: nil)
+    let choices = numbers(of: object).map { number in
+      let value = ExpressionSyntax.cast(.constant(.integer(Int32(number)), at: nil), type, at: nil)
+      return ExpressionSyntax.operation("=", [column, value], at: nil)
+    }
+    let own = choices.count == 1 ? choices[0] : .or(choices, at: nil)
+    return filter.map { .and([own, $0], at: nil) } ?? own
+  }
+
+  /// - Throws: 0A000 for `ONLY` and a partitioned table, which has no rows but those of its partitions.
+  package func requireRows(of relation: RelationSyntax) throws(SQLError) {
+    guard relation.isOnly, let object = object(relation),
+      object.partitioning != nil || object.partition?.partitioning != nil
+    else { return }
+    throw .unsupported("ONLY for the partitioned table \"\(relation.name)\"", at: relation.location)
+  }
+
+  /// Puts the partitioned table in the place of a partition that a statement writes to, under the partition's name.
+  package func replacePartition(_ relation: inout RelationSyntax) -> TableDescriptor? {
+    guard let found = object(relation), let partition = found.partition, let table = catalog.tables[partition.table]
+    else { return nil }
+    relation.alias = relation.alias ?? found.name
+    (relation.schema, relation.name) = (table.schema, table.name)
+    return found
+  }
+}
+
+extension TableDescriptor {
+  /// Has a check refuse rows that do not belong to a partition, which has those of these numbers.
+  package mutating func requireRows(of object: TableDescriptor, _ numbers: [Int16]) {
+    guard let position = partitionPosition else { return }
+    let type = Partitioning.columnType
+    checks.append(
+      CheckConstraint(
+        name: "", expression: .inList(.column(position, type), numbers.map { .constant(.int2($0), type) }),
+        sql: "new row for relation \"\(object.name)\" violates partition constraint"))
+  }
+
+  /// Has an update of a partition, which has the rows of these numbers, refuse to take any out of it.
+  func keepingRows(in object: TableDescriptor, _ numbers: [Int16], _ assignments: [Assignment]) -> [Assignment] {
+    guard let place = assignments.firstIndex(where: { $0.column == partitionPosition }) else { return assignments }
+    let type = Partitioning.columnType
+    let row = columns.enumerated().filter { !$0.element.isHidden }.map { position, column in
+      let value = assignments.first { $0.column == position }?.value ?? .column(position, column.type)
+      return Expression.cast(value, to: .text, isExplicit: true)
+    }
+    let number = assignments[place].value
+    let isOwn = Expression.inList(number, numbers.map { .constant(.int2($0), type) })
+    var kept = assignments
+    kept[place].value = .when(
+      [WhenClause(condition: isOwn, result: number)],
+      otherwise: .call(.partitionViolation, [.constant(.text(object.name), .text)] + row, type), type)
+    return kept
+  }
+}

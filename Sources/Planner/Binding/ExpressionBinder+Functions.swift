@@ -1,0 +1,380 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+extension ExpressionBinder {
+  package mutating func function(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
+    let name = call.name.last ?? ""
+    if call.name.count > 1, call.name[0] != "pg_catalog" {
+      guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
+        if let own = try ownFunction(call) { return own }
+        throw try undefinedFunction(call)
+      }
+    }
+    if call.name == ["grouping"] {
+      if scopes.isOuter(call) { return parameters.outerValue(.call(call), .int4) }
+      guard let grouping else {
+        throw SQLError(
+          .groupingError, "arguments to GROUPING must be grouping expressions of the associated query level",
+          at: call.arguments.first?.location)
+      }
+      return try grouping.missing(try unsettled(call.arguments), at: call.arguments.first?.location)
+    }
+    if let window = call.window { return try windowFunction(name, call, over: window) }
+    if FunctionCatalog.hasAggregate(named: name) || call.isWithinGroup { return try aggregate(name, call) }
+    if call.isDistinct || call.isStar || call.filter != nil || !call.orderBy.isEmpty {
+      let what = call.isDistinct ? "DISTINCT" : call.isStar ? "(*)" : call.filter != nil ? "FILTER" : "ORDER BY"
+      throw SQLError(
+        .wrongObjectType,
+        call.isStar
+          ? "\(name)(*) specified, but \(name) is not an aggregate function"
+          : "\(what) specified, but \(name) is not an aggregate function", at: call.location)
+    }
+    if WindowCall.Function(rawValue: name) != nil, name != WindowCall.Function.aggregate.rawValue {
+      throw SQLError(.wrongObjectType, "window function \(name) requires an OVER clause", at: call.location)
+    }
+    if let session = try sessionFunction(name, call) { return session }
+    if FunctionCatalog.functions(named: name).isEmpty, let own = try ownFunction(call) { return own }
+    let (resolved, expression) = try resolvedCall(name, call)
+    return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
+  }
+
+  /// Finds the function, and coerces the arguments.
+  mutating func resolvedCall(
+    _ name: String, _ call: FunctionCallSyntax
+  ) throws(SQLError) -> (ResolvedCall, Expression) {
+    var call = call
+    if !call.argumentNames.isEmpty { try putInOrder(name, &call) }
+    let arguments = try unsettled(call.arguments)
+    let resolved: ResolvedCall
+    do {
+      resolved = try FunctionCatalog.resolveFunction(name, arguments.map(\.type), hasArrayOfRest: call.isVariadic)
+    } catch { throw error.at(call.location) }
+    return (resolved, try self.call(resolved, arguments, syntax: call.arguments))
+  }
+
+  /// Brings arguments that were given by name to their places; what is left out between them gets its default.
+  private mutating func putInOrder(_ name: String, _ call: inout FunctionCallSyntax) throws(SQLError) {
+    let fitting = FunctionCatalog.functions(named: name).first { function in
+      call.argumentNames.allSatisfy { $0.isEmpty || function.argumentNames.contains($0) }
+    }
+    guard let function = fitting else { throw try undefinedFunction(call) }
+    var places: [Int: ExpressionSyntax] = [:]
+    for (index, argument) in call.arguments.enumerated() {
+      let place =
+        call.argumentNames[index].isEmpty ? index : function.argumentNames.firstIndex(of: call.argumentNames[index])
+      guard let place, places.updateValue(argument, forKey: place) == nil else { throw try undefinedFunction(call) }
+    }
+    let required = function.argumentTypes.count - function.defaults.count
+    var ordered: [ExpressionSyntax] = []
+    for place in 0...(places.keys.max() ?? 0) {
+      if let given = places[place] {
+        ordered.append(given)
+      } else if place >= required {
+        let text = function.defaults[place - required]
+        ordered.append(
+          .constant(
+            text.hasPrefix("'") ? .string(String(text.dropFirst().prefix { $0 != "'" })) : .string(text), at: nil))
+      } else {
+        throw try undefinedFunction(call)
+      }
+    }
+    (call.arguments, call.argumentNames) = (ordered, [])
+  }
+
+  package mutating func undefinedFunction(_ call: FunctionCallSyntax) throws(SQLError) -> SQLError {
+    let types = try unsettled(call.arguments).map { TypeCatalog.format(SQLType($0.type.kind)) }
+    return SQLError(
+      .undefinedFunction,
+      "function \(call.name.joined(separator: "."))(\(types.joined(separator: ", "))) does not exist",
+      hint: "No function matches the given name and argument types. You might need to add explicit type casts.",
+      at: call.location)
+  }
+
+  package mutating func aggregate(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    if call.isWithinGroup { return try orderedSet(name, call) }
+    if scopes.isOuter(call) {
+      var copy = self
+      copy.isInsideAggregate = true
+      return parameters.outerValue(.call(call), try copy.aggregateCall(name, call).type)
+    }
+    if isInsideAggregate {
+      throw SQLError(.groupingError, "aggregate function calls cannot be nested", at: call.location)
+    }
+    guard grouping != nil else { throw .misplacedAggregate(in: clause, at: call.location) }
+    isInsideAggregate = true
+    defer { isInsideAggregate = false }
+    let made = try aggregateCall(name, call)
+    if ExpressionSyntax.call(call).parts.contains(where: \.hasSubquery), readsOnlyOuterColumns(made) {
+      throw .unsupported(
+        "a subquery in an aggregate of an outer query", hint: "Call the aggregate in the query whose columns it reads.",
+        at: call.location)
+    }
+    guard let column = grouping?.add(made) else { throw SQLError(.internalError, "an aggregate without groups") }
+    return column
+  }
+
+  /// Whether an aggregate and its subqueries read columns of a query around this one, and none of this one.
+  private func readsOnlyOuterColumns(_ call: AggregateCall) -> Bool {
+    let inputs = call.parts + (subqueries?.inputs(of: call.parts) ?? [])
+    return inputs.flatMap(\.columnsUsed).allSatisfy { $0 >= SubqueryPlan.valueBase }
+      && inputs.contains { $0.contains(where: parameters.isOuterColumn) }
+  }
+
+  /// Binds an aggregate's arguments where the caller has it.
+  mutating func aggregateCall(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> AggregateCall {
+    let arguments = try unsettled(call.arguments)
+    let resolved: ResolvedAggregate
+    do {
+      resolved = try FunctionCatalog.resolveAggregate(name, arguments.map(\.type))
+    } catch { throw error.at(call.location) }
+    if arguments.isEmpty, !call.isStar {
+      throw SQLError(
+        .wrongObjectType, "\(name)(*) must be used to call a parameterless aggregate function", at: call.location)
+    }
+    var coerced: [Expression] = []
+    for (index, argument) in arguments.enumerated() {
+      coerced.append(
+        try coerce(argument, to: resolved.argumentTypes[index], .implicit, at: call.arguments[index].location))
+    }
+    var filter: Expression?
+    if let condition = call.filter {
+      let outer = clause
+      clause = "FILTER"
+      filter = try bindCondition(condition)
+      for argument in coerced { guardSubqueries(in: argument, skipped: [], taken: filter) }
+      clause = outer
+    }
+    var order: [AggregateOrder] = []
+    for item in call.orderBy {
+      let isDescending = item.isDescending || item.usingOperator == ">"
+      let key = try bind(item.expression)
+      if call.isDistinct, !(coerced + arguments).contains(where: { $0.isSame(as: key) }) {
+        throw SQLError(
+          .invalidColumnReference,
+          "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
+          at: item.expression.location)
+      }
+      order.append(
+        AggregateOrder(key: key, descending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
+    }
+    return AggregateCall(
+      function: resolved.aggregate, arguments: resolved.operands(coerced), isDistinct: call.isDistinct, filter: filter,
+      type: resolved.resultType.shaped(like: coerced), order: order)
+  }
+
+  // MARK: - Values of the session
+
+  package mutating func valueFunction(_ name: String, precision: Int?, at location: Int?) throws(SQLError) -> Expression
+  {
+    func now(as kind: TypeKind) throws(SQLError) -> Expression {
+      let modifier: TypeModifier = precision.map { .fraction(Int32(min($0, 6))) } ?? .none
+      let call: Expression
+      do {
+        let resolved = try FunctionCatalog.resolveFunction("now", [])
+        call = resolved.expression([])
+      } catch { throw error.at(location) }
+      var copy = self
+      return try copy.coerce(call, to: SQLType(kind, modifier), .explicit, at: location)
+    }
+    switch name {
+    case "CURRENT_TIMESTAMP", "CURRENT_TIMESTAMP_N": return try now(as: .timestampTZ)
+    case "LOCALTIMESTAMP", "LOCALTIMESTAMP_N": return try now(as: .timestamp)
+    case "LOCALTIME", "LOCALTIME_N": return try now(as: .time)
+    case "CURRENT_DATE": return try now(as: .date)
+    case "CURRENT_TIME", "CURRENT_TIME_N": return try now(as: .timeTZ)
+    case "CURRENT_ROLE", "CURRENT_USER", "USER", "SESSION_USER":
+      return .constant(.text(context.facts.user), SQLType(.name))
+    case "CURRENT_CATALOG": return .constant(.text(context.facts.database), SQLType(.name))
+    case "CURRENT_SCHEMA":
+      return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
+    default: throw .unsupported(name, at: location)
+    }
+  }
+
+  /// The first schema of the search path that exists.
+  private var currentSchema: String? { context.searchPath.first { context.schemaExists($0) } }
+
+  /// Functions whose value comes from the session; nil for any other name.
+  private mutating func sessionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    let count = call.arguments.count
+    if let advisory = AdvisoryCall(name), count == 0 ? advisory.action == .unlockAll : count <= 2 {
+      var keys: [Expression] = []
+      for index in 0..<count { keys.append(try argument(call, index, count == 1 ? .int8 : .int4)) }
+      return try slot(.advisory(advisory, keys), advisory.type, call)
+    }
+    if let size = SizeFunction(rawValue: name), count == 1 || count == 2 && size == .relation {
+      return try self.size(size, call)
+    }
+    if let fact = SessionFact(rawValue: name), count == 0 { return try slot(.fact(fact), fact.type, call) }
+    switch (name, count) {
+    case ("pg_typeof", 1):
+      guard let declared = declaredType(of: call.arguments[0]) else { return nil }
+      _ = try bindUnsettled(call.arguments[0])
+      return .constant(.oid(context.catalog.oid(of: declared)), SQLType(.regtype))
+    case ("version", 0): return .constant(.text(ServerVersion.text), .text)
+    case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
+    case ("current_schema", 0): return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
+    case ("pg_backend_pid", 0): return .constant(.int4(context.facts.processID), .int4)
+    case ("pg_my_temp_schema", 0):
+      let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
+      return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))
+    case ("pg_is_in_recovery", 0): return .constant(.bool(false), .boolean)
+    case ("pg_get_userbyid", 1): return .constant(.text(context.facts.user), SQLType(.name))
+    case ("pg_sleep", 1):
+      let seconds = try argument(call, 0, .float8)
+      return try slot(.sleep(seconds), SQLType(.void), call)
+    case ("pg_notify", 2):
+      let source = SlotSource.notify(channel: try argument(call, 0, .text), payload: try argument(call, 1, .text))
+      return try slot(source, SQLType(.void), call)
+    case ("pg_cancel_backend", 1):
+      return try slot(.cancelBackend(try argument(call, 0, .int4)), .boolean, call)
+    case ("pg_terminate_backend", 1):
+      return try slot(.terminateBackend(try argument(call, 0, .int4)), .boolean, call)
+    case ("pg_blocking_pids", 1):
+      return try slot(.blockingBackends(try argument(call, 0, .int4)), SQLType(.int4Array), call)
+    case ("current_schemas", 1):
+      guard case .constant(.bool(let withImplicit), _) = try argument(call, 0, .boolean) else { return nil }
+      let implicit = (context.temporarySchema.map { [$0] } ?? []) + ["pg_catalog"]
+      let schemas = (withImplicit ? implicit : []) + context.searchPath.filter { context.schemaExists($0) }
+      return .constant(.array(ArrayValue(schemas.map { .text($0) }, of: .name)), SQLType(.nameArray))
+    case ("set_config", 3):
+      let source = SlotSource.setConfig(
+        name: try argument(call, 0, .text), value: try argument(call, 1, .text),
+        isLocal: try argument(call, 2, .boolean))
+      return try slot(source, .text, call)
+    case ("current_setting", 1):
+      return try slot(.currentSetting(name: try argument(call, 0, .text), missingIsNull: nil), .text, call)
+    case ("current_setting", 2):
+      let source = SlotSource.currentSetting(
+        name: try argument(call, 0, .text), missingIsNull: try argument(call, 1, .boolean))
+      return try slot(source, .text, call)
+    case ("nextval", 1): return try slot(.nextValue(try sequenceName(call)), .int8, call)
+    case ("currval", 1): return try slot(.currentValue(try sequenceName(call)), .int8, call)
+    case (CurrentOf.keyName, 3):
+      guard case .constant(.string(let cursor), _) = call.arguments[0],
+        case .constant(.integer(let id), _) = call.arguments[1],
+        case .constant(.integer(let place), _) = call.arguments[2],
+        let table = context.catalog.tables[TableID(UInt32(bitPattern: id))],
+        table.keyPositions.indices.contains(Int(place))
+      else { return nil }
+      let type = table.columns[table.keyPositions[Int(place)]].type
+      return try slot(.cursorKey(cursor: cursor, table.id, place: Int(place)), type, call)
+    case ("apus_sequence_state", 1):
+      return try slot(
+        .sequenceState(try argument(call, 0, .oid), lastAlone: false), SQLType(TypeKind.int8.array ?? .int8), call)
+    case ("pg_sequence_last_value", 1):
+      return try slot(.sequenceState(try argument(call, 0, SQLType(.regclass)), lastAlone: true), .int8, call)
+    case ("lastval", 0): return try slot(.lastValue, .int8, call)
+    case ("setval", 2), ("setval", 3):
+      let isCalled = count == 3 ? try argument(call, 2, .boolean) : .constant(.bool(true), .boolean)
+      let source = SlotSource.setValue(
+        name: try sequenceName(call), value: try argument(call, 1, .int8), isCalled: isCalled)
+      return try slot(source, .int8, call)
+    case ("yb_is_local_table", 1), ("apus_is_local_table", 1):
+      if case .column(let names, let at) = call.arguments[0], let source = tableSource(ofTableOID: names) {
+        return isLocal(source, at: at)
+      }
+      return try slot(.isLocalTable(try argument(call, 0, .oid)), .boolean, call)
+    case ("apus_drain_node", 1): return try slot(.node(.drain, [try argument(call, 0, .int4)]), .boolean, call)
+    case ("apus_recommission_node", 1):
+      return try slot(.node(.recommission, [try argument(call, 0, .int4)]), .boolean, call)
+    case ("apus_decommission_node", 1):
+      return try slot(.node(.decommission, [try argument(call, 0, .int4)]), .boolean, call)
+    case ("apus_split_tablet", 1):
+      return try slot(.node(.splitTablet, [try argument(call, 0, .int8)]), .int8, call)
+    case ("apus_merge_tablet", 1):
+      return try slot(.node(.mergeTablet, [try argument(call, 0, .int8)]), .int8, call)
+    case ("apus_merge_tablets", 1):
+      return try slot(.node(.mergeTablets, [try argument(call, 0, .oid)]), .int8, call)
+    case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
+    case ("apus_join_node", 2):
+      return try slot(.node(.join, [try argument(call, 0, .text), try argument(call, 1, .int4)]), .text, call)
+    case (let name, 0): return placeFunction(name)
+    default: return nil
+    }
+  }
+
+  /// The domain or row type that a cast or a column of a table names.
+  private func declaredType(of syntax: ExpressionSyntax) -> DeclaredType? {
+    if case .cast(_, let type, _) = syntax { return (try? context.valueType(type))?.declared }
+    guard let column = scopes.column(of: syntax), column.attributeNumber > 0 else { return nil }
+    return context.catalog.tables[TableID(column.tableOID)]?.columns.dropFirst(Int(column.attributeNumber) - 1).first?
+      .domain?.type
+  }
+
+  /// The first argument of `nextval` and its kin, which is a name or an object id, as a name.
+  private mutating func sequenceName(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    var bound = try bindUnsettled(call.arguments[0])
+    if bound.type.representation != .text {
+      guard FunctionCatalog.canCoerce(bound.type.kind, to: .regclass, .implicit) else {
+        throw try undefinedFunction(call)
+      }
+      bound = try coerce(bound, to: SQLType(.regclass), .implicit, at: call.location)
+    }
+    return try coerce(bound, to: .text, .explicit, at: call.location)
+  }
+
+  mutating func argument(
+    _ call: FunctionCallSyntax, _ index: Int, _ type: SQLType
+  ) throws(SQLError) -> Expression {
+    let bound = try bindUnsettled(call.arguments[index])
+    guard bound.type.kind == .unknown || FunctionCatalog.canCoerce(bound.type.kind, to: type.kind, .implicit) else {
+      throw try undefinedFunction(call)
+    }
+    return try coerce(bound, to: type, .implicit, at: call.arguments[index].location)
+  }
+
+  mutating func slot(
+    _ source: SlotSource, _ type: SQLType, _ call: FunctionCallSyntax
+  ) throws(SQLError) -> Expression {
+    let name = call.name.last ?? ""
+    let arguments = source.arguments
+    let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
+    // It must not run before a call that is written before it.
+    let followsCall = source.isOrdered && subqueries?.contains(where: \.isOrderedCall) == true
+    guard readsRow || followsCall || source.isVolatile && rowsAreMany else {
+      return parameters.addSlot(source, type: type)
+    }
+    guard subqueries != nil else {
+      throw .unsupported(
+        "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
+    }
+    return callForEachRow(source, arguments, type)
+  }
+
+  /// The session computes the value for one row after the other, as if it were that of a subquery.
+  private mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
+    var outer: [OuterValue] = []
+    var given: [Expression] = []
+    // A call that reads nothing of the row would run once.
+    for argument in arguments.isEmpty ? [.constant(.bool(true), .boolean)] : arguments {
+      guard case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: argument.type) else { continue }
+      outer.append(OuterValue(parameter: number, value: argument))
+      given.append(.parameter(number, argument.type))
+    }
+    let nothing = SelectPlan(
+      source: .nothing, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
+      visibleCount: 0, columns: [])
+    let number = subqueries?.count ?? 0
+    subqueries?.append(
+      SubqueryPlan(
+        kind: .call(arguments.isEmpty ? source : source.with(arguments: given)), query: nothing, outer: outer,
+        type: type,
+        isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
+    return .column(SubqueryPlan.valueBase + number, type)
+  }
+}
+
+extension BindingContext {
+  /// Whether there is such a schema that objects can be made in; not that of temporary tables.
+  package func schemaExists(_ name: String) -> Bool {
+    TemporarySchema.processID(of: name) == nil
+      && (virtualTables.hasSchema(name) || catalog.schema(named: name) != nil)
+  }
+}

@@ -1,0 +1,160 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Syntax
+import Values
+
+/// Calls of functions that users wrote in SQL. What such a function computes is put in the place of its call: as an expression over
+/// the arguments where it is one, else as a subquery.
+extension ExpressionBinder {
+  /// - Returns: nil where no function of a user has this name.
+  mutating func ownFunction(_ given: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    guard let call = try resolvedOwnFunction(given) else { return nil }
+    let value = try value(of: call)
+    guard call.function.returnsSet else { return value }
+    let unnest = try FunctionCatalog.resolveFunction("unnest", value.operands.map(\.type))
+    let element = try setValue(value, unnest, column: nil, given)
+    return call.function.gathersInRows ? fields(of: element)?.first?.value ?? element : element
+  }
+
+  /// The function's value. For a set it is a call of `unnest`, over an array in which a subquery gathers the set.
+  package mutating func value(of call: OwnCall) throws(SQLError) -> Expression {
+    var value = if let inlined = try inlined(call) { inlined } else { try subquery(for: call) }
+    if let premise = call.premise {
+      value = .when([WhenClause(condition: premise, result: value)], otherwise: nil, value.type)
+    }
+    guard call.function.returnsSet else { return value }
+    return try self.call(try FunctionCatalog.resolveFunction("unnest", [value.type]), [value], syntax: [])
+  }
+
+  /// The body's expression over the arguments; nil where it is more than that, or would compute a volatile argument twice.
+  private mutating func inlined(_ call: OwnCall) throws(SQLError) -> Expression? {
+    let (function, arguments) = (call.function, call.arguments)
+    let scopes = Scopes([FunctionBody.scope(of: function)])
+    guard !function.returnsSet, function.result.kind != .void,
+      let syntax = try FunctionBody(function, calledAt: call.location).expression, !syntax.isStar, !syntax.hasSubquery,
+      !scopes.findAggregate(in: syntax)
+    else { return nil }
+    var binder = ExpressionBinder(context: call.context, scopes: scopes, parameters: parameters)
+    (binder.subqueries, binder.windowCalls, binder.setCalls, binder.rowsAreMany) = ([], [], [], rowsAreMany)
+    let value: Expression
+    do throws(SQLError) {
+      value = try binder.result(of: function, from: [try binder.bindUnsettled(syntax)])
+    } catch { throw error.inside(function) }
+    let counts = value.columnCounts
+    guard counts.keys.allSatisfy({ $0 < SubqueryPlan.valueBase }) else { return nil }
+    for (place, argument) in arguments.enumerated() where argument.isVolatile {
+      if (counts[place] ?? 0) + (counts[place + arguments.count] ?? 0) > 1 { return nil }
+    }
+    (parameters, dependsOnTime) = (binder.parameters, dependsOnTime || binder.dependsOnTime)
+    return value.replacing { node in
+      if case .column(let column, _) = node { arguments[column % arguments.count] } else { nil }
+    }
+  }
+
+  /// Binds the body, as `bindQuery` does.
+  package mutating func query(of call: OwnCall) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
+    var body = try FunctionBody(call.function, calledAt: call.location).query
+    if !call.function.returnsSet {
+      // Of several rows the first counts.
+      let one = ExpressionSyntax.constant(.integer(1), at: nil)
+      (body.limit, body.hasTies) = (body.limit.map { .extremum([$0, one], isGreatest: false, at: nil) } ?? one, false)
+    }
+    do throws(SQLError) { return try bindQuery(body, in: call) } catch { throw error.inside(call.function) }
+  }
+
+  private mutating func subquery(for call: OwnCall) throws(SQLError) -> Expression {
+    guard let number = subqueries?.count else {
+      throw .unsupported("a function that reads tables in \(clause)", at: call.location)
+    }
+    let function = call.function
+    var (body, _, outer) = try query(of: call)
+    // A subquery that reads nothing of the row runs once. A volatile function has to run for each row.
+    if outer.isEmpty, rowsAreMany, body.isVolatile,
+      case .parameter(let parameter, _) = parameters.addSlot(.outerColumn, type: .boolean)
+    {
+      outer = [OuterValue(parameter: parameter, value: .constant(.bool(true), .boolean))]
+    }
+    var converted = SelectPlan(allOf: .subquery(body), body.columns)
+    var value = try result(of: function, from: converted.shape.projection)
+    if function.gathersInRows { value = try record([value], names: [function.name]) }
+    converted.setOutput([(function.name, value)])
+    if !value.isSame(as: .column(0, value.type)) { body = converted }
+    let type = function.returnsSet ? SQLType(value.type.kind.array ?? .textArray, value.type.modifier) : value.type
+    let id = Expression.constant(.oid(call.context.enteredFunctions.last?.rawValue ?? 0), .oid)
+    let written = [id] + call.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
+    subqueries?.append(
+      SubqueryPlan(
+        kind: function.returnsSet ? .array : .scalar, query: body, outer: outer, type: type,
+        isOverGroups: grouping != nil && !isInsideAggregate, writing: written.fingerprint, runsFirst: hasNoRow,
+        guards: call.premise.map { $0.isVolatile ? [] : [$0] } ?? []))
+    return .column(SubqueryPlan.valueBase + number, type)
+  }
+
+  /// The function's result, made of the columns that its last statement yields.
+  /// - Throws: 42P13 where these do not fit the declared type.
+  package mutating func result(of function: FunctionDescriptor, from columns: [Expression]) throws(SQLError)
+    -> Expression
+  {
+    func converted(_ value: Expression, to type: SQLType, _ declared: DeclaredType?) throws(SQLError) -> Expression {
+      guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: type.kind, .assignment) else {
+        throw .returnMismatch(function, "Actual return type is \(TypeCatalog.format(SQLType(value.type.kind))).")
+      }
+      let value = try coerce(value, to: type, .assignment, at: nil)
+      return checked(value, as: declared)
+    }
+    if function.result.kind == .void {
+      return columns.count == 1 && columns[0].type.kind == .void ? columns[0] : .constant(.null, function.result)
+    }
+    guard let fields = context.shapes.fields(of: function.result), columns.map(\.type.kind) != [.record] else {
+      guard columns.count == 1 else {
+        throw .returnMismatch(function, "Final statement must return exactly one column.")
+      }
+      return try converted(columns[0], to: function.result, function.declaredResult)
+    }
+    guard columns.count == fields.count else {
+      throw .returnMismatch(
+        function, "Final statement returns too \(columns.count > fields.count ? "many" : "few") columns.")
+    }
+    var values: [Expression] = []
+    for (place, field) in fields.enumerated() {
+      values.append(
+        try converted(
+          columns[place], to: field.type, function.columns.count > 1 ? function.columns[place].declared : nil))
+    }
+    return .call(.record, try record(values, names: fields.map(\.name)).operands, function.result)
+  }
+}
+
+extension FunctionDescriptor {
+  /// Whether it returns a set of values that an array can hold only inside of rows.
+  fileprivate var gathersInRows: Bool { returnsSet && (result.kind.element != nil || result.kind.array == nil) }
+}
+
+extension SQLError {
+  package static func returnMismatch(_ function: FunctionDescriptor, _ detail: String) -> SQLError {
+    SQLError(
+      "42P13",
+      "return type mismatch in function declared to return \(function.declaredResult?.mark ?? TypeCatalog.format(SQLType(function.result.kind)))",
+      detail: detail)
+  }
+}
+
+extension Expression {
+  /// How often each column is read.
+  fileprivate var columnCounts: [Int: Int] {
+    if case .column(let column, _) = self { return [column: 1] }
+    return operands.reduce(into: [:]) { $0.merge($1.columnCounts, uniquingKeysWith: +) }
+  }
+}
+
+extension BindingContext {
+  /// An expression that the catalog keeps as SQL.
+  package func syntax(of sql: String) throws(SQLError) -> ExpressionSyntax {
+    guard case .select(let query)? = try SQLParser.parse("SELECT \(sql)").statements.first?.syntax,
+      let item = query.items.first
+    else { throw SQLError(.internalError, "stored SQL that is no expression") }
+    return item.value
+  }
+}

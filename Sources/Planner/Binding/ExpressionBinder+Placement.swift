@@ -1,0 +1,88 @@
+import Expressions
+import Keys
+import PlacementRules
+import Schema
+import Values
+
+extension ExpressionBinder {
+  /// Where the node is that the client talks to: YugabyteDB's functions, and the same under our name.
+  func placeFunction(_ name: String) -> Expression? {
+    guard let node = context.catalog.nodes[ProcessID.node(of: context.facts.processID)] else { return nil }
+    switch name {
+    case "yb_server_cloud", "apus_server_cloud": return .constant(.text(node.cloud), .text)
+    case "yb_server_region", "apus_server_region": return .constant(.text(node.region), .text)
+    case "yb_server_zone", "apus_server_zone": return .constant(.text(node.zone), .text)
+    default: return nil
+    }
+  }
+
+  // MARK: - The table that a row is from
+
+  /// Where a table of FROM has its columns.
+  package struct TableSource {
+    package var table: TableDescriptor
+    package var scope: Scope
+  }
+
+  /// The table whose `tableoid` a name is, as every row has one; nil for the name of a column.
+  func tableSource(ofTableOID names: [String]) -> TableSource? { tableSource(of: "tableoid", names) }
+
+  /// The table of whose rows a name is a column that PostgreSQL gives to each of them.
+  private func tableSource(of column: String, _ names: [String]) -> TableSource? {
+    guard names.last == column, names.count <= 2 else { return nil }
+    let found = scopes.list.filter { scope in
+      (names.count == 2 ? scope.isNamed && scope.name == names[0] : scope.isOpen) && scope.position(of: column) == nil
+    }
+    guard found.count == 1, let oid = found[0].columns.first?.tableOID,
+      let table = context.catalog.tables[TableID(oid)],
+      table.isTable, table.columns.count == found[0].columns.count
+    else { return nil }
+    return TableSource(table: table, scope: found[0])
+  }
+
+  /// `xmin`, by which clients see whether a row was changed since they have read it: in PostgreSQL the transaction that wrote it.
+  /// Here it follows from the row's values, so that a change which changes nothing leaves it as it is.
+  mutating func rowVersion(_ names: [String], at location: Int?) -> Expression? {
+    guard let source = tableSource(of: "xmin", names) else { return nil }
+    let values = source.table.columns.indices.map { source.scope.value(at: $0) }
+    return seen(.call(.rowVersion, values, SQLType(.xid)), named: "xmin", at: location)
+  }
+
+  /// Of a partitioned table the partition's.
+  package mutating func tableOID(of source: TableSource, at location: Int?) -> Expression {
+    guard let position = source.table.partitionPosition else {
+      return .constant(.oid(source.table.id.rawValue), SQLType(.oid))
+    }
+    let number = seen(source.scope.value(at: position), named: "tableoid", at: location)
+    let clauses = context.catalog.partitions(of: source.table).compactMap { object in
+      object.partition.map { partition in
+        WhenClause(
+          condition: .inList(number, [.constant(.int2(partition.number), Partitioning.columnType)]),
+          result: .constant(.oid(object.id.rawValue), SQLType(.oid)))
+      }
+    }
+    return clauses.isEmpty ? .constant(.null, SQLType(.oid)) : .when(clauses, otherwise: nil, SQLType(.oid))
+  }
+
+  /// `yb_is_local_table(tableoid)`: a condition on partitions, so that the others are not read.
+  package mutating func isLocal(_ source: TableSource, at location: Int?) -> Expression {
+    guard let position = source.table.partitionPosition else {
+      return .constant(.bool(context.isLocal(source.table)), .boolean)
+    }
+    let number = seen(source.scope.value(at: position), named: "tableoid", at: location)
+    let local = context.catalog.partitions(of: source.table).filter { context.isLocal($0) }.compactMap { object in
+      object.partition.map { Expression.constant(.int2($0.number), Partitioning.columnType) }
+    }
+    return local.isEmpty ? .constant(.bool(false), .boolean) : .inList(number, local)
+  }
+}
+
+extension BindingContext {
+  /// Whether a table's leaders are to be in the region of the session's node.
+  package func isLocal(_ table: TableDescriptor) -> Bool {
+    guard let rule = catalog.tablespaces[table.tablespace]?.rule,
+      let node = catalog.nodes[ProcessID.node(of: facts.processID)]
+    else { return false }
+    return rule.leads(inRegionOf: node.place)
+  }
+}

@@ -1,0 +1,134 @@
+import Expressions
+import Schema
+import Syntax
+import Values
+
+/// Rows as values: `ROW(a, b)`, and the name of a relation where a value is wanted.
+extension ExpressionBinder {
+  /// The columns of what is written as a row; nil for all else.
+  func rowElements(of syntax: ExpressionSyntax) -> [ExpressionSyntax]? {
+    switch syntax {
+    case .row(let elements, _): elements
+    case .column, .star: namedRow(syntax).map { $0.columns.map(\.value) }
+    default: nil
+    }
+  }
+
+  package mutating func record(_ elements: [ExpressionSyntax], at location: Int?) throws(SQLError) -> Expression {
+    var values: [Expression] = []
+    for element in elements {
+      if case .star = element, let row = namedRow(element) {
+        for column in row.columns { values.append(try bindUnsettled(column.value)) }
+      } else {
+        values.append(try bindUnsettled(element))
+      }
+    }
+    return try record(values, names: values.indices.map { "f\($0 + 1)" })
+  }
+
+  /// The row that a relation's name stands for; nil where no relation has this name, or a column has it.
+  mutating func wholeRow(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression? {
+    guard let row = namedRow(syntax) else { return nil }
+    var values: [Expression] = []
+    for column in row.columns { values.append(try bindUnsettled(column.value)) }
+    let record = try record(values, names: row.columns.map(\.name))
+    guard row.scope.isOptional, !values.isEmpty else { return record }
+    // Behind an outer join there may be no row, which is another thing than a row of NULLs. Such a row counts as none here.
+    return .when(
+      [WhenClause(condition: .and(values.map { .isNull($0) }), result: .constant(.null, record.type))],
+      otherwise: record, record.type)
+  }
+
+  /// The fields of a row value; nil where they are not known.
+  package func fields(of row: Expression) -> [(name: String, value: Expression)]? {
+    context.shapes.fields(of: row.type)?.enumerated().map { place, field in
+      if case .call(.record, let arguments, _) = row { return (field.name, arguments[place + 1]) }
+      let arguments: [Expression] = [
+        row, .constant(.int4(Int32(place)), .int4), .constant(.oid(field.type.kind.oid), .oid),
+      ]
+      return (field.name, .call(.field, arguments, field.type))
+    }
+  }
+
+  /// `(value).name`.
+  mutating func field(_ name: String, of operand: ExpressionSyntax, at location: Int?) throws(SQLError) -> Expression {
+    if name == "*" { throw .unsupported("all fields of a row value in this place", at: location) }
+    // A relation's name stands for its row.
+    if case .column(let names, let at) = operand, namedRow(operand) != nil {
+      return try bindUnsettled(.column(names + [name], at: at))
+    }
+    let bound = try bindUnsettled(operand)
+    if let field = fields(of: bound)?.first(where: { $0.name == name }) { return field.value }
+    if bound.type.kind == .record {
+      throw SQLError(.undefinedColumn, "could not identify column \"\(name)\" in record data type", at: location)
+    }
+    throw SQLError(
+      .wrongObjectType,
+      "column notation .\(name) applied to type \(TypeCatalog.format(SQLType(bound.type.kind))), which is not a composite type",
+      at: location)
+  }
+
+  /// Converts a row to a row type, field by field.
+  package mutating func row(
+    _ row: Expression, as type: SQLType, _ castContext: CastContext, at location: Int?
+  ) throws(SQLError) -> Expression {
+    if case .constant(.null, _) = row { return .constant(.null, type) }
+    guard let wanted = context.shapes.fields(of: type), let given = fields(of: row), given.count == wanted.count else {
+      throw SQLError(.cannotCoerce, "cannot cast type record to a row type with other columns", at: location)
+    }
+    var values: [Expression] = []
+    for (field, target) in zip(given, wanted) {
+      var value = field.value
+      // ROW has made its literals text.
+      if case .constant(let literal, .text) = value { value = .constant(literal, .unknown) }
+      values.append(try coerce(value, to: target.type, castContext, at: location))
+    }
+    let converted = Expression.call(.record, try record(values, names: wanted.map(\.name)).operands, type)
+    if case .call(.record, _, _) = row { return converted }
+    return .when([WhenClause(condition: .not(.isNull(row)), result: converted)], otherwise: nil, type)
+  }
+
+  package mutating func record(_ values: [Expression], names: [String]) throws(SQLError) -> Expression {
+    var arguments: [Expression] = [.constant(.array(ArrayValue(names.map { .text($0) }, of: .text)), .textArray)]
+    for value in values {
+      arguments.append(value.type.kind == .unknown ? try coerce(value, to: .text, .implicit, at: nil) : value)
+    }
+    let fields = zip(names, arguments.dropFirst()).map { RowShapes.Field(name: $0, type: $1.type) }
+    return .call(.record, arguments, context.shapes.type(of: fields))
+  }
+
+  /// The relation that `t` or `t.*` names, in this query or in one around it.
+  func namedRow(
+    _ syntax: ExpressionSyntax
+  ) -> (scope: Scope, columns: [(name: String, value: ExpressionSyntax)])? {
+    let (names, location, isStar): ([String], Int?, Bool)
+    switch syntax {
+    case .star(let written, let at): (names, location, isStar) = (written, at, true)
+    case .column(let written, let at): (names, location, isStar) = (written, at, false)
+    default: return nil
+    }
+    guard let name = names.last, names.count == 1 || names.count == 2 && isStar else { return nil }
+    func isMeant(_ scope: Scope) -> Bool {
+      scope.isNamed && scope.name == name && (names.count == 1 || scope.schema == names[0])
+    }
+    guard scopes.list.contains(where: isMeant) || scopes.outer.contains(where: { $0.contains(where: isMeant) }) else {
+      return nil
+    }
+    // A column of this name comes first.
+    if !isStar, (try? scopes.resolve(names, at: location)) != nil { return nil }
+    context.names?.note(wholeRowAt: location)
+    if let place = scopes.list.firstIndex(where: isMeant) {
+      let scope = scopes.list[place]
+      let visible = scope.columns.indices.filter { !scope.columns[$0].isHidden }
+      return (
+        scope,
+        visible.map {
+          let name = scope.columns[$0].name
+          return (name, .starColumn(scope: place, position: $0, name: name, at: location))
+        }
+      )
+    }
+    guard let scope = scopes.outer.lazy.flatMap({ $0 }).first(where: isMeant) else { return nil }
+    return (scope, scope.columns.filter { !$0.isHidden }.map { ($0.name, .column([name, $0.name], at: location)) })
+  }
+}

@@ -1,0 +1,129 @@
+import Expressions
+import Syntax
+import Values
+
+/// Comparisons of rows, `(a, b) < (x, y)`: column by column, so that they can choose keys like any other condition.
+extension ExpressionBinder {
+  /// - Returns: nil unless both sides are rows.
+  mutating func rowComparison(
+    _ name: String, _ operands: [ExpressionSyntax], at location: Int?
+  ) throws(SQLError) -> Expression? {
+    if operands.count == 2, case .row = operands[0], case .subquery(var query) = operands[1], case .scalar = query.kind
+    {
+      // Its writing has the query alone, not what that is compared with.
+      (query.kind, query.writing) = (.quantified(name, test: operands[0], isAll: false), [])
+      return try subquery(query, isSingleRow: true)
+    }
+    // Rows that are values already compare as a whole: NULLs are equal to each other there.
+    guard operands.count == 2, case .row(let left, _) = operands[0], case .row(let right, _) = operands[1] else {
+      return nil
+    }
+    return try compared(
+      name, RowOperand(try unsettled(left), left), RowOperand(try unsettled(right), right), at: location)
+  }
+
+  /// `(a, b) IN ((1, 2), (3, 4))`.
+  /// - Returns: nil unless the operand is a row.
+  mutating func rowMembership(
+    _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], at location: Int?
+  ) throws(SQLError) -> Expression? {
+    guard case .row(let columns, _) = operand, !elements.isEmpty else { return nil }
+    let row = RowOperand(try unsettled(columns), columns)
+    var tests: [Expression] = []
+    var rows: [[ExpressionSyntax]] = []
+    for element in elements {
+      guard case .row(let values, _) = element else { return nil }
+      rows.append(values)
+      tests.append(try compared("=", row, RowOperand(try unsettled(values), values), at: location))
+    }
+    guard tests.count > 1 else { return tests[0] }
+    // What follows for each column alone can choose keys; more combinations than these are not worth a look.
+    var (implied, combinationCount): ([Expression], Int) = ([], 1)
+    for (place, column) in columns.enumerated() {
+      combinationCount = combinationCount.multipliedReportingOverflow(by: rows.count).partialValue
+      guard place == 0 || (1...1_000).contains(combinationCount) else { break }
+      implied.append(try membership(column, rows.map { $0[place] }, at: location))
+    }
+    return .and(implied + [.or(tests)])
+  }
+
+  /// Whether all of a row's columns are NULL, or none is.
+  mutating func rowNullTest(
+    _ elements: [ExpressionSyntax], isNegated: Bool, at location: Int?
+  ) throws(SQLError) -> Expression {
+    var tests: [Expression] = []
+    for element in elements { tests.append(try bindUnsettled(.isNull(element, isNegated: isNegated, at: location))) }
+    return .and(tests)
+  }
+
+  /// `(a, b) IS DISTINCT FROM (x, y)`; nil unless both sides are rows.
+  mutating func rowDistinction(
+    _ left: ExpressionSyntax, _ right: ExpressionSyntax, at location: Int?
+  ) throws(SQLError) -> Expression? {
+    guard let left = rowElements(of: left), let right = rowElements(of: right) else { return nil }
+    guard left.count == right.count else { throw Self.unequalRows(at: location) }
+    var tests: [Expression] = []
+    for (left, right) in zip(left, right) {
+      tests.append(try bindUnsettled(.isDistinct(left, right, isNegated: false, at: location)))
+    }
+    return .or(tests)
+  }
+
+  /// `(a, b) BETWEEN (1, 2) AND (3, 4)`; nil unless the operand is a row.
+  mutating func rowsBetween(
+    _ operands: [ExpressionSyntax], isSymmetric: Bool, at location: Int?
+  ) throws(SQLError) -> Expression? {
+    guard case .row = operands[0] else { return nil }
+    func test(_ low: Int, _ high: Int) -> ExpressionSyntax {
+      .and(
+        [
+          .operation(">=", [operands[0], operands[low]], at: location),
+          .operation("<=", [operands[0], operands[high]], at: location),
+        ], at: location)
+    }
+    return try bindUnsettled(isSymmetric ? .or([test(1, 2), test(2, 1)], at: location) : test(1, 2))
+  }
+
+  // MARK: - Column by column
+
+  struct RowOperand {
+    var values: [Expression]
+    var syntax: [ExpressionSyntax]
+    init(_ values: [Expression], _ syntax: [ExpressionSyntax]) { (self.values, self.syntax) = (values, syntax) }
+  }
+
+  private static func unequalRows(at location: Int?) -> SQLError {
+    SQLError(.syntaxError, "unequal number of entries in row expressions", at: location)
+  }
+
+  mutating func compared(
+    _ name: String, _ left: RowOperand, _ right: RowOperand, at location: Int?
+  ) throws(SQLError) -> Expression {
+    guard left.values.count == right.values.count else { throw Self.unequalRows(at: location) }
+    guard !left.values.isEmpty else {
+      throw SQLError(.featureNotSupported, "cannot compare rows of zero length", at: location)
+    }
+    guard ["=", "<>", "<", "<=", ">", ">="].contains(name) else {
+      throw SQLError(
+        .featureNotSupported, "could not determine interpretation of row comparison operator \(name)", at: location)
+    }
+    func test(_ name: String, _ place: Int) throws(SQLError) -> Expression {
+      try operation(
+        name, left: left.values[place], right: right.values[place],
+        operands: [left.syntax[place], right.syntax[place]], at: location)
+    }
+    var tests: [Expression] = []
+    if name == "=" || name == "<>" {
+      for place in left.values.indices { tests.append(try test(name, place)) }
+      guard tests.count > 1 else { return tests[0] }
+      return name == "=" ? .and(tests) : .or(tests)
+    }
+    // The first column that differs decides: a < x OR (a = x AND (b < y OR …)). That a <= x follows, and can choose keys.
+    let (strict, last) = (String(name.prefix(1)), left.values.count - 1)
+    var result = try test(name, last)
+    for place in (0..<last).reversed() {
+      result = .or([try test(strict, place), .and([try test("=", place), result])])
+    }
+    return last == 0 ? result : .and([try test(strict + "=", 0), result])
+  }
+}

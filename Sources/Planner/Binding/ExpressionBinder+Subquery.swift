@@ -1,0 +1,155 @@
+import Expressions
+import Plan
+import Syntax
+import Values
+
+extension ExpressionBinder {
+  /// Binds a query inside of an expression; its value becomes a column that is numbered apart (see `SubqueryPlan`).
+  /// - Parameter isSingleRow: whether it is compared as a row, as in `(a, b) < (SELECT …)`.
+  package mutating func subquery(_ syntax: SubquerySyntax, isSingleRow: Bool = false) throws(SQLError) -> Expression {
+    guard subqueries != nil else {
+      throw SQLError(.featureNotSupported, "cannot use subquery in \(clause)", at: syntax.location)
+    }
+    var tests: [Expression] = []
+    if case .quantified(_, let test, _) = syntax.kind {
+      if case .row(let elements, _) = test {
+        tests = try unsettled(elements)
+      } else {
+        tests = [try bindUnsettled(test)]
+      }
+    }
+    if tests.contains(where: \.readsSets) {
+      throw SQLError(.datatypeMismatch, "row comparison operator must not return a set", at: syntax.location)
+    }
+    var (query, whole, outer) = try bindQuery(syntax.query)
+    query.isSingleRow = isSingleRow
+    let kind: SubqueryPlan.Kind
+    var type = SQLType.boolean
+    switch syntax.kind {
+    case .exists: kind = .exists
+    case .scalar:
+      guard query.visibleCount == 1 else {
+        throw SQLError(.syntaxError, "subquery must return only one column", at: syntax.location)
+      }
+      kind = .scalar
+      type = query.columns[0].type
+    case .array:
+      guard query.visibleCount == 1 else {
+        throw SQLError(.syntaxError, "subquery must return only one column", at: syntax.location)
+      }
+      kind = .array
+      let element = query.columns[0].type
+      guard let array = element.kind.element == nil ? element.kind.array : element.kind else {
+        throw SQLError(
+          .undefinedObject, "could not find array type for data type \(TypeCatalog.format(element))",
+          at: syntax.location)
+      }
+      type = SQLType(array, element.modifier)
+    case .quantified(let name, let test, let isAll):
+      guard query.visibleCount == tests.count else {
+        throw SQLError(
+          .syntaxError, "subquery has too \(query.visibleCount > tests.count ? "many" : "few") columns",
+          at: syntax.location)
+      }
+      let comparison = try comparison(name, tests, with: query.columns.map(\.type), test, at: syntax.location)
+      kind = .quantified(comparison, isAll: isAll)
+    }
+    let number = subqueries?.count ?? 0
+    subqueries?.append(
+      SubqueryPlan(
+        kind: kind, query: query, whole: whole, outer: outer, type: type,
+        isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow))
+    return .column(SubqueryPlan.valueBase + number, type)
+  }
+
+  /// The expression with the first of those subqueries in it that are written alike: to find it among others.
+  func withFirstSubqueries(_ expression: Expression) -> Expression {
+    guard let subqueries, subqueries.count > 1 else { return expression }
+    return expression.replacing { node in
+      guard case .column(let place, let type) = node, place >= SubqueryPlan.valueBase, place < SubqueryPlan.resultBase
+      else { return nil }
+      let writing = subqueries[place - SubqueryPlan.valueBase].writing
+      let first = writing.isEmpty ? nil : subqueries.firstIndex { $0.writing == writing }
+      return first.map { .column(SubqueryPlan.valueBase + $0, type) }
+    }
+  }
+
+  /// Binds a query for which the columns in reach here are parameters.
+  /// - Returns: the query; the same before a way to its rows was chosen, if it is correlated; and what it reads here.
+  /// - Parameter call: where the query is the body of a function. It can name the arguments alone then.
+  mutating func bindQuery(
+    _ syntax: SelectSyntax, in call: OwnCall? = nil
+  ) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
+    let around = parameters.exchangeOuterReferences([])
+    let arguments = call.map { (scope: FunctionBody.scope(of: $0.function), values: $0.arguments) }
+    let context = call?.context ?? context
+    var binder = StatementBinder(context: context, parameters: parameters)
+    binder.outer = arguments.map { [[$0.scope]] } ?? [scopes.list] + scopes.outer
+    binder.isForView = true
+    var query = try binder.bindSelect(syntax)
+    parameters = binder.parameters
+    dependsOnTime = dependsOnTime || binder.dependsOnTime
+    var outer: [OuterValue] = []
+    for reference in parameters.exchangeOuterReferences(around) {
+      let value: Expression
+      if let arguments, case .column(let names, _) = reference.value,
+        let place = arguments.scope.position(of: names.last ?? "")
+      {
+        value = arguments.values[place % arguments.values.count]
+      } else {
+        value = try bindUnsettled(reference.value)
+      }
+      outer.append(OuterValue(parameter: reference.parameter, value: value))
+    }
+    let whole = outer.isEmpty || !query.isUnplanned ? nil : query
+    if query.isUnplanned {
+      query.isUnplanned = false
+      if query.subqueries.isEmpty { SelectPlanner.improve(&query, in: context.catalog) }
+    }
+    return (query, whole, outer)
+  }
+
+  /// `(a, b) operator (x, y)`, where the right side is a row of the subquery.
+  private mutating func comparison(
+    _ name: String, _ tests: [Expression], with types: [SQLType], _ syntax: ExpressionSyntax, at location: Int?
+  ) throws(SQLError) -> Expression {
+    let columns = types.enumerated().map { Expression.column(SubqueryPlan.resultBase + $0.offset, $0.element) }
+    guard tests.count == 1 else {
+      let written = tests.map { _ in syntax }
+      return try compared(name, RowOperand(tests, written), RowOperand(columns, written), at: location)
+    }
+    let test = try operation(name, left: tests[0], right: columns[0], operands: [syntax], at: location)
+    guard test.type.kind == .boolean else {
+      throw SQLError(.datatypeMismatch, "operator \(name) must return type boolean", at: location)
+    }
+    return test
+  }
+
+  func hasGuardedSubquery(_ expression: Expression) -> Bool {
+    subqueries.map { all in all.asked(by: expression.columnsUsed).contains { !all[$0].guards.isEmpty } } ?? false
+  }
+
+  /// Keeps the subqueries in a branch of CASE or COALESCE from running for rows that take another branch: they might fail.
+  /// - Parameters:
+  ///   - skipped: the conditions of the branches before it.
+  ///   - taken: its own condition, if it has one.
+  mutating func guardSubqueries(in branch: Expression, skipped: ArraySlice<Expression>, taken: Expression? = nil) {
+    guard subqueries?.isEmpty == false, let asked = subqueries?.asked(by: branch.columnsUsed), !asked.isEmpty else {
+      return
+    }
+    let guards = skipped.map { Expression.not(.isBool($0, expected: true)) } + (taken.map { [$0] } ?? [])
+    // A guard is computed twice.
+    guard !guards.contains(where: \.isVolatile) else { return }
+    let last = guards.flatMap(\.columnsUsed).filter { $0 < WindowCall.valueBase }.max() ?? 0
+    for number in asked where last < SubqueryPlan.valueBase + number {
+      subqueries?[number].guards.insert(contentsOf: guards, at: 0)
+    }
+  }
+}
+
+extension SubqueryPlan {
+  /// Brings what it reads of a group's row to the places of that row.
+  package mutating func settle(by grouping: GroupingBinder) {
+    if isOverGroups { self = mappingInputs(grouping.settled) }
+  }
+}

@@ -1,0 +1,131 @@
+import Coding
+import Expressions
+import Keys
+import Schema
+import Syntax
+import Values
+
+extension ExpressionBinder {
+  /// The type of a cast.
+  package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> (SQLType, DeclaredType?) {
+    let (type, declared) = try context.valueType(syntax)
+    if let own = declared?.id ?? type.kind.ownEnumeration.map({ TableID($0) }) {
+      context.names?.note(relation: own, at: syntax.location)
+    }
+    return (type, declared)
+  }
+
+  /// The standard's `INTERVAL '3' DAY`; nil for any other cast.
+  mutating func intervalLiteral(_ operand: ExpressionSyntax, _ type: TypeNameSyntax) throws(SQLError) -> Expression? {
+    guard type.names.last == "interval", type.modifiers.count == 1, let unit = Self.intervalFields[type.modifiers[0]],
+      !type.isArray, case .constant(.string(let count), let at) = operand, Int(count) != nil
+    else { return nil }
+    return try coerce(.constant(.text("\(count) \(unit)"), .unknown), to: .interval, .explicit, at: at)
+  }
+
+  /// By their bits in the parser's mask.
+  private static let intervalFields = [2: "month", 4: "year", 8: "day", 1024: "hour", 2048: "minute", 4096: "second"]
+
+  /// - Parameter madeByUser: finds a type that a user made; of a domain the type below it.
+  /// - Throws: 42704 for an unknown type, 0A000 for one that PostgreSQL has and this database has not.
+  package static func type(
+    _ syntax: TypeNameSyntax, _ madeByUser: ([String]) -> SQLType? = { _ in nil }
+  ) throws(SQLError) -> SQLType {
+    let name = syntax.names.last ?? ""
+    let isBuiltIn = syntax.names.count == 1 || syntax.names[0] == "pg_catalog"
+    var modifiers = name == "bit" || name == "varbit" ? [] : syntax.modifiers
+    if name == "interval", let range = modifiers.first {
+      // The first is a mask of fields; 0x7fff is "all".
+      if range != 0x7fff { throw .unsupported("an interval restricted to fields", at: syntax.location) }
+      modifiers.removeFirst()
+    }
+    var type: SQLType
+    do throws(SQLError) {
+      guard isBuiltIn else {
+        throw SQLError(.undefinedObject, "type \"\(syntax.names.joined(separator: "."))\" does not exist")
+      }
+      type = try TypeCatalog.named(name, modifiers: modifiers)
+    } catch {
+      guard error.state == .undefinedObject, let own = madeByUser(syntax.names) else {
+        throw error.at(syntax.location)
+      }
+      type = own
+    }
+    if type.representation == .none, TypeCatalog.entry(type.kind).type != "p" {
+      throw .unsupported("the type \(TypeCatalog.format(type))", at: syntax.location)
+    }
+    if syntax.isArray, type.kind.element == nil {
+      guard let array = type.kind.array else {
+        throw SQLError(
+          .undefinedObject, "could not find array type for data type \(TypeCatalog.format(type))", at: syntax.location)
+      }
+      type.kind = array
+    }
+    return type
+  }
+}
+
+extension BindingContext {
+  /// A type that a column can have, also one that a user made.
+  package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> SQLType {
+    let type = try valueType(syntax).type
+    if type.hasShape { throw .unsupported("the row type of a relation in this place", at: syntax.location) }
+    return type
+  }
+
+  /// A type that a value in a query can have: also the row type of a relation.
+  package func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
+    var own: TableDescriptor?
+    let type = try ExpressionBinder.type(syntax) { names in
+      own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
+      return own.map { $0.domain?.type ?? ($0.labels == nil ? rowType(of: $0) : SQLType($0.ownType)) }
+    }
+    guard let own, own.labels == nil else { return (type, nil) }
+    if syntax.isArray, own.domain?.type.kind.element != nil {
+      throw .unsupported(
+        "an array of a domain over an array", hint: "Use an array of two dimensions.", at: syntax.location)
+    }
+    return (type, DeclaredType(own.id, isArray: syntax.isArray))
+  }
+
+  package func rowType(of relation: TableDescriptor) -> SQLType {
+    shapes.type(of: relation.visibleColumns.map { RowShapes.Field(name: $0.name, type: $0.type) })
+  }
+
+  /// The rules of a column of this type; nil where it names no domain.
+  package func domain(_ syntax: TypeNameSyntax) -> ColumnDomain? {
+    (try? valueType(syntax))?.declared.flatMap(catalog.columnDomain)
+  }
+}
+
+extension ExpressionBinder {
+  /// Tests a value on its way into a domain, as a column of it would. Any other type lets it pass.
+  package func checked(_ value: Expression, as declared: DeclaredType?) -> Expression {
+    guard let domain = declared.flatMap(context.catalog.columnDomain), !domain.rules.isEmpty else { return value }
+    func names(_ rule: ColumnDomain.Rule) -> [Expression] {
+      [.constant(.oid(domain.id.rawValue), .oid), .constant(rule.check.map { .text($0.name) } ?? .null, .text)]
+    }
+    if !value.isVolatile, !domain.rules.contains(where: \.isForElements) {
+      // Written out, the rules need not be decoded for each row. But each of them computes the value again.
+      let clauses = domain.rules.map {
+        WhenClause(condition: $0.violation(by: value), result: .call(.domainViolation, names($0), value.type))
+      }
+      return .when(clauses, otherwise: value, value.type)
+    }
+    return domain.rules.reduce(value) { value, rule in
+      let tested = rule.isForElements ? SQLType(value.type.kind.element ?? .text) : value.type
+      var coded = ByteWriter()
+      coded.write(rule.violation(by: .column(0, tested)))
+      let test: [Expression] = [.constant(.bytes(coded.bytes), .bytea), .constant(.bool(rule.isForElements), .boolean)]
+      return .call(.domainRule, [value] + names(rule) + test, value.type)
+    }
+  }
+}
+
+extension ColumnDomain.Rule {
+  /// True where one value breaks the rule.
+  package func violation(by value: Expression) -> Expression {
+    guard let check else { return .isNull(value) }
+    return .isBool(check.expression.replacing { if case .column(0, _) = $0 { value } else { nil } }, expected: false)
+  }
+}

@@ -1,0 +1,611 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// What binding may know of the session.
+package struct BindingContext: Sendable {
+  package var catalog: CatalogSnapshot
+  package var virtualTables: VirtualTables
+  package var searchPath: [String]
+  package var format: FormatSettings
+  /// Microseconds since 2000-01-01 UTC, for literals such as 'today'.
+  package var now: Int64
+  package var facts: SessionFacts
+  /// The tables of `WITH` that are in reach, by name.
+  var commonTables: [String: CommonTable] = [:]
+  /// The tables that WITH changes, as they were before: so the rest of the statement reads them.
+  var changedTables: [TableID: CommonTable] = [:]
+  /// Those of which several parts of the statement update or delete rows (see `SharedWrites`).
+  var sharedTables: Set<TableID> = []
+  /// Where it is to be known what the names of the query stood for.
+  package var names: NameLog?
+  /// Whether relations may be named by their ids, as in the query of a view.
+  package var isStored = false
+  /// Names that stand for parameters, in a function of several statements.
+  package var arguments: RoutineArguments?
+  /// The functions whose bodies are being bound, the outermost first.
+  var enteredFunctions: [TableID] = []
+  /// Whether the query is bound for its columns alone, and will not run.
+  package var isForDefinition = false
+  package let shapes = RowShapes()
+
+  package init(
+    catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: [String], format: FormatSettings, now: Int64,
+    facts: SessionFacts, commonTables: [String: CommonTable] = [:], changedTables: [TableID: CommonTable] = [:],
+    sharedTables: Set<TableID> = [], names: NameLog? = nil, isStored: Bool = false, arguments: RoutineArguments? = nil,
+    enteredFunctions: [TableID] = [], isForDefinition: Bool = false
+  ) {
+    self.catalog = catalog
+    self.virtualTables = virtualTables
+    self.searchPath = searchPath
+    self.format = format
+    self.now = now
+    self.facts = facts
+    self.commonTables = commonTables
+    self.changedTables = changedTables
+    self.sharedTables = sharedTables
+    self.names = names
+    self.isStored = isStored
+    self.arguments = arguments
+    self.enteredFunctions = enteredFunctions
+    self.isForDefinition = isForDefinition
+  }
+}
+
+/// Turns expression syntax into typed expressions (PostgreSQL manual, chapter 10).
+package struct ExpressionBinder {
+  package let context: BindingContext
+  var scopes: Scopes
+  package var parameters: ParameterTypes
+  /// What the clause is called in errors, as `WHERE`.
+  package var clause = "SELECT"
+  /// How columns and aggregates are seen behind GROUP BY; nil before it.
+  var grouping: GroupingBinder?
+  var isInsideAggregate = false
+  /// A literal was read that depends on the time of binding, as 'today'.
+  var dependsOnTime = false
+  /// Statements with many rows may not use functions that are computed once.
+  package var rowsAreMany = false
+  /// Whether the expression is computed before its query has a row (`SubqueryPlan.runsFirst`).
+  var hasNoRow = false
+  /// The queries inside of the expressions that were bound; nil where none are allowed.
+  package var subqueries: [SubqueryPlan]?
+  /// The window functions that were bound; nil where none are allowed.
+  var windowCalls: [WindowCall]?
+  /// The functions that yield rows, of those that were bound; nil where none are allowed.
+  var setCalls: [SetCall]?
+  /// The windows that WINDOW names.
+  package var windows: [(name: String, WindowSyntax)] = []
+
+  package init(context: BindingContext, scopes: Scopes = Scopes(), parameters: ParameterTypes) {
+    self.context = context
+    self.scopes = scopes
+    self.parameters = parameters
+  }
+
+  // MARK: - Entry points
+
+  /// Binds an expression and settles its type: a literal of unknown type becomes text.
+  package mutating func bind(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
+    let bound = try bindUnsettled(syntax)
+    guard bound.type.kind == .unknown else { return bound }
+    return try coerce(bound, to: .text, .implicit, at: syntax.location)
+  }
+
+  /// Binds a condition.
+  package mutating func bindCondition(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
+    let bound = try bindUnsettled(syntax)
+    return try booleanOperand(bound, of: clause, at: syntax.location)
+  }
+
+  /// Binds a value for a column: an assignment cast, and the column's modifier.
+  package mutating func bindAssignment(
+    _ syntax: ExpressionSyntax, to column: ColumnDescriptor
+  ) throws(SQLError) -> Expression {
+    let bound = try bindUnsettled(syntax)
+    return try assignment(bound, to: column, at: syntax.start)
+  }
+
+  package mutating func assignment(
+    _ bound: Expression, to column: ColumnDescriptor, at location: Int?
+  ) throws(SQLError) -> Expression {
+    guard bound.type.kind == .unknown || FunctionCatalog.canCoerce(bound.type.kind, to: column.type.kind, .assignment)
+    else {
+      throw SQLError(
+        .datatypeMismatch,
+        "column \"\(column.name)\" is of type \(TypeCatalog.format(SQLType(column.type.kind))) but expression is of type "
+          + TypeCatalog.format(SQLType(bound.type.kind)),
+        hint: "You will need to rewrite or cast the expression.", at: location)
+    }
+    return try coerce(bound, to: column.type, .assignment, at: location)
+  }
+
+  /// Converts, and lets a parameter of unknown type take the type on.
+  package mutating func coerce(
+    _ expression: Expression, to type: SQLType, _ castContext: CastContext, at location: Int?
+  ) throws(SQLError) -> Expression {
+    var expression = expression
+    if case .parameter(let index, let from) = expression, from.kind == .unknown {
+      // Another place may have settled it since.
+      parameters.assign(index, type)
+      expression = .parameter(index, parameters.types[index])
+    }
+    if case .constant(.text(let text), let from) = expression, from.kind == .unknown, isRelativeTime(text, type) {
+      dependsOnTime = true
+    }
+    do {
+      expression = try FunctionCatalog.coerce(
+        expression, to: SQLType(type.kind), context: castContext, settings: context.format, now: context.now)
+    } catch {
+      throw error.at(location)
+    }
+    guard type.modifier != .none, expression.type != type else { return expression }
+    if type.hasShape { return try row(expression, as: type, castContext, at: location) }
+    // What is too long is found when the value is stored: PostgreSQL does not point at it.
+    if case .constant(let datum, _) = expression {
+      return .constant(
+        try datum.applyingModifier(of: type, explicitCast: castContext == .explicit), type)
+    }
+    return .cast(expression, to: type, isExplicit: castContext == .explicit)
+  }
+
+  private func isRelativeTime(_ text: String, _ type: SQLType) -> Bool {
+    switch type.kind {
+    case .date, .time, .timeTZ, .timestamp, .timestampTZ: !text.utf8.contains { (0x30...0x39).contains($0) }
+    default: false
+    }
+  }
+
+  private func booleanOperand(_ bound: Expression, of what: String, at location: Int?) throws(SQLError) -> Expression {
+    guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
+      throw SQLError(
+        .datatypeMismatch,
+        "argument of \(what) must be type boolean, not type \(TypeCatalog.format(SQLType(bound.type.kind)))",
+        at: location)
+    }
+    var copy = self
+    let result = try copy.coerce(bound, to: .boolean, .implicit, at: location)
+    return result
+  }
+
+  // MARK: - The walk
+
+  /// Binds an expression; literals and parameters may still be of unknown type.
+  package mutating func bindUnsettled(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
+    let ungroupedBefore = grouping?.ungrouped.count ?? 0
+    let bound = try bindNode(syntax)
+    if isInsideAggregate || grouping == nil { return bound }
+    let sought = withFirstSubqueries(bound)
+    return grouping?.replacement(for: sought, ungroupedBefore: ungroupedBefore) ?? bound
+  }
+
+  private mutating func bindNode(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
+    switch syntax {
+    case .constant(let constant, let at): return try self.constant(constant, at: at)
+    case .column(let names, let at):
+      if let source = tableSource(ofTableOID: names) { return tableOID(of: source, at: at) }
+      if let version = rowVersion(names, at: at) { return version }
+      if let number = argument(names, at: at) { return try bindNode(.parameter(number, at: at)) }
+      if names.count == 1, let row = try wholeRow(syntax) { return row }
+      // `argument.field` in the body of a function.
+      if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
+        return try field(names[1], of: .column([names[0]], at: at), at: at)
+      }
+      switch try scopes.resolve(names, at: at) {
+      case .own(let value, let column):
+        context.names?.note(scopes.logged(names, column), at: at)
+        return seen(value, named: grouping == nil ? "" : displayName(of: names, column), at: at)
+      case .outer(let column):
+        context.names?.note(scopes.logged(names, column), at: at)
+        return parameters.outerColumn(names, column.type, at: at)
+      }
+    case .starColumn(let scope, let position, let name, let at):
+      return seen(scopes.list[scope].value(at: position), named: "\(scopes.list[scope].name).\(name)", at: at)
+    case .star(_, let at):
+      if let row = try wholeRow(syntax) { return row }
+      throw SQLError(.syntaxError, "\"*\" is not allowed here", at: at)
+    case .parameter(let number, let at):
+      guard number <= parameters.userCount else {
+        throw SQLError(.undefinedParameter, "there is no parameter $\(number)", at: at)
+      }
+      return parameters.expression(number)
+    case .operation(let name, let operands, let at): return try operation(name, operands, at: at)
+    case .and(let operands, _): return .and(try conditions(operands, of: "AND"))
+    case .or(let operands, _): return .or(try conditions(operands, of: "OR"))
+    case .not(let operand, _): return .not(try condition(operand, of: "NOT"))
+    case .isNull(let operand, let isNegated, let at):
+      if let elements = rowElements(of: operand) { return try rowNullTest(elements, isNegated: isNegated, at: at) }
+      var bound = try bindUnsettled(operand)
+      if case .parameter = bound, bound.type.kind == .unknown {
+        bound = try coerce(bound, to: .text, .implicit, at: at)
+      }
+      if let fields = fields(of: bound), !bound.isVolatile,
+        let all = Expression.conjunction(fields.map { isNegated ? .not(.isNull($0.value)) : .isNull($0.value) })
+      {
+        return all
+      }
+      let test = Expression.isNull(bound)
+      return isNegated ? .not(test) : test
+    case .isBool(let operand, let test, _): return try booleanTest(operand, test)
+    case .isDistinct(let left, let right, let isNegated, let at):
+      if let test = try rowDistinction(left, right, at: at) { return isNegated ? .not(test) : test }
+      let (a, b) = try comparable(left, right, at: at)
+      return isNegated ? .not(.isDistinct(a, b)) : .isDistinct(a, b)
+    case .inList(let operand, let elements, let isNegated, let at):
+      let test = try membership(operand, elements, at: at)
+      return isNegated ? .not(test) : test
+    case .between(let operand, let low, let high, let isNegated, let isSymmetric, let at):
+      let test = try between([operand, low, high], isSymmetric: isSymmetric, at: at)
+      return isNegated ? .not(test) : test
+    case .quantified(let name, let operand, let array, let isAll, let at):
+      return try quantified(name, operand, array, isAll: isAll, at: at)
+    case .caseWhen(let operand, let clauses, let otherwise, let at):
+      return try branching("CASE", at: at) { binder throws(SQLError) in
+        try binder.caseWhen(operand, clauses, otherwise, at: at)
+      }
+    case .coalesce(let operands, let at):
+      return try branching("COALESCE", at: at) { binder throws(SQLError) in try binder.coalesce(operands, at: at) }
+    case .extremum(let operands, let isGreatest, let at):
+      let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
+      return isGreatest ? .greatest(bound, type) : .least(bound, type)
+    case .nullIf(let left, let right, let at):
+      let equality = try operation("=", [left, right], at: at)
+      guard case .call(_, let operands, _) = equality, operands.count == 2 else { return equality }
+      let value = operands[0]
+      return try bounded(
+        .when([WhenClause(condition: equality, result: .constant(.null, value.type))], otherwise: value, value.type),
+        at: at)
+    case .cast(let operand, let type, let at): return try cast(operand, to: type, at: at)
+    case .call(let call): return try function(call)
+    case .valueFunction(let name, let precision, let at): return try valueFunction(name, precision: precision, at: at)
+    case .row(let elements, let at): return try record(elements, at: at)
+    case .array(let elements, let at): return try array(elements, of: nil, at: at)
+    case .subscripts(let operand, let subscripts, let at): return try subscripted(operand, subscripts, at: at)
+    case .field(let operand, let name, let at): return try field(name, of: operand, at: at)
+    case .collate(let operand, let names, let at):
+      guard TreeReader.isByteOrder(names.last ?? "") else {
+        throw .unsupported(
+          "the collation \"\(names.joined(separator: "."))\"",
+          hint: "Text is compared by its bytes, as with COLLATE \"C\".", at: at)
+      }
+      return try bindUnsettled(operand)
+    case .subquery(let subquery): return try self.subquery(subquery)
+    case .defaultValue(let at): throw SQLError(.syntaxError, "DEFAULT is not allowed in this context", at: at)
+    case .unsupported(let what, let at):
+      throw .unsupported(what, hint: "Run it as a statement of its own, and use its result.", at: at)
+    }
+  }
+
+  /// The number of the function's argument that a name means, as no column has it.
+  private func argument(_ names: [String], at location: Int?) -> Int? {
+    guard let number = context.arguments?.number(of: names) else { return nil }
+    do throws(SQLError) {
+      _ = try scopes.resolve(names, at: location)
+    } catch  where error.state == .undefinedColumn || error.state == .undefinedTable {
+      return number
+    } catch {
+      // Several columns have it, which binding will say.
+    }
+    return nil
+  }
+
+  private mutating func cast(
+    _ operand: ExpressionSyntax, to type: TypeNameSyntax, at location: Int?
+  ) throws(SQLError) -> Expression {
+    if let literal = try intervalLiteral(operand, type) { return literal }
+    let (target, declared) = try self.type(type)
+    let bound: Expression
+    if case .array(let elements, let at) = operand, let element = target.kind.element {
+      bound = try array(elements, of: SQLType(element, target.modifier), at: at)
+    } else {
+      bound = try bindUnsettled(operand)
+    }
+    // What is wrong inside a literal is shown there.
+    let value = try coerce(
+      bound, to: target, .explicit, at: isLiteral(operand) ? operand.location : location ?? type.location)
+    return checked(value, as: declared)
+  }
+
+  /// Notes the columns that a name stands for, which a grouping has to cover.
+  mutating func seen(_ value: Expression, named name: String, at location: Int?) -> Expression {
+    if !isInsideAggregate, grouping != nil {
+      for column in value.columnsUsed.sorted() { grouping?.sawColumn(column, name: name, at: location) }
+    }
+    return value
+  }
+
+  private func isLiteral(_ syntax: ExpressionSyntax) -> Bool {
+    if case .constant = syntax { true } else { false }
+  }
+
+  /// As PostgreSQL names a column that is not grouped.
+  private func displayName(of names: [String], _ column: ScopeColumn) -> String {
+    let scope =
+      names.count > 1 ? names[names.count - 2] : scopes.list.first { $0.position(of: column.name) != nil }?.name
+    return "\(scope ?? "").\(column.name)"
+  }
+
+  private func constant(_ constant: ConstantSyntax, at location: Int?) throws(SQLError) -> Expression {
+    switch constant {
+    case .integer(let value): return .constant(.int4(value), .int4)
+    case .number(let text):
+      if let value = Int32(text) { return .constant(.int4(value), .int4) }
+      if let value = Int64(text) { return .constant(.int8(value), .int8) }
+      do {
+        return .constant(try TextFormat.parse(text, as: .numeric, settings: context.format, now: context.now), .numeric)
+      } catch { throw error.at(location) }
+    case .string(let text): return .constant(.text(text), .unknown)
+    case .bitString: throw .unsupported("a bit string", at: location)
+    case .boolean(let value): return .constant(.bool(value), .boolean)
+    case .null: return .constant(.null, .unknown)
+    }
+  }
+
+  // MARK: - Operators
+
+  package mutating func operation(
+    _ name: String, _ operands: [ExpressionSyntax], at location: Int?
+  ) throws(SQLError) -> Expression {
+    if let comparison = try rowComparison(name, operands, at: location) { return comparison }
+    let bound = try unsettled(operands)
+    guard let right = bound.last else { throw SQLError(.internalError, "operator \(name) without operands") }
+    return try operation(name, left: bound.count > 1 ? bound[0] : nil, right: right, operands: operands, at: location)
+  }
+
+  package mutating func operation(
+    _ name: String, left: Expression?, right: Expression, operands: [ExpressionSyntax], at location: Int?
+  ) throws(SQLError) -> Expression {
+    let call: ResolvedCall
+    do {
+      call = try FunctionCatalog.resolveOperator(name, left: left?.type, right: right.type)
+    } catch { throw error.at(location) }
+    return try self.call(call, (left.map { [$0] } ?? []) + [right], syntax: operands)
+  }
+
+  package mutating func call(
+    _ call: ResolvedCall, _ arguments: [Expression], syntax: [ExpressionSyntax]
+  ) throws(SQLError) -> Expression {
+    var coerced: [Expression] = []
+    coerced.reserveCapacity(arguments.count)
+    for (index, argument) in arguments.enumerated() {
+      let location = index < syntax.count ? syntax[index].location : nil
+      coerced.append(try coerce(argument, to: call.argumentTypes[index], .implicit, at: location))
+    }
+    let made = call.expression(coerced)
+    guard case .call(let id, let operands, let type) = made, type.holdsRows else { return made }
+    return .call(id, operands, type.shaped(like: coerced))
+  }
+
+  mutating func unsettled(_ operands: [ExpressionSyntax]) throws(SQLError) -> [Expression] {
+    var bound: [Expression] = []
+    bound.reserveCapacity(operands.count)
+    for operand in operands { bound.append(try bindUnsettled(operand)) }
+    return bound
+  }
+
+  private mutating func condition(_ operand: ExpressionSyntax, of what: String) throws(SQLError) -> Expression {
+    let bound = try bindUnsettled(operand)
+    guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
+      throw SQLError(
+        .datatypeMismatch,
+        "argument of \(what) must be type boolean, not type \(TypeCatalog.format(SQLType(bound.type.kind)))",
+        at: operand.start)
+    }
+    return try coerce(bound, to: .boolean, .implicit, at: operand.location)
+  }
+
+  private mutating func conditions(_ operands: [ExpressionSyntax], of what: String) throws(SQLError) -> [Expression] {
+    var bound: [Expression] = []
+    for operand in operands { bound.append(try condition(operand, of: what)) }
+    guard subqueries?.contains(where: { !$0.guards.isEmpty }) == true else { return bound }
+    // The guards within an operand may fail for rows that the operands before it decide.
+    let deciding = what == "OR" ? bound : bound.map { Expression.not($0) }
+    for place in bound.indices.dropFirst() where hasGuardedSubquery(bound[place]) {
+      guardSubqueries(in: bound[place], skipped: deciding[..<place])
+    }
+    return bound
+  }
+
+  private mutating func booleanTest(
+    _ operand: ExpressionSyntax, _ test: ExpressionSyntax.BooleanTest
+  ) throws(SQLError) -> Expression {
+    let bound = try condition(operand, of: "IS")
+    return switch test {
+    case .isTrue: .isBool(bound, expected: true)
+    case .isNotTrue: .not(.isBool(bound, expected: true))
+    case .isFalse: .isBool(bound, expected: false)
+    case .isNotFalse: .not(.isBool(bound, expected: false))
+    case .isUnknown: .isNull(bound)
+    case .isNotUnknown: .not(.isNull(bound))
+    }
+  }
+
+  /// Both operands in the type in which `=` compares them.
+  private mutating func comparable(
+    _ left: ExpressionSyntax, _ right: ExpressionSyntax, at location: Int?
+  ) throws(SQLError) -> (Expression, Expression) {
+    let operands = try unsettled([left, right])
+    // Checks that they can be compared at all.
+    let equality = try operation("=", left: operands[0], right: operands[1], operands: [left, right], at: location)
+    guard case .call(_, let bound, _) = equality, bound.count == 2 else { return (operands[0], operands[1]) }
+    if bound[0].type.kind == bound[1].type.kind { return (bound[0], bound[1]) }
+    let type = try FunctionCatalog.commonType(of: bound.map(\.type), context: "IS DISTINCT FROM")
+    return (
+      try coerce(bound[0], to: type, .implicit, at: left.location),
+      try coerce(bound[1], to: type, .implicit, at: right.location)
+    )
+  }
+
+  /// The most elements of an IN list.
+  static let listCountMax = 32_767
+
+  package mutating func membership(
+    _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], at location: Int?
+  ) throws(SQLError) -> Expression {
+    guard elements.count <= Self.listCountMax else {
+      throw SQLError(
+        .programLimitExceeded, "an IN list has at most \(Self.listCountMax) elements", at: location)
+    }
+    if let test = try rowMembership(operand, elements, at: location) { return test }
+    let bound = try bindUnsettled(operand)
+    var values = try unsettled(elements)
+    guard let first = values.first else { return .constant(.bool(false), .boolean) }
+    if values.count == 1 {
+      return try operation("=", left: bound, right: first, operands: [operand] + elements, at: location)
+    }
+    guard let type = try? FunctionCatalog.commonType(of: [bound.type] + values.map(\.type), context: "IN"),
+      FunctionCatalog.equality(of: type.kind) != nil
+    else {
+      var tests: [Expression] = []
+      for (value, element) in zip(values, elements) {
+        tests.append(try operation("=", left: bound, right: value, operands: [operand, element], at: location))
+      }
+      return .or(tests)
+    }
+    let plain = SQLType(type.kind)
+    for index in values.indices {
+      values[index] = try coerce(values[index], to: plain, .implicit, at: elements[index].location)
+    }
+    return .inList(try coerce(bound, to: plain, .implicit, at: operand.location), values)
+  }
+
+  /// An expression that holds an operand several times: nested, it doubles with each level.
+  private func bounded(_ expression: Expression, at location: Int?) throws(SQLError) -> Expression {
+    guard !expression.isLarger(than: 200_000) else { throw Nesting.tooDeep.at(location) }
+    return expression
+  }
+
+  /// Each operand is bound once, however often the result holds it.
+  private mutating func between(
+    _ operands: [ExpressionSyntax], isSymmetric: Bool, at location: Int?
+  ) throws(SQLError) -> Expression {
+    if let test = try rowsBetween(operands, isSymmetric: isSymmetric, at: location) { return test }
+    let bound = try unsettled(operands)
+    func test(_ low: Int, _ high: Int) throws(SQLError) -> [Expression] {
+      [
+        try operation(">=", left: bound[0], right: bound[low], operands: [operands[0], operands[low]], at: location),
+        try operation("<=", left: bound[0], right: bound[high], operands: [operands[0], operands[high]], at: location),
+      ]
+    }
+    let straight = Expression.and(try test(1, 2))
+    return try bounded(isSymmetric ? .or([straight, .and(try test(2, 1))]) : straight, at: location)
+  }
+
+  /// `= ANY (ARRAY[…])` is IN, `<> ALL (ARRAY[…])` is NOT IN.
+  package mutating func quantified(
+    _ name: String, _ operand: ExpressionSyntax, _ array: ExpressionSyntax, isAll: Bool, at location: Int?
+  ) throws(SQLError) -> Expression {
+    guard case .array(let elements, _) = array, !elements.isEmpty, elements.allSatisfy(\.isPlainValue),
+      (name == "=" && !isAll) || (name == "<>" && isAll)
+    else { return try compared(name, operand, withEachOf: array, isAll: isAll, at: location) }
+    let test = try membership(operand, elements, at: location)
+    return isAll ? .not(test) : test
+  }
+
+  // MARK: - Conditional expressions
+
+  /// Binds an expression that computes only some of its operands. So no function of the session runs ahead of it.
+  private mutating func branching(
+    _ construct: String, at location: Int?, _ bind: (inout Self) throws(SQLError) -> Expression
+  ) throws(SQLError) -> Expression {
+    let before = rowsAreMany
+    rowsAreMany = before || subqueries != nil
+    defer { rowsAreMany = before }
+    let bound = try bind(&self)
+    guard setCalls?.isEmpty == false, bound.readsSets else { return bound }
+    throw SQLError(.featureNotSupported, "set-returning functions are not allowed in \(construct)", at: location)
+  }
+
+  private mutating func coalesce(_ operands: [ExpressionSyntax], at location: Int?) throws(SQLError) -> Expression {
+    let (bound, type) = try unified(operands, "COALESCE", at: location)
+    let found = bound.map { Expression.not(.isNull($0)) }
+    for place in bound.indices { guardSubqueries(in: bound[place], skipped: found[..<place]) }
+    return .coalesce(bound, type)
+  }
+
+  private mutating func unified(
+    _ operands: [ExpressionSyntax], _ construct: String, at location: Int?
+  ) throws(SQLError) -> ([Expression], SQLType) {
+    try unified(try unsettled(operands), operands.map(\.location), construct, at: location)
+  }
+
+  mutating func unified(
+    _ bound: [Expression], _ locations: [Int?], _ construct: String, at location: Int?
+  ) throws(SQLError) -> ([Expression], SQLType) {
+    let type: SQLType
+    do {
+      type = try FunctionCatalog.commonType(of: bound.map(\.type), context: construct).shaped(like: bound)
+    } catch {
+      // PostgreSQL points at the first that does not fit.
+      let first = bound.first { $0.type.kind != .unknown }?.type
+      let culprit = bound.indices.first { index in
+        bound[index].type.kind != .unknown
+          && first.map { TypeCatalog.entry($0.kind).category != TypeCatalog.entry(bound[index].type.kind).category }
+            ?? false
+      }
+      throw error.at(culprit.flatMap { locations[$0] } ?? location)
+    }
+    var result: [Expression] = []
+    for (index, operand) in bound.enumerated() {
+      result.append(try coerce(operand, to: type, .implicit, at: locations[index]))
+    }
+    return (result, type)
+  }
+
+  private mutating func caseWhen(
+    _ operand: ExpressionSyntax?, _ clauses: [(condition: ExpressionSyntax, result: ExpressionSyntax, at: Int?)],
+    _ otherwise: ExpressionSyntax?, at location: Int?
+  ) throws(SQLError) -> Expression {
+    var conditions: [Expression] = []
+    let value = try operand.map { operand throws(SQLError) in try bindUnsettled(operand) }
+    for clause in clauses {
+      if let operand, let value {
+        let condition = try bindUnsettled(clause.condition)
+        conditions.append(
+          try operation(
+            "=", left: value, right: condition, operands: [operand, clause.condition], at: clause.condition.location))
+      } else {
+        conditions.append(try condition(clause.condition, of: "CASE/WHEN"))
+      }
+    }
+    // The type of ELSE counts first.
+    var results = try unsettled(clauses.map(\.result))
+    var locations = clauses.map { $0.result.location }
+    results.insert(
+      try otherwise.map { other throws(SQLError) in try bindUnsettled(other) } ?? .constant(.null, .unknown), at: 0)
+    locations.insert(otherwise?.location, at: 0)
+    let (unifiedResults, type) = try unified(results, locations, "CASE", at: location)
+    let whens = zip(conditions, unifiedResults.dropFirst()).map { WhenClause(condition: $0, result: $1) }
+    for (place, clause) in whens.enumerated() {
+      guardSubqueries(in: clause.condition, skipped: conditions[..<place])
+      guardSubqueries(in: clause.result, skipped: conditions[..<place], taken: clause.condition)
+    }
+    guardSubqueries(in: unifiedResults[0], skipped: conditions[...])
+    let result = Expression.when(whens, otherwise: otherwise == nil ? nil : unifiedResults[0], type)
+    return operand == nil ? result : try bounded(result, at: location)
+  }
+}
+
+extension ExpressionSyntax {
+  /// Whether it is a literal or a parameter.
+  fileprivate var isPlainValue: Bool {
+    switch self {
+    case .constant, .parameter: true
+    default: false
+    }
+  }
+}
+
+extension SQLError {
+  /// The same error, pointing at a place if it did not point yet.
+  package func at(_ location: Int?) -> SQLError {
+    guard position == nil, let location else { return self }
+    var error = self
+    error.position = location + 1
+    return error
+  }
+}

@@ -1,0 +1,196 @@
+import Expressions
+import Plan
+import Syntax
+import Values
+
+/// How expressions see the input once rows are grouped: grouping keys and aggregates, nothing else.
+///
+/// While a list is being bound, its columns are numbered apart: a grouping key k is column `keyBase + k`, an aggregate
+/// column `aggregateBase + k`. `settled` turns both into positions of the group row, keys first.
+package struct GroupingBinder {
+  static let keyBase = 1 << 24
+  static let aggregateBase = 1 << 25
+
+  /// Over the input row.
+  package var keys: [Expression]
+  package private(set) var aggregates: [AggregateCall] = []
+  /// Columns seen outside of aggregates that no key has covered (yet).
+  private(set) var ungrouped: [(index: Int, name: String, at: Int?)] = []
+
+  private let sets: GroupingSets?
+  /// The places of the aggregates, by their fingerprints.
+  private var places: [[UInt8]: Int] = [:]
+
+  /// With several sets, one more key says which of them a group is of. Dependent keys follow it, and belong to every set.
+  init(keys: [Expression], sets: GroupingSets? = nil) {
+    self.keys = keys + (sets == nil ? [] : [.constant(.int4(0), .int4)])
+    self.sets = sets
+  }
+
+  /// `GROUPING(…)`: a bit for each argument, set where the group's set is without it.
+  package func missing(_ arguments: [Expression], at location: Int?) throws(SQLError) -> Expression {
+    var places: [Int] = []
+    for argument in arguments {
+      guard case .column(let place, _) = argument, place >= Self.keyBase, place < Self.aggregateBase else {
+        throw SQLError(
+          .groupingError, "arguments to GROUPING must be grouping expressions of the associated query level",
+          at: location)
+      }
+      places.append(place - Self.keyBase)
+    }
+    guard let sets else { return .constant(.int4(0), .int4) }
+    let number = Expression.column(Self.keyBase + sets.keyCount, .int4)
+    let clauses = sets.sets.enumerated().map { index, set in
+      let bits = places.reduce(Int32(0)) { $0 << 1 | (set.contains($1) ? 0 : 1) }
+      return WhenClause(
+        condition: .inList(number, [.constant(.int4(Int32(index)), .int4)]), result: .constant(.int4(bits), .int4))
+    }
+    return .when(clauses, otherwise: nil, .int4)
+  }
+
+  mutating func sawColumn(_ index: Int, name: String, at location: Int?) {
+    ungrouped.append((index, name, location))
+  }
+
+  /// A bound expression that equals a key is that key; the columns in it are covered.
+  mutating func replacement(for bound: Expression, ungroupedBefore: Int) -> Expression? {
+    if case .constant = bound { return nil }
+    // The whole goes before its parts, which may be keys themselves: `GROUP BY ROLLUP (a, a + 1)`.
+    let written = overInput(bound)
+    guard let key = keys.firstIndex(where: { $0.isSame(as: written) }) else { return nil }
+    ungrouped.removeSubrange(ungroupedBefore...)
+    return .column(Self.keyBase + key, bound.type)
+  }
+
+  /// The expression with what its keys stand for in their places.
+  func overInput(_ bound: Expression) -> Expression {
+    bound.replacing { node in
+      guard case .column(let place, _) = node, place >= Self.keyBase, place < Self.aggregateBase else { return nil }
+      return keys[place - Self.keyBase]
+    }
+  }
+
+  package mutating func add(_ call: AggregateCall) -> Expression {
+    if let fingerprint = call.fingerprint {
+      if let known = places[fingerprint] { return .column(Self.aggregateBase + known, call.type) }
+      places[fingerprint] = aggregates.count
+    }
+    aggregates.append(call)
+    return .column(Self.aggregateBase + aggregates.count - 1, call.type)
+  }
+
+  /// Columns of a table that depend on the keys because every grouping set holds its whole primary key: they become keys themselves.
+  /// - Parameters:
+  ///   - offset: the place of the table's first column.
+  ///   - primaryKey: positions in the table.
+  mutating func addDependentKeys(at offset: Int, primaryKey: [Int], types: [SQLType]) {
+    let common = keys.indices.filter { place in sets?.sets.allSatisfy { $0.contains(place) } ?? true }
+    let keyColumns = Set(common.compactMap { if case .column(let index, _) = keys[$0] { index } else { nil } })
+    guard !primaryKey.isEmpty, keyColumns.isSuperset(of: primaryKey.map { $0 + offset }) else { return }
+    let columns = offset..<offset + types.count
+    for column in ungrouped where columns.contains(column.index) {
+      if keys.contains(where: { $0.isSame(as: .column(column.index, .unknown)) }) { continue }
+      keys.append(.column(column.index, types[column.index - offset]))
+    }
+    ungrouped.removeAll { columns.contains($0.index) }
+  }
+
+  func checkAllGrouped() throws(SQLError) {
+    guard let first = ungrouped.first else { return }
+    throw SQLError(
+      .groupingError,
+      "column \"\(first.name)\" must appear in the GROUP BY clause or be used in an aggregate function", at: first.at)
+  }
+
+  /// The expression over the group row.
+  package func settled(_ expression: Expression) -> Expression {
+    expression.replacing { node in
+      guard case .column(let index, let type) = node else { return nil }
+      if index >= SubqueryPlan.valueBase { return node }
+      if index >= Self.aggregateBase { return .column(keys.count + index - Self.aggregateBase, type) }
+      if index >= Self.keyBase { return .column(index - Self.keyBase, type) }
+      // A column that became a key because the primary key is grouped.
+      let key = keys.firstIndex { $0.isSame(as: node) }
+      return .column(key ?? index, type)
+    }
+  }
+}
+
+extension Scopes {
+  /// Whether an aggregate of this query is called in an expression.
+  func findAggregate(in syntax: ExpressionSyntax) -> Bool {
+    guard case .call(let call) = syntax else { return syntax.children.contains(where: findAggregate) }
+    if call.window == nil, FunctionCatalog.hasAggregate(named: call.name.last ?? ""), !isOuter(call) { return true }
+    return call.arguments.contains(where: findAggregate)
+      || (call.window?.order.contains { findAggregate(in: $0.expression) } ?? false)
+      || (call.window?.partition.contains(where: findAggregate) ?? false)
+  }
+
+  /// Whether an aggregate is one of a query around this one, because it reads columns of that and none of this (PostgreSQL
+  /// manual, 4.2.7).
+  func isOuter(_ call: FunctionCallSyntax) -> Bool {
+    if outer.isEmpty { return false }
+    var readsOuter = false
+    /// Whether it reads nothing of this query.
+    func isFree(_ syntax: ExpressionSyntax) -> Bool {
+      switch syntax {
+      case .column(let names, _):
+        guard case .outer? = try? resolve(names, at: nil) else { return false }
+        readsOuter = true
+        return true
+      case .starColumn, .subquery: return false
+      default: return syntax.parts.allSatisfy(isFree)
+      }
+    }
+    return ExpressionSyntax.call(call).parts.allSatisfy(isFree) && readsOuter
+  }
+}
+
+extension SQLError {
+  static func misplacedAggregate(in clause: String, at location: Int? = nil) -> SQLError {
+    SQLError(.groupingError, "aggregate functions are not allowed in \(clause)", at: location)
+  }
+
+  /// Whether the query would be right if it was grouped: a subquery has an aggregate of its rows.
+  var asksForGroups: Bool {
+    ["SELECT", "ORDER BY"].contains { message == Self.misplacedAggregate(in: $0).message }
+  }
+}
+
+extension ExpressionSyntax {
+  var hasSubquery: Bool {
+    switch self {
+    case .subquery: true
+    case .call(let call): call.arguments.contains(where: \.hasSubquery)
+    default: children.contains(where: \.hasSubquery)
+    }
+  }
+
+  /// Its children; of a call, all expressions in it.
+  package var parts: [ExpressionSyntax] {
+    guard case .call(let call) = self else { return children }
+    let keys = (call.orderBy + (call.window?.order ?? [])).map(\.expression) + (call.window?.partition ?? [])
+    return call.arguments + keys + (call.filter.map { [$0] } ?? [])
+  }
+
+  package var children: [ExpressionSyntax] {
+    switch self {
+    case .constant, .column, .star, .starColumn, .parameter, .valueFunction, .defaultValue, .unsupported, .call: []
+    case .operation(_, let operands, _), .and(let operands, _), .or(let operands, _), .coalesce(let operands, _),
+      .extremum(let operands, _, _), .row(let operands, _), .array(let operands, _):
+      operands
+    case .not(let operand, _), .isNull(let operand, _, _), .isBool(let operand, _, _), .cast(let operand, _, _),
+      .collate(let operand, _, _), .field(let operand, _, _):
+      [operand]
+    case .subscripts(let operand, let subscripts, _):
+      [operand] + subscripts.flatMap { [$0.lower, $0.upper].compactMap { $0 } }
+    // An aggregate inside of the query itself is that one's.
+    case .subquery(let subquery): if case .quantified(_, let test, _) = subquery.kind { [test] } else { [] }
+    case .isDistinct(let a, let b, _, _), .nullIf(let a, let b, _), .quantified(_, let a, let b, _, _): [a, b]
+    case .inList(let operand, let elements, _, _): [operand] + elements
+    case .between(let a, let b, let c, _, _, _): [a, b, c]
+    case .caseWhen(let operand, let clauses, let otherwise, _):
+      [operand, otherwise].compactMap { $0 } + clauses.flatMap { [$0.condition, $0.result] }
+    }
+  }
+}

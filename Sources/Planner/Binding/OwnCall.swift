@@ -1,0 +1,186 @@
+import Expressions
+import Schema
+import Syntax
+import Values
+
+/// A call of a function that a user wrote.
+package struct OwnCall {
+  /// With the types that it has in this call.
+  package var function: FunctionDescriptor
+  /// One for each parameter.
+  package var arguments: [Expression]
+  /// In which its body is bound.
+  package var context: BindingContext
+  package var location: Int?
+
+  /// The condition under which a strict function runs.
+  var premise: Expression? { function.isStrict ? .conjunction(arguments.map { .not(.isNull($0)) }) : nil }
+}
+
+/// A function that takes a call's arguments, by their number and their names.
+private struct Candidate: Overload {
+  var object: TableDescriptor
+  var function: FunctionDescriptor
+  var types: [TypeKind] = []
+  /// The parameter of each argument.
+  var places: [Int] = []
+  /// Whether the last arguments are the elements of the last parameter.
+  var isPacked: Bool
+
+  init?(_ object: TableDescriptor, for call: FunctionCallSyntax) {
+    guard let function = object.function else { return nil }
+    self.object = object
+    self.function = function
+    let parameters = function.parameters
+    isPacked = function.isVariadic && !call.isVariadic && call.argumentNames.isEmpty
+    for index in call.arguments.indices {
+      if isPacked, index >= parameters.count - 1, let element = function.variadicType {
+        places.append(parameters.count - 1)
+        types.append(element)
+        continue
+      }
+      let name = index < call.argumentNames.count ? call.argumentNames[index] : ""
+      guard let place = name.isEmpty ? index : parameters.firstIndex(where: { $0.name == name }),
+        place < parameters.count, !places.contains(place)
+      else { return nil }
+      places.append(place)
+      types.append(parameters[place].type.kind)
+    }
+    for place in parameters.indices where !places.contains(place) && parameters[place].defaultValue == nil {
+      return nil
+    }
+  }
+}
+
+extension ExpressionBinder {
+  /// Finds the function that a call means (PostgreSQL manual, 10.3).
+  /// - Returns: nil where no function of a user has the name.
+  mutating func resolvedOwnFunction(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
+    let named = context.ownFunctions(named: call.name)
+    if named.isEmpty { return nil }
+    if call.argumentNames.drop(while: \.isEmpty).contains("") {
+      throw SQLError(.syntaxError, "positional argument cannot follow named argument", at: call.location)
+    }
+    let given = try unsettled(call.arguments)
+    let chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
+    context.names?.note(relation: chosen.object.id, at: call.location)
+    let inner = try context.entering(chosen.object)
+    var function = context.shaped(chosen.function)
+    var (values, declared, places) = (given, chosen.types, chosen.places)
+    for (place, parameter) in function.parameters.enumerated() where !places.contains(place) {
+      var binder = ExpressionBinder(context: inner, parameters: ParameterTypes(count: 0, given: []))
+      values.append(try binder.bindUnsettled(try inner.syntax(of: parameter.defaultValue ?? "NULL")))
+      declared.append(parameter.type.kind)
+      places.append(place)
+    }
+    let generic = try Polymorphism(declared, values.map(\.type.kind))
+    let deciding = zip(declared, values).filter(\.0.isPolymorphic).map(\.1)
+    try function.mapTypes { type, _ throws(SQLError) in
+      type.kind.isPolymorphic ? SQLType(try generic.actual(type.kind, for: .unknown)).shaped(like: deciding) : type
+    }
+    var arguments: [Expression] = []
+    for (place, parameter) in function.parameters.enumerated() {
+      let isPacked = chosen.isPacked && place == function.parameters.count - 1 && chosen.places.contains(place)
+      let type = isPacked ? SQLType(parameter.type.kind.element ?? .text, parameter.type.modifier) : parameter.type
+      var own: [Expression] = []
+      for index in places.indices where places[index] == place {
+        own.append(
+          try coerce(values[index], to: type, .implicit, at: index < given.count ? call.arguments[index].location : nil)
+        )
+      }
+      arguments.append(checked(isPacked ? .call(.array, own, parameter.type) : own[0], as: parameter.declared))
+    }
+    return OwnCall(function: context.shaped(function), arguments: arguments, context: inner, location: call.location)
+  }
+
+  /// - Parameter all: in the order of the search path.
+  private mutating func choose(among all: [Candidate], _ types: [SQLType], _ call: FunctionCallSyntax) throws(SQLError)
+    -> Candidate
+  {
+    // Overloads for the rows of several relations differ in their fields alone.
+    let alike = all.filter { candidate in
+      let parameters = context.shaped(candidate.function).parameters
+      return zip(candidate.places, types).allSatisfy { !parameters[$0].type.hasShape || parameters[$0].type == $1 }
+    }
+    let fitting = alike.isEmpty ? all : alike
+    // For the same types the earlier schema wins, and then the function that is not variadic.
+    let visible = fitting.filter { candidate in
+      let same = fitting.filter { $0.types == candidate.types }
+      let first = same.filter { $0.object.schema == same[0].object.schema }
+      return candidate.object.schema == same[0].object.schema && (!candidate.isPacked || first.allSatisfy(\.isPacked))
+    }
+    switch selectOverload(visible, for: types.map(\.kind)) {
+    case .one(let chosen): return chosen
+    case .none: throw try undefinedFunction(call)
+    case .several:
+      let shown = types.map { TypeCatalog.format(SQLType($0.kind)) }.joined(separator: ", ")
+      throw SQLError(
+        .ambiguousFunction, "function \(call.name.joined(separator: "."))(\(shown)) is not unique",
+        hint: "Could not choose a best candidate function. You might need to add explicit type casts.",
+        at: call.location)
+    }
+  }
+}
+
+extension BindingContext {
+  /// Each body that is being bound takes room on the stack, and may be bound twice for each body around it.
+  private static let functionDepthMax = 12
+
+  /// The functions of a name that users defined, in the order of the search path.
+  package func ownFunctions(named names: [String]) -> [TableDescriptor] {
+    let name = names.last ?? ""
+    if isStored, names.count == 1, let id = StoredQuery.id(of: RelationSyntax(name: name)) {
+      return catalog.tables[id].map { [$0] } ?? []
+    }
+    let named = catalog.tables.values.filter { $0.function?.name == name }.sorted { $0.id < $1.id }
+    var searched: Set<String> = []
+    return searchPath.schemas(for: names).filter { searched.insert($0).inserted }.flatMap { schema in
+      named.filter { $0.schema == schema }
+    }
+  }
+
+  /// The function with the fields of the rows that it takes and returns.
+  package func shaped(_ function: FunctionDescriptor) -> FunctionDescriptor {
+    var function = function
+    function.mapTypes { type, declared in
+      guard let relation = declared.flatMap({ catalog.tables[$0.id] }), relation.domain == nil else { return type }
+      return SQLType(type.kind, rowType(of: relation).modifier)
+    }
+    if function.columns.count > 1 {
+      function.result = shapes.type(of: function.columns.map { RowShapes.Field(name: $0.name, type: $0.type) })
+    }
+    return function
+  }
+
+  /// The context of a function's body, which sees no name of its caller.
+  fileprivate func entering(_ function: TableDescriptor) throws(SQLError) -> BindingContext {
+    if enteredFunctions.contains(function.id) { throw .recursiveFunction }
+    guard enteredFunctions.count < Self.functionDepthMax else { throw Nesting.tooDeep }
+    var inner = self
+    (inner.names, inner.arguments, inner.commonTables) = (nil, nil, [:])
+    inner.enteredFunctions.append(function.id)
+    return inner
+  }
+}
+
+extension FunctionDescriptor {
+  /// The type of each argument that a variadic parameter takes.
+  package var variadicType: TypeKind? {
+    guard isVariadic, let array = parameters.last?.type.kind else { return nil }
+    return array == .anyArray ? .anyElement : array == .anyCompatibleArray ? .anyCompatible : array.element
+  }
+
+  fileprivate mutating func mapTypes<Failure>(_ map: (SQLType, DeclaredType?) throws(Failure) -> SQLType)
+    throws(Failure)
+  {
+    for (place, own) in parameters.enumerated() { parameters[place].type = try map(own.type, own.declared) }
+    for (place, own) in columns.enumerated() { columns[place].type = try map(own.type, own.declared) }
+    result = try map(result, declaredResult)
+  }
+}
+
+extension SQLError {
+  package static var recursiveFunction: SQLError {
+    .unsupported("a function that calls itself", hint: "Use WITH RECURSIVE.")
+  }
+}

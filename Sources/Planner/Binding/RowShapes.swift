@@ -1,0 +1,40 @@
+import Expressions
+import Schema
+import Synchronization
+import Values
+
+/// The fields of the row values of one statement. A type names its entry by a modifier, so the fields stay known through
+/// subqueries, arrays and function calls.
+package final class RowShapes: Sendable {
+  package typealias Field = RecordValue.Field
+  private let known = Mutex<(list: [[Field]], numbers: [[Field]: Int32])>(([], [:]))
+
+  package func type(of fields: [Field]) -> SQLType {
+    known.withLock { known in
+      if let number = known.numbers[fields] { return SQLType(.record, .shape(number)) }
+      let number = Int32(known.list.count)
+      known.list.append(fields)
+      known.numbers[fields] = number
+      return SQLType(.record, .shape(number))
+    }
+  }
+
+  /// Nil for a type that is no row, or whose fields are not known.
+  package func fields(of type: SQLType) -> [Field]? {
+    guard type.kind == .record, case .shape(let number) = type.modifier else { return nil }
+    return known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)] : nil }
+  }
+}
+
+extension SQLType {
+  package var hasShape: Bool { if case .shape = modifier { true } else { false } }
+  /// Whether it is the type of rows, or of arrays of rows.
+  package var holdsRows: Bool { (kind.element ?? kind) == .record }
+
+  /// The type of a result that is made of these values: its rows have their fields, where all agree.
+  package func shaped(like values: [Expression]) -> SQLType {
+    guard holdsRows else { return self }
+    let shapes = Set(values.map(\.type).filter(\.holdsRows).map(\.modifier))
+    return SQLType(kind, shapes.count == 1 ? shapes.first ?? .none : .none)
+  }
+}

@@ -1,0 +1,179 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// No part of a statement sees what the statement itself changes. Changes of WITH are made first, so what other parts read of
+/// the same tables is read, and kept, before.
+extension StatementBinder {
+  /// The changes of WITH in their order, each behind the tables of WITH that the statement needs as they were before it.
+  /// - Throws: 0A000 where a later part would search for rows to change among those that are changed already.
+  func steps(before body: StatementPlan.Body) throws(SQLError) -> [CommonTable] {
+    var parts = changes.compactMap(\.change)
+    parts.append((body, returned))
+    var steps: [CommonTable] = []
+    for (index, part) in parts.enumerated() {
+      let changed = Set(part.body.changedTables(in: context.catalog).map(\.id))
+      let later = parts[(index + 1)...]
+      if let table = part.body.changedTable, !context.sharedTables.contains(table.id), !part.body.onlyAddsRows,
+        later.contains(where: { $0.body.searchedTable == table.id })
+      {
+        throw .unsupported(
+          "changing rows of the table \"\(table.name)\", which WITH \(changes[index].name) changes, in the same statement",
+          hint: "Use two statements.")
+      }
+      let queries = (part.returned.map { [$0.query] } ?? []) + later.flatMap { $0.body.queries(with: $0.returned) }
+      for reader in queries.flatMap({ $0.commonTables(reading: changed) })
+      where !steps.contains(where: { $0 === reader }) {
+        reader.readFirst()
+        steps.append(reader)
+      }
+      if index < changes.count { steps.append(changes[index]) }
+    }
+    return steps
+  }
+}
+
+extension StatementBinder {
+  /// Whether a query has to find the rows that UPDATE or DELETE changes, as another part of the statement changes the table, too.
+  func isChangedElsewhere(_ table: TableDescriptor) -> Bool {
+    context.sharedTables.contains(table.id) || changes.contains { $0.change?.body.changedTable?.id == table.id }
+  }
+}
+
+extension StatementPlan {
+  /// The foreign keys between the tables that its parts change. They have to hold at the end of the statement only.
+  package func keysBetweenChanges(in catalog: CatalogSnapshot) -> [DeferrableConstraint] {
+    let parts = (changes.compactMap(\.change?.body) + [body]).filter { $0.changedTable != nil }
+    guard parts.count > 1 else { return [] }
+    let tables = parts.flatMap { $0.changedTables(in: catalog) }
+    return tables.flatMap { table in
+      table.foreignKeys.filter { key in !key.deferral.isDeferrable && tables.contains { $0.id == key.referencedTable } }
+        .map { DeferrableConstraint(table: table.id, name: $0.name) }
+    }
+  }
+}
+
+extension BindingContext {
+  /// Finds the tables that both WITH and the statement behind it update or delete rows of.
+  mutating func noteSharedTables(of statement: StatementSyntax) {
+    let with =
+      switch statement {
+      case .insert(let insert): insert.with
+      case .update(let update): update.with
+      case .delete(let delete): delete.with
+      default: WithSyntax?.none
+      }
+    if let with { noteSharedTables(of: with.tables.compactMap(\.change) + [statement]) }
+  }
+
+  /// The same of parts of one statement. Where one of them inserts into the table, the others would find its rows.
+  mutating func noteSharedTables(of parts: [StatementSyntax]) {
+    var counts: [TableID: Int] = [:]
+    var filled: Set<TableID> = []
+    for part in parts {
+      switch part {
+      case .insert(let insert): if let table = changedTable(insert.relation) { filled.insert(table) }
+      case .update(let update): if let table = changedTable(update.relation) { counts[table, default: 0] += 1 }
+      case .delete(let delete): if let table = changedTable(delete.relation) { counts[table, default: 0] += 1 }
+      default: break
+      }
+    }
+    for (table, count) in counts where count > 1 && !filled.contains(table) { sharedTables.insert(table) }
+  }
+
+  private func changedTable(_ relation: RelationSyntax) -> TableID? {
+    object(relation).map { $0.partition?.table ?? $0.id }
+  }
+
+  /// From here on, the statement reads these tables as they were before it.
+  package mutating func read(beforeChanging tables: [TableDescriptor]) {
+    for table in tables where changedTables[table.id] == nil { changedTables[table.id] = .rows(of: table) }
+  }
+}
+
+extension CommonTable {
+  fileprivate var change: (body: StatementPlan.Body, returned: ReturnedQuery?)? {
+    if case .change(let body, let returned) = rows { (body, returned) } else { nil }
+  }
+
+  /// All rows of a table.
+  fileprivate static func rows(of table: TableDescriptor) -> CommonTable {
+    let query = SelectPlan(
+      allOf: .table(table, .whole), table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
+    return CommonTable(
+      name: table.name, columns: table.columns.map { ScopeColumn(name: $0.name, type: $0.type) }, rows: .query(query),
+      isMaterialized: true)
+  }
+}
+
+extension SelectPlan {
+  /// The tables of WITH whose own queries read one of these tables.
+  fileprivate func commonTables(reading tables: Set<TableID>) -> [CommonTable] {
+    var found: [CommonTable] = []
+    if case .common(let common) = source, common.queries.contains(where: { $0.readsItself(tables) }) {
+      found.append(common)
+    }
+    return found + inner.flatMap { $0.commonTables(reading: tables) }
+  }
+
+  /// Whether it reads one of these tables other than by way of a table of WITH.
+  private func readsItself(_ tables: Set<TableID>) -> Bool {
+    if case .common = source { return subqueries.contains { $0.query.readsItself(tables) } }
+    return source.table.map(tables.contains) ?? false || inner.contains { $0.readsItself(tables) }
+  }
+}
+
+extension StatementPlan.Body {
+  /// The tables whose rows it changes.
+  func changedTables(in catalog: CatalogSnapshot) -> [TableDescriptor] {
+    switch self {
+    case .insert(let plan): [plan.table]
+    case .update(let plan): catalog.tablesChanged(with: plan.table, isDelete: false)
+    case .delete(let plan): catalog.tablesChanged(with: plan.table, isDelete: true)
+    case .joinedWrite(let plan): catalog.tablesChanged(with: plan.table, isDelete: plan.assigned == nil)
+    case .select, .explain, .utility, .routine: []
+    }
+  }
+
+  /// The table whose rows it changes itself.
+  fileprivate var changedTable: TableDescriptor? {
+    switch self {
+    case .insert(let plan): plan.table
+    case .update(let plan): plan.table
+    case .delete(let plan): plan.table
+    case .joinedWrite(let plan): plan.table
+    case .select, .explain, .utility, .routine: nil
+    }
+  }
+
+  /// Whether it leaves the rows that are there as they are.
+  fileprivate var onlyAddsRows: Bool {
+    guard case .insert(let plan) = self else { return false }
+    return if case .update = plan.onConflict { false } else { true }
+  }
+
+  /// The table in which it looks for the rows that it changes.
+  fileprivate var searchedTable: TableID? { if case .insert = self { nil } else { changedTable?.id } }
+
+  /// All queries in it.
+  fileprivate func queries(with returned: ReturnedQuery?) -> [SelectPlan] {
+    let own: [SelectPlan] =
+      switch self {
+      case .select(let plan): [plan]
+      case .insert(let plan): plan.source.queries + plan.subqueries.map(\.query)
+      case .update(let plan): plan.subqueries.map(\.query) + (plan.joined.map { [$0.query] } ?? [])
+      case .delete(let plan): plan.subqueries.map(\.query) + (plan.joined.map { [$0.query] } ?? [])
+      case .joinedWrite(let plan): [plan.query]
+      case .explain, .utility, .routine: []
+      }
+    return own + (returned.map { [$0.query] } ?? [])
+  }
+}
+
+extension InsertPlan.Source {
+  fileprivate var queries: [SelectPlan] { if case .query(let query, _) = self { [query] } else { [] } }
+}

@@ -1,0 +1,103 @@
+import Expressions
+import Plan
+import Schema
+import Syntax
+import Values
+
+/// `ON CONFLICT`: what it does, and which keys it is about.
+extension StatementBinder {
+  mutating func bindConflict(
+    _ syntax: OnConflictSyntax?, _ table: TableDescriptor, _ scope: Scope
+  ) throws(SQLError) -> (ConflictAction, ConflictArbiter) {
+    guard let syntax else { return (.fail, .primaryKey) }
+    let ofValues = takeSubqueries()
+    let arbiter = try self.arbiter(of: syntax, table, scope)
+    subqueries = ofValues
+    guard let assignments = syntax.assignments else { return (.doNothing, arbiter) }
+
+    var excluded = scope
+    excluded.name = "excluded"
+    excluded.hiddenName = nil
+    excluded.schema = nil
+    excluded.offset = table.columns.count
+    var binder = self.binder(Scopes([scope, excluded]), clause: "ON CONFLICT DO UPDATE")
+    binder.rowsAreMany = true
+    let bound = try bindAssignments(assignments, table, &binder).filter { assignment in
+      guard table.keyPositions.contains(assignment.column), case .column(let place, _) = assignment.value else {
+        return true
+      }
+      // Libraries set all columns. Rows that meet by this key have it in common already.
+      let isProposed = arbiter.hasPrimaryKey && place == table.columns.count + assignment.column
+      return place != assignment.column && !isProposed
+    }
+    if let item = bound.first(where: { table.keyPositions.contains($0.column) }) {
+      let name = table.columns[item.column].name
+      throw .unsupported(
+        "changing the primary key column \"\(name)\" in ON CONFLICT DO UPDATE", hint: "Use UPDATE.",
+        at: assignments.first { $0.name == name }?.location)
+    }
+    binder.clause = "WHERE"
+    let filter = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    absorb(binder)
+    return (.update(bound, filter: filter), arbiter)
+  }
+
+  private func requireImmediate(_ indexes: [IndexDescriptor]) throws(SQLError) {
+    guard indexes.contains(where: \.deferral.isDeferrable) else { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState,
+      "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters")
+  }
+
+  /// The keys that a conflict target means: all that are over just the named columns and expressions, as in PostgreSQL.
+  private mutating func arbiter(
+    of syntax: OnConflictSyntax, _ table: TableDescriptor, _ scope: Scope
+  ) throws(SQLError) -> ConflictArbiter {
+    let indexes = table.indexes.filter { $0.isUnique && $0.state.isReadable }
+    if let name = syntax.constraint {
+      if table.hasUserKey, name == table.primaryKey.constraintName {
+        return ConflictArbiter(hasPrimaryKey: true, indexes: [], isNamed: true)
+      }
+      guard let index = indexes.first(where: { $0.isConstraint && $0.name == name }) else {
+        throw SQLError(
+          .undefinedObject, "constraint \"\(name)\" for table \"\(table.name)\" does not exist", at: nil)
+      }
+      try requireImmediate([index])
+      return ConflictArbiter(hasPrimaryKey: false, indexes: [index], isNamed: true)
+    }
+    guard let elements = syntax.elements else {
+      guard syntax.assignments == nil else {
+        throw SQLError(
+          .syntaxError, "ON CONFLICT DO UPDATE requires inference specification or constraint name",
+          hint: "For example, ON CONFLICT (column_name).", at: syntax.location)
+      }
+      try requireImmediate(indexes)
+      return ConflictArbiter(hasPrimaryKey: table.hasUserKey, indexes: indexes, isNamed: false)
+    }
+
+    var binder = self.binder(Scopes([scope]), clause: "ON CONFLICT")
+    binder.rowsAreMany = true
+    var keys: [Expression] = []
+    for element in elements { keys.append(try binder.bind(element)) }
+    let condition = try syntax.predicate.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    absorb(binder)
+    func isMeant(_ others: [Expression]) -> Bool {
+      others.allSatisfy { other in keys.contains { $0.isSame(as: other) } }
+        && keys.allSatisfy { key in others.contains { $0.isSame(as: key) } }
+    }
+    let planner = AccessPlanner(table: table, catalog: context.catalog)
+    let arbiter = ConflictArbiter(
+      hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
+      indexes: indexes.filter {
+        isMeant($0.userKeys(of: table).map(\.expression)) && planner.impliesPredicate(of: $0, condition)
+      },
+      isNamed: true)
+    try requireImmediate(arbiter.indexes)
+    guard arbiter.hasPrimaryKey || !arbiter.indexes.isEmpty else {
+      throw SQLError(
+        .invalidColumnReference,
+        "there is no unique or exclusion constraint matching the ON CONFLICT specification", at: nil)
+    }
+    return arbiter
+  }
+}

@@ -1,0 +1,368 @@
+import Expressions
+import Plan
+import Schema
+import Syntax
+import Values
+
+extension StatementBinder {
+  /// Binds FROM: where the rows come from, and what their columns are called.
+  mutating func bindFrom(_ items: [FromSyntax]) throws(SQLError) -> (RowSource, Scopes) {
+    guard let first = items.first else { return (.nothing, Scopes(outer: outer)) }
+    if items.count == 1, !first.isJoin {
+      let (source, scope, _) = try bindRelation(first, behind: [])
+      return (source, Scopes([scope], outer: outer))
+    }
+    var width = 0
+    var (tree, scopes) = try bindItem(first, behind: [], at: &width)
+    for item in items.dropFirst() {
+      let (next, nextScopes) = try bindItem(item, behind: scopes, at: &width)
+      try Self.requireDistinctNames(scopes, nextScopes)
+      tree = .join(JoinNode(kind: .inner, left: tree, right: next, conditions: []))
+      scopes += nextScopes
+    }
+    return (.joined(tree), Scopes(scopes, outer: outer))
+  }
+
+  /// - Parameters:
+  ///   - visible: the relations before it, which LATERAL may name.
+  ///   - width: of the wide row so far; the item's columns go behind it.
+  private mutating func bindItem(
+    _ item: FromSyntax, behind visible: [Scope], at width: inout Int
+  ) throws(SQLError) -> (JoinTree, [Scope]) {
+    if case .join(let join) = item { return try bindJoin(join, behind: visible, at: &width) }
+    var (source, scope, lateral) = try bindRelation(item, behind: visible)
+    if locksRows, case .subquery(let query) = source, let wide = query.withTableRow {
+      scope.columns += wide.columns[scope.columns.count...].map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
+      source = .subquery(wide)
+    }
+    scope.offset = width
+    width += scope.columns.count
+    return (.leaf(JoinLeaf(source, scope, lateral: lateral)), [scope])
+  }
+
+  private static func requireDistinctNames(_ left: [Scope], _ right: [Scope]) throws(SQLError) {
+    for scope in right where scope.isNamed {
+      guard left.contains(where: { $0.isNamed && $0.name == scope.name && $0.schema == scope.schema }) else { continue }
+      throw SQLError(SQLState(code: "42712"), "table name \"\(scope.name)\" specified more than once")
+    }
+  }
+
+  // MARK: - One relation
+
+  private mutating func bindRelation(
+    _ item: FromSyntax, behind visible: [Scope]
+  ) throws(SQLError) -> (RowSource, Scope, lateral: [OuterValue]) {
+    switch item {
+    case .relation(let relation):
+      let (source, scope) = try bindNamed(relation)
+      return (source, scope, [])
+    case .functions(let functions, let hasOrdinality, let alias, let columnAliases):
+      if functions.count == 1, case .call(let call) = functions[0], call.arguments.isEmpty,
+        SessionViews.serverFunctionNames.contains(call.name.last ?? "")
+      {
+        let servers = RelationSyntax(
+          schema: "sys", name: "servers", alias: alias ?? call.name.last, columnAliases: columnAliases,
+          location: call.location)
+        let (source, scope) = try bindNamed(servers)
+        return (source, scope, [])
+      }
+      if functions.count == 1, !hasOrdinality, case .call(let call) = functions[0],
+        let records = JSONRecords(call, "populate", argument: 1),
+        let columns = try context.columns(of: call.arguments[0])
+      {
+        let rows = FromSyntax.subquery(
+          records.query(columns), alias: alias ?? call.name.last, columnAliases: columnAliases, isLateral: true)
+        return try bindRelation(rows, behind: visible)
+      }
+      return try lateral(behind: visible) { binder throws(SQLError) in
+        try binder.bindFunctions(functions, hasOrdinality, alias: alias, columnAliases: columnAliases)
+      }
+    case .subquery(let select, let alias, let columnAliases, let isLateral):
+      guard let alias else {
+        throw SQLError(
+          .syntaxError,
+          select.values.isEmpty ? "subquery in FROM must have an alias" : "VALUES in FROM must have an alias",
+          hint: "For example, FROM (\(select.values.isEmpty ? "SELECT" : "VALUES") ...) [AS] foo.")
+      }
+      return try lateral(behind: isLateral ? visible : nil) { binder throws(SQLError) in
+        try select.requireNoChanges()
+        let plan = try binder.bindSelect(select)
+        return (.subquery(plan), try Self.scope(named: alias, columnAliases, over: plan))
+      }
+    case .join: throw SQLError(.internalError, "a join is no relation")
+    case .unsupported(let what, let at): throw .unsupported(what, at: at)
+    }
+  }
+
+  private mutating func bindNamed(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope) {
+    if relation.schema == nil, let table = context.commonTables[relation.name] {
+      if case .change = table.rows, table.columns.isEmpty {
+        throw SQLError(
+          .featureNotSupported, "WITH query \"\(table.name)\" does not have a RETURNING clause", at: relation.location)
+      }
+      table.references += 1
+      var scope = Scope(name: relation.alias ?? table.name, columns: table.columns)
+      try scope.rename(relation.columnAliases, at: relation.location)
+      return (.common(table), scope)
+    }
+    try context.requireRows(of: relation)
+    switch try context.relation(relation) {
+    case .table(let table):
+      if case .materializedView(_, isPopulated: false) = table.kind, !context.isForDefinition {
+        throw SQLError(
+          .objectNotInPrerequisiteState, "materialized view \"\(table.name)\" has not been populated",
+          hint: "Use the REFRESH MATERIALIZED VIEW command.")
+      }
+      let scope = try Scope(
+        table: table, alias: relation.alias, columnAliases: relation.columnAliases, at: relation.location)
+      if let before = context.changedTables[table.id] { return (.common(before), scope) }
+      return (.table(table, .whole), scope)
+    case .query(let view, let definition):
+      let plan = try bindView(view, definition)
+      let columns = zip(view.columns, plan.columns).enumerated().map { index, column in
+        ScopeColumn(
+          name: column.0.name, type: column.1.type, tableOID: view.id.rawValue, attributeNumber: Int16(index + 1))
+      }
+      var scope = Scope(
+        name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
+        hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
+      try scope.rename(relation.columnAliases, at: relation.location)
+      return (.subquery(plan), scope)
+    case .view(let view):
+      let columns = view.columns.enumerated().map { index, column in
+        ScopeColumn(
+          name: column.name, type: column.type, isHidden: index >= view.columns.count - view.hiddenCount,
+          tableOID: view.oid, attributeNumber: Int16(index + 1))
+      }
+      var scope = Scope(
+        name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
+        hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
+      try scope.rename(relation.columnAliases, at: relation.location)
+      return (.view(view), scope)
+    }
+  }
+
+  /// The query of a view. Nothing around it is in its reach.
+  private mutating func bindView(
+    _ view: TableDescriptor, _ definition: ViewDefinition
+  ) throws(SQLError) -> SelectPlan {
+    let around = (context, outer)
+    (context.commonTables, context.names, context.isStored, outer) = ([:], nil, true, [])
+    defer { (context, outer) = around }
+    do throws(SQLError) {
+      isForView = true
+      return try bindSelect(try StoredQuery.parse(definition.sql))
+    } catch {
+      // A place in its text is none in the user's.
+      var error = error
+      error.position = nil
+      throw error
+    }
+  }
+
+  package static func scope(named name: String, _ columnAliases: [String], over plan: SelectPlan) throws(SQLError)
+    -> Scope
+  {
+    var scope = Scope(name: name, columns: plan.columns.map { ScopeColumn(name: $0.name, type: $0.type) })
+    try scope.rename(columnAliases, at: nil)
+    return scope
+  }
+
+  /// Binds what may read columns of the relations before it: they become its parameters.
+  /// - Parameter visible: nil where it may not.
+  private mutating func lateral(
+    behind visible: [Scope]?, _ bind: (inout StatementBinder) throws(SQLError) -> (RowSource, Scope)
+  ) throws(SQLError) -> (RowSource, Scope, lateral: [OuterValue]) {
+    guard let visible, !visible.isEmpty else {
+      let (source, scope) = try bind(&self)
+      return (source, scope, [])
+    }
+    let around = parameters.exchangeOuterReferences([])
+    outer.insert(visible, at: 0)
+    let (source, scope) = try bind(&self)
+    outer.removeFirst()
+    let references = parameters.exchangeOuterReferences(around)
+    var binder = self.binder(Scopes(visible, outer: outer), clause: "FROM clause of their own query level")
+    var values: [OuterValue] = []
+    for reference in references {
+      let value = try binder.bind(reference.value)
+      values.append(OuterValue(parameter: reference.parameter, value: value))
+    }
+    absorb(binder)
+    return (source, scope, values)
+  }
+
+  // MARK: - Joins
+
+  private mutating func bindJoin(
+    _ join: JoinSyntax, behind visible: [Scope], at width: inout Int
+  ) throws(SQLError) -> (JoinTree, [Scope]) {
+    let (left, leftScopes) = try bindItem(join.left, behind: visible, at: &width)
+    let (right, rightScopes) = try bindItem(join.right, behind: visible + leftScopes, at: &width)
+    try Self.requireDistinctNames(leftScopes, rightScopes)
+    if join.kind == .right || join.kind == .full, right.reads(left) {
+      throw SQLError(
+        .invalidColumnReference, "the right side of a RIGHT or FULL JOIN cannot read the left side", at: join.location)
+    }
+    var binder = self.binder(Scopes(leftScopes + rightScopes, outer: outer), clause: "JOIN/ON")
+    binder.rowsAreMany = true
+    var names = join.using
+    if join.isNatural { names = Self.commonNames(leftScopes, rightScopes) }
+    var conditions: [Expression] = []
+    var merged: [ScopeColumn] = []
+    for name in names {
+      let (equality, column) = try binder.merge(name, leftScopes, rightScopes, join.kind)
+      conditions.append(equality)
+      merged.append(column)
+    }
+    if let condition = join.condition { conditions += try binder.bindCondition(condition).conjuncts }
+    absorb(binder)
+
+    let node: JoinNode =
+      switch join.kind {
+      case .inner: JoinNode(kind: .inner, left: left, right: right, conditions: conditions)
+      case .left: JoinNode(kind: .left, left: left, right: right, conditions: conditions)
+      case .right: JoinNode(kind: .left, left: right, right: left, conditions: conditions)
+      case .full: JoinNode(kind: .full, left: left, right: right, conditions: conditions)
+      }
+    let (leftIsOptional, rightIsOptional) = (
+      join.kind == .right || join.kind == .full, join.kind == .left || join.kind == .full
+    )
+    return (
+      .join(node),
+      try scopes(
+        of: join, merged, leftScopes.map { $0.optional(leftIsOptional) },
+        rightScopes.map { $0.optional(rightIsOptional) })
+    )
+  }
+
+  /// What a join's columns are called from outside of it.
+  private func scopes(
+    of join: JoinSyntax, _ merged: [ScopeColumn], _ left: [Scope], _ right: [Scope]
+  ) throws(SQLError) -> [Scope] {
+    if merged.isEmpty, join.alias == nil { return left + right }
+    // The merged columns stand first, then the others of both sides.
+    var columns = merged
+    for scope in left + right where scope.isOpen {
+      for (position, column) in scope.columns.enumerated() {
+        if column.isHidden || merged.contains(where: { $0.name == column.name }) { continue }
+        var column = column
+        column.value = scope.value(at: position)
+        columns.append(column)
+      }
+    }
+    var all = Scope(name: join.alias ?? "", columns: columns)
+    if join.alias != nil {
+      try all.rename(join.columnAliases, at: join.location)
+      return [all]
+    }
+    all.isNamed = false
+    var hidden = left + right
+    for index in hidden.indices { hidden[index].isOpen = false }
+    if let alias = join.usingAlias {
+      var used = Scope(name: alias, columns: merged)
+      used.isOpen = false
+      hidden.append(used)
+    }
+    return [all] + hidden
+  }
+
+  private static func commonNames(_ left: [Scope], _ right: [Scope]) -> [String] {
+    func names(_ scopes: [Scope]) -> [String] {
+      scopes.filter(\.isOpen).flatMap { $0.columns.filter { !$0.isHidden }.map(\.name) }
+    }
+    let others = Set(names(right))
+    return names(left).filter { others.contains($0) }
+  }
+}
+
+extension ExpressionBinder {
+  /// A column that USING names: the equality of both sides' columns, and the one column that stands for both.
+  fileprivate mutating func merge(
+    _ name: String, _ left: [Scope], _ right: [Scope], _ kind: JoinSyntax.Kind
+  ) throws(SQLError) -> (equality: Expression, ScopeColumn) {
+    func find(_ scopes: [Scope], _ side: String) throws(SQLError) -> (Expression, ScopeColumn) {
+      let found = scopes.filter(\.isOpen).flatMap { scope in
+        scope.columns.indices.filter { scope.columns[$0].name == name }.map { (scope.value(at: $0), scope.columns[$0]) }
+      }
+      guard let first = found.first else {
+        throw SQLError(
+          .undefinedColumn, "column \"\(name)\" specified in USING clause does not exist in \(side) table")
+      }
+      guard found.count == 1 else {
+        throw SQLError(.ambiguousColumn, "common column name \"\(name)\" appears more than once in \(side) table")
+      }
+      return first
+    }
+    let (a, leftColumn) = try find(left, "left")
+    let (b, rightColumn) = try find(right, "right")
+    let equality = try operation("=", left: a, right: b, operands: [], at: nil)
+    let (values, type) = try unified([a, b], [nil, nil], "JOIN/USING", at: nil)
+    var column = kind == .right ? rightColumn : leftColumn
+    column.type = type
+    column.value =
+      switch kind {
+      case .inner, .left: values[0]
+      case .right: values[1]
+      case .full: .coalesce(values, type)
+      }
+    return (equality, column)
+  }
+}
+
+extension JoinLeaf {
+  package init(_ source: RowSource, _ scope: Scope, lateral: [OuterValue] = []) {
+    self.init(
+      offset: scope.offset, types: scope.columns.map(\.type), name: scope.name, columnNames: scope.columns.map(\.name),
+      query: SelectPlan(allOf: source, []), lateral: lateral)
+  }
+}
+
+extension FromSyntax {
+  fileprivate var isJoin: Bool { if case .join = self { true } else { false } }
+}
+
+extension Scope {
+  fileprivate func optional(_ isOptional: Bool) -> Scope {
+    var scope = self
+    scope.isOptional = scope.isOptional || isOptional
+    return scope
+  }
+
+  /// Gives the visible columns other names, from the first on.
+  /// - Throws: 42P10 where there are more names than columns.
+  package mutating func rename(_ aliases: [String], at location: Int?) throws(SQLError) {
+    let visible = columns.indices.filter { !columns[$0].isHidden }
+    guard aliases.count <= visible.count else {
+      throw SQLError(
+        .invalidColumnReference,
+        "table \"\(name)\" has \(visible.count) columns available but \(aliases.count) columns specified", at: location)
+    }
+    for (index, alias) in zip(visible, aliases) { columns[index].name = alias }
+  }
+}
+
+extension RowSource {
+  /// The tables among its relations whose rows a primary key tells apart, and where their columns begin.
+  var keyedTables: [(offset: Int, TableDescriptor)] {
+    switch self {
+    case .table(let table, _) where table.hasPrimaryKey: [(0, table)]
+    case .joined(let tree):
+      tree.leaves.compactMap { leaf in
+        guard case .table(let table, _) = leaf.query.source, table.hasPrimaryKey else { return nil }
+        return (leaf.offset, table)
+      }
+    default: []
+    }
+  }
+}
+
+extension BindingContext {
+  /// The columns of `NULL::table`; nil for anything else.
+  fileprivate func columns(of row: ExpressionSyntax) throws(SQLError) -> [JSONRecords.Column]? {
+    guard case .cast(.constant(.null, _), let type, _) = row, !type.isArray, let name = type.names.last,
+      let table = object(RelationSyntax(schema: type.names.count > 1 ? type.names[0] : nil, name: name)), table.isTable
+    else { return nil }
+    return table.columns.filter { !$0.isHidden }.map { JSONRecords.Column($0.name, $0.type) }
+  }
+}

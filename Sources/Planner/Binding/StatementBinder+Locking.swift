@@ -1,0 +1,163 @@
+import Expressions
+import Plan
+import Schema
+import Syntax
+import Values
+
+/// `FOR UPDATE` and its kin, by the rules of `CheckSelectLocking` and `transformLockingClause` in PostgreSQL's
+/// `analyze.c`.
+extension StatementBinder {
+  /// Locks the rows of the plan's source, or of the subquery's that is its source.
+  package func lock(
+    _ plan: inout SelectPlan, _ clauses: [LockingSyntax], _ syntax: SelectSyntax, _ scopes: Scopes
+  ) throws(SQLError) {
+    for clause in clauses {
+      try checkAllowed(clause, syntax, plan)
+      for relation in clause.relations { try checkNamed(relation, clause, scopes, plan.source) }
+      let locking = RowLocking(strength: clause.strength, policy: clause.policy)
+      if case .joined(let tree) = plan.source {
+        try lock(&plan, tree, clause, locking)
+      } else {
+        try lock(&plan, locking)
+      }
+    }
+  }
+
+  private func checkAllowed(
+    _ clause: LockingSyntax, _ syntax: SelectSyntax, _ plan: SelectPlan
+  ) throws(SQLError) {
+    let name = clause.strength.clause
+    func refuse(_ what: String) -> SQLError { SQLError(.featureNotSupported, "\(name) is not allowed with \(what)") }
+    if !syntax.values.isEmpty { throw SQLError(.featureNotSupported, "\(name) cannot be applied to VALUES") }
+    if syntax.isDistinct { throw refuse("DISTINCT clause") }
+    if !syntax.groupBy.isEmpty { throw refuse("GROUP BY clause") }
+    if syntax.having != nil { throw refuse("HAVING clause") }
+    if case .grouped = plan.shape { throw refuse("aggregate functions") }
+    guard case .subquery(let inner, _, _, _)? = syntax.from.first, inner.values.isEmpty,
+      case .subquery(let innerPlan) = plan.source
+    else { return }
+    try checkAllowed(clause, inner, innerPlan)
+  }
+
+  private func checkNamed(
+    _ relation: RelationSyntax, _ clause: LockingSyntax, _ scopes: Scopes, _ source: RowSource
+  ) throws(SQLError) {
+    let name = clause.strength.clause
+    if relation.schema != nil {
+      throw SQLError(.syntaxError, "\(name) must specify unqualified relation names", at: relation.location)
+    }
+    guard scopes.list.contains(where: { $0.name == relation.name }) else {
+      throw SQLError(
+        .undefinedTable, "relation \"\(relation.name)\" in \(name) clause not found in FROM clause",
+        at: relation.location)
+    }
+    if case .functions = source {
+      throw SQLError(.featureNotSupported, "\(name) cannot be applied to a function", at: relation.location)
+    }
+  }
+
+  /// Locks the rows of some relations of a join, or of all: their columns go behind the output.
+  private func lock(
+    _ plan: inout SelectPlan, _ tree: JoinTree, _ clause: LockingSyntax, _ locking: RowLocking
+  ) throws(SQLError) {
+    guard case .plain(var output) = plan.shape else { return }
+    let names = Set(clause.relations.map(\.name))
+    for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
+      if let table = leaf.query.source.lockableTable {
+        if tree.isNullable(leaf.offset) {
+          throw SQLError(
+            .featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
+        }
+        plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
+        let start = leaf.offset + leaf.types.count - table.columns.count
+        output += table.types.enumerated().map { .column(start + $0, $1) }
+        continue
+      }
+      switch leaf.query.source {
+      case .subquery(let query) where !query.readsTable: continue
+      case .view, .functions, .values, .nothing: continue
+      // The clause does not reach into the tables of WITH.
+      case .common(let table) where names.isEmpty && context.commonTables[table.name] === table: continue
+      default:
+        throw .unsupported(
+          "\(locking.strength.clause) over a subquery that joins or groups, among several relations",
+          hint: "Name the tables whose rows are to be locked: \(locking.strength.clause) OF …")
+      }
+    }
+    plan.shape = .plain(output)
+  }
+
+  private func lock(_ plan: inout SelectPlan, _ locking: RowLocking) throws(SQLError) {
+    switch plan.source {
+    case .indexOnly(_, let instead):
+      // Entries are not what others wait for: the rows are.
+      plan = instead
+      try lock(&plan, locking)
+    case .table, .index:
+      guard let before = plan.locking else {
+        plan.locking = locking
+        return
+      }
+      // Of several clauses the strongest lock and the least patience count.
+      let policies: [LockWaitPolicy] = [.noWait, .skipLocked, .wait]
+      plan.locking = RowLocking(
+        strength: max(before.strength, locking.strength),
+        policy: policies.first { $0 == before.policy || $0 == locking.policy } ?? locking.policy)
+    case .subquery(var inner):
+      try lock(&inner, locking)
+      plan.source = .subquery(inner)
+    case .joined, .setOperation, .common:
+      throw .unsupported(
+        "\(locking.strength.clause) over several relations",
+        hint: "Lock the rows of one table, by their keys, and read the others with them.")
+    case .nothing, .view, .functions, .values: break
+    }
+  }
+}
+
+extension RowSource {
+  /// Of a relation in a join that locks rows: the table whose columns are its last ones.
+  fileprivate var lockableTable: TableDescriptor? {
+    switch self {
+    case .table(let table, _): table
+    case .subquery(let query): query.soleTable
+    default: nil
+    }
+  }
+}
+
+extension SelectPlan {
+  /// The table of which each of its rows is one.
+  fileprivate var soleTable: TableDescriptor? {
+    guard case .plain = shape, !isDistinct, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty else { return nil }
+    return switch source {
+    case .table(let table, _): table
+    case .index(let path), .indexOnly(let path, _): path.table
+    default: nil
+    }
+  }
+
+  /// The same query with that table's row behind its columns, so that a join can lock the row.
+  var withTableRow: SelectPlan? {
+    guard let table = soleTable else { return nil }
+    var wide = self
+    if case .indexOnly(_, let instead) = source {
+      (wide.source, wide.shape, wide.filter) = (instead.source, instead.shape, instead.filter)
+    }
+    wide.shape.projection += table.types.enumerated().map { .column($0, $1) }
+    wide.showAllColumns()
+    return wide
+  }
+}
+
+extension RowLockStrength {
+  /// How SQL asks for it.
+  package var clause: String {
+    switch self {
+    case .keyShare: "FOR KEY SHARE"
+    case .share: "FOR SHARE"
+    case .noKeyUpdate: "FOR NO KEY UPDATE"
+    case .update: "FOR UPDATE"
+    }
+  }
+}

@@ -1,0 +1,332 @@
+import Batches
+import Expressions
+import Keys
+import Mutants
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+extension StatementBinder {
+  // MARK: - INSERT
+
+  mutating func bindInsert(_ syntax: InsertSyntax) throws(SQLError) -> (InsertPlan, [ResultColumn]?) {
+    let table = try self.table(syntax.relation)
+    let targets = try insertTargets(syntax, table)
+    let source: InsertPlan.Source
+    if var select = syntax.source {
+      if select.values.count == 1, select.values[0].contains(where: context.yieldsSet) {
+        (select.items, select.values) = (select.values[0].map { TargetSyntax(value: $0) }, [])
+      }
+      source =
+        select.values.isEmpty || !select.orderBy.isEmpty || select.limit != nil || select.offset != nil
+          || select.with != nil
+        ? try bindInsertQuery(select, targets, syntax, table)
+        : .values(try bindInsertRows(select.values, targets, syntax, table))
+    } else {
+      source = .values([defaults(of: table)])
+    }
+    let scope = try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)
+    let (onConflict, arbiter) = try bindConflict(syntax.onConflict, table, scope)
+    let subqueries = takeSubqueries()
+    let returning = try bindReturning(
+      syntax.returning, Scopes([scope]), over: table.columns.map(\.type), changing: [table])
+    return (
+      InsertPlan(
+        table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.expressions,
+        subqueries: subqueries),
+      returning?.columns
+    )
+  }
+
+  /// The positions of the columns that are given values.
+  private func insertTargets(_ syntax: InsertSyntax, _ table: TableDescriptor) throws(SQLError) -> [Int] {
+    if syntax.columns.isEmpty { return table.columns.indices.filter { !table.columns[$0].isHidden } }
+    var targets: [Int] = []
+    for column in syntax.columns {
+      let position = try self.position(of: column, in: table)
+      let isTaken = targets.enumerated().contains { place, target in
+        target == position && (column.subscripts.isEmpty || syntax.columns[place].subscripts.isEmpty)
+      }
+      if isTaken {
+        throw SQLError(
+          .duplicateColumn, "column \"\(column.name ?? "")\" specified more than once", at: column.location)
+      }
+      targets.append(position)
+    }
+    return targets
+  }
+
+  private func position(of target: TargetSyntax, in table: TableDescriptor) throws(SQLError) -> Int {
+    let name = target.name ?? ""
+    guard let position = table.position(ofColumnNamed: name), !table.columns[position].isHidden else {
+      throw SQLError(
+        .undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist", at: target.location)
+    }
+    if let field = target.field {
+      throw SQLError(
+        .datatypeMismatch,
+        "cannot assign to field \"\(field)\" of column \"\(name)\" because its type "
+          + "\(TypeCatalog.format(SQLType(table.columns[position].type.kind))) is not a composite type",
+        at: target.location)
+    }
+    return position
+  }
+
+  /// What each column of a table gets where no value is given.
+  private func defaults(of table: TableDescriptor) -> [ColumnSource] {
+    table.columns.map(ColumnSource.init(defaultOf:))
+  }
+
+  private mutating func bindInsertRows(
+    _ rows: [[ExpressionSyntax]], _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor
+  ) throws(SQLError) -> [[ColumnSource]] {
+    let defaults = defaults(of: table)
+    subqueries = []
+    var binder = rowFreeBinder(clause: "VALUES")
+    var bound: [[ColumnSource]] = []
+    bound.reserveCapacity(rows.count)
+    for row in rows {
+      guard row.count == rows[0].count else {
+        throw SQLError(.syntaxError, "VALUES lists must all be the same length", at: row.first?.location)
+      }
+      try checkCount(row.count, row.last?.location, targets, syntax)
+      var sources = defaults
+      var parts = PartsOfColumns()
+      for (place, (value, target)) in zip(row, targets).enumerated() {
+        let column = table.columns[target]
+        if place < syntax.columns.count, !syntax.columns[place].subscripts.isEmpty {
+          _ = try overridesIdentity(column, syntax)
+          let new = try binder.bindPart(syntax.columns[place], value, of: column, in: parts[target, column])
+          parts[target, column] = new
+          sources[target] = .value(new)
+          continue
+        }
+        if case .defaultValue = value { continue }
+        if try overridesIdentity(column, syntax) { continue }
+        sources[target] = .value(try binder.bindAssignment(value, to: column))
+      }
+      bound.append(sources)
+    }
+    absorb(binder)
+    return bound
+  }
+
+  private func checkCount(
+    _ count: Int, _ location: Int?, _ targets: [Int], _ syntax: InsertSyntax
+  ) throws(SQLError) {
+    if count > targets.count {
+      throw SQLError(.syntaxError, "INSERT has more expressions than target columns", at: location)
+    }
+    if count < targets.count, !syntax.columns.isEmpty {
+      throw SQLError(
+        .syntaxError, "INSERT has more target columns than expressions", at: syntax.columns[count].location)
+    }
+  }
+
+  /// Whether `OVERRIDING USER VALUE` puts the sequence in place of the given value.
+  private func overridesIdentity(
+    _ column: ColumnDescriptor, _ syntax: InsertSyntax
+  ) throws(SQLError) -> Bool {
+    if column.isGenerated {
+      throw SQLError(
+        SQLState(code: "428C9"), "cannot insert a non-DEFAULT value into column \"\(column.name)\"",
+        detail: "Column \"\(column.name)\" is a generated column.")
+    }
+    guard case .identity(let always, _) = column.defaultValue else { return false }
+    if syntax.overriding == .user { return true }
+    if always, syntax.overriding != .system {
+      throw SQLError(
+        SQLState(code: "428C9"), "cannot insert a non-DEFAULT value into column \"\(column.name)\"",
+        detail: "Column \"\(column.name)\" is an identity column defined as GENERATED ALWAYS.",
+        hint: "Use OVERRIDING SYSTEM VALUE to override.")
+    }
+    return false
+  }
+
+  private mutating func bindInsertQuery(
+    _ select: SelectSyntax, _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor
+  ) throws(SQLError) -> InsertPlan.Source {
+    let literals = targets.enumerated().map { place, target in
+      place < syntax.columns.count
+        ? table.columns[target].type.part(at: syntax.columns[place].subscripts) : table.columns[target].type
+    }
+    let plan = try bindSelect(select, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
+    try checkCount(plan.visibleCount, select.items.last?.location, targets, syntax)
+    var sources = defaults(of: table)
+    var binder = self.binder(clause: "INSERT")
+    var parts = PartsOfColumns()
+    for (index, target) in targets.prefix(plan.visibleCount).enumerated() {
+      let column = table.columns[target]
+      let value = Expression.column(index, plan.columns[index].type)
+      let location = index < select.items.count ? select.items[index].location : nil
+      if index < syntax.columns.count, !syntax.columns[index].subscripts.isEmpty {
+        let part = syntax.columns[index]
+        _ = try overridesIdentity(column, syntax)
+        let new = try binder.part(part, value, of: column, in: parts[target, column], valueAt: location)
+        parts[target, column] = new
+        sources[target] = .value(new)
+        continue
+      }
+      if try overridesIdentity(column, syntax) { continue }
+      sources[target] = .value(try binder.assignment(value, to: column, at: location))
+    }
+    absorb(binder)
+    return .query(plan, sources)
+  }
+
+  // MARK: - UPDATE and DELETE
+
+  mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+    let before = self
+    let table = try self.table(syntax.relation)
+    if !syntax.from.isEmpty || isChangedElsewhere(table) { return try bindJoinedUpdate(syntax) }
+    let scopes = Scopes([try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)])
+    subqueries = []
+    var binder = self.binder(scopes, clause: "UPDATE")
+    binder.rowsAreMany = true
+    let assignments = try bindAssignments(syntax.assignments, table, &binder)
+    binder.clause = "WHERE"
+    let condition = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    absorb(binder)
+    let subqueries = takeSubqueries()
+    if subqueries.contains(where: \.isCorrelated) {
+      self = before
+      return try bindJoinedUpdate(syntax)
+    }
+    let joined = joinedWrite(instead: subqueries) { binder throws(SQLError) in try binder.bindJoinedUpdate(syntax) }
+    let returning = try bindReturning(
+      syntax.returning, scopes, over: table.columns.map(\.type),
+      changing: context.catalog.tablesChanged(with: table, isDelete: false))
+    let (rows, filter) = choice(of: table, condition)
+    return (
+      .update(
+        UpdatePlan(
+          table: table, rows: rows, filter: filter, assignments: assignments, returning: returning?.expressions,
+          subqueries: subqueries, joined: joined)),
+      returning?.columns
+    )
+  }
+
+  /// What was bound since `subqueries` was last set; from here on none are allowed.
+  mutating func takeSubqueries() -> [SubqueryPlan] {
+    defer { subqueries = nil }
+    return subqueries ?? []
+  }
+
+  /// Another plan for a statement with `IN (SELECT …)`, whose rows may turn out to be too many; nil where there is none.
+  private mutating func joinedWrite(
+    instead subqueries: [SubqueryPlan],
+    _ bind: (inout StatementBinder) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?)
+  ) -> JoinedWritePlan? {
+    guard subqueries.contains(where: \.isQuantified) else { return nil }
+    // One of the two plans runs, so each table of WITH is read as often as one of them says.
+    let references = context.commonTables.values.map { ($0, $0.references) }
+    defer { for (table, count) in references { table.references = count } }
+    var binder = self
+    guard case .joinedWrite(let plan)? = try? bind(&binder).0 else { return nil }
+    (parameters, dependsOnTime) = (binder.parameters, dependsOnTime || binder.dependsOnTime)
+    return plan
+  }
+
+  private func choice(of table: TableDescriptor, _ condition: Expression?) -> (RowChoice, filter: Expression?) {
+    RowChoice.choice(of: table, condition, in: context.catalog)
+  }
+
+  func bindAssignments(
+    _ items: [TargetSyntax], _ table: TableDescriptor, _ binder: inout ExpressionBinder
+  ) throws(SQLError) -> [Assignment] {
+    var assignments: [Assignment] = []
+    for (place, item) in items.enumerated() {
+      let position = try self.position(of: item, in: table)
+      let column = table.columns[position]
+      let earlier = assignments.firstIndex { $0.column == position }
+      // Parts of a column are set one after the other.
+      let isWhole = items[...place].contains { $0.name == item.name && $0.subscripts.isEmpty }
+      if earlier != nil, isWhole {
+        throw SQLError(.syntaxError, "multiple assignments to same column \"\(column.name)\"")
+      }
+      let value: Expression
+      if !item.subscripts.isEmpty {
+        let before = earlier.map { assignments[$0].value } ?? .column(position, column.type)
+        value = try binder.bindPart(item, item.value, of: column, in: before)
+      } else if case .defaultValue = item.value {
+        switch column.insertedDefault {
+        case .expression(let expression, _): value = expression
+        // What it is computed from decides.
+        case .generated: continue
+        case .nextValue(let sequence), .identity(_, let sequence):
+          value = try nextValue(of: sequence, for: column, &binder, at: item.location)
+        case .rowID: throw SQLError(.internalError, "a row's own number has no name")
+        case nil: value = .constant(.null, column.type)
+        }
+      } else {
+        value = try binder.bindAssignment(item.value, to: column)
+        if case .identity(true, _) = column.defaultValue {
+          throw SQLError(
+            SQLState(code: "428C9"), "column \"\(column.name)\" can only be updated to DEFAULT",
+            detail: "Column \"\(column.name)\" is an identity column defined as GENERATED ALWAYS.")
+        }
+      }
+      if column.isGenerated {
+        throw SQLError(
+          SQLState(code: "428C9"), "column \"\(column.name)\" can only be updated to DEFAULT",
+          detail: "Column \"\(column.name)\" is a generated column.")
+      }
+      if let earlier {
+        assignments[earlier].value = value
+      } else {
+        assignments.append(Assignment(column: position, value: value))
+      }
+    }
+    for index in assignments.indices {
+      let column = table.columns[assignments[index].column]
+      assignments[index].value = folded(binder.checked(assignments[index].value, as: column.domain?.type))
+    }
+    let all = table.completing(assignments)
+    return updatedPartition.map { table.keepingRows(in: $0, context.numbers(of: $0), all) } ?? all
+  }
+
+  /// `SET id = DEFAULT`: each row takes a number of its own.
+  private func nextValue(
+    of sequence: TableID, for column: ColumnDescriptor, _ binder: inout ExpressionBinder, at location: Int?
+  ) throws(SQLError) -> Expression {
+    guard let sequence = context.catalog.tables[sequence] else {
+      throw SQLError(.undefinedTable, "the sequence of column \"\(column.name)\" was dropped", at: location)
+    }
+    let name = "\(Deparser.quoted(sequence.schema)).\(Deparser.quoted(sequence.name))"
+    let call = FunctionCallSyntax(
+      name: ["pg_catalog", "nextval"], arguments: [.constant(.string(name), at: location)], location: location)
+    return try binder.bindAssignment(.call(call), to: column)
+  }
+
+  mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+    let before = self
+    let table = try self.table(syntax.relation)
+    if !syntax.using.isEmpty || isChangedElsewhere(table) { return try bindJoinedDelete(syntax) }
+    let scopes = Scopes([try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)])
+    subqueries = []
+    var binder = self.binder(scopes, clause: "WHERE")
+    binder.rowsAreMany = true
+    let condition = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    absorb(binder)
+    let subqueries = takeSubqueries()
+    if subqueries.contains(where: \.isCorrelated) {
+      self = before
+      return try bindJoinedDelete(syntax)
+    }
+    let joined = joinedWrite(instead: subqueries) { binder throws(SQLError) in try binder.bindJoinedDelete(syntax) }
+    let returning = try bindReturning(
+      syntax.returning, scopes, over: table.columns.map(\.type),
+      changing: context.catalog.tablesChanged(with: table, isDelete: true))
+    let (rows, filter) = choice(of: table, condition)
+    return (
+      .delete(
+        DeletePlan(
+          table: table, rows: rows, filter: filter, returning: returning?.expressions, subqueries: subqueries,
+          joined: joined)),
+      returning?.columns
+    )
+  }
+}

@@ -1,0 +1,150 @@
+import Expressions
+import Plan
+import Schema
+import Values
+
+/// Chooses the way to a table's rows by rules: a key given whole first, then the most leading columns with equalities, then a
+/// bounded next column, then the order that is asked for, then no second look-up, then uniqueness. What a rule does not
+/// decide, the primary key wins before indexes, and an older index before a newer. By the table's statistics, an index is left
+/// out that leads to so many rows that it is cheaper to look at all.
+struct AccessPlanner {
+  let table: TableDescriptor
+  let catalog: CatalogSnapshot
+
+  enum Access {
+    /// By the primary key, or all rows: the keys, and what is left to be tested.
+    case table(KeyPlan, filter: Expression?)
+    /// By an index whose entries lead to rows, of which the whole condition is tested.
+    case index(IndexPath)
+  }
+
+  /// What makes one way better than another, the most important first.
+  private struct Merit: Comparable {
+    var isOneRow = false
+    var equalityCount = 0
+    var isBounded = false
+    var isSorted = false
+    var needsNoLookup = false
+    var isUnique = false
+
+    private var order: [Int] {
+      [
+        isOneRow ? 1 : 0, equalityCount, isBounded ? 1 : 0, isSorted ? 1 : 0, needsNoLookup ? 1 : 0,
+        isUnique ? 1 : 0,
+      ]
+    }
+    static func < (a: Self, b: Self) -> Bool { a.order.lexicographicallyPrecedes(b.order) }
+    /// Whether it leads to fewer rows than all, or to the first of them.
+    var isWorthALookup: Bool { isOneRow || equalityCount > 0 || isBounded || isSorted }
+  }
+
+  /// - Parameter isSorted: whether reading a relation in key order by these keys gives the order and the few first rows
+  ///   that are asked for; the translation is that of expressions to the relation.
+  /// - Parameter covers: whether an index has all that is read.
+  func access(
+    for given: Expression?,
+    isSorted: (TableDescriptor, KeyPlan, IndexTranslation?) -> Bool = { _, _, _ in false },
+    covers: (IndexTranslation) -> Bool = { _ in false }
+  ) -> Access {
+    let condition = PartitionPruning(table: table, catalog: catalog)(given)
+    let own = KeyPlanner(table: table).plan(condition)
+    var best = Access.table(own.keys, filter: own.filter)
+    var bestMerit = merit(
+      of: own.keys, isOneRow: own.keys.isPoints && !own.keys.hasSpan, isSorted: isSorted(table, own.keys, nil),
+      needsNoLookup: true,
+      isUnique: false)
+    for index in table.indexes where index.state.isReadable {
+      guard let relation = catalog.tables[index.relation], impliesPredicate(of: index, condition) else { continue }
+      let translation = IndexTranslation(index, of: table)
+      let path = self.path(index, relation, condition, translation)
+      let isOneRow = index.isUnique && path.keys.isPoints && !path.keys.hasSpan
+      let merit = merit(
+        of: path.keys, isOneRow: isOneRow, isSorted: isSorted(relation, path.keys, translation),
+        needsNoLookup: covers(translation), isUnique: index.isUnique)
+      if own.keys.isWhole(of: table), !isOneRow, !merit.isSorted, !merit.needsNoLookup, leadsToMany(path, condition) {
+        continue
+      }
+      // An index that covers is smaller than the table, but not by so much that it beats the table's own order.
+      guard merit.isWorthALookup, bestMerit < merit else { continue }
+      best = .index(path)
+      bestMerit = merit
+    }
+    return best
+  }
+
+  /// Whether looking up the rows that an index leads to costs more than looking at every row.
+  private func leadsToMany(_ path: IndexPath, _ condition: Expression?) -> Bool {
+    guard catalog.statistics(of: table) != nil else { return false }
+    let bound = path.index.keys.prefix(path.keys.candidates.count + 1).dropFirst(table.leadingKeyCount).compactMap(
+      \.column)
+    let conditions = condition?.conjuncts.filter { part in
+      let used = part.columnsUsed
+      return !used.isEmpty && used.isSubset(of: bound)
+    }
+    // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
+    let estimator = RowEstimator(
+      catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true }))
+    let selectivity = estimator.selectivity(over: .table(table, .whole))
+    return selectivity.fraction(of: Expression.conjunction(conditions ?? [])) * (Cost.lookup + Cost.row) > Cost.scanned
+  }
+
+  private func merit(
+    of keys: KeyPlan, isOneRow: Bool, isSorted: Bool, needsNoLookup: Bool, isUnique: Bool
+  ) -> Merit {
+    Merit(
+      isOneRow: isOneRow, equalityCount: max(0, keys.candidates.prefix { !$0.isSpan }.count - table.leadingKeyCount),
+      isBounded: keys.hasSpan || !keys.lower.isEmpty || !keys.upper.isEmpty, isSorted: isSorted,
+      needsNoLookup: needsNoLookup, isUnique: isUnique)
+  }
+
+  private func path(
+    _ index: IndexDescriptor, _ relation: TableDescriptor, _ condition: Expression?, _ translation: IndexTranslation
+  ) -> IndexPath {
+    let conjuncts = condition?.conjuncts ?? []
+    let known = conjuncts.compactMap { translation($0) }
+    var (keys, filter) = KeyPlanner(table: relation).plan(Expression.conjunction(known))
+    // The tie of a unique index is empty where no key is NULL, and no NULL is equal to anything.
+    // Entries of a deferrable constraint may have another one until their transaction commits.
+    if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints {
+      keys.candidates.append(.values([.constant(.bytes([]), .bytea)]))
+      (keys.lower, keys.upper, keys.isPoints) = ([], [], true)
+    }
+    return IndexPath(
+      table: table, index: index, relation: relation, keys: keys, entryFilter: filter,
+      isWholeCondition: known.count == conjuncts.count)
+  }
+
+  /// Whether every row that the condition lets through has an entry: the predicate's parts are parts of the condition,
+  /// or say that a column is not NULL that a comparison of the condition needs.
+  func impliesPredicate(of index: IndexDescriptor, _ condition: Expression?) -> Bool {
+    guard let predicate = index.predicate?.expression else { return true }
+    let conjuncts = condition?.conjuncts ?? []
+    return predicate.conjuncts.allSatisfy { part in
+      if conjuncts.contains(where: { $0.isSame(as: part) }) { return true }
+      guard case .not(.isNull(let operand)) = part else { return false }
+      return conjuncts.contains { conjunct in
+        switch conjunct {
+        case .call(let function, let operands, _):
+          Comparison(function) != nil && operands.contains { $0.isSame(as: operand) }
+        case .inList(let tested, _): tested.isSame(as: operand)
+        default: false
+        }
+      }
+    }
+  }
+}
+
+extension RowChoice {
+  /// The best way to the rows that a condition lets through, and what is left to be tested.
+  package static func choice(
+    of table: TableDescriptor, _ condition: Expression?, in catalog: CatalogSnapshot
+  ) -> (RowChoice, filter: Expression?) {
+    // What a subquery gives is not known yet: the choice is made again when it is.
+    let isOpen = condition?.columnsUsed.contains { $0 >= SubqueryPlan.valueBase } ?? false
+    if isOpen { return (.keys(.whole), condition) }
+    return switch AccessPlanner(table: table, catalog: catalog).access(for: condition) {
+    case .table(let keys, let filter): (.keys(keys), filter)
+    case .index(let path): (.index(path), condition)
+    }
+  }
+}

@@ -1,0 +1,67 @@
+import Expressions
+import Plan
+import SessionState
+import Values
+
+extension SelectPlan {
+  /// The same query, in which the output calls `nextval` and its kin last: in the order of the result, and for its rows only.
+  /// A query around this one computes those columns.
+  var callingLast: SelectPlan {
+    guard !isDistinct, !sort.isEmpty || limit != nil || !sets.isEmpty, subqueries.contains(where: \.isOrderedCall)
+    else { return self }
+    var output = shape.projection
+    let late = (0..<visibleCount).filter { place in
+      !sort.contains { $0.column == place }
+        && subqueries.asked(by: output[place].columnsUsed).contains { subqueries[$0].isOrderedCall }
+    }
+    if late.isEmpty { return self }
+    let moved = subqueries.asked(by: Set(late.flatMap { output[$0].columnsUsed })).sorted()
+    /// Has the inner query yield each column that the expression reads.
+    func lifted(_ expression: Expression) -> Expression {
+      expression.replacing { node in
+        guard case .column(let place, let type) = node, !SubqueryPlan.results.contains(place) else { return nil }
+        if let number = moved.firstIndex(of: place - SubqueryPlan.valueBase) {
+          return .column(SubqueryPlan.valueBase + number, type)
+        }
+        output.append(node)
+        return .column(output.count - 1, type)
+      }
+    }
+    var (inner, outer) = (self, SelectPlan(allOf: .nothing, columns))
+    for place in late {
+      outer.shape.projection[place] = lifted(shape.projection[place])
+      output[place] = .constant(.null, output[place].type)
+    }
+    outer.subqueries = moved.map { subqueries[$0].mappingInputs(lifted) }
+    for number in moved.indices { outer.subqueries[number].isOverGroups = false }
+    inner.shape.projection = output
+    inner.showAllColumns()
+    inner.isUnplanned = false
+    outer.source = .subquery(inner)
+    return outer
+  }
+
+  /// Has it yield the columns behind its visible ones, too.
+  mutating func showAllColumns() {
+    columns += shape.projection[visibleCount...].map { ResultColumn(name: "?column?", type: $0.type) }
+    visibleCount = columns.count
+  }
+}
+
+extension SelectPlan.Shape {
+  /// The output columns, with those that are only there to sort by.
+  package var projection: [Expression] {
+    get {
+      switch self {
+      case .plain(let projection), .grouped(_, _, _, let projection): projection
+      }
+    }
+    set {
+      switch self {
+      case .plain: self = .plain(newValue)
+      case .grouped(let keys, let aggregates, let having, _):
+        self = .grouped(by: keys, aggregates: aggregates, having: having, projection: newValue)
+      }
+    }
+  }
+}

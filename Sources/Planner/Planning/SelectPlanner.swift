@@ -1,0 +1,189 @@
+import Expressions
+import Plan
+import Schema
+
+/// What can be decided about a query from its plan alone.
+package enum SelectPlanner {
+  package static func improve(_ plan: inout SelectPlan, in catalog: CatalogSnapshot) {
+    while case .subquery(var view) = plan.source, view.isUnplanned {
+      if let merged = plan.merged(with: view) {
+        plan = merged
+        continue
+      }
+      view.isUnplanned = false
+      if view.subqueries.isEmpty { improve(&view, in: catalog) }
+      plan.source = .subquery(view)
+    }
+    if case .subquery(var inner) = plan.source, let filter = plan.filter {
+      let rest = inner.taking(filter.conjuncts)
+      if rest.count < filter.conjuncts.count {
+        plan.filter = Expression.conjunction(rest)
+        if inner.subqueries.isEmpty, inner.hasNoWay { improve(&inner, in: catalog) }
+        plan.source = .subquery(inner)
+      }
+    }
+    // Where the gateway puts the rows together, it chooses the way to them when it knows all conditions.
+    guard !plan.needsBlock, case .table(let table, _) = plan.source else { return }
+    let query = plan
+    let access = AccessPlanner(table: table, catalog: catalog).access(
+      for: plan.filter,
+      // Only the first rows are worth a way through the rows in another order.
+      isSorted: { relation, keys, translation in
+        query.limit != nil && direction(query, relation, keys, translation) != nil
+      },
+      // Of rows that are to be locked, the entries are not enough: others wait for the rows.
+      covers: { query.locking == nil && translated(query, $0) != nil })
+    switch access {
+    case .table(let keys, let filter):
+      plan.source = .table(table, keys)
+      plan.filter = filter
+      plan.direction = direction(plan, table, keys, nil)
+    case .index(let path):
+      let translation = IndexTranslation(path.index, of: table)
+      plan.direction = direction(plan, path.relation, path.keys, translation)
+      plan.source = .index(path)
+      if plan.locking == nil, let covered = translated(plan, translation) {
+        plan.source = .indexOnly(path, instead: plan)
+        plan.shape = covered
+        plan.filter = path.entryFilter
+      }
+    }
+  }
+
+  /// The query's output over an index's entries; nil where they do not have all that it reads.
+  private static func translated(_ plan: SelectPlan, _ translation: IndexTranslation) -> SelectPlan.Shape? {
+    if let filter = plan.filter, translation(filter) == nil { return nil }
+    switch plan.shape {
+    case .plain(let projection): return translation(all: projection).map { .plain($0) }
+    case .grouped(let keys, let aggregates, let having, let projection):
+      guard let keys = translation(all: keys) else { return nil }
+      var translated: [AggregateCall] = []
+      for var call in aggregates {
+        guard let arguments = translation(all: call.arguments) else { return nil }
+        call.arguments = arguments
+        if let filter = call.filter {
+          guard let filter = translation(filter) else { return nil }
+          call.filter = filter
+        }
+        for index in call.order.indices {
+          guard let key = translation(call.order[index].key) else { return nil }
+          call.order[index].key = key
+        }
+        translated.append(call)
+      }
+      return .grouped(by: keys, aggregates: translated, having: having, projection: projection)
+    }
+  }
+
+  /// The direction in which keys have the order asked for: the sort keys are the key columns behind those that have one value,
+  /// all in their directions or all against them, with NULLs where keys put them (last ascending, first descending).
+  private static func direction(
+    _ plan: SelectPlan, _ relation: TableDescriptor, _ keys: KeyPlan, _ translation: IndexTranslation?
+  ) -> ScanDirection? {
+    guard !plan.sort.isEmpty, !plan.isDistinct, case .plain(let projection) = plan.shape else { return nil }
+    var next = 0
+    while next < keys.candidates.count, keys.candidates[next].isOneValue { next += 1 }
+    // Hashed columns order rows by hash, unless each has one value.
+    guard next >= relation.primaryKey.hashColumnCount else { return nil }
+    var direction: ScanDirection?
+    for key in plan.sort {
+      let output = projection[key.column]
+      let expression = if let translation { translation(output) } else { Optional(output) }
+      guard next < relation.primaryKey.columns.count, case .column(let column, _)? = expression else { return nil }
+      let keyColumn = relation.primaryKey.columns[next]
+      let needed: ScanDirection = keyColumn.descending == key.descending ? .forward : .backward
+      guard keyColumn.column == column, key.nullsFirst == key.descending, direction ?? needed == needed else {
+        return nil
+      }
+      direction = needed
+      next += 1
+    }
+    // A step backward costs more than a step forward and its share of a sort, so it pays for the first rows only.
+    return direction == .backward && plan.limit == nil ? nil : direction
+  }
+}
+
+extension SelectPlan {
+  /// Whether every row of its source is looked at, so that a way to fewer rows can be chosen.
+  fileprivate var hasNoWay: Bool {
+    switch source {
+    case .table(_, let keys): keys.isWhole
+    case .subquery, .joined: true
+    default: false
+    }
+  }
+
+  /// Takes over conditions on its output where that changes no other row: those that it can test before it groups.
+  /// - Returns: the others.
+  fileprivate mutating func taking(_ conditions: [Expression]) -> [Expression] {
+    guard limit == nil, offset == nil, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty, locking == nil,
+      joinLocks.isEmpty, groupingSets == nil
+    else { return conditions }
+    if case .indexOnly = source { return conditions }
+    let output: [Expression?]
+    switch shape {
+    case .plain(let projection): output = projection
+    case .grouped(let keys, _, _, let projection):
+      output = projection.map { value in
+        if case .column(let place, _) = value, keys.indices.contains(place) { keys[place] } else { nil }
+      }
+    }
+    var (own, rest): ([Expression], [Expression]) = ([], [])
+    for condition in conditions {
+      let used = condition.columnsUsed
+      let isTaken =
+        !used.isEmpty && !condition.isVolatile
+        && used.allSatisfy { place in
+          guard output.indices.contains(place), let value = output[place] else { return false }
+          return !value.isVolatile && value.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
+        }
+      guard isTaken else {
+        rest.append(condition)
+        continue
+      }
+      own.append(
+        condition.replacing { node in
+          if case .column(let place, _) = node { output[place] } else { nil }
+        })
+    }
+    if !own.isEmpty { filter = Expression.conjunction((filter?.conjuncts ?? []) + own) }
+    return rest
+  }
+
+  /// One query over the tables of a view, so that its conditions can choose a key; nil where the view's rows have to be made
+  /// first.
+  fileprivate func merged(with view: SelectPlan) -> SelectPlan? {
+    guard case .plain(let output) = view.shape, !view.isDistinct, view.distinctOn.isEmpty, view.sort.isEmpty,
+      view.limit == nil, view.offset == nil, view.windows.isEmpty, view.sets.isEmpty, view.subqueries.isEmpty,
+      view.locking == nil,
+      subqueries.isEmpty, !output.contains(where: \.isVolatile)
+    else { return nil }
+    func overTables(_ expression: Expression) -> Expression {
+      expression.replacing { node in
+        guard case .column(let place, _) = node, output.indices.contains(place) else { return nil }
+        return output[place]
+      }
+    }
+    var merged = self
+    merged.source = view.source
+    merged.filter = Expression.conjunction((view.filter?.conjuncts ?? []) + (filter.map(overTables)?.conjuncts ?? []))
+    switch shape {
+    case .plain(let projection):
+      merged.shape = .plain(projection.map(overTables))
+      merged.windows = windows.map { $0.mapped(overTables) }
+      merged.sets = sets.map { $0.mapped(overTables) }
+    case .grouped(let keys, let aggregates, let having, let projection):
+      merged.sets = sets.map { $0.isInKey ? $0.mapped(overTables) : $0 }
+      // What comes behind the groups is over their rows.
+      let calls = aggregates.map { call in
+        var call = call
+        call.arguments = call.arguments.map(overTables)
+        call.filter = call.filter.map(overTables)
+        for index in call.order.indices { call.order[index].key = overTables(call.order[index].key) }
+        return call
+      }
+      merged.shape = .grouped(by: keys.map(overTables), aggregates: calls, having: having, projection: projection)
+    }
+    return merged
+  }
+}

@@ -1,0 +1,170 @@
+import Expressions
+import Values
+
+/// Writes expressions as SQL, in the form of PostgreSQL's `pg_get_expr`: operators in brackets, constants with their type.
+package struct Deparser {
+  /// What stands for each of the input row's columns.
+  private let columns: [String]
+  /// The same for columns that are numbered apart, as the values of subqueries.
+  package var further: [Int: String] = [:]
+  /// What stands for parameters that have a name of their own, as columns of an outer query.
+  package var parameters: [Int: String] = [:]
+
+  /// - Parameter columns: names, put in quotes where they need them.
+  package init(columns: [String]) { self.columns = columns.map(Self.quoted) }
+
+  /// - Parameter verbatim: texts that are SQL already.
+  package init(verbatim: [String]) { columns = verbatim }
+
+  package func text(_ expression: Expression) -> String {
+    switch expression {
+    case .constant(let datum, let type): return constant(datum, type)
+    case .column(let index, _): return columns.indices.contains(index) ? columns[index] : further[index] ?? "?column?"
+    case .parameter(let index, _): return parameters[index] ?? "$\(index + 1)"
+    case .call(let id, let arguments, _): return call(id, arguments)
+    case .cast(let operand, let type, _):
+      return "(\(text(operand)))::\(TypeCatalog.format(type))"
+    case .and(let operands): return "(" + operands.map(text).joined(separator: " AND ") + ")"
+    case .or(let operands): return "(" + operands.map(text).joined(separator: " OR ") + ")"
+    case .not(.isNull(let operand)): return "(\(text(operand)) IS NOT NULL)"
+    case .not(.isBool(let operand, let expected)): return "(\(text(operand)) IS NOT \(expected ? "TRUE" : "FALSE"))"
+    case .not(.isDistinct(let a, let b)): return "(NOT (\(text(a)) IS DISTINCT FROM \(text(b))))"
+    case .not(.inList(let operand, let elements)):
+      return "(\(text(operand)) <> ALL (\(array(elements))))"
+    case .not(let operand): return "(NOT \(text(operand)))"
+    case .isNull(let operand): return "(\(text(operand)) IS NULL)"
+    case .isBool(let operand, let expected): return "(\(text(operand)) IS \(expected ? "TRUE" : "FALSE"))"
+    case .isDistinct(let a, let b): return "(\(text(a)) IS DISTINCT FROM \(text(b)))"
+    case .when(let clauses, let otherwise, _):
+      let whens = clauses.map { "WHEN \(text($0.condition)) THEN \(text($0.result))" }
+      return "CASE \(whens.joined(separator: " ")) ELSE \(otherwise.map(text) ?? "NULL") END"
+    case .coalesce(let operands, _): return "COALESCE(\(list(operands)))"
+    case .greatest(let operands, _): return "GREATEST(\(list(operands)))"
+    case .least(let operands, _): return "LEAST(\(list(operands)))"
+    case .inSession(_, let operand): return text(operand)
+    case .quantified(let id, let operand, let array, let isAll):
+      return "(\(text(operand)) \(Self.operatorNames[id] ?? "=") \(isAll ? "ALL" : "ANY") (\(text(array))))"
+    case .inList(let operand, let elements): return "(\(text(operand)) = ANY (\(array(elements))))"
+    }
+  }
+
+  /// An aggregate's call.
+  package func text(_ call: AggregateCall) -> String {
+    let name = FunctionCatalog.aggregate(call.function)?.name ?? "aggregate"
+    let arguments = call.arguments.isEmpty ? "*" : (call.isDistinct ? "DISTINCT " : "") + list(call.arguments)
+    let order = call.order.map { "\(text($0.key))\($0.descending ? " DESC" : "")" }
+    let ordered = order.isEmpty ? "" : " ORDER BY \(order.joined(separator: ", "))"
+    return "\(name)(\(arguments)\(ordered))" + (call.filter.map { " FILTER (WHERE \(text($0)))" } ?? "")
+  }
+
+  private func list(_ expressions: [Expression]) -> String { expressions.map(text).joined(separator: ", ") }
+
+  private func array(_ elements: [Expression]) -> String {
+    guard let type = elements.first?.type, elements.allSatisfy(\.isConstant), type.kind.enumeration == nil else {
+      return "ARRAY[\(list(elements))]"
+    }
+    let values = elements.map { if case .constant(let datum, _) = $0 { datum } else { Datum.null } }
+    return constant(.array(ArrayValue(values, of: type.kind)), SQLType(type.kind.array ?? .textArray))
+  }
+
+  private func constant(_ datum: Datum, _ type: SQLType) -> String {
+    // A modifier has done its work on a constant already.
+    let typeName = type.kind == .char ? "bpchar" : TypeCatalog.format(SQLType(type.kind))
+    if datum.isNull { return "NULL::\(typeName)" }
+    let value = TextFormat.text(datum, as: type)
+    switch datum {
+    case .bool(let isTrue): return isTrue ? "true" : "false"
+    case .int4: return value.hasPrefix("-") ? "'\(value)'::integer" : value
+    case .numeric where type.modifier == .none && value.utf8.contains(UInt8(ascii: ".")) && !value.hasPrefix("-"):
+      return value
+    default: return "\(Self.literal(value))::\(typeName)"
+    }
+  }
+
+  private func call(_ id: FunctionID, _ arguments: [Expression]) -> String {
+    switch id {
+    case .array: return "ARRAY[\(list(arguments))]"
+    case .element:
+      let inner = text(arguments[0])
+      return
+        "\(arguments[0].operands.isEmpty ? inner : "(\(inner))")[\(arguments.dropFirst().map(text).joined(separator: "]["))]"
+    case .slice: return slice(arguments)
+    case .domainRule: return text(arguments[0])
+    default: break
+    }
+    if let name = Self.operatorNames[id], arguments.count <= 2 {
+      switch arguments.count {
+      case 2: return "(\(text(arguments[0])) \(name) \(text(arguments[1])))"
+      case 1: return "(\(name) \(text(arguments[0])))"
+      default: break
+      }
+    }
+    return "\(FunctionCatalog.function(id)?.name ?? "function")(\(list(arguments)))"
+  }
+
+  private func slice(_ arguments: [Expression]) -> String {
+    guard case .constant(.int4(let missing), _) = arguments[1] else { return "?" }
+    let inner = text(arguments[0])
+    var result = arguments[0].operands.isEmpty ? inner : "(\(inner))"
+    let bounds = arguments.dropFirst(2).enumerated().map { missing & (1 << Int32($0)) != 0 ? "" : text($1) }
+    for index in stride(from: 0, to: bounds.count - 1, by: 2) { result += "[\(bounds[index]):\(bounds[index + 1])]" }
+    return result
+  }
+
+  private static let operatorNames: [FunctionID: String] = {
+    var names: [FunctionID: String] = [:]
+    for definition in FunctionCatalog.operators where names[definition.function] == nil {
+      names[definition.function] = definition.name
+    }
+    return names
+  }()
+
+  /// A string literal.
+  package static func literal(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
+
+  /// The words that are no names everywhere.
+  private static let keywords = Set(
+    CatalogTable.keywords.rows { row -> String? in
+      let word = row.text()
+      return row.character() == "U" ? nil : word
+    }.compactMap { $0 })
+
+  /// An identifier, in quotes where it needs them.
+  package static func quoted(_ name: String) -> String {
+    let isPlain =
+      !name.isEmpty && !(0x30...0x39).contains(name.utf8.first ?? 0)
+      && name.utf8.allSatisfy { (0x61...0x7a).contains($0) || (0x30...0x39).contains($0) || $0 == 0x5f }
+    return isPlain && !keywords.contains(name) ? name : "\"\(name.replacing("\"", with: "\"\""))\""
+  }
+}
+
+extension String {
+  /// An expression as PostgreSQL shows it where it is asked to be pretty: without the brackets around the whole.
+  var withoutOuterBrackets: String {
+    guard utf8.first == UInt8(ascii: "("), utf8.last == UInt8(ascii: ")") else { return self }
+    var (depth, quote): (Int, UInt8?) = (0, nil)
+    for (index, byte) in utf8.enumerated() {
+      if let open = quote {
+        if byte == open { quote = nil }
+      } else if byte == UInt8(ascii: "'") || byte == UInt8(ascii: "\"") {
+        quote = byte
+      } else if byte == UInt8(ascii: "(") {
+        depth += 1
+      } else if byte == UInt8(ascii: ")") {
+        depth -= 1
+        if depth == 0, index < utf8.count - 1 { return self }
+      }
+    }
+    return String(dropFirst().dropLast())
+  }
+
+  /// As PostgreSQL shows an expression to people: without the brackets around all of it, and around what is simply cast.
+  package var pretty: String {
+    let text = withoutOuterBrackets
+    // The search takes long, and most expressions have no cast.
+    guard text.contains(")::") else { return text }
+    return text.replacing(#/(^|[\s(,\[])\(((?:[\w.]|"[^"]*")+(?:\([^()]*\))?)\)::/#) { match in
+      "\(match.1)\(match.2)::"
+    }
+  }
+}

@@ -1,0 +1,117 @@
+import Definitions
+import Planner
+import Runtime
+import Schema
+import SessionState
+import Syntax
+import Values
+
+extension SQLSession {
+  var hasNoSavepoint: Bool { transaction?.savepoints.isEmpty ?? true }
+
+  /// `SET ROLE` and `SET SESSION AUTHORIZATION` can name only the role that the session has already.
+  /// - Returns: whether the setting is one of these two.
+  func isOwnRole(_ value: String?, for setting: String) throws(SQLError) -> Bool {
+    guard setting == "role" || setting == "session_authorization" else { return false }
+    if let value, value != facts.user, setting != "role" || value != "none" {
+      throw SQLError(.invalidParameterValue, "role \"\(value)\" does not exist")
+    }
+    return true
+  }
+
+  /// What `default_tablespace` may be set to.
+  func checkDefaultTablespace(_ name: String) throws(SQLError) {
+    do throws(SQLError) {
+      if !name.isEmpty { _ = try catalog.tablespaceID(named: name) }
+    } catch {
+      throw SQLError(
+        .invalidParameterValue, "invalid value for parameter \"default_tablespace\": \"\(name)\"",
+        detail: "Tablespace \"\(name)\" does not exist.")
+    }
+  }
+}
+
+extension SQLSession {
+  func definer(_ execution: Execution, sink: any ResultSink) -> Definer {
+    let text = execution.statement.text
+    let session = SessionOfDefinition(
+      session: self, sourceText: text, parameters: execution.executor.evaluation.parameters, sink: sink)
+    return Definer(
+      session: session, statement: execution.statement.statement, sourceText: text, executor: execution.executor)
+  }
+
+  fileprivate func runPart(_ sql: String, sink: any ResultSink) async throws(SQLError) {
+    guard let statement = try SQLParser.parse(sql).statements.first else { return }
+    // The transaction goes on behind it.
+    let outer = place
+    place.isLast = false
+    defer { place = outer }
+    _ = try await start(try begin(CachedStatement(statement, text: sql), parameters: []), sink: sink)
+  }
+
+  fileprivate func runLast(
+    _ part: ParsedScript.Statement, text: String, isStored: Bool, parameters: [Datum], sink: any ResultSink
+  ) async throws(SQLError) -> String? {
+    let statement = CachedStatement(part, text: text)
+    statement.isStored = isStored
+    guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
+      return nil
+    }
+    return tag
+  }
+}
+
+/// The session as one definition sees it. The definition runs in the session's own task, so each call is isolated already.
+private struct SessionOfDefinition: DefiningSession {
+  let session: SQLSession
+  let sourceText: String
+  let parameters: [Datum]
+  let sink: any ResultSink
+
+  private func ask<T: Sendable>(_ body: @Sendable (isolated SQLSession) throws(SQLError) -> T) throws(SQLError) -> T {
+    try session.assumeIsolated { session -> Result<T, SQLError> in
+      do throws(SQLError) {
+        return .success(try body(session))
+      } catch { return .failure(error) }
+    }.get()
+  }
+
+  var loop: any Loop { session.loop }
+  var queryLoop: any Loop { session.queryLoop }
+  var random: any RandomSource { session.random }
+  var activity: SessionActivity { session.activity }
+  var catalog: CatalogSnapshot { session.assumeIsolated { $0.catalog } }
+  var hasNoSavepoint: Bool { session.assumeIsolated { $0.hasNoSavepoint } }
+
+  func now() -> Int64 { session.assumeIsolated { $0.now() } }
+  func bindingContext() -> BindingContext { session.assumeIsolated { $0.bindingContext() } }
+
+  func requireWritable(_ command: String) throws(SQLError) {
+    try ask { session throws(SQLError) in try session.requireWritable(command) }
+  }
+
+  func requireNoBlock(_ command: String) throws(SQLError) {
+    try ask { session throws(SQLError) in try session.requireNoBlock(command) }
+  }
+
+  func transaction(isOneStep: Bool) throws(SQLError) -> (any Transaction)? {
+    try ask { session throws(SQLError) in session.isAlone && isOneStep ? nil : try session.beginData() }
+  }
+
+  func notice(_ notice: SQLError, _ severity: NoticeSeverity) async throws(SQLError) {
+    try await session.notice(notice, severity, sink)
+  }
+
+  func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError) {
+    try await session.placeTemporary(&relation)
+  }
+
+  func note(_ action: CommitActionSyntax?, of name: TableName) { session.assumeIsolated { $0.note(action, of: name) } }
+  func noteFresh(_ table: TableDescriptor?) { session.assumeIsolated { $0.freshTables.add(table) } }
+
+  func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
+
+  func runLast(_ part: ParsedScript.Statement, isStored: Bool) async throws(SQLError) -> String? {
+    try await session.runLast(part, text: sourceText, isStored: isStored, parameters: parameters, sink: sink)
+  }
+}

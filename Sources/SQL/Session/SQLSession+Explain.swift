@@ -1,0 +1,82 @@
+import Executor
+import Plan
+import Schema
+import Synchronization
+import Values
+
+extension SQLSession {
+  /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
+  func explain(_ plan: ExplainPlan, _ execution: Execution) async throws(SQLError) -> [Row] {
+    let executor = execution.executor
+    var root = try await queryLoop.compute {
+      PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
+    }
+    var summary: [ExplainNode.Detail] = [
+      .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
+    ]
+    if plan.isAnalyze {
+      var counted = executor
+      let counters = ExecutionCounters()
+      counted.counters = counters
+      counted.limits.spillSpace?.meter = counters.spills
+      let start = clock.monotonicNanoseconds()
+      let rows = try await count(plan.statement, counted)
+      let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
+      root.fill(from: counters)
+      root.actual = ExecutionCounters.Step(
+        rows: rows, runs: 1, first: root.actual?.first ?? 0, total: UInt64(max(0, elapsed * 1_000)))
+      if plan.showsBuffers { root.details += counters.spills.buffers(isText: plan.format == .text) }
+      summary += counters.totals + [.init(name: "Execution Time", value: .milliseconds(elapsed))]
+    }
+    let writer = ExplainWriter(
+      showsCosts: plan.showsCosts, isAnalyze: plan.isAnalyze, showsTiming: plan.showsTiming)
+    if !plan.showsSummary { summary = [] }
+    let document = writer.document(root, summary: summary)
+    switch plan.format {
+    case .json: return [[.json(document.json)]]
+    case .yaml: return [[.text(document.yaml)]]
+    case .xml: return [[.text(document.xml)]]
+    case .text: return (writer.text(root) + summary.map(\.line)).map { [.text($0)] }
+    }
+  }
+
+  private func count(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> Int {
+    if !plan.changes.isEmpty { try await makeChanges(before: plan, executor) }
+    switch plan.body {
+    case .select(let select):
+      let cursor = QueryThreadCursor(select, executor, on: queryLoop)
+      var count = 0
+      while let rows = try await cursor.next() { count += rows.count }
+      return count
+    case .insert: try requireWritable("INSERT")
+    case .update: try requireWritable("UPDATE")
+    case .delete: try requireWritable("DELETE")
+    case .joinedWrite(let plan): try requireWritable(plan.assigned == nil ? "DELETE" : "UPDATE")
+    case .explain, .utility, .routine: return 0
+    }
+    return try await computeChange(plan, executor).returned.count
+  }
+}
+
+extension ExecutionCounters {
+  /// The figures of the whole statement.
+  fileprivate var totals: [ExplainNode.Detail] {
+    let others = [("Storage Write Requests", writeCount), ("Spilled Bytes", spills.written.load(ordering: .relaxed))]
+    return reads.figures.details + others.filter { $0.1 > 0 }.map { .init(name: $0.0, value: .number($0.1)) }
+  }
+}
+
+extension SpillMeter {
+  /// What BUFFERS shows: temporary files, in PostgreSQL's blocks of 8 KiB. Tables have no shared buffers here.
+  fileprivate func buffers(isText: Bool) -> [ExplainNode.Detail] {
+    func blocks(_ bytes: Int) -> Int { (bytes + 8_191) / 8_192 }
+    let (read, written) = (blocks(read.load(ordering: .relaxed)), blocks(written.load(ordering: .relaxed)))
+    if isText {
+      return written == 0 ? [] : [.init(name: "Buffers", value: .text("temp read=\(read) written=\(written)"))]
+    }
+    return [
+      .init(name: "Temp Read Blocks", value: .number(read)),
+      .init(name: "Temp Written Blocks", value: .number(written)),
+    ]
+  }
+}

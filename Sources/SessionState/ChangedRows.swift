@@ -1,0 +1,60 @@
+import Keys
+import Schema
+import Synchronization
+
+/// Counts the rows that the sessions of a node change, to know when a table's statistics are out of date.
+package final class ChangedRows: Sendable {
+  private struct Table {
+    /// Since the last analysis.
+    var count = 0
+    /// Whether an analysis is on its way.
+    var isWatched = false
+    /// Since the node started.
+    var total = RowChanges()
+  }
+  private let tables = Mutex<[TableID: Table]>([:])
+
+  /// A table is analyzed again when more rows have changed than this, and than a tenth of those that it has.
+  private static let rowsMin = 250
+
+  private static func isMany(_ count: Int, of table: TableID, in catalog: CatalogSnapshot) -> Bool {
+    let known = catalog.tables[table].flatMap { catalog.statistics(of: $0) }?.rowCount ?? 0
+    return count > rowsMin && Double(count) > known / 10
+  }
+
+  /// - Returns: whether the caller is to see to an analysis, as nobody does.
+  package func add(_ changes: RowChanges, to table: TableID, in catalog: CatalogSnapshot) -> Bool {
+    tables.withLock { tables in
+      // Some were dropped.
+      if tables[table] == nil, tables.count > catalog.tables.count {
+        tables = tables.filter { catalog.tables[$0.key] != nil }
+      }
+      tables[table, default: Table()].count += changes.count
+      tables[table]?.total += changes
+      guard let changed = tables[table], !changed.isWatched, Self.isMany(changed.count, of: table, in: catalog) else {
+        return false
+      }
+      tables[table]?.isWatched = true
+      return true
+    }
+  }
+
+  /// An analysis begins: what changes from now on counts for the next one.
+  package func begin(_ table: TableID) { tables.withLock { $0[table]?.count = 0 } }
+
+  /// An analysis is over.
+  /// - Returns: whether so much has changed meanwhile that another one is due.
+  package func end(_ table: TableID, in catalog: CatalogSnapshot) -> Bool {
+    tables.withLock { tables in
+      guard let changed = tables[table] else { return false }
+      if catalog.tables[table] != nil, Self.isMany(changed.count, of: table, in: catalog) { return true }
+      tables[table]?.isWatched = false
+      return false
+    }
+  }
+
+  /// All changes since the node started, and how many came after the last analysis.
+  package func counts(of table: TableID) -> (total: RowChanges, recent: Int) {
+    tables.withLock { $0[table].map { ($0.total, $0.count) } ?? (RowChanges(), 0) }
+  }
+}

@@ -1,0 +1,279 @@
+import Keys
+import Schema
+import Synchronization
+import Values
+
+/// A database beside the cluster's own: a name space.
+///
+/// In the catalog its schemas are called `name␟schema`, with a character that no user's name has, and one that is called `name␟`
+/// alone says that the database is there. Sessions that are connected to it see the catalog through a ``DatabasePlane``, in which
+/// these schemas have their plain names and all others are missing; nothing else knows of databases.
+package struct DatabaseName: Hashable, Sendable {
+  package static let mark: Character = "\u{1f}"
+  package let name: String
+
+  package init(name: String) {
+    self.name = name
+  }
+
+  /// What its schemas' names begin with.
+  package var prefix: String { name + String(Self.mark) }
+
+  /// A schema as the catalog calls it. The system's own is everybody's.
+  package func outer(_ schema: String) -> String { schema == "sys" ? schema : prefix + schema }
+
+  package func outer(_ object: TableDescriptor) -> TableDescriptor {
+    var outer = object
+    if object.isSchema { outer.name = prefix + object.name } else { outer.schema = self.outer(object.schema) }
+    return outer
+  }
+
+  package func outer(_ name: TableName) -> TableName { TableName(schema: outer(name.schema), name: name.name) }
+
+  package func outer(_ change: CatalogChange) -> CatalogChange {
+    switch change {
+    case .createTable(var table, let ifNotExists):
+      table.name = outer(table.name)
+      return .createTable(table, ifNotExists: ifNotExists)
+    case .dropTables(let names, let ifExists, let cascade):
+      return .dropTables(names.map(outer), ifExists: ifExists, cascade: cascade)
+    case .createObject(let object): return .createObject(outer(object))
+    case .redefine(let object): return .redefine(outer(object))
+    // All others name objects by their ids.
+    default: return change
+    }
+  }
+
+  /// What is in it, under plain names.
+  package func view(of catalog: CatalogSnapshot) -> CatalogSnapshot {
+    let prefix = prefix
+    var tables: [TableID: TableDescriptor] = [:]
+    for (id, object) in catalog.tables {
+      let name = object.isSchema ? object.name : object.schema
+      guard name.hasPrefix(prefix) || name == "sys" else { continue }
+      let plain = name == "sys" ? name : String(name.dropFirst(prefix.count))
+      // The record of the database itself.
+      if plain.isEmpty { continue }
+      var inner = object
+      if object.isSchema { inner.name = plain } else { inner.schema = plain }
+      tables[id] = inner
+    }
+    var other = TableDescriptor.publicSchema
+    other.name = ""
+    tables[other.id] = other
+    return CatalogSnapshot(
+      version: catalog.version, tables: tables, tablets: catalog.tablets, nodes: catalog.nodes,
+      tablespaces: catalog.tablespaces, pending: catalog.pending, retired: catalog.retired, drawn: catalog.drawn,
+      statistics: catalog.statistics)
+  }
+
+  /// An error in which names are as the database's users know them.
+  package func inner(_ error: SQLError) -> SQLError {
+    func plain(_ text: String) -> String {
+      text.replacing("\(prefix)public.", with: "").replacing(prefix, with: "")
+    }
+    var inner = error
+    inner.message = plain(error.message)
+    inner.detail = error.detail.map(plain)
+    inner.hint = error.hint.map(plain)
+    return inner
+  }
+}
+
+/// The cluster as the sessions of one database see it.
+package final class DatabasePlane: DataPlane {
+  package let outer: any DataPlane
+  package let database: DatabaseName
+  private let views = DatabaseViews()
+
+  init(_ outer: any DataPlane, _ database: DatabaseName) {
+    self.outer = outer
+    self.database = database
+  }
+
+  package var catalog: CatalogSnapshot { views.view(of: outer.catalog, database) }
+  package var catalogIsCurrent: Bool { outer.catalogIsCurrent }
+
+  package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {
+    try await outer.requireCurrentCatalog(deadline: deadline)
+  }
+
+  package func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    try await outer.read(read, deadline: deadline)
+  }
+
+  package func readAtOnce(_ read: TableRead) -> [Row]? { outer.readAtOnce(read) }
+
+  package func mutate(
+    _ mutation: TableMutation, options: TransactionOptions, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult {
+    try await outer.mutate(mutation, options: options, deadline: deadline)
+  }
+
+  package func begin(_ options: TransactionOptions) -> any Transaction {
+    DatabaseTransaction(outer.begin(options), database, views)
+  }
+
+  package func insertInBatches(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
+  {
+    try await outer.insertInBatches(mutation, deadline: deadline)
+  }
+
+  package func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int {
+    outer.tabletCount(of: selection, in: table)
+  }
+
+  package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
+    do throws(SQLError) {
+      return try await outer.change(database.outer(change), deadline: deadline)
+    } catch { throw database.inner(error) }
+  }
+
+  package func awaitUsers(
+    of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
+  ) async throws(SQLError) {
+    do throws(SQLError) {
+      try await outer.awaitUsers(of: database.outer(change), options: options, deadline: deadline)
+    } catch { throw database.inner(error) }
+  }
+
+  package func works(on relation: TableID, _ isWorking: Bool) { outer.works(on: relation, isWorking) }
+
+  package func nextValues(of sequence: TableID, count: Int) async throws(SQLError) -> [Int64] {
+    try await outer.nextValues(of: sequence, count: count)
+  }
+
+  package func position(of sequence: TableID) async throws(SQLError) -> SequencePosition {
+    try await outer.position(of: sequence)
+  }
+
+  package func returnValues(of sequence: TableID) async throws(SQLError) { try await outer.returnValues(of: sequence) }
+
+  package func clusterStatus() async -> ClusterStatus { await outer.clusterStatus() }
+  package func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
+  package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }
+  package func openTransactions() async -> [TransactionActivity] { await outer.openTransactions() }
+  package func otherSessions() async -> [SessionStatus] { await outer.otherSessions() }
+  package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool {
+    await outer.signal(signal, to: processID)
+  }
+}
+
+/// One plane for all sessions of a database.
+package final class DatabasePlanes: Sendable {
+  private let made = Mutex<[DatabaseName: DatabasePlane]>([:])
+
+  package init() {}
+
+  package func plane(of database: DatabaseName, _ cluster: any DataPlane) -> DatabasePlane {
+    made.withLock { made in
+      if let known = made[database] { return known }
+      let plane = DatabasePlane(cluster, database)
+      made[database] = plane
+      return plane
+    }
+  }
+}
+
+/// The last views of the catalog: sessions ask for the same one again and again.
+private final class DatabaseViews: Sendable {
+  private let last = Mutex<[(outer: CatalogSnapshot, inner: CatalogSnapshot)]>([])
+
+  func view(of catalog: CatalogSnapshot, _ database: DatabaseName) -> CatalogSnapshot {
+    if let known = last.withLock({ $0.first { $0.outer === catalog }?.inner }) { return known }
+    let made = database.view(of: catalog)
+    return last.withLock { last in
+      // Whoever was first: a view is known by its identity.
+      if let known = last.first(where: { $0.outer === catalog }) { return known.inner }
+      last.append((catalog, made))
+      if last.count > 8 { last.removeFirst() }
+      return made
+    }
+  }
+}
+
+private final class DatabaseTransaction: Transaction {
+  private let cluster: any Transaction
+  private let database: DatabaseName
+  private let views: DatabaseViews
+
+  init(_ cluster: any Transaction, _ database: DatabaseName, _ views: DatabaseViews) {
+    self.cluster = cluster
+    self.database = database
+    self.views = views
+  }
+
+  var id: TransactionID { cluster.id }
+  var options: TransactionOptions { cluster.options }
+  var catalog: CatalogSnapshot { views.view(of: cluster.catalog, database) }
+  var changesSchema: Bool { cluster.changesSchema }
+  var seesOwnCatalog: Bool { cluster.seesOwnCatalog }
+  var hasSnapshot: Bool { cluster.hasSnapshot }
+  func mayMissRows(of table: TableID) -> Bool { cluster.mayMissRows(of: table) }
+
+  func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
+    do throws(SQLError) {
+      return try await cluster.change(database.outer(change), deadline: deadline)
+    } catch { throw database.inner(error) }
+  }
+
+  func beginStatement() { cluster.beginStatement() }
+  func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
+  func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
+  func setLockTimeout(milliseconds: UInt64) { cluster.setLockTimeout(milliseconds: milliseconds) }
+
+  func read(_ read: TableRead, locking: RowLocking?, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
+    try await cluster.read(read, locking: locking, deadline: deadline)
+  }
+
+  func readAtOnce(_ read: TableRead) -> [Row]? { cluster.readAtOnce(read) }
+  func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { cluster.mutateAtOnce(mutation) }
+
+  func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+    try await cluster.mutate(mutation, deadline: deadline)
+  }
+
+  func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult] {
+    try await cluster.mutate(together: parts, deadline: deadline)
+  }
+
+  func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await cluster.load(mutation, deadline: deadline)
+  }
+
+  func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool) {
+    cluster.setConstraints(names, isDeferred: isDeferred)
+  }
+
+  func checkConstraints(deadline: Deadline?) async throws(SQLError) {
+    try await cluster.checkConstraints(deadline: deadline)
+  }
+
+  func keepLocks(deadline: Deadline?) async throws(SQLError) { try await cluster.keepLocks(deadline: deadline) }
+  var hasLostLocks: Bool { cluster.hasLostLocks }
+  func mark() -> SavepointMark { cluster.mark() }
+  func rollback(to mark: SavepointMark) async throws(SQLError) { try await cluster.rollback(to: mark) }
+  func commit(deadline: Deadline?) async throws(SQLError) { try await cluster.commit(deadline: deadline) }
+  func rollback() async { await cluster.rollback() }
+}
+
+extension CatalogSnapshot {
+  /// The databases that were made, by name.
+  package var databases: [TableDescriptor] {
+    tables.values.filter { $0.isSchema && $0.name.last == DatabaseName.mark }.sorted { $0.name < $1.name }
+  }
+}
+
+extension TableDescriptor {
+  /// Whether it is of a database that was made, or one itself: others do not see it.
+  package var isOfOtherDatabase: Bool { (isSchema ? name : schema).utf8.contains(0x1f) }
+}
+
+extension DataPlane {
+  /// The cluster behind what the sessions of one database see.
+  package var cluster: any DataPlane { (self as? DatabasePlane)?.outer ?? self }
+
+  package func databaseNames(besides builtIn: [String]) -> [String] {
+    builtIn + catalog.databases.map { String($0.name.dropLast()) }
+  }
+}

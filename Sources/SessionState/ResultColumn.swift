@@ -1,0 +1,25 @@
+import Values
+
+/// A column of a result (message RowDescription).
+package struct ResultColumn: Sendable {
+  package var name: String
+  package var type: SQLType
+  /// 0 where the column is not simply a column of a table.
+  package var tableOID: UInt32
+  package var attributeNumber: Int16
+  package var format: DataFormat
+  package init(
+    name: String, type: SQLType, tableOID: UInt32 = 0, attributeNumber: Int16 = 0, format: DataFormat = .text
+  ) {
+    self.name = name
+    self.type = type
+    self.tableOID = tableOID
+    self.attributeNumber = attributeNumber
+    self.format = format
+  }
+}
+
+package enum DataFormat: Int16, Sendable {
+  case text = 0
+  case binary = 1
+}

@@ -1,0 +1,52 @@
+/// Rows that statements have written or deleted.
+package struct RowChanges: Sendable {
+  package var inserted = 0
+  package var updated = 0
+  package var deleted = 0
+
+  package init() {}
+
+  package var count: Int { inserted + updated + deleted }
+
+  package mutating func add(_ count: Int, by tag: CommandTag) {
+    switch tag {
+    case .insert: inserted += count
+    case .update: updated += count
+    case .delete: deleted += count
+    case .select, .show, .explain, .fetch: break
+    }
+  }
+
+  package static func += (sum: inout Self, other: Self) {
+    sum.inserted += other.inserted
+    sum.updated += other.updated
+    sum.deleted += other.deleted
+  }
+}
+
+/// What sessions have done since their node started, for `pg_stat_database`.
+package struct SessionCounts: Sendable {
+  package var sessions = 0
+  package var open = 0
+  package var commits = 0
+  package var rollbacks = 0
+  /// In transactions that committed.
+  package var rows = RowChanges()
+
+  package init(sessions: Int = 0, open: Int = 0, commits: Int = 0, rollbacks: Int = 0, rows: RowChanges = RowChanges())
+  {
+    self.sessions = sessions
+    self.open = open
+    self.commits = commits
+    self.rollbacks = rollbacks
+    self.rows = rows
+  }
+
+  package static func += (sum: inout Self, other: Self) {
+    sum.sessions += other.sessions
+    sum.open += other.open
+    sum.commits += other.commits
+    sum.rollbacks += other.rollbacks
+    sum.rows += other.rows
+  }
+}

@@ -1,0 +1,44 @@
+import Values
+
+/// What does not change while a session lives.
+package struct SessionFacts: Sendable {
+  package var user: String
+  package var database: String
+  package var processID: Int32
+  /// All names under which the cluster's own database is known.
+  package var clusterDatabases: [String] = []
+  /// When its node began to serve: microseconds since the Unix epoch.
+  package var nodeStart: UInt64 = 0
+
+  package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
+  {
+    self.user = user
+    self.database = database
+    self.processID = processID
+    self.clusterDatabases = clusterDatabases
+    self.nodeStart = nodeStart
+  }
+}
+
+/// What the server says it is: clients choose their SQL by it.
+package enum ServerVersion {
+  package static let number = "15.1"
+  package static let numeric = 150_001
+  package static let product = "Apus 0.1.0"
+  package static var text: String { "PostgreSQL \(number) (\(product)) on \(platform), 64-bit" }
+
+  private static var platform: String {
+    #if arch(x86_64)
+      let machine = "x86_64"
+    #elseif arch(arm64)
+      let machine = "aarch64"
+    #else
+      let machine = "unknown"
+    #endif
+    #if os(Linux)
+      return "\(machine)-pc-linux-gnu"
+    #else
+      return "\(machine)-apple-darwin"
+    #endif
+  }
+}

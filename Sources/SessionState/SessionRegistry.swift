@@ -1,0 +1,197 @@
+import Keys
+import Schema
+import Synchronization
+import Values
+
+/// What a session does right now, for `pg_stat_activity`. Written by the session, read by any other.
+package final class SessionActivity: Sendable {
+  package enum State: String, Sendable {
+    case active
+    case idle
+    case idleInTransaction = "idle in transaction"
+    case idleInFailedTransaction = "idle in transaction (aborted)"
+  }
+
+  /// Times are microseconds since the Unix epoch.
+  private struct Moment: Sendable {
+    var state = State.idle
+    var query = ""
+    var queryStart: UInt64?
+    var transactionStart: UInt64?
+    var stateChange: UInt64
+    var applicationName = ""
+    var clientAddress: String?
+    var changedTable: UInt32?
+    var counts = SessionCounts(sessions: 1, open: 1)
+  }
+
+  package let user: String
+  package let database: String
+  package let processID: Int32
+  package let startMicroseconds: UInt64
+  private let state: Mutex<Moment>
+
+  package init(facts: SessionFacts, startMicroseconds: UInt64) {
+    (user, database, processID) = (facts.user, facts.database, facts.processID)
+    self.startMicroseconds = startMicroseconds
+    state = Mutex(Moment(stateChange: startMicroseconds))
+  }
+
+  package var status: SessionStatus {
+    let now = state.withLock { $0 }
+    var status = SessionStatus(processID: processID)
+    (status.user, status.database, status.applicationName) = (user, database, now.applicationName)
+    (status.clientAddress, status.start) = (now.clientAddress, startMicroseconds)
+    (status.transactionStart, status.queryStart) = (now.transactionStart, now.queryStart)
+    (status.stateChange, status.state) = (now.stateChange, now.state.rawValue)
+    status.changedTable = now.changedTable
+    let query = now.query.utf8
+    if query.count <= SessionStatus.queryBytesMax {
+      status.query = now.query
+    } else {
+      status.query = String(decoding: query.prefix(SessionStatus.queryBytesMax), as: UTF8.self)
+    }
+    return status
+  }
+
+  package func began(_ query: String, at time: UInt64, transactionStart: UInt64, applicationName: String) {
+    state.withLock { state in
+      state.state = .active
+      state.query = query
+      state.queryStart = time
+      state.transactionStart = transactionStart
+      state.stateChange = time
+      state.applicationName = applicationName
+    }
+  }
+
+  package var counts: SessionCounts { state.withLock { $0.counts } }
+
+  package func becameIdle(_ status: TransactionStatus, at time: UInt64, _ counts: SessionCounts) {
+    state.withLock { state in
+      state.counts = counts
+      switch status {
+      case .idle:
+        state.state = .idle
+        state.transactionStart = nil
+      case .inBlock: state.state = .idleInTransaction
+      case .failed: state.state = .idleInFailedTransaction
+      }
+      state.stateChange = time
+    }
+  }
+
+  /// The session waits for a change of a table's definition to reach everybody; nil: it does no more.
+  package func changes(_ table: TableID?) { state.withLock { $0.changedTable = table?.rawValue } }
+
+  func attached(_ client: SessionClient) {
+    state.withLock { $0.clientAddress = client.address }
+  }
+}
+
+/// The sessions of one node, by process id, so that one can look at, cancel or end another.
+package final class SessionRegistry: Sendable {
+  private struct Entry {
+    var activity: SessionActivity
+    var cancel: @Sendable () -> Void
+    var client: SessionClient?
+    var channels: Set<String> = []
+    /// Of the channels.
+    var database = ""
+  }
+  private let entries = Mutex<[Int32: Entry]>([:])
+  /// What sessions did that have ended, by database.
+  private let ended = Mutex<[String: SessionCounts]>([:])
+  /// The indexes that they are building.
+  package let indexBuilds = IndexBuilds()
+  /// Rows that they have changed since tables were analyzed.
+  package let rowsChanged = ChangedRows()
+  private let restarts = Atomic<UInt64>(0)
+
+  package init() {}
+
+  /// Statements that lost against another transaction and ran again without their clients noticing, since the start.
+  package var statementRestarts: UInt64 { restarts.load(ordering: .relaxed) }
+
+  package func countRestart() { restarts.add(1, ordering: .relaxed) }
+
+  package func add(_ activity: SessionActivity, cancel: @escaping @Sendable () -> Void) {
+    entries.withLock { $0[activity.processID] = Entry(activity: activity, cancel: cancel) }
+  }
+
+  package func attach(_ client: SessionClient, to processID: Int32) {
+    entries.withLock { entries in
+      entries[processID]?.client = client
+      entries[processID]?.activity.attached(client)
+    }
+  }
+
+  package func remove(_ processID: Int32) {
+    guard let activity = entries.withLock({ $0.removeValue(forKey: processID) })?.activity else { return }
+    var counts = activity.counts
+    counts.open = 0
+    ended.withLock { $0[activity.database, default: SessionCounts()] += counts }
+  }
+
+  /// Changes what a session listens to.
+  package func listen(_ processID: Int32, in database: String, _ change: (inout Set<String>) -> Void) {
+    entries.withLock { entries in
+      guard var entry = entries[processID] else { return }
+      entry.database = database
+      change(&entry.channels)
+      entries[processID] = entry
+    }
+  }
+
+  /// Brings messages to the sessions that listen to their channels.
+  package func deliver(_ messages: [ChannelMessage]) {
+    let listeners = entries.withLock { $0.values.filter { !$0.channels.isEmpty } }
+    for listener in listeners {
+      for message in messages
+      where message.database == listener.database && listener.channels.contains(message.channel) {
+        listener.client?.hear(message)
+      }
+    }
+  }
+
+  /// What all sessions have done, by database.
+  package var counts: [String: SessionCounts] {
+    let open = entries.withLock { $0.values.map(\.activity) }
+    return open.reduce(into: ended.withLock { $0 }) { $0[$1.database, default: SessionCounts()] += $1.counts }
+  }
+
+  /// In order of process id.
+  package var statuses: [SessionStatus] {
+    entries.withLock { $0.values.map(\.activity) }.map(\.status).sorted { $0.processID < $1.processID }
+  }
+
+  /// - Returns: whether there is such a session.
+  package func signal(_ signal: SessionSignal, to processID: Int32) -> Bool {
+    guard let entry = entries.withLock({ $0[processID] }) else { return false }
+    if signal == .terminate {
+      entry.client?.end(SQLError(.adminShutdown, "terminating connection due to administrator command"))
+    }
+    entry.cancel()
+    return true
+  }
+}
+
+/// Whom a session serves.
+package struct SessionClient: Sendable {
+  /// An IP address; nil where there is none.
+  package var address: String?
+  /// Ends the connection with a FATAL error, as soon as no statement runs. From any thread.
+  package var end: @Sendable (SQLError) -> Void
+  /// Tells it, between its transactions, what came by a channel that it listens to. From any thread.
+  package var hear: @Sendable (ChannelMessage) -> Void = { _ in }
+  package init(address: String?, end: @escaping @Sendable (SQLError) -> Void) {
+    self.address = address
+    self.end = end
+  }
+}
+
+package enum TransactionStatus: UInt8, Sendable {
+  case idle = 0x49  // I
+  case inBlock = 0x54  // T
+  case failed = 0x45  // E
+}

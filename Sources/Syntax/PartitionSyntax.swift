@@ -1,0 +1,62 @@
+import Schema
+import Values
+
+/// `PARTITION BY LIST (region)`.
+package struct PartitioningSyntax: Sendable {
+  package var strategy: Partitioning.Strategy
+  package var columns: [String]
+  package var location: Int?
+}
+
+/// `PARTITION OF users FOR VALUES IN ('eu')`.
+package struct PartitionSyntax: Sendable {
+  package enum Bound: Sendable {
+    case values([ExpressionSyntax])
+    /// MINVALUE and MAXVALUE are names of columns.
+    case range(from: [ExpressionSyntax], to: [ExpressionSyntax])
+    case hash(modulus: Int, remainder: Int)
+    case others
+  }
+  package var table: RelationSyntax
+  package var bound: Bound
+
+  package init(table: RelationSyntax, bound: Bound) {
+    self.table = table
+    self.bound = bound
+  }
+}
+
+extension TreeReader {
+  package func partitioning(_ node: ParseNode) throws(SQLError) -> PartitioningSyntax {
+    let body = node["PartitionSpec"] ?? node
+    let strategy: Partitioning.Strategy
+    let name = body.string("strategy") ?? ""
+    switch name.lowercased() {
+    case "list": strategy = .list
+    case "range": strategy = .range
+    case "hash": strategy = .hash
+    default:
+      throw SQLError(.invalidTableDefinition, "unrecognized partitioning strategy \"\(name)\"", at: body.location)
+    }
+    var columns: [String] = []
+    for element in body.list("partParams") {
+      guard let element = element["PartitionElem"], let column = element.string("name") else {
+        throw .unsupported("an expression in a partition key", hint: "Use a column.", at: body.location)
+      }
+      columns.append(column)
+    }
+    return PartitioningSyntax(strategy: strategy, columns: columns, location: body.location)
+  }
+
+  mutating func partitionBound(_ node: ParseNode) throws(SQLError) -> PartitionSyntax.Bound {
+    let body = node["PartitionBoundSpec"] ?? node
+    if body.bool("is_default") { return .others }
+    switch body.string("strategy") {
+    case "l": return .values(try expressions(body.list("listdatums")))
+    case "r":
+      return .range(
+        from: try expressions(body.list("lowerdatums")), to: try expressions(body.list("upperdatums")))
+    default: return .hash(modulus: body.int("modulus"), remainder: body.int("remainder"))
+    }
+  }
+}

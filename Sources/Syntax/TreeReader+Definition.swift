@@ -1,0 +1,280 @@
+import Schema
+import Values
+
+/// Statements that make, change and drop objects.
+extension TreeReader {
+  func isCascade(_ body: ParseNode) -> Bool { body.string("behavior") == "DROP_CASCADE" }
+
+  package mutating func definition(_ tag: String, _ body: ParseNode) throws(SQLError) -> StatementSyntax {
+    switch tag {
+    case "CreateSchemaStmt":
+      if let element = body.list("schemaElts").first {
+        return .unsupported(
+          "CREATE SCHEMA with its objects", hint: "Create them by statements of their own (\(element.tagged.tag)).")
+      }
+      return .createSchema(
+        name: body.string("schemaname"), owner: role(body["authrole"]), ifNotExists: body.bool("if_not_exists"),
+        location: nil)
+    case "CreateSeqStmt":
+      return .createSequence(
+        try newRelation(body["sequence"], "sequence"), options(body.list("options")),
+        ifNotExists: body.bool("if_not_exists"))
+    case "AlterSeqStmt":
+      return .alterSequence(
+        relation(body["sequence"]), options(body.list("options")), ifExists: body.bool("missing_ok"))
+    case "ViewStmt":
+      if let option = options(body.list("options")).first {
+        return .unsupported("the view option \(option.name)", hint: nil)
+      }
+      if let check = body.string("withCheckOption"), check != "NO_CHECK_OPTION" {
+        return .unsupported("WITH CHECK OPTION", hint: nil)
+      }
+      guard let query = body["query"]?["SelectStmt"] else { return .unsupported("this view", hint: nil) }
+      return .createView(
+        CreateViewSyntax(
+          relation: try newRelation(body["view"], "view"), columnNames: body.names("aliases"), query: try select(query),
+          replaces: body.bool("replace")))
+    case "CreateEnumStmt": return .createEnumeration(relation(named: body.names("typeName")), body.names("vals"))
+    case "AlterEnumStmt":
+      let type = relation(named: body.names("typeName"))
+      let new = body.string("newVal") ?? ""
+      if let old = body.string("oldVal"), !old.isEmpty { return .alterEnumeration(type, .rename(old, to: new)) }
+      return .alterEnumeration(
+        type,
+        .add(
+          new, neighbor: body.string("newValNeighbor").flatMap { $0.isEmpty ? nil : $0 },
+          isAfter: body.bool("newValIsAfter"), ifNotExists: body.bool("skipIfNewValExists")))
+    case "AlterOwnerStmt":
+      guard let type = objectType(body.string("objectType")) else {
+        return .unsupported("ALTER \(words(of: body.string("objectType"))) … OWNER TO", hint: nil)
+      }
+      if let function = functionName(body["object"]) {
+        return .changeOwner(type, function.name, role: role(body["newowner"]))
+      }
+      return .changeOwner(type, relation(named: names(of: body["object"])), role: role(body["newowner"]))
+    case "CreateTableAsStmt": return try createTableAs(body)
+    case "RefreshMatViewStmt":
+      return .refreshView(
+        relation(body["relation"]), isConcurrent: body.bool("concurrent"), isFilled: !body.bool("skipData"))
+    case "RenameStmt": return rename(body)
+    case "AlterObjectSchemaStmt":
+      guard let type = objectType(body.string("objectType")) else {
+        return .unsupported("this form of ALTER … SET SCHEMA", hint: nil)
+      }
+      if let function = functionName(body["object"]) {
+        return .alterFunction(function, FunctionChangeSyntax(schema: body.string("newschema")))
+      }
+      return .moveToSchema(
+        type,
+        type == .type || type == .domain ? relation(named: names(of: body["object"])) : relation(body["relation"]),
+        schema: body.string("newschema") ?? "", ifExists: body.bool("missing_ok"))
+    default: return comment(body)
+    }
+  }
+
+  /// The role's name; `CURRENT_USER` and its like are nil, as is no role.
+  func role(_ node: ParseNode?) -> String? { (node?["RoleSpec"] ?? node)?.string("rolename") }
+
+  private func objectType(_ name: String?) -> ObjectTypeSyntax? {
+    switch name {
+    case "OBJECT_TABLE": .table
+    case "OBJECT_VIEW": .view
+    case "OBJECT_MATVIEW": .materializedView
+    case "OBJECT_SEQUENCE": .sequence
+    case "OBJECT_INDEX": .index
+    case "OBJECT_SCHEMA": .schema
+    case "OBJECT_COLUMN": .column
+    case "OBJECT_TABCONSTRAINT": .constraint
+    case "OBJECT_TYPE": .type
+    case "OBJECT_DOMAIN": .domain
+    case "OBJECT_FUNCTION": .function
+    default: nil
+    }
+  }
+
+  private func words(of objectType: String?) -> String {
+    (objectType ?? "").dropFirst("OBJECT_".count).split(separator: "_").joined(separator: " ")
+  }
+
+  package func relation(named names: [String]) -> RelationSyntax {
+    RelationSyntax(schema: names.count > 1 ? names[names.count - 2] : nil, name: names.last ?? "", location: nil)
+  }
+
+  /// An object's name with its schema: a list of words, one word, or a type's name.
+  private func names(of object: ParseNode?) -> [String] {
+    object?["List"]?.names("items") ?? object?["TypeName"]?.names("names") ?? object?["String"]?.string("sval").map {
+      [$0]
+    }
+      ?? []
+  }
+
+  package func drop(_ body: ParseNode) -> StatementSyntax {
+    let relations = body.list("objects").map { relation(named: names(of: $0)) }
+    let (ifExists, cascade) = (body.bool("missing_ok"), isCascade(body))
+    switch objectType(body.string("removeType")) {
+    case .table: return .dropTables(relations, ifExists: ifExists, cascade: cascade)
+    case .index: return .dropIndexes(relations, ifExists: ifExists, cascade: cascade)
+    case .function:
+      return .dropFunctions(
+        body.list("objects").compactMap { functionName($0) }, ifExists: ifExists, cascade: cascade)
+    case let type? where [.view, .materializedView, .sequence, .schema, .type, .domain].contains(type):
+      return .dropObjects(type, relations, ifExists: ifExists, cascade: cascade)
+    default: return .unsupported("DROP \(words(of: body.string("removeType")))", hint: nil)
+    }
+  }
+
+  private func rename(_ body: ParseNode) -> StatementSyntax {
+    if body.string("renameType") == "OBJECT_DOMCONSTRAINT" {
+      return .alterDomain(
+        relation(named: names(of: body["object"])),
+        .renameConstraint(body.string("subname") ?? "", to: body.string("newname") ?? ""))
+    }
+    if body.string("renameType") == "OBJECT_FUNCTION", let function = functionName(body["object"]) {
+      return .alterFunction(function, FunctionChangeSyntax(name: body.string("newname")))
+    }
+    guard let type = objectType(body.string("renameType")) else {
+      return .unsupported("ALTER \(words(of: body.string("renameType"))) … RENAME", hint: nil)
+    }
+    let subject = body.string("subname")
+    let object: RelationSyntax =
+      switch type {
+      case .schema: relation(named: [subject ?? ""])
+      case .type, .domain: relation(named: names(of: body["object"]))
+      default: relation(body["relation"])
+      }
+    return .rename(
+      RenameSyntax(
+        type: type, relation: object, part: [.schema, .type, .domain].contains(type) ? nil : subject,
+        name: body.string("newname") ?? "", ifExists: body.bool("missing_ok")))
+  }
+
+  private func comment(_ body: ParseNode) -> StatementSyntax {
+    let function = functionName(body["object"])
+    let names = function.map { [$0.name.name] } ?? names(of: body["object"])
+    if body.string("objtype") == "OBJECT_EXTENSION" {
+      return .needless(command: "COMMENT", notice: "comments on extensions are not kept")
+    }
+    guard let type = objectType(body.string("objtype")), !names.isEmpty else {
+      return .unsupported("COMMENT ON \(words(of: body.string("objtype")))", hint: nil)
+    }
+    let hasPart = type == .column || type == .constraint
+    return .comment(
+      CommentSyntax(
+        type: type, relation: relation(named: hasPart ? names.dropLast() : names), part: hasPart ? names.last : nil,
+        function: function,
+        text: body.string("comment").flatMap { $0.isEmpty ? nil : $0 }))
+  }
+
+  func commitAction(_ name: String?, of relation: RelationSyntax) throws(SQLError) -> CommitActionSyntax? {
+    guard let action = CommitActionSyntax(rawValue: name ?? "") else { return nil }
+    guard relation.schema == TemporarySchema.alias else {
+      throw SQLError(.invalidTableDefinition, "ON COMMIT can only be used on temporary tables")
+    }
+    return action
+  }
+
+  /// Also `SELECT … INTO`.
+  package mutating func createTableAs(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
+    let isSelect = body["intoClause"] != nil
+    let into = body["into"] ?? body["intoClause"]
+    let relation = try newRelation(into?["rel"], "table")
+    guard let query = isSelect ? body : body["query"]?["SelectStmt"] else {
+      return .unsupported("CREATE TABLE AS EXECUTE", hint: "Write the query out.")
+    }
+    return .createTableAs(
+      CreateTableAsSyntax(
+        relation: relation, onCommit: try commitAction(into?.string("onCommit"), of: relation),
+        columnNames: into?.names("colNames") ?? [],
+        query: try select(query, mayHaveInto: isSelect),
+        isFilled: !(into?.bool("skipData") ?? false), ifNotExists: body.bool("if_not_exists"),
+        isMaterializedView: body.string("objtype") == "OBJECT_MATVIEW", tablespace: into?.string("tableSpaceName")))
+  }
+
+  // MARK: - ALTER TABLE
+
+  package mutating func alterTable(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
+    guard let type = objectType(body.string("objtype")),
+      [.table, .sequence, .view, .materializedView, .index].contains(type)
+    else {
+      return .unsupported("ALTER \(words(of: body.string("objtype")))", hint: nil)
+    }
+    var alterations: [AlterationSyntax] = []
+    for command in body.list("cmds") {
+      guard let command = command["AlterTableCmd"] else { continue }
+      guard let alteration = try alteration(command) else {
+        let form = (command.string("subtype") ?? "").dropFirst("AT_".count)
+        return .unsupported("this form of ALTER TABLE (\(form))", hint: nil)
+      }
+      alterations.append(alteration)
+    }
+    return .alterTable(type, relation(body["relation"]), alterations, ifExists: body.bool("missing_ok"))
+  }
+
+  private mutating func alteration(_ command: ParseNode) throws(SQLError) -> AlterationSyntax? {
+    let name = command.string("name") ?? ""
+    let isMissingFine = command.bool("missing_ok")
+    let definition = command["def"]
+    switch command.string("subtype") {
+    case "AT_AddColumn":
+      guard let node = definition?["ColumnDef"] else { return nil }
+      return .addColumn(try column(node), ifNotExists: isMissingFine)
+    case "AT_AddConstraint":
+      guard let node = definition?["Constraint"] else { return nil }
+      let constraint = try self.constraint(node)
+      if case .unsupported(let what) = constraint.kind { throw .unsupported("ALTER TABLE … ADD \(what)") }
+      return .addConstraint(constraint)
+    case "AT_DropConstraint": return .dropConstraint(name, ifExists: isMissingFine, cascade: isCascade(command))
+    case "AT_ValidateConstraint": return .validateConstraint(name)
+    case "AT_DisableTrigAll": return .skipForeignKeys(true)
+    case "AT_EnableTrigAll": return .skipForeignKeys(false)
+    case "AT_DropColumn": return .dropColumn(name, ifExists: isMissingFine, cascade: isCascade(command))
+    case "AT_ColumnDefault": return .setDefault(column: name, try optional(definition))
+    case "AT_SetNotNull": return .setNotNull(column: name, true)
+    case "AT_DropNotNull": return .setNotNull(column: name, false)
+    case "AT_AlterColumnType":
+      guard let node = definition?["ColumnDef"] else { return nil }
+      if let collation = node["collClause"]?.names("collname").last, !Self.isByteOrder(collation) { return nil }
+      return .setType(
+        column: name, typeName(node["typeName"]), collation: node["collClause"]?.names("collname").last,
+        using: try optional(node["raw_default"]))
+    case "AT_AddIdentity":
+      guard let node = definition?["Constraint"] else { return nil }
+      return .addIdentity(
+        column: name, always: node.string("generated_when") == "a", options(node.list("options")))
+    case "AT_DropIdentity": return .dropIdentity(column: name, ifExists: isMissingFine)
+    case "AT_SetIdentity":
+      let options = options(definition?["List"]?.list("items") ?? [])
+      var always: Bool?
+      if let option = options.first(where: { $0.name == "generated" }) {
+        always = option.value == .number(Int(UInt8(ascii: "a")))
+      }
+      return .setIdentity(column: name, always: always, options.filter { $0.name != "generated" })
+    case "AT_DropExpression": return .dropExpression(column: name, ifExists: isMissingFine)
+    case "AT_AlterConstraint":
+      guard let node = definition?["Constraint"] else { return nil }
+      return .alterConstraint(node.string("conname") ?? "", deferral(of: node))
+    case "AT_ChangeOwner": return .changeOwner(role(command["newowner"]))
+    case "AT_SetTableSpace": return .setTablespace(name)
+    case "AT_AttachPartition":
+      guard let partition = definition?["PartitionCmd"], let bound = partition["bound"] else { return nil }
+      return .attachPartition(relation(partition["name"]), try partitionBound(bound))
+    case "AT_DetachPartition":
+      guard let partition = definition?["PartitionCmd"] else { return nil }
+      if partition.bool("concurrent") {
+        throw .unsupported("DETACH PARTITION … CONCURRENTLY", hint: "Leave CONCURRENTLY out: others can still read.")
+      }
+      return .detachPartition(relation(partition["name"]))
+    // What the rewriter has put in the place of SPLIT. Every table is logged.
+    case "AT_SetLogged":
+      return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune
+    case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression", "AT_ClusterOn", "AT_DropCluster": return .tune
+    case "AT_SetRelOptions", "AT_ResetRelOptions":
+      let isKnown = definition?["List"]?.list("items").allSatisfy { option in
+        let name = option["DefElem"]?.string("defname") ?? ""
+        return name == "fillfactor" || name.hasPrefix("autovacuum_") || name == "toast_tuple_target"
+      }
+      return isKnown ?? false ? .tune : nil
+    default: return nil
+    }
+  }
+}

@@ -1,0 +1,232 @@
+import Schema
+import Values
+
+extension TreeReader {
+  package mutating func createTable(_ body: ParseNode) throws(SQLError) -> CreateTableSyntax {
+    if let parents = body["inhRelations"], body["partbound"] == nil {
+      throw .unsupported("INHERITS", at: parents.location)
+    }
+    if body["ofTypename"] != nil { throw .unsupported("CREATE TABLE … OF type") }
+    if let method = body.string("accessMethod"), method != "heap" { throw .unsupported("the access method \(method)") }
+    var create = CreateTableSyntax(
+      relation: try newRelation(body["relation"], "table"), columns: [], constraints: [],
+      options: options(body.list("options")),
+      ifNotExists: body.bool("if_not_exists"), tablespace: body.string("tablespacename"))
+    create.onCommit = try commitAction(body.string("oncommit"), of: create.relation)
+    for element in body.list("tableElts") {
+      let (tag, node) = element.tagged
+      switch tag {
+      case "ColumnDef": create.columns.append(try column(node))
+      case "Constraint": create.constraints.append(try constraint(node))
+      case "TableLikeClause":
+        create.likes.append(
+          TableLikeSyntax(
+            relation: relation(node["relation"]), options: TableLikeSyntax.Options(rawValue: node.int("options")),
+            place: create.columns.count))
+      default: throw .unsupported("this element of CREATE TABLE (\(tag))", at: node.location)
+      }
+    }
+    create.split = sharding.split(in: statementStart...statementEnd)
+    if let partitioning = body["partspec"] { create.partitioning = try self.partitioning(partitioning) }
+    if let bound = body["partbound"], let parent = body.list("inhRelations").first {
+      create.partitionOf = PartitionSyntax(table: relation(parent), bound: try partitionBound(bound))
+    }
+    return create
+  }
+
+  package mutating func column(_ node: ParseNode) throws(SQLError) -> ColumnSyntax {
+    var column = ColumnSyntax(
+      name: node.string("colname") ?? "", type: typeName(node["typeName"]), constraints: [], location: node.location)
+    if let collation = node["collClause"]?.names("collname").last, !Self.isByteOrder(collation) {
+      throw .unsupported(
+        "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".",
+        at: node["collClause"]?.location)
+    }
+    column.collation = node["collClause"]?.names("collname").last
+    for constraint in node.list("constraints") {
+      guard let body = constraint["Constraint"] else { continue }
+      // These say more of the one before them.
+      if let deferral = Self.deferral(of: body.string("contype")), !column.constraints.isEmpty {
+        let last = column.constraints.count - 1
+        switch column.constraints[last].kind {
+        case .foreignKey(var key):
+          if key.deferral != .initially { key.deferral = deferral }
+          column.constraints[last].kind = .foreignKey(key)
+        case .unique(let names, let includes, let nullsAreEqual, let known):
+          column.constraints[last].kind = .unique(
+            names, includes: includes, nullsAreEqual: nullsAreEqual, known == .initially ? known : deferral)
+        case .primaryKey(let names, _): column.constraints[last].kind = .deferrablePrimaryKey(names, deferral)
+        case .deferrablePrimaryKey(let names, _):
+          column.constraints[last].kind = .deferrablePrimaryKey(names, .initially)
+        default: throw .unsupported("a deferrable constraint of this kind", at: body.location)
+        }
+        continue
+      }
+      column.constraints.append(try self.constraint(body))
+    }
+    return column
+  }
+
+  private static func deferral(of type: String?) -> ConstraintDeferral? {
+    switch type {
+    case "CONSTR_ATTR_DEFERRABLE": .onRequest
+    case "CONSTR_ATTR_DEFERRED": .initially
+    default: nil
+    }
+  }
+
+  /// The collations whose order is that of the bytes.
+  package static func isByteOrder(_ collation: String) -> Bool {
+    ["C", "POSIX", "default", "ucs_basic"].contains(collation)
+  }
+
+  /// The operator classes whose order is that of an index without one: text is in the order of its bytes already.
+  private static func isStandard(_ operatorClass: String) -> Bool {
+    ["text_pattern_ops", "varchar_pattern_ops", "bpchar_pattern_ops"].contains(operatorClass)
+      || btreeClasses.contains(operatorClass)
+  }
+
+  private static let btreeClasses: Set<String> = [
+    "bool_ops", "bpchar_ops", "bytea_ops", "date_ops", "float4_ops", "float8_ops", "int2_ops", "int4_ops", "int8_ops",
+    "interval_ops", "jsonb_ops", "name_ops", "numeric_ops", "oid_ops", "text_ops", "time_ops", "timestamp_ops",
+    "timestamptz_ops", "uuid_ops", "varchar_ops", "array_ops", "cidr_ops", "enum_ops", "inet_ops", "macaddr_ops",
+    "macaddr8_ops", "range_ops", "timetz_ops",
+  ]
+
+  package mutating func constraint(_ body: ParseNode) throws(SQLError) -> ConstraintSyntax {
+    let location = body.location
+    let name = body.string("conname")
+    let tablespace = body.string("indexspace")
+    if tablespace != nil, body.string("contype") == "CONSTR_PRIMARY" {
+      throw .unsupported(
+        "USING INDEX TABLESPACE for a primary key", hint: "The rows lie in their key. Give the table a TABLESPACE.",
+        at: location)
+    }
+    func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
+      ConstraintSyntax(
+        name: name, kind: kind, location: location, skipsValidation: body.bool("skip_validation"),
+        tablespace: tablespace)
+    }
+    switch body.string("contype") {
+    case "CONSTR_NULL", nil: return made(.null)
+    case "CONSTR_NOTNULL": return made(.notNull)
+    case "CONSTR_DEFAULT":
+      guard let value = try optional(body["raw_expr"]) else { return made(.null) }
+      return made(.defaultValue(value))
+    case "CONSTR_CHECK":
+      guard let condition = try optional(body["raw_expr"]) else { return made(.null) }
+      return made(.check(condition))
+    case "CONSTR_PRIMARY":
+      if let index = body.string("indexname") { return made(try usingIndex(index, body)) }
+      let columns = body.names("keys")
+      let orders = columns.isEmpty ? [] : sharding.key(at: location ?? 0)?.orders ?? []
+      if deferral(of: body) != .never {
+        guard orders.allSatisfy({ $0 == .unspecified }) else {
+          throw .unsupported("an order or a hash in a deferrable primary key", at: location)
+        }
+        return made(.deferrablePrimaryKey(columns, deferral(of: body)))
+      }
+      return made(.primaryKey(columns, orders))
+    case "CONSTR_IDENTITY":
+      return made(.identity(always: body.string("generated_when") == "a", options(body.list("options"))))
+    case "CONSTR_UNIQUE":
+      if let index = body.string("indexname") { return made(try usingIndex(index, body)) }
+      return made(
+        .unique(
+          body.names("keys"), includes: body.names("including"), nullsAreEqual: body.bool("nulls_not_distinct"),
+          deferral(of: body)))
+    case "CONSTR_FOREIGN":
+      if body["fk_del_set_cols"] != nil { return made(.unsupported("SET NULL or SET DEFAULT of some columns")) }
+      if body.string("fk_matchtype") == "p" { return made(.unsupported("MATCH PARTIAL")) }
+      return made(
+        .foreignKey(
+          ForeignKeySyntax(
+            columns: body.names("fk_attrs"), referenced: relation(body["pktable"]),
+            referencedColumns: body.names("pk_attrs"), onDelete: action(body.string("fk_del_action")),
+            onUpdate: action(body.string("fk_upd_action")), isMatchFull: body.string("fk_matchtype") == "f",
+            deferral: deferral(of: body))))
+    // What they say is so in any case.
+    case "CONSTR_ATTR_NOT_DEFERRABLE", "CONSTR_ATTR_IMMEDIATE": return made(.null)
+    case "CONSTR_ATTR_DEFERRABLE", "CONSTR_ATTR_DEFERRED": return made(.unsupported("a deferrable constraint"))
+    case "CONSTR_EXCLUSION": return made(.unsupported("EXCLUDE"))
+    case "CONSTR_GENERATED":
+      guard let value = try optional(body["raw_expr"]) else { return made(.null) }
+      return made(.generated(value))
+    case let other: return made(.unsupported(other?.dropFirst("CONSTR_".count).description ?? "this constraint"))
+    }
+  }
+
+  private func usingIndex(_ name: String, _ body: ParseNode) throws(SQLError) -> ConstraintSyntax.Kind {
+    guard deferral(of: body) == .never else {
+      throw .unsupported("a deferrable constraint USING INDEX", hint: "Name its columns.", at: body.location)
+    }
+    return .usingIndex(name, isPrimaryKey: body.string("contype") == "CONSTR_PRIMARY")
+  }
+
+  package func deferral(of constraint: ParseNode) -> ConstraintDeferral {
+    constraint.bool("initdeferred") ? .initially : constraint.bool("deferrable") ? .onRequest : .never
+  }
+
+  private func action(_ letter: String?) -> ReferentialAction {
+    switch letter {
+    case "r": .restrict
+    case "c": .cascade
+    case "n": .setNull
+    case "d": .setDefault
+    default: .noAction
+    }
+  }
+
+  // MARK: - Indexes
+
+  package mutating func createIndex(_ body: ParseNode) throws(SQLError) -> CreateIndexSyntax {
+    if let method = body.string("accessMethod"), method != "btree", method != "lsm" {
+      throw .unsupported("the index method \"\(method)\"", hint: "Leave it out: an index is ordered, like a btree.")
+    }
+    // How full a page is to be made, and the like: there are no pages to fill here.
+    for option in options(body.list("options")) where option.name != "fillfactor" && option.name != "deduplicate_items"
+    {
+      throw .unsupported("the index option \(option.name)", at: option.location)
+    }
+    var index = CreateIndexSyntax(
+      name: body.string("idxname"), relation: relation(body["relation"]), keys: [],
+      includes: body.list("indexIncludingParams").compactMap { $0["IndexElem"]?.string("name") },
+      filter: try optional(body["whereClause"]), isUnique: body.bool("unique"),
+      nullsAreEqual: body.bool("nulls_not_distinct"), ifNotExists: body.bool("if_not_exists"),
+      tablespace: body.string("tableSpace"))
+    let range = statementStart...statementEnd
+    let isHashed = sharding.indexKeys.first { range.contains($0.offset) }?.isHashed ?? []
+    for (position, node) in body.list("indexParams").enumerated() {
+      guard let element = node["IndexElem"] else { continue }
+      let expression = try indexKey(node, at: index.relation.location)
+      let nullsFirst: Bool? =
+        switch element.string("nulls_ordering") {
+        case "SORTBY_NULLS_FIRST": true
+        case "SORTBY_NULLS_LAST": false
+        default: nil
+        }
+      index.keys.append(
+        IndexKeySyntax(
+          expression: expression, isDescending: element.string("ordering") == "SORTBY_DESC",
+          isHashed: position < isHashed.count && isHashed[position], nullsFirst: nullsFirst))
+    }
+    index.split = sharding.split(in: range)
+    return index
+  }
+
+  /// A column or expression that an index is over, or that ON CONFLICT names.
+  mutating func indexKey(_ node: ParseNode, at location: Int?) throws(SQLError) -> ExpressionSyntax {
+    guard let element = node["IndexElem"] else { throw .unsupported("this kind of index key", at: location) }
+    if let operatorClass = element.names("opclass").last, !Self.isStandard(operatorClass) {
+      throw .unsupported(
+        "the operator class \"\(operatorClass)\"", hint: "Leave it out: values are kept in their type's own order.",
+        at: location)
+    }
+    if let collation = element.names("collation").last, !Self.isByteOrder(collation) {
+      throw .unsupported(
+        "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".")
+    }
+    if let node = element["expr"] { return try self.expression(node) }
+    return .column([element.string("name") ?? ""], at: nil)
+  }
+}

@@ -1,0 +1,118 @@
+import Keys
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// PostgreSQL's cumulative statistics (manual, 28.2). Each node shows what it has counted since its start. What is not counted is
+/// NULL, not 0: a tool that looks for unused indexes would propose to drop them all.
+enum ActivityStatistics {
+  static let all =
+    [databases, conflicts, background, archiver, encryption] + tables + indexes
+    // There are no standby servers, and nothing is archived, vacuumed or copied in the background.
+    + [
+      "pg_stat_gssapi", "pg_stat_progress_analyze", "pg_stat_progress_basebackup", "pg_stat_progress_cluster",
+      "pg_stat_progress_copy", "pg_stat_progress_vacuum", "pg_stat_recovery_prefetch", "pg_stat_replication",
+      "pg_stat_replication_slots", "pg_stat_subscription", "pg_stat_subscription_stats", "pg_stat_user_functions",
+      "pg_stat_wal_receiver",
+    ].map { VirtualTable($0, from: .program) }
+
+  private static func count(_ value: Int) -> Datum { .int8(Int64(value)) }
+
+  private static let databases = VirtualTable(
+    "pg_stat_database", from: .moment,
+    [
+      "datid", "datname", "numbackends", "xact_commit", "xact_rollback", "tup_inserted", "tup_updated", "tup_deleted",
+      "conflicts", "sessions", "stats_reset",
+    ]
+  ) { input in
+    let counts = input.registry.counts
+    return ServerCatalog.databases(input.dataPlane, input.facts).map { oid, name in
+      let own = counts[name] ?? SessionCounts()
+      return [
+        .oid(oid), .text(name), .int4(Int32(clamping: own.open)), count(own.commits), count(own.rollbacks),
+        count(own.rows.inserted), count(own.rows.updated), count(own.rows.deleted), count(0), count(own.sessions),
+        ActivityView.time(input.facts.nodeStart),
+      ]
+    }
+  }
+
+  /// Only standby servers have conflicts.
+  private static let conflicts = VirtualTable(
+    "pg_stat_database_conflicts",
+    [
+      "datid", "datname", "confl_tablespace", "confl_lock", "confl_snapshot", "confl_bufferpin", "confl_deadlock",
+    ]
+  ) { input in
+    ServerCatalog.databases(input.dataPlane, input.facts).map { oid, name in
+      [.oid(oid), .text(name)] + [Datum](repeating: count(0), count: 5)
+    }
+  }
+
+  /// Tools expect its only row; there are no checkpoints and no shared buffers.
+  private static let background = VirtualTable("pg_stat_bgwriter", from: .program, ["stats_reset"]) { input in
+    [[ActivityView.time(input.facts.nodeStart)]]
+  }
+
+  private static let archiver = VirtualTable(
+    "pg_stat_archiver", from: .program, ["archived_count", "failed_count", "stats_reset"]
+  ) { input in [[count(0), count(0), ActivityView.time(input.facts.nodeStart)]] }
+
+  private static let encryption = VirtualTable("pg_stat_ssl", from: .moment, ["pid", "ssl"]) { input in
+    input.registry.statuses.map { [.int4($0.processID), .bool(false)] }
+  }
+
+  // MARK: - Tables and indexes
+
+  /// Of all relations, those of users, and those of the system, which have no rows of their own.
+  private static func forEachKind(_ names: [String], _ make: (String, Bool) -> VirtualTable) -> [VirtualTable] {
+    names.flatMap { name in
+      ["all", "user", "sys"].map { make(name.replacing("*", with: $0), $0 != "sys") }
+    }
+  }
+
+  private static let tables =
+    forEachKind(["pg_stat_*_tables"]) { name, hasRows in
+      VirtualTable(
+        name, from: .moment,
+        [
+          "relid", "schemaname", "relname", "n_tup_ins", "n_tup_upd", "n_tup_del", "n_live_tup", "n_mod_since_analyze",
+        ]
+      ) { input in
+        guard hasRows else { return [] }
+        let changes = input.registry.rowsChanged
+        return input.catalog.sortedTables.map { table in
+          let (total, recent) = changes.counts(of: table.id)
+          let rowCount = input.catalog.statistics(of: table).map { Datum.int8(Int64($0.rowCount)) }
+          return [
+            .oid(table.id.rawValue), .text(table.schema), .text(table.name), count(total.inserted),
+            count(total.updated), count(total.deleted), rowCount ?? .null, count(recent),
+          ]
+        }
+      }
+    }
+    + forEachKind(["pg_statio_*_tables"]) { name, hasRows in
+      VirtualTable(name, ["relid", "schemaname", "relname"]) { input in
+        !hasRows ? [] : input.catalog.sortedTables.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
+      }
+    }
+    + forEachKind(["pg_statio_*_sequences"]) { name, hasRows in
+      VirtualTable(name, ["relid", "schemaname", "relname"]) { input in
+        let sequences = hasRows ? input.catalog.sortedObjects.filter { $0.sequence != nil } : []
+        return sequences.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
+      }
+    }
+
+  private static let indexes = forEachKind(["pg_stat_*_indexes", "pg_statio_*_indexes"]) { name, hasRows in
+    VirtualTable(name, ["relid", "indexrelid", "schemaname", "relname", "indexrelname"]) { input in
+      !hasRows
+        ? []
+        : input.catalog.listedIndexes.map { index in
+          [
+            .oid(index.table.id.rawValue), .oid(index.oid), .text(index.table.schema), .text(index.table.name),
+            .text(index.name),
+          ]
+        }
+    }
+  }
+}

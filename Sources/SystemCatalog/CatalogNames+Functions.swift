@@ -1,0 +1,193 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Values
+
+/// The functions over the catalog (PostgreSQL manual, 9.26.4 and 9.26.5).
+extension CatalogNames {
+  /// Nil for a function that is not here.
+  package func value(of function: String, _ arguments: [Datum]) throws(SQLError) -> Datum? {
+    let first = arguments.first ?? .null
+    var oid: UInt32 = 0
+    if case .oid(let given) = first { oid = given }
+    switch function {
+    case "format_type": return formatType(arguments)
+    case "pg_get_expr": return expression(arguments)
+    case "pg_get_indexdef": return indexDefinition(oid, arguments)
+    case "pg_get_constraintdef":
+      guard let constraint = listedConstraint(oid) else {
+        let checks = catalog.tables.values.lazy.compactMap { object in
+          object.domain?.checks.first { object.partIDs[.constraint($0.name)] == oid }
+        }
+        guard let check = checks.first else { return .null }
+        return .text(
+          naming("CHECK (\(arguments.flag(1) ? check.condition.pretty : check.condition))"))
+      }
+      return .text(
+        naming(
+          constraint.definition(in: catalog, isPretty: arguments.flag(1)) {
+            self.name(of: $0.rawValue, as: .regclass) ?? "?"
+          }))
+    case "pg_get_viewdef":
+      // A width to wrap at says the same.
+      let isPretty =
+        arguments.count > 1 && (arguments.flag(1) || { if case .int4 = arguments[1] { true } else { false } }())
+      return try viewDefinition(first, isPretty: isPretty)
+    case "pg_get_partkeydef":
+      return catalog.tables[TableID(oid)].flatMap { catalog.shownPartitionKey(of: $0) }.map { .text($0) } ?? .null
+    case "pg_get_serial_sequence": return try sequence(arguments)
+    case "obj_description", "col_description": return description(arguments, ofColumn: function == "col_description")
+    case "to_regclass": return found(arguments, as: .regclass)
+    case "to_regnamespace": return found(arguments, as: .regnamespace)
+    case "to_regproc": return found(arguments, as: .regproc)
+    case "to_regtype": return found(arguments, as: .regtype)
+    // There is one encoding, and its number is PostgreSQL's.
+    case "pg_encoding_to_char": if case .int4(6) = first { return .text("UTF8") } else { return .text("") }
+    case "pg_char_to_encoding":
+      if case .text(let name) = first, ["utf8", "utf-8", "unicode"].contains(name.lowercased()) { return .int4(6) }
+      return .int4(-1)
+    case "pg_tablespace_location": return .text("")
+    case "pg_get_function_result", "pg_get_function_arguments", "pg_get_function_identity_arguments":
+      return signature(oid, function)
+    case "pg_get_functiondef":
+      let object = catalog.tables[TableID(oid)]
+      return object?.function.map { .text(naming($0.definition(schema: object?.schema ?? ""))) } ?? .null
+    // PostgreSQL's number for a relation's file; here it says only that there are rows.
+    case "pg_relation_filenode":
+      if let index = listedIndex(oid) { return .oid(index.oid) }
+      return catalog.tables[TableID(oid)]?.fileNumber.map { .oid($0) } ?? .null
+    case "pg_relation_is_publishable": return .bool(catalog.tables[TableID(oid)]?.isTable ?? false)
+    default: break
+    }
+    if function.hasSuffix("_is_visible") { return isVisible(oid, function) }
+    // There is one role, which may do everything.
+    if function.hasPrefix("has_") || function == "pg_has_role" { return .bool(true) }
+    // Of what there is not: triggers, rules, comments on shared objects.
+    return .null
+  }
+
+  private func isVisible(_ oid: UInt32, _ function: String) -> Datum {
+    switch function {
+    case "pg_table_is_visible": return isVisible(relation: oid).map { .bool($0) } ?? .null
+    case "pg_type_is_visible":
+      if let kind = TypeCatalog.kind(oid: oid) {
+        guard let own = kind.ownEnumeration else { return .bool(true) }
+        return catalog.tables[TableID(own)].map { .bool(isVisible($0)) } ?? .null
+      }
+      if let domain = catalog.tables[TableID(oid)], domain.domain != nil { return .bool(isVisible(domain)) }
+      let owner = catalog.tables.values.first { $0.partIDs[.rowType] == oid || $0.partIDs[.rowArrayType] == oid }
+      return owner.map { .bool(isVisible($0)) } ?? .null
+    case "pg_function_is_visible":
+      if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(searchPath.contains(own.schema)) }
+      return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(true)
+    case "pg_collation_is_visible": return name(of: oid, as: .regcollation) == nil ? .null : .bool(true)
+    // All others are built in.
+    default: return .bool(true)
+    }
+  }
+
+  private func found(_ arguments: [Datum], as type: TypeKind) -> Datum {
+    guard case .text(let name)? = arguments.first, let oid = try? objectID(of: name, as: type) else { return .null }
+    return .oid(oid)
+  }
+
+  /// Without a modifier, the type's plain name: `character`, where −1 gives `bpchar`.
+  private func formatType(_ arguments: [Datum]) -> Datum {
+    guard case .oid(let oid)? = arguments.first else { return .null }
+    guard oid != 0 else { return .text("-") }
+    guard let kind = TypeCatalog.kind(oid: oid) else {
+      return .text(name(of: oid, as: .regtype) ?? "???")
+    }
+    guard arguments.count > 1, case .int4(let modifier) = arguments[1] else {
+      return .text(name(of: oid, as: .regtype) ?? "???")
+    }
+    return .text(naming(TypeCatalog.format(TypeCatalog.type(kind, typmod: modifier))))
+  }
+
+  private func expression(_ arguments: [Datum]) -> Datum {
+    guard case .text(let stored)? = arguments.first else { return .null }
+    return .text(
+      naming(DefaultValue.shown(stored, isPretty: arguments.flag(2)) { name(of: $0, as: .regclass) ?? "?" }))
+  }
+
+  /// The whole definition, or that of one column.
+  private func indexDefinition(_ oid: UInt32, _ arguments: [Datum]) -> Datum {
+    guard let index = listedIndex(oid) else { return .null }
+    guard arguments.count > 1, case .int4(let number) = arguments[1], number != 0 else {
+      let isPretty = arguments.flag(2)
+      let table = isPretty ? name(of: index.table.id.rawValue, as: .regclass) : nil
+      return .text(naming(index.definition(isPretty: isPretty, tableName: table)))
+    }
+    let columns = index.keys.map(\.sql) + index.includes.map { Deparser.quoted(index.table.columns[$0].name) }
+    let place = Int(number) - 1
+    return columns.indices.contains(place) ? .text(naming(columns[place])) : .text("")
+  }
+
+  private func viewDefinition(_ view: Datum, isPretty: Bool) throws(SQLError) -> Datum {
+    let object: TableDescriptor? =
+      switch view {
+      case .oid(let oid): catalog.tables[TableID(oid)]
+      case .text(let name): try self.object(named: name)
+      default: nil
+      }
+    guard let object, let view = object.view else { return .null }
+    return .text(naming(StoredQuery.shown(view, of: object, in: catalog, isPretty: isPretty, isVisible: isVisible)))
+  }
+
+  /// - Throws: 42P01 and 42703 for a table or column that there is not.
+  private func sequence(_ arguments: [Datum]) throws(SQLError) -> Datum {
+    guard arguments.count == 2, case .text(let relation) = arguments[0], case .text(let name) = arguments[1],
+      let table = try object(named: relation)
+    else { return .null }
+    guard let column = table.column(named: name) else {
+      throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist")
+    }
+    let sequence = catalog.sequences(of: table.id).first { $0.sequenceOwner?.column == column.id }
+    return sequence.map { .text("\(Deparser.quoted($0.schema)).\(Deparser.quoted($0.name))") } ?? .null
+  }
+
+  private func description(_ arguments: [Datum], ofColumn: Bool) -> Datum {
+    guard case .oid(let oid)? = arguments.first else { return .null }
+    if let object = catalog.tables[TableID(TypeCatalog.kind(oid: oid)?.enumeration ?? oid)] {
+      guard ofColumn else { return object.comments[.whole].map { .text($0) } ?? .null }
+      guard arguments.count > 1, case .int4(let number) = arguments[1],
+        object.columns.indices.contains(Int(number) - 1)
+      else { return .null }
+      return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
+    }
+    if !ofColumn, let key = listedIndex(oid) { return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null }
+    guard !ofColumn, let constraint = listedConstraint(oid) else { return .null }
+    return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null
+  }
+
+  private func signature(_ oid: UInt32, _ what: String) -> Datum {
+    guard let function = FunctionCatalog.function(FunctionID(oid)) else {
+      guard let own = catalog.tables[TableID(oid)]?.function else { return .null }
+      if what == "pg_get_function_result" { return .text(naming(own.shownResult)) }
+      return .text(naming(own.shownArguments(withDefaults: what == "pg_get_function_arguments")))
+    }
+    func shown(_ type: TypeKind) -> String { TypeCatalog.format(SQLType(type)) }
+    if what == "pg_get_function_result" {
+      return .text((function.returnsSet ? "SETOF " : "") + shown(function.returnType))
+    }
+    let names = function.argumentNames
+    let firstDefault = function.argumentTypes.count - function.defaults.count
+    var arguments = function.argumentTypes.enumerated().map { place, type in
+      let isVariadic = function.variadicType != nil && place == function.argumentTypes.count - 1
+      let name = names.indices.contains(place) && !names[place].isEmpty ? "\(Deparser.quoted(names[place])) " : ""
+      let hasDefault = what == "pg_get_function_arguments" && place >= firstDefault
+      return (isVariadic ? "VARIADIC " : "") + name + shown(type)
+        + (hasDefault ? " DEFAULT \(function.defaults[place - firstDefault])" : "")
+    }
+    arguments += function.outputs.map { "OUT \(Deparser.quoted($0.name)) \(shown($0.type))" }
+    return .text(arguments.joined(separator: ", "))
+  }
+}
+
+extension [Datum] {
+  /// Whether an optional argument is there and true.
+  fileprivate func flag(_ index: Int) -> Bool {
+    if indices.contains(index), case .bool(true) = self[index] { true } else { false }
+  }
+}

@@ -1,0 +1,220 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Synchronization
+import Syntax
+import Values
+
+/// The names of catalog objects as one session sees them: what `regclass`, `regtype` and their like are read and written by.
+package final class CatalogNames: ObjectNames.Source {
+  package let catalog: CatalogSnapshot
+  package let searchPath: [String]
+  private let facts: SessionFacts
+  private let views = VirtualTables.standard
+  private let known = Mutex<Listings?>(nil)
+
+  /// Objects that have no descriptor of their own, by their ids.
+  private struct Listings: Sendable {
+    /// The table that each belongs to.
+    var owners: [UInt32: TableID] = [:]
+    var primaryKeys: [CatalogSnapshot.QualifiedName: UInt32] = [:]
+  }
+
+  package init(catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts) {
+    self.catalog = catalog
+    self.searchPath = searchPath
+    self.facts = facts
+  }
+
+  /// Made at first use.
+  private var listings: Listings {
+    known.withLock { known in
+      if let known { return known }
+      var made = Listings()
+      for table in catalog.tables.values where table.isTable && !table.isOfOtherDatabase {
+        for oid in table.partIDs.values { made.owners[oid] = table.id }
+        guard table.hasUserKey else { continue }
+        let name = CatalogSnapshot.QualifiedName(schema: table.schema, name: table.primaryKey.constraintName)
+        made.primaryKeys[name] = table.partIDs[.primaryKeyIndex]
+      }
+      known = made
+      return made
+    }
+  }
+
+  private func owner(of oid: UInt32) -> TableDescriptor? {
+    (catalog.tables[TableID(oid)]?.indexedTable ?? listings.owners[oid]).flatMap { catalog.tables[$0] }
+  }
+
+  func listedIndex(_ oid: UInt32) -> ListedIndex? {
+    owner(of: oid).flatMap { catalog.listedIndexes(of: $0).first { $0.oid == oid } }
+  }
+
+  func listedConstraint(_ oid: UInt32) -> ListedConstraint? {
+    owner(of: oid).flatMap { catalog.listedConstraints(of: $0).first { $0.oid == oid } }
+  }
+
+  // MARK: - From ids to names
+
+  package func name(of oid: UInt32, as type: TypeKind) -> String? {
+    switch type {
+    case .regclass: relationName(oid)
+    case .regtype:
+      TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
+        ?? catalog.declaredType(oid: oid).map { naming($0.mark) }
+    case .regnamespace: schemas.first { $0.value == oid }.map { Deparser.quoted($0.key) }
+    case .regrole: oid == Self.roleOID ? Deparser.quoted(facts.user) : nil
+    case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
+    case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
+    case .regcollation: CollationNames.all.first { $0.value == oid }.map { Deparser.quoted($0.key) }
+    default: labels(of: type).first { $0.number == oid }?.name
+    }
+  }
+
+  package func labels(of type: TypeKind) -> [EnumerationLabel] {
+    type.enumeration.flatMap { catalog.tables[TableID($0)]?.labels } ?? []
+  }
+
+  /// SQL or a message as the session's user sees it.
+  package func naming(_ text: String) -> String {
+    catalog.naming(text) { type in
+      (isVisible(type) ? "" : Deparser.quoted(type.schema) + ".") + Deparser.quoted(type.name)
+    }
+  }
+
+  /// With the schema, unless the search path leads to it.
+  private func relationName(_ oid: UInt32) -> String? {
+    guard let (schema, name) = relation(oid) else { return nil }
+    let isVisible = (try? relationID(named: [name])) == oid
+    return (isVisible ? "" : Deparser.quoted(schema) + ".") + Deparser.quoted(name)
+  }
+
+  private func relation(_ oid: UInt32) -> (schema: String, name: String)? {
+    if let view = views.table(oid: oid) { return (view.schema, view.name) }
+    if let object = catalog.tables[TableID(oid)] { return object.isRelation ? (object.schema, object.name) : nil }
+    return listedIndex(oid).map { ($0.table.schema, $0.name) }
+  }
+
+  /// Nil for what is no relation.
+  package func isVisible(relation oid: UInt32) -> Bool? {
+    relation(oid).map { (try? relationID(named: [$0.name])) == oid }
+  }
+
+  package func isVisible(_ object: TableDescriptor) -> Bool {
+    if object.function != nil { return searchPath.contains(object.schema) }
+    if object.labels != nil || object.domain != nil {
+      return catalog.type(named: [object.name], searchPath: searchPath) { $0.isType }?.id == object.id
+    }
+    return isVisible(relation: object.id.rawValue) ?? false
+  }
+
+  // MARK: - From names to ids
+
+  package func objectID(of name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
+    switch type {
+    case .regclass: return try relationID(named: try QualifiedNameText.parts(of: name))
+    case .regtype:
+      let (type, declared) = try self.type(named: name)
+      return declared.map(catalog.oid) ?? type.kind.oid
+    case .regoper, .regoperator: return try operatorID(named: name, hasOperands: type == .regoperator)
+    case .regproc: return try functionID(named: name)
+    case .regprocedure: return try procedureID(named: name)
+    case .regnamespace:
+      let schema = try Self.onlyPart(of: name)
+      guard let oid = schemas[schema] else {
+        throw SQLError(SQLState(code: "3F000"), "schema \"\(schema)\" does not exist")
+      }
+      return oid
+    case .regrole:
+      let role = try Self.onlyPart(of: name)
+      guard role == facts.user else { throw SQLError(.undefinedObject, "role \"\(role)\" does not exist") }
+      return Self.roleOID
+    case .regcollation:
+      let collation = try QualifiedNameText.parts(of: name).last ?? ""
+      guard let oid = CollationNames.all[collation] else {
+        throw SQLError(.undefinedObject, "collation \"\(name)\" for encoding \"UTF8\" does not exist")
+      }
+      return oid
+    case _ where type.enumeration != nil:
+      let labels = labels(of: type)
+      // Stored SQL has their numbers.
+      let number = name.hasPrefix("#") ? UInt32(name.dropFirst()) : nil
+      if let label = labels.first(where: { $0.name == name }) ?? labels.first(where: { $0.number == number }) {
+        return label.number
+      }
+      throw SQLError(
+        .invalidTextRepresentation,
+        "invalid input value for enum \(naming(TypeCatalog.format(SQLType(type)))): \"\(name)\"")
+    default:
+      throw .unsupported("a name as \(TypeCatalog.format(SQLType(type)))", hint: "Use the object's id.")
+    }
+  }
+
+  private func relationID(named parts: [String]) throws(SQLError) -> UInt32 {
+    let name = parts.last ?? ""
+    let searched = searchPath.contains("pg_catalog") ? searchPath : ["pg_catalog"] + searchPath
+    for schema in parts.count > 1 ? [parts[parts.count - 2]] : searched {
+      if let view = views.table(schema: schema, name: name) { return view.oid }
+      if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
+      if let key = listings.primaryKeys[CatalogSnapshot.QualifiedName(schema: schema, name: name)] { return key }
+    }
+    throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
+  }
+
+  /// A table or view that a function names.
+  package func object(named name: String) throws(SQLError) -> TableDescriptor? {
+    catalog.tables[TableID(try relationID(named: try QualifiedNameText.parts(of: name)))]
+  }
+
+  /// A type as SQL writes it: `timestamp(3) with time zone`, `int[]`.
+  package func type(named text: String) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
+    // The parser knows all spellings; what is more than a type gives another statement.
+    let script = try? SQLParser.parse("SELECT NULL::\(text)")
+    guard script?.statements.count == 1, case .select(let select)? = script?.statements[0].syntax,
+      select.items.count == 1, case .cast(.constant(.null, _), var type, _) = select.items[0].value,
+      select.items[0].name == nil, select.isItemsAlone
+    else { throw SQLError(.syntaxError, "invalid type name \"\(text)\"") }
+    type.location = nil
+    return try BindingContext(
+      catalog: catalog, virtualTables: views, searchPath: searchPath, format: .standard, now: 0, facts: facts
+    ).valueType(type)
+  }
+
+  private var schemas: [String: UInt32] {
+    var schemas = Dictionary(uniqueKeysWithValues: RelationCatalog.systemSchemas.map { ($0.name, $0.oid) })
+    for schema in catalog.schemas { schemas[schema.name] = schema.id.rawValue }
+    return schemas
+  }
+
+  private static let roleOID: UInt32 = 10
+
+  private static func onlyPart(of name: String) throws(SQLError) -> String {
+    let parts = try QualifiedNameText.parts(of: name)
+    guard parts.count == 1 else { throw SQLError("42602", "invalid name syntax") }
+    return parts[0]
+  }
+}
+
+extension String {
+  /// `character` for `bpchar`: what a type is called where no length is known.
+  fileprivate func replacingBlankPadded() -> String { replacing("bpchar", with: "character") }
+}
+
+extension CatalogSnapshot {
+  /// SQL or a message as users see it, with the names of enumerations and of their labels in place of the marks.
+  /// - Parameter name: that of a type, in quotes where it needs them.
+  package func naming(_ text: String, _ name: (TableDescriptor) -> String) -> String {
+    guard text.contains("\"#") else { return text }
+    return text.replacing(#/(?:'#(\d+)'::)?"#(\d+)"/#) { match in
+      guard let id = UInt32(match.2), let type = tables[TableID(id)], type.isType || type.isRelation else {
+        return String(match.0)
+      }
+      guard let number = match.1 else { return name(type) }
+      let label = type.labels?.first { $0.number == UInt32(number) }?.name ?? ""
+      return "\(Deparser.literal(label))::\(name(type))"
+    }
+  }
+}

@@ -1,0 +1,101 @@
+import Keys
+import Plan
+import Schema
+import Values
+
+/// Schema `sys`: the cluster as its operators see it.
+enum ClusterViews {
+  static let all = [nodes, tables, tablets, ServerView.servers]
+
+  static let nodes = VirtualTable(
+    schema: "sys", name: "nodes", oid: 15_001,
+    columns: [
+      ("node", .int8), ("cloud", .text), ("region", .text), ("zone", .text), ("sql_address", .text),
+      ("rpc_address", .text), ("http_address", .text), ("is_live", .boolean), ("silent_seconds", .float8),
+      ("leaders", .int8), ("replicas", .int8), ("catalog_version", .int8), ("is_leaving", .boolean),
+    ]
+  ) { input in
+    await input.dataPlane.clusterStatus().nodes.map { status in
+      let node = status.node
+      return [
+        .int8(Int64(node.id.rawValue)), .text(node.cloud), .text(node.region), .text(node.zone),
+        .text(node.sqlAddress), .text(node.rpcAddress), .text(node.httpAddress), .bool(status.isLive),
+        .float8(Double(status.silentMicroseconds) / 1e6), .int8(Int64(status.leaderCount)),
+        .int8(Int64(status.replicaCount)), .int8(Int64(clamping: status.catalogVersion)), .bool(node.isLeaving),
+      ]
+    }
+  }
+
+  static let tables = VirtualTable(
+    schema: "sys", name: "tables", oid: 15_002,
+    columns: [
+      ("table_id", .oid), ("schema_name", .text), ("table_name", .text), ("version", .int8), ("sharding", .text),
+      ("primary_key", .text), ("tablets", .int8), ("size_bytes", .int8),
+    ]
+  ) { input in
+    let status = await input.dataPlane.clusterStatus()
+    let sizes = Dictionary(
+      status.tablets.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: { first, _ in first })
+    return input.catalog.tables.values.filter(\.isStored).sorted { $0.id < $1.id }.map { table in
+      let parts = input.catalog.parts(of: table)
+      // Of a tablet that it shares nobody knows how much is its own.
+      let isShared = parts.contains { $0.tablet.table == nil }
+      let size = parts.reduce(0) { $0 &+ (sizes[$1.tablet.id] ?? 0) }
+      return [
+        .oid(table.id.rawValue), .text(table.schema), .text(table.name), .int8(Int64(table.version)),
+        .text(table.isHashSharded ? "hash" : "range"), .text(keyText(table)), .int8(Int64(parts.count)),
+        isShared ? .null : .int8(Int64(clamping: size)),
+      ]
+    }
+  }
+
+  /// As YugabyteDB writes a key: `(a) HASH, b ASC`.
+  private static func keyText(_ table: TableDescriptor) -> String {
+    let key = table.primaryKey
+    let names = key.columns.map { table.columns[$0.column].name }
+    let hashed = names.prefix(key.hashColumnCount)
+    let rest = key.columns.indices.dropFirst(key.hashColumnCount).map {
+      "\(names[$0]) \(key.columns[$0].descending ? "DESC" : "ASC")"
+    }
+    return ((hashed.isEmpty ? [] : ["(\(hashed.joined(separator: ", "))) HASH"]) + rest).joined(separator: ", ")
+  }
+
+  /// A row for each relation of each tablet. Size, leader and replicas are those of the whole tablet.
+  static let tablets = VirtualTable(
+    schema: "sys", name: "tablets", oid: 15_003,
+    columns: [
+      ("tablet_id", .int8), ("table_id", .oid), ("schema_name", .text), ("table_name", .text), ("lower_bound", .text),
+      ("upper_bound", .text), ("leader", .int8), ("replicas", .text), ("places", .text), ("term", .int8),
+      ("commit_index", .int8),
+      ("size_bytes", .int8), ("is_splitting", .boolean), ("requests_per_second", .int8),
+    ]
+  ) { input in
+    var held: [TabletID: [(relation: TableDescriptor, range: KeyRange)]] = [:]
+    for relation in input.catalog.tables.values.sorted(by: { $0.storage < $1.storage }) {
+      for part in input.catalog.parts(of: relation) { held[part.tablet.id, default: []].append((relation, part.range)) }
+    }
+    return await input.dataPlane.clusterStatus().tablets.flatMap { status -> [Row] in
+      let replicas = status.tablet.replicas.map { replica in
+        "\(replica.node)\(replica.isJoining ? " joining" : replica.isReader ? " reading" : "")"
+      }.joined(separator: ", ")
+      let places = status.tablet.replicas.map { input.catalog.nodes[$0.node]?.place.description ?? "?" }
+      let tablet: Row = [
+        status.leader.map { .int8(Int64($0.rawValue)) } ?? .null, .text(replicas),
+        .text(places.joined(separator: ", ")),
+        .int8(Int64(clamping: status.term)), .int8(Int64(clamping: status.commitIndex)),
+        .int8(Int64(clamping: status.sizeBytes)), .bool(status.tablet.split != nil),
+        .int8(Int64(status.load.requestsPerSecond)),
+      ]
+      let id = Datum.int8(Int64(clamping: status.tablet.id.rawValue))
+      let relations = (held[status.tablet.id] ?? []).map { relation, range -> Row in
+        let partition = relation.isIndex ? nil : input.catalog.owner(of: status.tablet)
+        let shown = partition ?? relation
+        let bound = ShownBound(relation: relation)
+        return [
+          id, .oid(shown.id.rawValue), .text(shown.schema), .text(shown.name), bound(range.lower), bound(range.upper),
+        ]
+      }
+      return (relations.isEmpty ? [[id, .null, .null, .null, .null, .null]] : relations).map { $0 + tablet }
+    }
+  }
+}

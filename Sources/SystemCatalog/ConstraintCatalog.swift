@@ -1,0 +1,182 @@
+import Keys
+import Plan
+import Schema
+import Values
+
+/// The relations of `pg_catalog` about indexes, constraints, and what depends on what.
+enum ConstraintCatalog {
+  static let all = [index, constraint, dependencies, progress]
+
+  private static func vector(_ numbers: [Int]) -> Datum {
+    .array(ArrayValue(numbers.map { .int2(Int16(clamping: $0)) }, of: .int2, lowerBound: 0))
+  }
+  private static func oids(_ oids: [UInt32]) -> Datum {
+    .array(ArrayValue(oids.map { .oid($0) }, of: .oid, lowerBound: 0))
+  }
+
+  static let index = VirtualTable(
+    "pg_index", owner: "indrelid",
+    [
+      "indexrelid", "indrelid", "indnatts", "indnkeyatts", "indisunique", "indnullsnotdistinct", "indisprimary",
+      "indimmediate", "indisvalid", "indisready", "indislive", "indkey", "indcollation", "indclass", "indoption",
+      "indexprs", "indpred",
+    ]
+  ) { input in
+    input.tables.flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
+      let keys = listed.keys
+      let expressions = keys.filter { $0.column == nil }.map(\.sql)
+      let state = listed.index?.state ?? .ready
+      var numbers: [Int] = keys.map { key in key.column.map { $0 + 1 } ?? 0 }
+      numbers += listed.includes.map { $0 + 1 }
+      return [
+        .oid(listed.oid), .oid(listed.table.id.rawValue), .int2(Int16(clamping: keys.count + listed.includes.count)),
+        .int2(Int16(clamping: keys.count)), .bool(listed.isUnique), .bool(listed.index?.nullsAreEqual ?? false),
+        .bool(listed.isPrimaryKey), .bool(!(listed.index?.deferral.isDeferrable ?? false)), .bool(state.isReadable),
+        .bool(state.addsEntries), .bool(true),
+        vector(numbers),
+        oids(
+          keys.map { key in
+            key.column.flatMap { listed.table.columns[$0].collation } ?? TypeCatalog.entry(key.type.kind).collation
+          }),
+        oids(keys.map { OperatorClass.standard(for: $0.type.kind) }),
+        // DESC and NULLS FIRST.
+        vector(keys.map(\.option)),
+        expressions.isEmpty ? .null : .text(expressions.joined(separator: ", ")),
+        listed.index?.predicate.map { .text($0.sql) } ?? .null,
+      ]
+    }
+  }
+
+  static let constraint = VirtualTable(
+    "pg_constraint",
+    [
+      "oid", "conname", "connamespace", "contype", "condeferrable", "condeferred", "convalidated", "conrelid",
+      "conindid", "confrelid", "confupdtype", "confdeltype", "confmatchtype", "conislocal", "conkey", "confkey",
+      "conbin", "contypid",
+    ]
+  ) { input in
+    func numbers(_ positions: [Int]?) -> Datum {
+      guard let positions, !positions.isEmpty else { return .null }
+      return .array(ArrayValue(positions.map { .int2(Int16(clamping: $0 + 1)) }, of: .int2))
+    }
+    return input.catalog.listedConstraints.map { listed in
+      let key = listed.foreignKey
+      return [
+        .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
+        .text(listed.kind.rawValue), .bool(listed.deferral.isDeferrable), .bool(listed.deferral == .initially),
+        .bool(listed.isValidated), .oid(listed.table.id.rawValue), .oid(listed.index),
+        .oid(key?.referencedTable.rawValue ?? 0), .text(key?.onUpdate.letter ?? " "),
+        .text(key?.onDelete.letter ?? " "), .text(key.map { $0.isMatchFull ? "f" : "s" } ?? " "), .bool(true),
+        numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,
+        .oid(0),
+      ]
+    } + OwnCatalog.constraints(in: input.catalog)
+  }
+
+  /// What clients look for: which column a sequence belongs to, which constraint an index, which relations a view reads.
+  static let dependencies = VirtualTable(
+    "pg_depend", ["classid", "objid", "objsubid", "refclassid", "refobjid", "refobjsubid", "deptype"]
+  ) { input in
+    let (classes, defaults, constraints, rules): (UInt32, UInt32, UInt32, UInt32) = (1259, 2604, 2606, 2618)
+    func row(
+      _ relation: UInt32, _ object: UInt32, on other: UInt32, _ referenced: UInt32, column: Int = 0, _ type: String
+    ) -> Row {
+      [
+        .oid(relation), .oid(object), .int4(0), .oid(other), .oid(referenced), .int4(Int32(column)), .text(type),
+      ]
+    }
+    // The views of `sys` count as parts of an extension: pg_dump leaves out what belongs to one.
+    let (schemas, extensions): (UInt32, UInt32) = (2615, 3079)
+    func builtIn(_ relation: UInt32, _ object: UInt32) -> Row {
+      row(relation, object, on: extensions, ProgramCatalog.languageExtension, "e")
+    }
+    var rows = [builtIn(schemas, RelationCatalog.schemaOID("sys", in: input.catalog))]
+    rows += input.views.tables.filter { $0.schema == "sys" }.map { builtIn(classes, $0.oid) }
+    for object in input.catalog.sortedObjects {
+      let oid = object.id.rawValue
+      if let owner = object.sequenceOwner {
+        let position = input.catalog.tables[owner.table]?.position(ofColumn: owner.column) ?? -1
+        rows.append(
+          row(classes, oid, on: classes, owner.table.rawValue, column: position + 1, owner.isIdentity ? "i" : "a"))
+      }
+      if let view = object.view, let rule = object.partIDs[.viewRule] {
+        rows.append(row(rules, rule, on: classes, oid, "i"))
+        for dependency in view.dependencies {
+          let table = input.catalog.tables[dependency.relation]
+          for column in dependency.columns {
+            let position = table?.position(ofColumn: column) ?? -1
+            rows.append(
+              row(rules, rule, on: classes, dependency.relation.rawValue, column: position + 1, "n"))
+          }
+        }
+      }
+      guard object.isTable else { continue }
+      for (place, column) in object.columns.enumerated() {
+        guard let id = object.partIDs[.columnDefault(column.id)] else { continue }
+        rows.append(row(defaults, id, on: classes, oid, column: place + 1, "a"))
+        if let sequence = column.defaultValue?.sequence {
+          rows.append(row(defaults, id, on: classes, sequence.rawValue, "n"))
+        }
+      }
+      for constraint in input.catalog.listedConstraints(of: object) {
+        for column in constraint.columns {
+          rows.append(row(constraints, constraint.oid, on: classes, oid, column: column + 1, "a"))
+        }
+        switch constraint.kind {
+        case .primaryKey, .unique:
+          rows.append(row(classes, constraint.index, on: constraints, constraint.oid, "i"))
+        case .foreignKey: rows.append(row(constraints, constraint.oid, on: classes, constraint.index, "n"))
+        case .check: break
+        }
+      }
+    }
+    return rows
+  }
+
+  static let progress = VirtualTable(
+    "pg_stat_progress_create_index", from: .moment,
+    [
+      "pid", "datname", "relid", "index_relid", "command", "phase", "tuples_done", "partitions_total",
+      "partitions_done",
+    ]
+  ) { input in
+    input.registry.indexBuilds.all.map { build in
+      [
+        .int4(build.processID), .text(input.facts.database), .oid(build.table.rawValue),
+        .oid(build.relation.rawValue), .text("CREATE INDEX CONCURRENTLY"), .text(build.phase.rawValue),
+        .int8(Int64(build.rowCount)), .int8(Int64(build.tabletCount)), .int8(Int64(build.finishedTabletCount)),
+      ]
+    }
+  }
+}
+
+/// A row of `pg_opclass`.
+struct OperatorClass: Sendable {
+  var oid: UInt32
+  var name: String
+  var family: UInt32
+  var familyName: String
+  var type: UInt32
+  var isStandard: Bool
+
+  static let all = CatalogTable.operatorClasses.rows { row in
+    let oid = row.number()
+    row.skip()
+    return OperatorClass(
+      oid: oid, name: row.text(), family: row.number(), familyName: row.text(), type: row.number(),
+      isStandard: row.flag())
+  }
+
+  /// The class that an index on a type has where none is named.
+  static func standard(for kind: TypeKind) -> UInt32 {
+    let type: UInt32 =
+      switch kind {
+      case .varchar: TypeKind.text.oid
+      case .cidr: TypeKind.inet.oid
+      case _ where kind.element != nil && !kind.isVector: TypeKind.anyArray.oid
+      case _ where kind.isObjectName: TypeKind.oid.oid
+      default: kind.oid
+      }
+    return all.first { $0.type == type && $0.isStandard }?.oid ?? 0
+  }
+}

@@ -1,0 +1,95 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Values
+
+/// Functions and operators by name, as `regproc`, `regoper` and their like read and write them.
+extension CatalogNames {
+  private func own(_ oid: UInt32) -> (TableDescriptor, FunctionDescriptor)? {
+    catalog.tables[TableID(oid)].flatMap { object in object.function.map { (object, $0) } }
+  }
+
+  /// With the schema where the search path does not lead to it, or the name alone does not say which one it is.
+  func functionName(_ oid: UInt32, withArguments: Bool) -> String? {
+    if let (object, function) = own(oid) {
+      let schema = searchPath.contains(object.schema) ? "" : Deparser.quoted(object.schema) + "."
+      return schema + Deparser.quoted(function.name)
+        + (withArguments ? Self.shown(function.parameters.map(\.type.kind)) : "")
+    }
+    guard let function = FunctionCatalog.function(FunctionID(oid)) else { return nil }
+    if withArguments { return Deparser.quoted(function.name) + Self.shown(function.argumentTypes) }
+    let isOnly = FunctionCatalog.functions(named: function.name).count == 1
+    return (isOnly ? "" : "pg_catalog.") + Deparser.quoted(function.name)
+  }
+
+  private static func shown(_ types: [TypeKind]) -> String {
+    "(\(types.map { TypeCatalog.format(SQLType($0)) }.joined(separator: ",")))"
+  }
+
+  /// - Throws: 42883 where there is none, 42725 where there are several.
+  func functionID(named name: String) throws(SQLError) -> UInt32 {
+    let parts = try QualifiedNameText.parts(of: name)
+    let found = functions(named: parts).map(\.oid)
+    guard let only = found.first else {
+      throw SQLError(.undefinedFunction, "function \"\(name)\" does not exist")
+    }
+    guard found.count == 1 else { throw SQLError(.ambiguousFunction, "more than one function named \"\(name)\"") }
+    return only
+  }
+
+  /// `name(type, type)`.
+  private func signature(_ text: String) throws(SQLError) -> (name: String, types: [TypeKind]) {
+    guard let open = text.firstIndex(of: "("), text.last == ")" else {
+      throw SQLError(.invalidTextRepresentation, "expected a left parenthesis")
+    }
+    var types: [TypeKind] = []
+    for part in text[text.index(after: open)...].dropLast().split(separator: ",") where part.uppercased() != "NONE" {
+      types.append(try type(named: String(part)).type.kind)
+    }
+    return (String(text[..<open]), types)
+  }
+
+  func operatorName(_ oid: UInt32, withOperands: Bool) -> String? {
+    guard let found = FunctionCatalog.operators.first(where: { $0.oid == oid }) else { return nil }
+    if withOperands {
+      return "\(found.name)(\(found.left.map(TypeCatalog.name) ?? "NONE"),\(TypeCatalog.name(found.right)))"
+    }
+    return (FunctionCatalog.operators.count { $0.name == found.name } == 1 ? "" : "pg_catalog.") + found.name
+  }
+
+  func operatorID(named text: String, hasOperands: Bool) throws(SQLError) -> UInt32 {
+    let wanted = hasOperands ? try signature(text) : (name: text, types: [])
+    let found = FunctionCatalog.operators.filter {
+      $0.name == wanted.name.trimmingPrefix("pg_catalog.")
+        && (!hasOperands || [$0.left, $0.right].compactMap(\.self) == wanted.types)
+    }
+    guard let only = found.first else { throw SQLError(.undefinedFunction, "operator does not exist: \(text)") }
+    guard found.count == 1 else { throw SQLError(.ambiguousFunction, "more than one operator named \(text)") }
+    return only.oid
+  }
+
+  func procedureID(named text: String) throws(SQLError) -> UInt32 {
+    let (name, types) = try signature(text)
+    let parts = try QualifiedNameText.parts(of: name)
+    guard let found = functions(named: parts).first(where: { $0.types == types }) else {
+      throw SQLError(.undefinedFunction, "function \"\(text)\" does not exist")
+    }
+    return found.oid
+  }
+
+  private func functions(named parts: [String]) -> [(oid: UInt32, types: [TypeKind])] {
+    let name = parts.last ?? ""
+    let builtIn = FunctionCatalog.functions(named: name)
+    if parts.count == 1 || parts[0] == "pg_catalog", !builtIn.isEmpty {
+      return builtIn.map { ($0.id.rawValue, $0.argumentTypes) }
+    }
+    for schema in parts.count > 1 ? [parts[parts.count - 2]] : searchPath {
+      let found = catalog.tables.values.filter { $0.schema == schema && $0.function?.name == name }
+      if !found.isEmpty {
+        return found.map { ($0.id.rawValue, $0.function?.parameters.map(\.type.kind) ?? []) }
+      }
+    }
+    return []
+  }
+}

@@ -1,0 +1,215 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// `information_schema` (SQL:2016, part 11), as PostgreSQL 15 shows it: relations and their columns.
+enum InformationSchema {
+  static let all =
+    [catalogName, tables, columns, schemata, views, sequences, enabledRoles] + InformationSchemaConstraints.all
+    + InformationSchemaObjects.all + InformationSchemaConformance.all
+
+  static func text(_ value: String?) -> Datum { value.map { .text($0) } ?? .null }
+  static func yes(_ isSo: Bool) -> Datum { .text(isSo ? "YES" : "NO") }
+
+  private static let schema = "information_schema"
+
+  static let catalogName = VirtualTable("information_schema_catalog_name", in: schema, ["catalog_name"]) { input in
+    [[.text(input.facts.database)]]
+  }
+
+  static let enabledRoles = VirtualTable("enabled_roles", in: schema, ["role_name"]) { input in
+    [[.text(input.facts.user)]]
+  }
+
+  static let tables = VirtualTable(
+    "tables", in: schema,
+    ["table_catalog", "table_schema", "table_name", "table_type", "is_insertable_into", "is_typed"]
+  ) { input in
+    func row(_ schema: String, _ name: String, isView: Bool) -> Row {
+      let kind = TemporarySchema.processID(of: schema) != nil ? "LOCAL TEMPORARY" : isView ? "VIEW" : "BASE TABLE"
+      return [
+        .text(input.facts.database), .text(schema), .text(name), .text(kind), yes(!isView),
+        yes(false),
+      ]
+    }
+    return input.catalog.sortedObjects.filter(\.isInInformationSchema)
+      .map { row($0.schema, $0.name, isView: $0.view != nil) }
+      + input.views.tables.map { row($0.schema, $0.name, isView: $0.hiddenCount == 0) }
+  }
+
+  static let columns = VirtualTable(
+    "columns", in: schema,
+    [
+      "table_catalog", "table_schema", "table_name", "column_name", "ordinal_position", "dtd_identifier",
+      "is_nullable", "is_self_referencing", "is_identity",
+      "identity_cycle", "is_generated", "is_updatable", "column_default",
+      "generation_expression", "identity_generation", "identity_start", "identity_increment", "identity_maximum",
+      "identity_minimum",
+      "domain_catalog", "domain_schema", "domain_name",
+    ] + typeColumns + lengthColumns
+  ) { input in
+    func row(
+      _ schema: String, _ table: String, _ name: String, _ number: Int, _ type: SQLType, isNotNull: Bool = false,
+      isUpdatable: Bool = false, _ defaults: Row? = nil, identity: SequenceDescriptor? = nil, isGenerated: Bool = false,
+      domain: TableDescriptor? = nil
+    ) -> Row {
+      let names: Row = [
+        .text(input.facts.database), .text(schema), .text(table), .text(name), .int4(Int32(number)),
+        .text(String(number)), yes(!isNotNull), yes(false), yes(identity != nil),
+        yes(identity?.isCyclic ?? false), .text(isGenerated ? "ALWAYS" : "NEVER"), yes(isUpdatable),
+      ]
+      let bounds: Row = [identity?.start, identity?.increment, identity?.maximum, identity?.minimum].map {
+        text($0.map { String($0) })
+      }
+      let domain = [domain.map { _ in input.facts.database }, domain?.schema, domain?.name].map(text)
+      return Row(
+        [names, defaults ?? [.null, .null, .null], bounds, domain, typeNames(type, input), lengths(type)].joined())
+    }
+    let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
+    func relation(_ oid: UInt32) -> String {
+      input.catalog.tables[TableID(oid)].map {
+        ($0.schema == "public" ? "" : "\(Deparser.quoted($0.schema)).") + Deparser.quoted($0.name)
+      } ?? "?"
+    }
+    var rows: [Row] = []
+    for object in input.catalog.sortedObjects where object.isInInformationSchema {
+      let table = object.partition.flatMap { input.catalog.tables[$0.table] } ?? object
+      for (place, column) in table.columns.enumerated() where !column.isHidden {
+        var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
+        var defaults: Row = [.null, .null, .null]
+        switch column.defaultValue {
+        case .generated(_, let sql): (isGenerated, defaults[1]) = (true, .text(sql))
+        case .identity(let always, let sequence):
+          (identity, defaults[2]) = (
+            input.catalog.tables[sequence]?.sequence, .text(always ? "ALWAYS" : "BY DEFAULT")
+          )
+        case let other: defaults[0] = text(other?.stored.map { names.naming(DefaultValue.shown($0, relation)) })
+        }
+        let domain = column.domain.flatMap { $0.type.isArray ? nil : input.catalog.tables[$0.id] }
+        rows.append(
+          row(
+            object.schema, object.name, column.name, place + 1, column.type,
+            isNotNull: column.isNotNull || domain?.domain?.isNotNull == true,
+            isUpdatable: table.isTable, defaults, identity: identity, isGenerated: isGenerated, domain: domain))
+      }
+    }
+    for view in input.views.tables {
+      for (index, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
+        rows.append(row(view.schema, view.name, column.name, index + 1, column.type))
+      }
+    }
+    return rows
+  }
+
+  static let typeColumns = ["data_type", "udt_catalog", "udt_schema", "udt_name"]
+  static let lengthColumns = [
+    "character_maximum_length", "character_octet_length", "numeric_precision", "numeric_precision_radix",
+    "numeric_scale",
+    "datetime_precision",
+  ]
+
+  /// The values of `typeColumns`.
+  static func typeNames(_ type: SQLType, _ input: VirtualTables.Input) -> Row {
+    let entry = TypeCatalog.entry(type.kind)
+    let isArray = type.kind.element != nil && !type.kind.isVector
+    let own = type.kind.ownEnumeration.flatMap { input.catalog.tables[TableID($0)] }
+    return [
+      .text(isArray ? "ARRAY" : own == nil ? entry.sqlName : "USER-DEFINED"), .text(input.facts.database),
+      .text(own?.schema ?? "pg_catalog"), .text(own.map { (isArray ? "_" : "") + $0.name } ?? entry.internalName),
+    ]
+  }
+
+  /// The values of `lengthColumns`.
+  static func lengths(_ type: SQLType) -> Row {
+    let shape = TypeShape(type)
+    return [shape.length, shape.octets, shape.precision, shape.radix, shape.scale, shape.fraction]
+  }
+
+  /// What the columns about lengths and digits say of a type.
+  private struct TypeShape {
+    var length = Datum.null
+    var octets = Datum.null
+    var precision = Datum.null
+    var radix = Datum.null
+    var scale = Datum.null
+    var fraction = Datum.null
+
+    init(_ type: SQLType) {
+      switch type.kind {
+      case .text, .varchar, .char:
+        octets = .int4(1_073_741_824)
+        if case .length(let count) = type.modifier { (length, octets) = (.int4(count), .int4(count &* 4)) }
+      case .int2: (precision, radix, scale) = (.int4(16), .int4(2), .int4(0))
+      case .int4: (precision, radix, scale) = (.int4(32), .int4(2), .int4(0))
+      case .int8: (precision, radix, scale) = (.int4(64), .int4(2), .int4(0))
+      case .float4: (precision, radix) = (.int4(24), .int4(2))
+      case .float8: (precision, radix) = (.int4(53), .int4(2))
+      case .numeric:
+        radix = .int4(10)
+        if case .precisionScale(let digits, let behind) = type.modifier {
+          (precision, scale) = (.int4(digits), .int4(behind))
+        }
+      case .date: fraction = .int4(0)
+      case .time, .timestamp, .timestampTZ, .interval:
+        fraction = .int4(6)
+        if case .fraction(let digits) = type.modifier { fraction = .int4(digits) }
+      default: break
+      }
+    }
+  }
+
+  static let schemata = VirtualTable(
+    "schemata", in: schema, ["catalog_name", "schema_name", "schema_owner"]
+  ) { input in
+    let names = RelationCatalog.systemSchemas.map(\.name) + input.catalog.schemas.map(\.name)
+    return names.sorted().map { [.text(input.facts.database), .text($0), .text(input.facts.user)] }
+  }
+
+  static let views = VirtualTable(
+    "views", in: schema, from: .moment,
+    [
+      "table_catalog", "table_schema", "table_name", "view_definition", "check_option", "is_updatable",
+      "is_insertable_into", "is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into",
+    ]
+  ) { input in
+    let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
+    return input.catalog.sortedObjects.compactMap { object in
+      guard let view = object.view, !object.isMaterializedView else { return nil }
+      let own: Row = [
+        .text(input.facts.database), .text(object.schema), .text(object.name),
+        .text(StoredQuery.shown(view, of: object, in: input.catalog, isVisible: names.isVisible)), .text("NONE"),
+      ]
+      return own + (0..<5).map { _ in yes(false) }
+    }
+  }
+
+  static let sequences = VirtualTable(
+    "sequences", in: schema,
+    [
+      "sequence_catalog", "sequence_schema", "sequence_name", "data_type", "numeric_precision",
+      "numeric_precision_radix", "numeric_scale", "start_value", "minimum_value", "maximum_value", "increment",
+      "cycle_option",
+    ]
+  ) { input in
+    input.catalog.sortedObjects.compactMap { object in
+      // That of an identity column is shown with its column.
+      guard let sequence = object.sequence, !(object.sequenceOwner?.isIdentity ?? false) else { return nil }
+      let shape = TypeShape(SQLType(sequence.type))
+      let own: Row = [
+        .text(input.facts.database), .text(object.schema), .text(object.name),
+        .text(TypeCatalog.format(SQLType(sequence.type))), shape.precision, shape.radix, shape.scale,
+      ]
+      let bounds = [sequence.start, sequence.minimum, sequence.maximum, sequence.increment]
+      return own + bounds.map { Datum.text(String($0)) } + [yes(sequence.isCyclic)]
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// Whether `information_schema` lists it and its columns. Materialized views are not in the standard.
+  var isInInformationSchema: Bool {
+    (isTable || view != nil || partition != nil) && !isMaterializedView
+  }
+}

@@ -1,0 +1,159 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// `information_schema` about constraints. A column that is NOT NULL counts as one with a check.
+enum InformationSchemaConstraints {
+  static let all = [
+    tableConstraints, keyColumnUsage, referentialConstraints, checkConstraints, columnUsage, tableUsage,
+  ]
+
+  private static let schema = "information_schema"
+  private static func text(_ value: String?) -> Datum { InformationSchema.text(value) }
+  private static func yes(_ isSo: Bool) -> Datum { InformationSchema.yes(isSo) }
+
+  /// The names that PostgreSQL 15 makes up for columns that are NOT NULL, with their columns.
+  private static func notNulls(of table: TableDescriptor, in catalog: CatalogSnapshot) -> [(name: String, String)] {
+    let schema = RelationCatalog.schemaOID(table.schema, in: catalog)
+    return table.columns.enumerated().filter { $0.element.isNotNull && !$0.element.isHidden }.map {
+      ("\(schema)_\(table.id.rawValue)_\($0.offset + 1)_not_null", $0.element.name)
+    }
+  }
+
+  static let tableConstraints = VirtualTable(
+    "table_constraints", in: schema,
+    [
+      "constraint_catalog", "constraint_schema", "constraint_name", "table_catalog", "table_schema", "table_name",
+      "constraint_type", "is_deferrable", "initially_deferred", "enforced", "nulls_distinct",
+    ]
+  ) { input in
+    var rows: [Row] = []
+    for table in input.catalog.sortedTables {
+      func add(_ name: String, _ type: String, _ deferral: ConstraintDeferral = .never, nullsAreDistinct: Bool? = nil) {
+        rows.append([
+          .text(input.facts.database), .text(table.schema), .text(name), .text(input.facts.database),
+          .text(table.schema), .text(table.name), .text(type), yes(deferral.isDeferrable), yes(deferral == .initially),
+          yes(true), nullsAreDistinct.map { yes($0) } ?? .null,
+        ])
+      }
+      for listed in input.catalog.listedConstraints(of: table) {
+        switch listed.kind {
+        case .check: add(listed.name, "CHECK")
+        case .primaryKey: add(listed.name, "PRIMARY KEY")
+        case .unique:
+          add(
+            listed.name, "UNIQUE", listed.deferral,
+            nullsAreDistinct: !(table.index(named: listed.name)?.nullsAreEqual ?? false))
+        case .foreignKey: add(listed.name, "FOREIGN KEY", listed.foreignKey?.deferral ?? .never)
+        }
+      }
+      for column in notNulls(of: table, in: input.catalog) { add(column.name, "CHECK") }
+    }
+    return rows
+  }
+
+  static let keyColumnUsage = VirtualTable(
+    "key_column_usage", in: schema,
+    [
+      "constraint_catalog", "constraint_schema", "constraint_name", "table_catalog", "table_schema", "table_name",
+      "column_name", "ordinal_position", "position_in_unique_constraint",
+    ]
+  ) { input in
+    input.catalog.listedConstraints.filter { $0.kind != .check }.flatMap { listed -> [Row] in
+      let (table, key) = (listed.table, listed.foreignKey)
+      let target = key.flatMap { input.catalog.tables[$0.referencedTable] }
+      let order =
+        target.map { target in
+          key?.referencedIndex.flatMap { target.index(relation: $0) }?.userKeys(of: target).compactMap(\.column)
+            ?? target.userKeyPositions
+        } ?? []
+      return listed.columns.enumerated().map { index, column in
+        let place = key.map { (order.firstIndex(of: $0.referencedColumns[index]) ?? 0) + 1 }
+        return [
+          .text(input.facts.database), .text(table.schema), .text(listed.name), .text(input.facts.database),
+          .text(table.schema), .text(table.name), .text(table.columns[column].name), .int4(Int32(index + 1)),
+          place.map { .int4(Int32($0)) } ?? .null,
+        ]
+      }
+    }
+  }
+
+  static let referentialConstraints = VirtualTable(
+    "referential_constraints", in: schema,
+    [
+      "constraint_catalog", "constraint_schema", "constraint_name", "unique_constraint_catalog",
+      "unique_constraint_schema", "unique_constraint_name", "match_option", "update_rule", "delete_rule",
+    ]
+  ) { input in
+    input.catalog.sortedTables.flatMap { table in
+      table.foreignKeys.map { key -> Row in
+        let target = input.catalog.tables[key.referencedTable]
+        let unique =
+          key.referencedIndex.flatMap { target?.index(relation: $0)?.name } ?? target?.primaryKey.constraintName
+        return [
+          .text(input.facts.database), .text(table.schema), .text(key.name), .text(input.facts.database),
+          text(target?.schema), text(unique), .text(key.isMatchFull ? "FULL" : "NONE"), .text(key.onUpdate.sql),
+          .text(key.onDelete.sql),
+        ]
+      }
+    }
+  }
+
+  static let checkConstraints = VirtualTable(
+    "check_constraints", in: schema, ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
+  ) { input in
+    input.catalog.sortedTables.flatMap { table in
+      let checks =
+        input.catalog.listedConstraints(of: table).filter { $0.kind == .check }
+        .map { ($0.name, "(\($0.condition ?? ""))") }
+        + notNulls(of: table, in: input.catalog).map { ($0.name, "\(Deparser.quoted($0.1)) IS NOT NULL") }
+      return checks.map { check -> Row in
+        [.text(input.facts.database), .text(table.schema), .text(check.0), .text(check.1)]
+      }
+    }
+  }
+
+  /// The table that a constraint is about: for a foreign key the one that it refers to.
+  private static func target(
+    _ listed: ListedConstraint, in catalog: CatalogSnapshot
+  ) -> (table: TableDescriptor, columns: [Int]) {
+    guard let key = listed.foreignKey, let table = catalog.tables[key.referencedTable] else {
+      return (listed.table, listed.columns)
+    }
+    return (table, key.referencedColumns)
+  }
+
+  static let columnUsage = VirtualTable(
+    "constraint_column_usage", in: schema,
+    [
+      "table_catalog", "table_schema", "table_name", "column_name", "constraint_catalog", "constraint_schema",
+      "constraint_name",
+    ]
+  ) { input in
+    input.catalog.listedConstraints.flatMap { listed in
+      let target = target(listed, in: input.catalog)
+      return target.columns.map { column -> Row in
+        [
+          .text(input.facts.database), .text(target.table.schema), .text(target.table.name),
+          .text(target.table.columns[column].name), .text(input.facts.database), .text(listed.table.schema),
+          .text(listed.name),
+        ]
+      }
+    }
+  }
+
+  static let tableUsage = VirtualTable(
+    "constraint_table_usage", in: schema,
+    ["table_catalog", "table_schema", "table_name", "constraint_catalog", "constraint_schema", "constraint_name"]
+  ) { input in
+    input.catalog.listedConstraints.filter { $0.kind != .check }.map { listed in
+      let table = target(listed, in: input.catalog).table
+      return [
+        .text(input.facts.database), .text(table.schema), .text(table.name), .text(input.facts.database),
+        .text(listed.table.schema), .text(listed.name),
+      ]
+    }
+  }
+}

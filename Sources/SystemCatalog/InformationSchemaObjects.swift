@@ -1,0 +1,242 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// The views of `information_schema` about the functions and domains of users, about what uses what, and about privileges.
+enum InformationSchemaObjects {
+  private typealias Input = VirtualTables.Input
+  private typealias Base = InformationSchema
+  private static let schema = "information_schema"
+
+  static let all: [VirtualTable] = [
+    routines, domains, usage, privileges, typePrivileges, characters, absent, untracked,
+  ].flatMap { $0 }
+
+  /// About kinds of objects that cannot be made here.
+  private static let absent = [
+    "administrable_role_authorizations", "applicable_roles", "attributes", "column_options",
+    "foreign_data_wrapper_options",
+    "foreign_data_wrappers", "foreign_server_options", "foreign_servers", "foreign_table_options", "foreign_tables",
+    "transforms", "triggered_update_columns", "triggers", "user_defined_types", "user_mapping_options", "user_mappings",
+  ].map { VirtualTable($0, in: schema, from: .program) }
+
+  /// About dependencies that the catalog does not record: a function's body is bound at each call, and a check has a copy of it.
+  private static let untracked = [
+    "check_constraint_routine_usage", "routine_column_usage", "routine_routine_usage", "routine_sequence_usage",
+    "routine_table_usage",
+  ].map { VirtualTable($0, in: schema, from: .program) }
+
+  /// A view with rows for each object.
+  /// - Parameter columns: with blanks between them. `x_*` stands for `x_catalog`, `x_schema` and `x_name`.
+  private static func view(
+    _ name: String, _ columns: String, rows: @escaping @Sendable (TableDescriptor, Input) -> [[Row]]
+  ) -> VirtualTable {
+    let filled = columns.split(separator: " ").flatMap { column in
+      column.hasSuffix("*") ? ["catalog", "schema", "name"].map { "\(column.dropLast())\($0)" } : [String(column)]
+    }
+    return VirtualTable(name, in: schema, filled) { input in
+      input.catalog.sortedObjects.flatMap { rows($0, input) }.map { Row($0.joined()) }
+    }
+  }
+
+  private static func texts(_ values: String?...) -> Row { values.map(Base.text) }
+
+  private static let routines = [
+    view(
+      "routines",
+      "specific_* routine_* data_type type_udt_* routine_type dtd_identifier routine_body routine_definition external_language"
+        + " parameter_style sql_data_access security_type is_deterministic is_null_call"
+    ) { object, input in
+      guard let function = object.function else { return [] }
+      return [
+        [
+          input.specificName(of: object), input.name(of: object, function.name), Base.typeNames(function.result, input),
+          texts("FUNCTION", "0", "SQL", function.body, "SQL", "GENERAL", "MODIFIES", "INVOKER"),
+          [Base.yes(function.volatility == .immutable), Base.yes(function.isStrict)],
+        ]
+      ]
+    },
+    view(
+      "parameters",
+      "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default"
+    ) { object, input in
+      guard let function = object.function else { return [] }
+      return (function.parameters + function.columns).enumerated().map { place, parameter in
+        let mode = place < function.parameters.count ? "IN" : "OUT"
+        return [
+          input.specificName(of: object), Base.typeNames(parameter.type, input), [.int4(Int32(place + 1))],
+          texts("\(place + 1)", mode, parameter.name.isEmpty ? nil : parameter.name, parameter.defaultValue),
+        ]
+      }
+    },
+  ]
+
+  private static let domains = [
+    view(
+      "domains", "domain_* data_type udt_* domain_default dtd_identifier " + Base.lengthColumns.joined(separator: " ")
+    ) { object, input in
+      guard let domain = object.domain else { return [] }
+      return [
+        [
+          input.name(of: object), Base.typeNames(domain.type, input), texts(domain.defaultValue?.stored, "1"),
+          Base.lengths(domain.type),
+        ]
+      ]
+    },
+    view("domain_constraints", "constraint_* domain_* is_deferrable initially_deferred") { object, input in
+      (object.domain?.checks ?? []).map {
+        [input.name(of: object, $0.name), input.name(of: object), texts("NO", "NO")]
+      }
+    },
+    view("domain_udt_usage", "udt_* domain_*") { object, input in
+      object.domain.map { [[Row(Base.typeNames($0.type, input).dropFirst()), input.name(of: object)]] } ?? []
+    },
+  ]
+
+  private static let usage = [
+    view("column_domain_usage", "domain_* table_* column_name") { object, input in
+      input.columns(of: object).compactMap { column in
+        guard let id = column.domain?.id, let domain = input.catalog.tables[id] else { return nil }
+        return [input.name(of: domain), input.name(of: object), texts(column.name)]
+      }
+    },
+    view("column_udt_usage", "udt_* table_* column_name") { object, input in
+      input.columns(of: object).map {
+        [Row(Base.typeNames($0.type, input).dropFirst()), input.name(of: object), texts($0.name)]
+      }
+    },
+    view("element_types", "object_* object_type collection_type_identifier dtd_identifier data_type udt_*") {
+      object, input in
+      input.columns(of: object).compactMap { column in
+        guard let element = column.type.kind.element, let place = object.position(ofColumn: column.id) else {
+          return nil
+        }
+        return [
+          input.name(of: object), texts("TABLE", "\(place + 1)", "a\(place + 1)"),
+          Base.typeNames(SQLType(element), input),
+        ]
+      }
+    },
+    view("column_column_usage", "table_* column_name dependent_column") { object, input in
+      object.visibleColumns.flatMap { column -> [[Row]] in
+        guard case .generated(let value, _)? = column.defaultValue else { return [] }
+        return value.columnsUsed.sorted().map { [input.name(of: object), texts(object.columns[$0].name, column.name)] }
+      }
+    },
+    view("view_routine_usage", "table_* specific_*") { object, input in
+      guard object.isInInformationSchema, let view = object.view else { return [] }
+      let functions = view.dependencies.compactMap { input.catalog.tables[$0.relation] }.filter { $0.function != nil }
+      return functions.map { [input.name(of: object), input.specificName(of: $0)] }
+    },
+    view("data_type_privileges", "object_* object_type dtd_identifier") { object, input in
+      if object.domain != nil { return [[input.name(of: object), texts("DOMAIN", "1")]] }
+      if let function = object.function {
+        return (0...function.parameters.count + function.columns.count).map {
+          [input.specificName(of: object), texts("ROUTINE", "\($0)")]
+        }
+      }
+      return input.columns(of: object).compactMap { object.position(ofColumn: $0.id) }.map {
+        [input.name(of: object), texts("TABLE", "\($0 + 1)")]
+      }
+    },
+    view("view_table_usage", "view_* table_*") { object, input in
+      input.relations(readBy: object).map { [input.name(of: object), input.name(of: $0.table)] }
+    },
+    view("view_column_usage", "view_* table_* column_name") { object, input in
+      input.relations(readBy: object).flatMap { table, columns in
+        columns.map { [input.name(of: object), input.name(of: table), texts(table.column(id: $0)?.name)] }
+      }
+    },
+  ]
+
+  private static let grant = "grantor grantee privilege_type is_grantable"
+
+  /// The one role owns everything, and has all privileges.
+  private static let privileges: [VirtualTable] = {
+    let ofColumns = ["INSERT", "SELECT", "UPDATE", "REFERENCES"]
+    let tables = ["table_privileges", "role_table_grants"].map { name in
+      view(name, "\(grant) table_* with_hierarchy") { object, input in
+        guard object.isInInformationSchema else { return [] }
+        let kinds = ofColumns + ["DELETE", "TRUNCATE", "TRIGGER"]
+        return kinds.map { [input.grant($0), input.name(of: object), [Base.yes($0 == "SELECT")]] }
+      }
+    }
+    let columns = ["column_privileges", "role_column_grants"].map { name in
+      view(name, "\(grant) table_* column_name") { object, input in
+        input.columns(of: object).flatMap { column in
+          ofColumns.map { [input.grant($0), input.name(of: object), texts(column.name)] }
+        }
+      }
+    }
+    let routines = ["routine_privileges", "role_routine_grants"].map { name in
+      view(name, "\(grant) specific_* routine_*") { object, input in
+        object.function.map {
+          [[input.grant("EXECUTE"), input.specificName(of: object), input.name(of: object, $0.name)]]
+        } ?? []
+      }
+    }
+    return tables + columns + routines
+  }()
+
+  private static let typePrivileges =
+    ["udt_privileges", "role_udt_grants"].map { name in
+      view(name, "\(grant) udt_*") { object, input in
+        object.partIDs[.rowType] == nil ? [] : [[input.grant("TYPE USAGE"), input.name(of: object)]]
+      }
+    }
+    + ["usage_privileges", "role_usage_grants"].map { name in
+      view(name, "\(grant) object_* object_type") { object, input in
+        guard object.domain != nil || object.sequence != nil else { return [] }
+        return [[input.grant("USAGE"), input.name(of: object), texts(object.domain == nil ? "SEQUENCE" : "DOMAIN")]]
+      }
+    }
+
+  private static let characters = [
+    VirtualTable(
+      "collation_character_set_applicability", in: schema,
+      ["collation_catalog", "collation_schema", "collation_name", "character_set_name"]
+    ) { input in
+      CollationNames.all.keys.sorted().map { texts(input.facts.database, "pg_catalog", $0, "UTF8") }
+    },
+    VirtualTable(
+      "character_sets", in: schema,
+      ["character_set_name", "character_repertoire", "form_of_use", "default_collate_catalog"]
+    ) { [texts("UTF8", "UCS", "UTF8", $0.facts.database)] },
+    VirtualTable(
+      "collations", in: schema, ["collation_catalog", "collation_schema", "collation_name", "pad_attribute"]
+    ) { input in
+      CollationNames.all.keys.sorted().map { texts(input.facts.database, "pg_catalog", $0, "NO PAD") }
+    },
+  ]
+}
+
+extension VirtualTables.Input {
+  /// Database, schema and name of an object, or of a part of it.
+  fileprivate func name(of object: TableDescriptor, _ part: String? = nil) -> Row {
+    [.text(facts.database), .text(object.schema), .text(part ?? object.name)]
+  }
+
+  /// Tells functions of one name apart.
+  fileprivate func specificName(of object: TableDescriptor) -> Row {
+    name(of: object, "\(object.function?.name ?? "")_\(object.id.rawValue)")
+  }
+
+  fileprivate func grant(_ privilege: String) -> Row {
+    [.text(facts.user), .text(facts.user), .text(privilege), .text("YES")]
+  }
+
+  fileprivate func columns(of object: TableDescriptor) -> [ColumnDescriptor] {
+    guard object.isInInformationSchema else { return [] }
+    return (object.partition.flatMap { catalog.tables[$0.table] } ?? object).visibleColumns
+  }
+
+  fileprivate func relations(readBy object: TableDescriptor) -> [(table: TableDescriptor, columns: [UInt16])] {
+    guard object.isInInformationSchema, let view = object.view else { return [] }
+    return view.dependencies.compactMap { read in
+      catalog.tables[read.relation].flatMap { $0.isInInformationSchema ? ($0, read.columns) : nil }
+    }
+  }
+}

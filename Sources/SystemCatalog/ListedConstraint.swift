@@ -1,0 +1,111 @@
+import Keys
+import Planner
+import Schema
+import Values
+
+/// A row of `pg_constraint`.
+package struct ListedConstraint {
+  package enum Kind: String { case check = "c", primaryKey = "p", unique = "u", foreignKey = "f" }
+
+  package var table: TableDescriptor
+  package var name: String
+  package var kind: Kind
+  /// Positions in the table.
+  package var columns: [Int]
+  /// The index that keeps it, or that of the key that a foreign key refers to.
+  package var index: UInt32 = 0
+  package var foreignKey: ForeignKey?
+  /// The condition of a check.
+  package var condition: String?
+
+  package var oid: UInt32 { table.partIDs[.constraint(name)] ?? 0 }
+
+  /// As `pg_get_constraintdef`.
+  /// - Parameter relation: the name of the table that a foreign key refers to.
+  package func definition(in catalog: CatalogSnapshot, isPretty: Bool = false, _ relation: (TableID) -> String)
+    -> String
+  {
+    func names(_ positions: [Int], of table: TableDescriptor) -> String {
+      positions.filter(table.columns.indices.contains).map { Deparser.quoted(table.columns[$0].name) }
+        .joined(separator: ", ")
+    }
+    switch kind {
+    case .check:
+      let condition = condition ?? ""
+      return "CHECK (\(isPretty ? condition.pretty : condition))" + (isValidated ? "" : " NOT VALID")
+    case .primaryKey: return "PRIMARY KEY (\(names(columns, of: table)))" + deferral.shown
+    case .unique:
+      let index = table.index(named: name)
+      var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(names(columns, of: table)))"
+      if let index, !index.includes.isEmpty { text += " INCLUDE (\(names(index.includes, of: table)))" }
+      return text + (index?.deferral.shown ?? "")
+    case .foreignKey:
+      guard let key = foreignKey, let referenced = catalog.tables[key.referencedTable] else { return "" }
+      var text = "FOREIGN KEY (\(names(key.columns, of: table))) REFERENCES "
+      text += "\(relation(referenced.id))(\(names(key.referencedColumns, of: referenced)))"
+      if key.isMatchFull { text += " MATCH FULL" }
+      if key.onUpdate != .noAction { text += " ON UPDATE \(key.onUpdate.sql)" }
+      if key.onDelete != .noAction { text += " ON DELETE \(key.onDelete.sql)" }
+      text += key.deferral.shown
+      if !key.isValidated { text += " NOT VALID" }
+      return text
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  package func listedConstraints(of table: TableDescriptor) -> [ListedConstraint] {
+    var constraints = table.checks.map { check in
+      ListedConstraint(
+        table: table, name: check.name, kind: .check, columns: check.expression.columnsUsed.sorted(),
+        condition: check.condition)
+    }
+    for listed in listedIndexes(of: table) where listed.index?.isConstraint ?? true {
+      constraints.append(
+        ListedConstraint(
+          table: table, name: listed.name, kind: listed.isPrimaryKey ? .primaryKey : .unique,
+          columns: listed.keys.compactMap(\.column), index: listed.oid))
+    }
+    for key in table.foreignKeys {
+      let keyIndex = tables[key.referencedTable]?.partIDs[.primaryKeyIndex]
+      constraints.append(
+        ListedConstraint(
+          table: table, name: key.name, kind: .foreignKey, columns: key.columns,
+          index: key.referencedIndex?.rawValue ?? keyIndex ?? 0, foreignKey: key))
+    }
+    return constraints
+  }
+
+  package var listedConstraints: [ListedConstraint] { sortedTables.flatMap { listedConstraints(of: $0) } }
+}
+
+extension ConstraintDeferral {
+  /// Behind a constraint's definition.
+  fileprivate var shown: String {
+    switch self {
+    case .never: ""
+    case .onRequest: " DEFERRABLE"
+    case .initially: " DEFERRABLE INITIALLY DEFERRED"
+    }
+  }
+}
+
+extension ListedConstraint {
+  package var isValidated: Bool {
+    foreignKey?.isValidated ?? table.checks.first { $0.name == name }?.isValidated ?? true
+  }
+  package var deferral: ConstraintDeferral { foreignKey?.deferral ?? table.index(named: name)?.deferral ?? .never }
+}
+
+extension ReferentialAction {
+  /// As `pg_constraint.confupdtype` has it.
+  var letter: String {
+    switch self {
+    case .noAction: "a"
+    case .restrict: "r"
+    case .cascade: "c"
+    case .setNull: "n"
+    case .setDefault: "d"
+    }
+  }
+}

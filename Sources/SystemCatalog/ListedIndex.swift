@@ -1,0 +1,87 @@
+import Keys
+import Planner
+import Schema
+import Values
+
+/// What the catalogs list as an index: a secondary one, or a primary key, whose rows are the table's own.
+package struct ListedIndex {
+  package var table: TableDescriptor
+  /// Nil for the primary key.
+  package var index: IndexDescriptor?
+  package var oid: UInt32
+  package var hashColumnCount: Int
+  package var tablespace: TableID
+
+  package var name: String { index?.name ?? table.primaryKey.constraintName }
+  package var includes: [Int] { index?.includes ?? [] }
+  package var isUnique: Bool { index?.isUnique ?? true }
+  package var isPrimaryKey: Bool { index?.isPrimaryKey ?? true }
+
+  package struct Key {
+    /// The position of the column; nil for an expression.
+    package var column: Int?
+    package var type: SQLType
+    package var sql: String
+    package var isDescending: Bool
+    package var nullsFirst: Bool
+
+    var order: String {
+      isDescending ? (nullsFirst ? " DESC" : " DESC NULLS LAST") : nullsFirst ? " NULLS FIRST" : ""
+    }
+    /// `pg_index.indoption`.
+    var option: Int { (isDescending ? 1 : 0) | (nullsFirst ? 2 : 0) }
+  }
+
+  package var keys: [Key] {
+    if let index {
+      return index.userKeys(of: table).map {
+        Key(
+          column: $0.column, type: $0.expression.type, sql: $0.sql, isDescending: $0.isDescending,
+          nullsFirst: $0.nullsFirst)
+      }
+    }
+    return table.primaryKey.columns.filter { $0.column != table.partitionPosition }.map { key in
+      let column = table.columns[key.column]
+      return Key(
+        column: key.column, type: column.type, sql: Deparser.quoted(column.name), isDescending: key.descending,
+        nullsFirst: key.descending)
+    }
+  }
+
+  /// As `pg_get_indexdef`. PostgreSQL has no word for the columns that are hashed: they have YugabyteDB's.
+  /// - Parameter tableName: nil for the full one.
+  package func definition(isPretty: Bool = false, tableName: String? = nil) -> String {
+    let keys = keys.enumerated().map { place, key in
+      key.sql + (place < hashColumnCount ? " HASH" : key.order)
+    }
+    var text = "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(Deparser.quoted(name)) ON "
+    text += tableName ?? "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
+    text += " USING btree (\(keys.joined(separator: ", ")))"
+    if !includes.isEmpty {
+      text += " INCLUDE (\(includes.map { Deparser.quoted(table.columns[$0].name) }.joined(separator: ", ")))"
+    }
+    if index?.nullsAreEqual ?? false { text += " NULLS NOT DISTINCT" }
+    if let predicate = index?.predicate {
+      text += " WHERE \(isPretty ? predicate.sql.pretty : predicate.sql)"
+    }
+    return text
+  }
+}
+
+extension CatalogSnapshot {
+  package func listedIndexes(of table: TableDescriptor) -> [ListedIndex] {
+    let secondary = table.indexes.map { index in
+      ListedIndex(
+        table: table, index: index, oid: index.relation.rawValue,
+        hashColumnCount: tables[index.relation]?.primaryKey.hashColumnCount ?? 0,
+        tablespace: tables[index.relation]?.tablespace ?? table.tablespace)
+    }
+    guard table.hasUserKey else { return secondary }
+    let key = ListedIndex(
+      table: table, index: nil, oid: table.partIDs[.primaryKeyIndex] ?? 0,
+      hashColumnCount: table.primaryKey.hashColumnCount, tablespace: table.tablespace)
+    return [key] + secondary
+  }
+
+  package var listedIndexes: [ListedIndex] { sortedTables.flatMap { listedIndexes(of: $0) } }
+}

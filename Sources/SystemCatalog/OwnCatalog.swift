@@ -1,0 +1,154 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// What `pg_catalog` says of domains and functions that users defined, and of ranges.
+enum OwnCatalog {
+  static let all = [ranges]
+
+  /// The row of `pg_type` of a domain, in the order of `ProgramCatalog.types`.
+  static func type(
+    _ object: TableDescriptor, _ domain: DomainDescriptor, in catalog: CatalogSnapshot, _ function: (String) -> Datum
+  ) -> Row {
+    let entry = TypeCatalog.entry(domain.type.kind)
+    var row: Row = [
+      .oid(object.id.rawValue), .text(object.name), .oid(RelationCatalog.schemaOID(object.schema, in: catalog)),
+      .text("d"), .text(String(entry.category)), .oid(0), .oid(0), .oid(object.partIDs[.rowArrayType] ?? 0),
+      .text(String(entry.alignment)),
+      .text(String(entry.storage)),
+    ]
+    row += [
+      .oid(0), function("domain_in"), function(entry.functions.output), function("domain_recv"),
+      function(entry.functions.send),
+    ]
+    row += [
+      .int2(entry.length), .bool(entry.isByValue), .bool(false), .text(","),
+      .oid(domain.base.map(catalog.oid) ?? domain.type.kind.oid), .oid(entry.collation),
+    ]
+    return row + [
+      .owner, .bool(true), .int4(TypeCatalog.typmod(domain.type)), .bool(domain.isNotNull),
+      domain.defaultValue?.stored.map { .text($0) } ?? .null,
+    ]
+  }
+
+  /// The rows of `pg_constraint` about domains, in the order of `ConstraintCatalog.constraint`.
+  static func constraints(in catalog: CatalogSnapshot) -> [Row] {
+    catalog.sortedObjects.flatMap { object in
+      (object.domain?.checks ?? []).map { check -> Row in
+        let front: Row = [
+          .oid(object.partIDs[.constraint(check.name)] ?? 0), .text(check.name),
+          .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .text("c"), .bool(false), .bool(false),
+          .bool(true),
+        ]
+        let middle: Row = [.oid(0), .oid(0), .oid(0), .text(" "), .text(" "), .text(" "), .bool(true), .null, .null]
+        return front + middle + [.text(check.condition), .oid(object.id.rawValue)]
+      }
+    }
+  }
+
+  /// The row of `pg_proc` of a function, in the order of `ProgramCatalog.functions`.
+  static func function(
+    _ object: TableDescriptor, _ function: FunctionDescriptor, in catalog: CatalogSnapshot
+  ) -> Row {
+    let volatility =
+      switch function.volatility {
+      case .immutable: "i"
+      case .stable: "s"
+      case .volatile: "v"
+      }
+    let inputs = function.parameters.map { Datum.oid($0.declared.map(catalog.oid) ?? $0.type.kind.oid) }
+    let names = (function.parameters + function.columns).map(\.name)
+    let isTable = function.columns.count > 1 || function.returnsSet && !function.columns.isEmpty
+    let rest = function.variadicType
+    let hasModes = rest != nil || !function.columns.isEmpty
+    let modes =
+      inputs.indices.map { Datum.text(rest != nil && $0 == inputs.count - 1 ? "v" : "i") }
+      + function.columns.map { _ in .text(isTable ? "t" : "o") }
+    func list(_ values: [Datum], of type: TypeKind) -> Datum { .array(ArrayValue(values, of: type)) }
+    let front: Row = [
+      .oid(object.id.rawValue), .text(function.name), .oid(14), .text("f"), .bool(function.returnsSet),
+      .bool(function.isStrict), .text(volatility), .text("u"), .oid(rest?.oid ?? 0),
+      .oid(function.declaredResult.map(catalog.oid) ?? function.result.kind.oid),
+    ]
+    let types: Row = [
+      .array(ArrayValue(inputs, of: .oid, lowerBound: 0)), .int2(Int16(inputs.count)),
+      !hasModes ? .null : list(inputs + function.columns.map { .oid($0.type.kind.oid) }, of: .oid),
+      !hasModes ? .null : list(modes, of: .quotedChar),
+      names.allSatisfy(\.isEmpty) ? .null : list(names.map { .text($0) }, of: .text),
+      .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(function.body),
+    ]
+    return front + types + [.oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .owner, .float4(100)]
+  }
+
+  private static let ranges = VirtualTable(
+    "pg_range", from: .program,
+    ["rngtypid", "rngsubtype", "rngmultitypid", "rngcollation", "rngsubopc", "rngcanonical", "rngsubdiff"]
+  ) { _ in
+    // Type, type of several, operator class, and the functions of PostgreSQL that make ranges alike and measure them.
+    let known: [(TypeKind, UInt32, UInt32, UInt32, UInt32)] = [
+      (.int4Range, 4451, 1978, 3914, 3922), (.numRange, 4532, 3125, 0, 3924), (.tsRange, 4533, 3128, 0, 3929),
+      (.tstzRange, 4534, 3127, 0, 3930), (.dateRange, 4535, 3122, 3915, 3925), (.int8Range, 4536, 3124, 3928, 3923),
+    ]
+    return known.map { type, several, order, canonical, difference in
+      [
+        .oid(type.oid), .oid(type.rangeSubtype?.oid ?? 0), .oid(several), .oid(0), .oid(order), .oid(canonical),
+        .oid(difference),
+      ]
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  func declaredType(oid: UInt32) -> DeclaredType? {
+    if tables[TableID(oid)]?.domain != nil { return DeclaredType(TableID(oid)) }
+    let owner = tables.values.first { $0.partIDs[.rowType] == oid || $0.partIDs[.rowArrayType] == oid }
+    return owner.map { DeclaredType($0.id, isArray: $0.partIDs[.rowArrayType] == oid) }
+  }
+}
+
+extension CheckConstraint {
+  /// Without the word CHECK, and the brackets behind it.
+  package var condition: String { sql.hasPrefix("CHECK (") ? String(sql.dropFirst(7).dropLast()) : sql }
+}
+
+extension FunctionDescriptor {
+  /// The parameters, as `pg_get_function_arguments` shows them.
+  func shownArguments(withDefaults: Bool) -> String {
+    func shown(_ parameter: Parameter) -> String {
+      (parameter.name.isEmpty ? "" : "\(Deparser.quoted(parameter.name)) ")
+        + parameter.typeName
+    }
+    let inputs = parameters.enumerated().map { place, parameter in
+      (isVariadic && place == parameters.count - 1 ? "VARIADIC " : "") + shown(parameter)
+        + (withDefaults ? parameter.defaultValue.map { " DEFAULT \($0)" } ?? "" : "")
+    }
+    // The columns of a table are said by its result.
+    return (inputs + (returnsSet ? [] : columns.map { "OUT \(shown($0))" })).joined(separator: ", ")
+  }
+
+  /// As `pg_get_function_result` shows it.
+  package var shownResult: String {
+    let type = declaredResult?.mark ?? TypeCatalog.format(SQLType(result.kind))
+    guard returnsSet else { return type }
+    guard !columns.isEmpty else { return "SETOF \(type)" }
+    let shown = columns.map { "\(Deparser.quoted($0.name)) \($0.typeName)" }
+    return "TABLE(\(shown.joined(separator: ", ")))"
+  }
+
+  /// As `pg_get_functiondef` shows it.
+  package func definition(schema: String) -> String {
+    var options = ""
+    if volatility != .volatile { options += volatility == .immutable ? " IMMUTABLE" : " STABLE" }
+    if isStrict { options += " STRICT" }
+    return """
+      CREATE OR REPLACE FUNCTION \(Deparser.quoted(schema)).\(Deparser.quoted(name))(\(shownArguments(withDefaults: true)))
+       RETURNS \(shownResult)
+       LANGUAGE sql
+      \(options.isEmpty ? "" : options + "\n")AS $function$\(body)$function$
+
+      """
+  }
+}

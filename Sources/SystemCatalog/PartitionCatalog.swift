@@ -1,0 +1,91 @@
+import Plan
+import Planner
+import Schema
+import Values
+
+/// The relations of `pg_catalog` about partitions.
+enum PartitionCatalog {
+  static let all = [inherits, tables]
+
+  static let inherits = VirtualTable("pg_inherits", ["inhrelid", "inhparent", "inhseqno", "inhdetachpending"]) {
+    input in
+    input.catalog.sortedObjects.compactMap { object in
+      object.partition.map {
+        [.oid(object.id.rawValue), .oid(($0.parent ?? $0.table).rawValue), .int4(1), .bool(false)]
+      }
+    }
+  }
+
+  static let tables = VirtualTable(
+    "pg_partitioned_table", ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs"]
+  ) { input in
+    let catalog = input.catalog
+    return catalog.sortedObjects.compactMap { object in
+      guard let partitioning = object.partition?.partitioning ?? object.partitioning,
+        let table = object.partition.map({ catalog.tables[$0.table] }) ?? object
+      else { return nil }
+      let own = catalog.partitions(of: table).filter { $0.partition?.parent == object.partition.map { _ in object.id } }
+      let others = own.first { $0.partition?.condition == nil }
+      let numbers = table.positions(of: partitioning).map { Datum.int2(Int16(clamping: $0 + 1)) }
+      return [
+        .oid(object.id.rawValue), .text(partitioning.strategy.letter), .int2(Int16(clamping: numbers.count)),
+        .oid(others?.id.rawValue ?? 0), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),
+      ]
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  /// As `pg_get_partkeydef`; nil where there are no partitions.
+  func shownPartitionKey(of object: TableDescriptor) -> String? {
+    guard let table = object.partition.map({ tables[$0.table] }) ?? object else { return nil }
+    return (object.partition?.partitioning ?? object.partitioning).map { partitioning in
+      let names = table.positions(of: partitioning).map { Deparser.quoted(table.columns[$0].name) }
+      return "\(partitioning.strategy)".uppercased() + " (\(names.joined(separator: ", ")))"
+    }
+  }
+}
+
+extension Partitioning.Strategy {
+  /// As `pg_partitioned_table` has it.
+  fileprivate var letter: String {
+    switch self {
+    case .list: "l"
+    case .range: "r"
+    case .hash: "h"
+    }
+  }
+}
+
+extension Partition {
+  /// As `pg_get_expr` shows `relpartbound`.
+  func shownBound(_ types: [SQLType]) -> String {
+    switch bound {
+    case .others: "DEFAULT"
+    case .hash(let modulus, let remainder): "FOR VALUES WITH (modulus \(modulus), remainder \(remainder))"
+    case .values(let values): "FOR VALUES IN (\(values.map { Self.shown($0, types[0]) }.joined(separator: ", ")))"
+    case .range(let from, let to): "FOR VALUES FROM \(Self.shown(from, types)) TO \(Self.shown(to, types))"
+    }
+  }
+
+  package static func shown(_ ends: [RangeEnd], _ types: [SQLType]) -> String {
+    let texts = zip(ends, types).map { end, type in
+      switch end {
+      case .minimum: "MINVALUE"
+      case .value(let value): shown(value, type)
+      case .maximum: "MAXVALUE"
+      }
+    }
+    return "(\(texts.joined(separator: ", ")))"
+  }
+
+  private static func shown(_ value: Datum, _ type: SQLType) -> String {
+    if value.isNull { return "NULL" }
+    let text = TextFormat.text(value, as: type)
+    switch type.kind {
+    case .int2, .int4, .int8, .numeric, .float4, .float8: return text
+    case .boolean: return text == "t" ? "true" : "false"
+    default: return Deparser.literal(text)
+    }
+  }
+}

@@ -1,0 +1,261 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// The relations of `pg_catalog` about what is built in: types, functions, operators. Tables bring the types of their rows.
+enum ProgramCatalog {
+  static let all = [
+    types, labels, functions, operators, casts, aggregates, methods, languages, collations, classes, families,
+    extensions, availableExtensions,
+  ]
+
+  private static let schema = Datum.oid(11)
+
+  private static let functionOIDs: [String: UInt32] = {
+    Dictionary(
+      FunctionCatalog.functions.map { ($0.name, $0.id.rawValue) }, uniquingKeysWith: { first, _ in first })
+  }()
+
+  private static func function(_ name: String) -> Datum { .oid(functionOIDs[name] ?? 0) }
+  private static func oids(_ numbers: [UInt32]) -> Datum { .array(ArrayValue(numbers.map { .oid($0) }, of: .oid)) }
+
+  static let types = VirtualTable(
+    "pg_type",
+    [
+      "oid", "typname", "typnamespace", "typtype", "typcategory", "typrelid", "typelem", "typarray", "typalign",
+      "typstorage", "typsubscript", "typinput", "typoutput", "typreceive", "typsend", "typlen", "typbyval",
+      "typispreferred", "typdelim", "typbasetype", "typcollation", "typowner", "typisdefined", "typtypmod",
+      "typnotnull", "typdefault",
+    ]
+  ) { input in
+    let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null]
+    var rows: [Row] = TypeCatalog.all.map { entry in
+      let names: Row = [
+        .oid(entry.oid), .text(entry.internalName), schema, .text(String(entry.type)), .text(String(entry.category)),
+        .oid(entry.relation), .oid(entry.elementOID), .oid(entry.arrayOID), .text(String(entry.alignment)),
+        .text(String(entry.storage)),
+      ]
+      let functions: Row = [
+        function(entry.functions.subscript), function(entry.functions.input), function(entry.functions.output),
+        function(entry.functions.receive), function(entry.functions.send),
+      ]
+      let rest: Row = [
+        .int2(entry.length), .bool(entry.isByValue), .bool(entry.isPreferred),
+        .text(String(Unicode.Scalar(entry.delimiter))), .oid(entry.baseType), .oid(entry.collation),
+      ]
+      return names + functions + rest + end
+    }
+    for object in input.catalog.sortedObjects {
+      if object.labels != nil {
+        rows += [
+          enumeration(object, in: input.catalog) + end, enumeration(object, isArray: true, in: input.catalog) + end,
+        ]
+      }
+      if let domain = object.domain { rows.append(OwnCatalog.type(object, domain, in: input.catalog, function)) }
+      guard let array = object.partIDs[.rowArrayType] else { continue }
+      let type = input.catalog.oid(of: DeclaredType(object.id))
+      let own = Datum.oid(RelationCatalog.schemaOID(object.schema, in: input.catalog))
+      let rest: Row = [.int2(-1), .bool(false), .bool(false), .text(","), .oid(0), .oid(0)]
+      let record: Row = [
+        .oid(type), .text(object.name), own, .text("c"), .text("C"), .oid(object.id.rawValue), .oid(0), .oid(array),
+        .text("d"), .text("x"), .oid(0), function("record_in"), function("record_out"), function("record_recv"),
+        function("record_send"),
+      ]
+      let list: Row = [
+        .oid(array), .text("_\(object.name)"), own, .text("b"), .text("A"), .oid(0), .oid(type), .oid(0), .text("d"),
+        .text("x"), function("array_subscript_handler"), function("array_in"), function("array_out"),
+        function("array_recv"), function("array_send"),
+      ]
+      if object.domain == nil { rows.append(record + rest + end) }
+      rows.append(list + rest + end)
+    }
+    return rows
+  }
+
+  private static func enumeration(_ object: TableDescriptor, isArray: Bool = false, in catalog: CatalogSnapshot) -> Row
+  {
+    let (type, array) = (object.ownType.oid, object.ownType.array?.oid ?? 0)
+    guard let entry = TypeCatalog.entry(oid: isArray ? array : type) else { return [] }
+    let names: Row = [
+      .oid(isArray ? array : type), .text((isArray ? "_" : "") + object.name),
+      .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .text(String(entry.type)),
+      .text(String(entry.category)), .oid(0), .oid(isArray ? type : 0), .oid(isArray ? 0 : array),
+      .text(String(entry.alignment)), .text(String(entry.storage)),
+    ]
+    let functions: Row = [
+      isArray ? function(entry.functions.subscript) : .oid(0), function(entry.functions.input),
+      function(entry.functions.output), function(entry.functions.receive), function(entry.functions.send),
+    ]
+    return names + functions + [
+      .int2(entry.length), .bool(entry.isByValue), .bool(false), .text(","), .oid(0), .oid(0),
+    ]
+  }
+
+  static let labels = VirtualTable("pg_enum", ["oid", "enumtypid", "enumsortorder", "enumlabel"]) { input in
+    input.catalog.sortedObjects.flatMap { type in
+      (type.labels ?? []).enumerated().map { place, label in
+        [.oid(label.number), .oid(type.ownType.oid), .float4(Float(place + 1)), .text(label.name)]
+      }
+    }
+  }
+
+  static let functions = VirtualTable(
+    "pg_proc",
+    [
+      "oid", "proname", "prolang", "prokind", "proretset", "proisstrict", "provolatile", "proparallel", "provariadic",
+      "prorettype", "proargtypes", "pronargs", "proallargtypes", "proargmodes", "proargnames", "pronargdefaults",
+      "prosrc", "pronamespace", "proowner", "procost",
+    ]
+  ) { input in
+    builtIn
+      + input.catalog.sortedObjects.compactMap { object in
+        object.function.map { OwnCatalog.function(object, $0, in: input.catalog) }
+      }
+  }
+
+  private static let builtIn: [Row] =
+    CatalogTable.functions.rows { row -> Row in
+      let (oid, name, language) = (row.number(), row.text(), row.text())
+      let (kind, returnsSet, isStrict) = (row.character(), row.flag(), row.flag())
+      let (volatility, parallel) = (row.character(), row.character())
+      let (variadic, result) = (row.number(), row.number())
+      let (arguments, all) = (row.numbers(), row.numbers())
+      let (modes, names) = (row.text(), row.text())
+      let defaultCount = row.number()
+      row.skip()
+      let source = row.text()
+      func list(_ text: String, of type: TypeKind) -> Datum {
+        if text.isEmpty { return .null }
+        let parts = text.split(separator: " ", omittingEmptySubsequences: false)
+        return .array(ArrayValue(parts.map { .text(String($0)) }, of: type))
+      }
+      let front: Row = [
+        .oid(oid), .text(name), .oid(language == "sql" ? 14 : language == "c" ? 13 : 12), .text(String(kind)),
+        .bool(returnsSet), .bool(isStrict), .text(String(volatility)), .text(String(parallel)), .oid(variadic),
+        .oid(result),
+      ]
+      let types: Row = [
+        .array(ArrayValue(arguments.map { .oid($0) }, of: .oid, lowerBound: 0)), .int2(Int16(arguments.count)),
+        all.isEmpty ? .null : oids(all), list(modes, of: .quotedChar), list(names, of: .text),
+        .int2(Int16(truncatingIfNeeded: defaultCount)), .text(source),
+      ]
+      return front + types + [schema, .owner, .float4(1)]
+    }
+
+  static let operators = VirtualTable(
+    "pg_operator", from: .program,
+    [
+      "oid", "oprname", "oprkind", "oprcanmerge", "oprcanhash", "oprleft", "oprright", "oprresult", "oprcom",
+      "oprnegate", "oprcode", "oprnamespace", "oprowner",
+    ]
+  ) { _ in
+    CatalogTable.operators.rows { row -> Row in
+      let (oid, name, kind) = (row.number(), row.text(), row.character())
+      var values: Row = [.oid(oid), .text(name), .text(String(kind)), .bool(row.flag()), .bool(row.flag())]
+      for _ in 0..<6 { values.append(.oid(row.number())) }
+      return values + [schema, .owner]
+    }
+  }
+
+  static let casts = VirtualTable(
+    "pg_cast", from: .program, ["oid", "castsource", "casttarget", "castfunc", "castcontext", "castmethod"]
+  ) { _ in
+    var oid: UInt32 = 9_999
+    return CatalogTable.casts.rows { row -> Row in
+      oid += 1
+      return [
+        .oid(oid), .oid(row.number()), .oid(row.number()), .oid(row.number()), .text(String(row.character())),
+        .text(String(row.character())),
+      ]
+    }
+  }
+
+  static let aggregates = VirtualTable(
+    "pg_aggregate", from: .program,
+    ["aggfnoid", "aggkind", "aggnumdirectargs", "aggtransfn", "aggfinalfn", "aggsortop", "aggtranstype"]
+  ) { _ in
+    CatalogTable.aggregates.rows { row -> Row in
+      let (oid, kind, count) = (row.number(), row.character(), row.number())
+      var values: Row = [.oid(oid), .text(String(kind)), .int2(Int16(truncatingIfNeeded: count))]
+      for _ in 0..<4 { values.append(.oid(row.number())) }
+      return values
+    }
+  }
+
+  static let methods = VirtualTable("pg_am", from: .program, ["oid", "amname", "amhandler", "amtype"]) { _ in
+    [
+      [.oid(2), .text("heap"), function("heap_tableam_handler"), .text("t")],
+      [.oid(403), .text("btree"), function("bthandler"), .text("i")],
+    ]
+  }
+
+  static let languages = VirtualTable(
+    "pg_language", from: .program, ["oid", "lanname", "lanowner", "lanpltrusted"]
+  ) { _ in
+    let known: [(oid: UInt32, name: String)] = [(12, "internal"), (13, "c"), (14, "sql")]
+    return known.map { [.oid($0.oid), .text($0.name), .owner, .bool($0.name == "sql")] }
+  }
+
+  /// The one collation under its names: the order of bytes.
+  static let collations = VirtualTable(
+    "pg_collation", from: .program,
+    [
+      "oid", "collname", "collnamespace", "collowner", "collprovider", "collisdeterministic", "collencoding",
+      "collcollate", "collctype",
+    ]
+  ) { _ in
+    let named: [(oid: UInt32, name: String, encoding: Int32, rule: String)] = [
+      (950, "C", -1, "C"), (951, "POSIX", -1, "POSIX"), (12_340, "ucs_basic", 6, "C"),
+    ]
+    var rows: [Row] = [
+      [.oid(100), .text("default"), schema, .owner, .text("d"), .bool(true), .int4(-1), .null, .null]
+    ]
+    for collation in named {
+      rows.append([
+        .oid(collation.oid), .text(collation.name), schema, .owner, .text("c"), .bool(true),
+        .int4(collation.encoding), .text(collation.rule), .text(collation.rule),
+      ])
+    }
+    return rows
+  }
+
+  static let classes = VirtualTable(
+    "pg_opclass", from: .program,
+    [
+      "oid", "opcname", "opcfamily", "opcintype", "opcdefault", "opcmethod", "opcnamespace", "opcowner",
+    ]
+  ) { _ in
+    OperatorClass.all.map {
+      [
+        .oid($0.oid), .text($0.name), .oid($0.family), .oid($0.type), .bool($0.isStandard), .oid(403), schema, .owner,
+      ]
+    }
+  }
+
+  static let families = VirtualTable(
+    "pg_opfamily", from: .program, ["oid", "opfname", "opfmethod", "opfnamespace", "opfowner"]
+  ) { _ in
+    let names = Dictionary(
+      OperatorClass.all.map { ($0.family, $0.familyName) }, uniquingKeysWith: { first, _ in first })
+    return names.sorted { $0.key < $1.key }.map { [.oid($0.key), .text($0.value), .oid(403), schema, .owner] }
+  }
+
+  /// The id of `plpgsql`.
+  static let languageExtension: UInt32 = 13_559
+
+  /// `CREATE EXTENSION plpgsql` finds it there, as in PostgreSQL.
+  static let extensions = VirtualTable(
+    "pg_extension", from: .program, ["oid", "extname", "extowner", "extnamespace", "extversion"]
+  ) { _ in [[.oid(languageExtension), .text("plpgsql"), .owner, schema, .text("1.0")]] }
+
+  /// What `CREATE EXTENSION` takes: their functions are there without it.
+  static let availableExtensions = VirtualTable(
+    "pg_available_extensions", from: .program, ["name", "default_version", "installed_version", "comment"]
+  ) { _ in
+    [("plpgsql", "1.0"), ("pgcrypto", "1.3"), ("uuid-ossp", "1.1")].map { name, version in
+      [.text(name), .text(version), .text(version), .text("functions that are built in")]
+    }
+  }
+}

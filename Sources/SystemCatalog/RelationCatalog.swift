@@ -1,0 +1,313 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// The relations of `pg_catalog` about schemas, relations and their columns.
+enum RelationCatalog {
+  static let all = [namespace, classes, attributes, defaults, sequences, descriptions, rules]
+
+  /// PostgreSQL's own schemas, and `sys`.
+  static let systemSchemas: [(name: String, oid: UInt32)] = [
+    ("pg_catalog", 11), ("information_schema", 13_207), ("sys", 15_000),
+  ]
+
+  static func schemaOID(_ name: String, in catalog: CatalogSnapshot) -> UInt32 {
+    systemSchemas.first { $0.name == name }?.oid ?? catalog.schema(named: name)?.id.rawValue ?? 0
+  }
+
+  static let namespace = VirtualTable("pg_namespace", ["oid", "nspname", "nspowner"]) { input in
+    var rows: [Row] = systemSchemas.map { [.oid($0.oid), .text($0.name), .owner] }
+    for schema in input.catalog.schemas { rows.append([.oid(schema.id.rawValue), .text(schema.name), .owner]) }
+    return rows
+  }
+
+  static let classes = VirtualTable(
+    "pg_class",
+    [
+      "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
+      "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
+      "relhasrules", "relhastriggers", "relispartition", "relpartbound",
+    ]
+  ) { input in
+    let catalog = input.catalog
+    func row(_ oid: UInt32, _ name: String, _ schema: String, _ kind: String, _ columnCount: Int) -> Row {
+      [
+        .oid(oid), .text(name), .oid(schemaOID(schema, in: catalog)), .text(kind), .int2(Int16(clamping: columnCount)),
+        .owner, .text(TemporarySchema.processID(of: schema) == nil ? "p" : "t"), .bool(true), .text("n"),
+      ]
+    }
+    func rest(
+      method: UInt32 = 0, type: UInt32 = 0, file: UInt32 = 0, tablespace: TableID = TablespaceDescriptor.clusterID,
+      hasIndex: Bool = false, checkCount: Int = 0, isView: Bool = false, hasForeignKeys: Bool = false,
+      rowCount: Double = -1, partitionBound: String? = nil
+    ) -> Row {
+      [
+        .oid(method), .oid(type), .oid(file),
+        .oid(tablespace == TablespaceDescriptor.clusterID ? 0 : tablespace.rawValue), .float4(Float(rowCount)),
+        .bool(hasIndex),
+        .int2(Int16(clamping: checkCount)), .bool(isView), .bool(hasForeignKeys), .bool(partitionBound != nil),
+        partitionBound.map { .text($0) } ?? .null,
+      ]
+    }
+    var rows: [Row] = input.views.tables.map { view in
+      let isView = view.hiddenCount == 0
+      return row(view.oid, view.name, view.schema, isView ? "v" : "r", view.columns.count - view.hiddenCount)
+        + rest(method: isView ? 0 : 2, isView: isView)
+    }
+    for object in catalog.sortedObjects {
+      let (oid, type) = (object.id.rawValue, object.partIDs[.rowType] ?? 0)
+      switch object.kind {
+      case .table, .materializedView:
+        // Foreign keys are triggers in PostgreSQL.
+        let kind = object.isMaterializedView ? "m" : object.partitioning == nil ? "r" : "p"
+        var own = row(oid, object.name, object.schema, kind, object.lastVisibleNumber)
+        if case .materializedView(_, let isPopulated) = object.kind { own[7] = .bool(isPopulated) }
+        own[8] = .text("d")
+        rows.append(
+          own
+            + rest(
+              method: 2, type: type, file: object.fileNumber ?? 0, tablespace: object.tablespace,
+              hasIndex: object.hasUserKey || !object.indexes.isEmpty, checkCount: object.checks.count,
+              isView: object.isMaterializedView,
+              hasForeignKeys: !object.foreignKeys.isEmpty || !catalog.referencing(object.id).isEmpty,
+              rowCount: catalog.statistics(of: object)?.rowCount ?? -1))
+        for index in catalog.listedIndexes(of: object) {
+          rows.append(
+            row(index.oid, index.name, object.schema, "i", index.keys.count + index.includes.count)
+              + rest(method: 403, file: index.oid, tablespace: index.tablespace))
+        }
+      case .view:
+        rows.append(
+          row(oid, object.name, object.schema, "v", object.columns.count) + rest(type: type, isView: true))
+      case .sequence: rows.append(row(oid, object.name, object.schema, "S", 3) + rest(file: oid))
+      case .partition(let partition):
+        guard let table = catalog.tables[partition.table] else { continue }
+        let outer = partition.parent.flatMap { catalog.tables[$0]?.partition?.partitioning } ?? table.partitioning
+        let key = outer.map { table.positions(of: $0) } ?? []
+        let kind = partition.partitioning == nil ? "r" : "p"
+        var own = row(oid, object.name, object.schema, kind, table.lastVisibleNumber)
+        own[8] = .text("d")
+        rows.append(
+          own
+            + rest(
+              method: 2, type: type, file: oid, tablespace: object.tablespace,
+              partitionBound: partition.shownBound(key.map { table.columns[$0].type })))
+      case .schema, .enumeration, .domain, .function: break
+      }
+    }
+    return rows
+  }
+
+  static let attributes = VirtualTable(
+    "pg_attribute", owner: "attrelid",
+    [
+      "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
+      "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
+      "atthasmissing", "attidentity", "attgenerated", "attisdropped",
+    ]
+  ) { input in
+    func row(
+      _ relation: UInt32, _ name: String, _ type: SQLType, _ number: Int, isNotNull: Bool = false,
+      collation: UInt32? = nil, _ rest: Row? = nil
+    ) -> Row {
+      let entry = TypeCatalog.entry(type.kind)
+      let isArray = type.kind.element != nil && !type.kind.isVector
+      let own: Row = [
+        .oid(relation), .text(name), .oid(type.kind.oid), .int2(entry.length), .int2(Int16(clamping: number)),
+        .int4(TypeCatalog.typmod(type)), .int4(isArray ? 1 : 0), .bool(entry.isByValue),
+        .text(String(entry.alignment)), .text(String(entry.storage)), .oid(collation ?? entry.collation), .int4(-1),
+        .int4(-1), .bool(true), .bool(isNotNull),
+      ]
+      let plain: Row = [.bool(false), .bool(false), .text(""), .text(""), .bool(false)]
+      return own + (rest ?? plain)
+    }
+    // What PostgreSQL has in every table; of these, statements can read `tableoid`.
+    let systemColumns: [(name: String, type: UInt32)] = [
+      ("ctid", 27), ("xmin", 28), ("cmin", 29), ("xmax", 28), ("cmax", 29), ("tableoid", 26),
+    ]
+    var rows: [Row] = []
+    for view in input.chosen == nil ? input.views.tables : [] {
+      for (place, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
+        rows.append(row(view.oid, column.name, column.type, place + 1))
+      }
+    }
+    for object in input.chosen ?? input.catalog.sortedObjects {
+      let table = object.partition.flatMap { input.catalog.tables[$0.table] } ?? object
+      for (place, column) in table.columns.enumerated() where column.isListed {
+        var (identity, generated) = ("", "")
+        if case .identity(let always, _)? = column.defaultValue { identity = always ? "a" : "d" }
+        if case .generated? = column.defaultValue { generated = "s" }
+        var made = row(
+          object.id.rawValue, column.name, column.type, place + 1, isNotNull: column.isNotNull,
+          collation: column.collation,
+          [
+            .bool(column.defaultValue?.isListed ?? false), .bool(column.missingValue != nil), .text(identity),
+            .text(generated), .bool(column.isHidden),
+          ])
+        if let domain = column.domain {
+          made[2] = .oid(input.catalog.oid(of: domain.type))
+          // The modifier is the domain's.
+          made[5] = .int4(-1)
+        }
+        // A dropped column is there, without a type.
+        if column.isHidden { made[2] = .oid(0) }
+        rows.append(made)
+      }
+      if object.isTable || object.partition != nil || object.sequence != nil {
+        for (place, column) in systemColumns.enumerated() {
+          let type = SQLType(TypeCatalog.kind(oid: column.type) ?? .oid)
+          rows.append(row(object.id.rawValue, column.name, type, -1 - place, isNotNull: true))
+        }
+      }
+      for index in object.isTable ? input.catalog.listedIndexes(of: object) : [] {
+        for (place, key) in index.keys.enumerated() {
+          let name = key.column.map { object.columns[$0].name } ?? "expr"
+          rows.append(row(index.oid, name, key.type, place + 1))
+        }
+        for (place, position) in index.includes.enumerated() {
+          let column = object.columns[position]
+          rows.append(row(index.oid, column.name, column.type, index.keys.count + place + 1))
+        }
+      }
+    }
+    return rows
+  }
+
+  static let defaults = VirtualTable("pg_attrdef", owner: "adrelid", ["oid", "adrelid", "adnum", "adbin"]) { input in
+    input.tables.flatMap { table in
+      table.columns.enumerated().compactMap { place, column -> Row? in
+        guard !column.isHidden, let sql = column.defaultValue?.stored else { return nil }
+        return [
+          .oid(table.partIDs[.columnDefault(column.id)] ?? 0), .oid(table.id.rawValue), .int2(Int16(place + 1)),
+          .text(sql),
+        ]
+      }
+    }
+  }
+
+  static let sequences = VirtualTable(
+    "pg_sequence",
+    ["seqrelid", "seqtypid", "seqstart", "seqincrement", "seqmax", "seqmin", "seqcache", "seqcycle"]
+  ) { input in
+    input.catalog.sortedObjects.compactMap { object in
+      object.sequence.map {
+        [
+          .oid(object.id.rawValue), .oid($0.type.oid), .int8($0.start), .int8($0.increment), .int8($0.maximum),
+          .int8($0.minimum), .int8($0.cache), .bool($0.isCyclic),
+        ]
+      }
+    }
+  }
+
+  static let descriptions = VirtualTable(
+    "pg_description", ["objoid", "classoid", "objsubid", "description"]
+  ) { input in
+    input.catalog.sortedObjects.flatMap { object in
+      object.listedComments.map { [.oid($0.oid), .oid($0.relation), .int4($0.column), .text($0.text)] }
+    }
+  }
+
+  static let rules = VirtualTable(
+    "pg_rewrite", ["oid", "rulename", "ev_class", "ev_type", "ev_enabled", "is_instead"]
+  ) { input in
+    input.catalog.sortedObjects.filter { $0.view != nil }.map { view in
+      [
+        .oid(view.partIDs[.viewRule] ?? 0), .text("_RETURN"), .oid(view.id.rawValue), .text("1"), .text("O"),
+        .bool(true),
+      ]
+    }
+  }
+}
+
+extension Datum {
+  /// There is one role, and it owns everything.
+  package static let owner = Datum.oid(10)
+}
+
+extension CatalogSnapshot {
+  /// Those of users, without one that was dropped.
+  package var schemas: [TableDescriptor] { sortedObjects.filter(\.isSchema) }
+}
+
+extension ColumnDescriptor {
+  /// Whether `pg_attribute` has it: dropped columns are there, the row id of a table without a key is not, nor the number of a
+  /// partition.
+  var isListed: Bool {
+    switch defaultValue {
+    case .rowID: false
+    case .generated: !isHidden
+    default: true
+    }
+  }
+}
+
+extension DefaultValue {
+  private static let sequenceMark = "nextval#"
+
+  /// As `pg_attrdef.adbin` has it; nil where there is no default to be shown.
+  var stored: String? {
+    switch self {
+    case .expression(_, let sql), .generated(_, let sql): sql
+    case .nextValue(let sequence): "\(Self.sequenceMark)\(sequence.rawValue)"
+    case .identity, .rowID: nil
+    }
+  }
+
+  /// What `pg_get_expr` makes of it.
+  /// - Parameter relation: a sequence's name.
+  package static func shown(_ stored: String, isPretty: Bool = false, _ relation: (UInt32) -> String) -> String {
+    if stored.hasPrefix(sequenceMark), let oid = UInt32(stored.dropFirst(sequenceMark.count)) {
+      return "nextval(\(Deparser.literal(relation(oid)))::regclass)"
+    }
+    return isPretty ? stored.pretty : stored
+  }
+}
+
+extension TableDescriptor {
+  /// Whether `pg_class` has it.
+  package var isRelation: Bool { !isSchema && !isType && function == nil }
+
+  /// `pg_class.relfilenode`, of what has rows of its own: those of a partitioned table are its partitions'.
+  var fileNumber: UInt32? {
+    (isTable && partitioning == nil) || partition != nil || sequence != nil ? id.rawValue : nil
+  }
+
+  /// `pg_class.relnatts`.
+  fileprivate var lastVisibleNumber: Int { (columns.lastIndex(where: \.isListed) ?? -1) + 1 }
+
+  /// The comments on it and its parts.
+  var listedComments: [ListedComment] {
+    let (types, functions, classes): (UInt32, UInt32, UInt32) = (1247, 1255, 1259)
+    let (constraints, namespaces): (UInt32, UInt32) = (2606, 2615)
+    var listed: [ListedComment] = []
+    for (part, text) in comments {
+      switch part {
+      case .whole where labels != nil: listed.append(ListedComment(oid: ownType.oid, relation: types, text: text))
+      case .whole where domain != nil: listed.append(ListedComment(oid: id.rawValue, relation: types, text: text))
+      case .whole where function != nil:
+        listed.append(ListedComment(oid: id.rawValue, relation: functions, text: text))
+      case .whole: listed.append(ListedComment(oid: id.rawValue, relation: isSchema ? namespaces : classes, text: text))
+      case .column(let column):
+        guard let position = position(ofColumn: column) else { continue }
+        listed.append(ListedComment(oid: id.rawValue, relation: classes, column: Int32(position + 1), text: text))
+      case .primaryKeyIndex:
+        listed += partIDs[part].map { [ListedComment(oid: $0, relation: classes, text: text)] } ?? []
+      case .constraint:
+        listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: constraints, text: text))
+      default: break
+      }
+    }
+    return listed.sorted { ($0.oid, $0.column) < ($1.oid, $1.column) }
+  }
+}
+
+/// A row of `pg_description`.
+struct ListedComment {
+  var oid: UInt32
+  /// The catalog that the object is in.
+  var relation: UInt32
+  var column: Int32 = 0
+  var text: String
+}

@@ -1,0 +1,192 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Values
+
+/// The relations of `pg_catalog` about the server: databases, roles, settings; and the views that list objects by name.
+package enum ServerCatalog {
+  package static let all = [
+    database, authorizations, roles, users, settings, tables, views, materializedViews, indexes, sequences,
+  ]
+
+  private static let databaseOID: UInt32 = 5
+
+  /// Those that one can connect to.
+  package static func databases(_ dataPlane: any DataPlane, _ facts: SessionFacts) -> [(oid: UInt32, name: String)] {
+    let own = facts.clusterDatabases.enumerated().map { (oid: databaseOID + UInt32($0), name: $1) }
+    return own + dataPlane.cluster.catalog.databases.map { (oid: $0.id.rawValue, name: String($0.name.dropLast())) }
+  }
+
+  package static let database = VirtualTable(
+    "pg_database",
+    [
+      "oid", "datname", "datdba", "encoding", "datlocprovider", "datallowconn", "datconnlimit", "dattablespace",
+      "datcollate", "datctype",
+    ]
+  ) { input in
+    databases(input.dataPlane, input.facts).map { oid, name in
+      [
+        .oid(oid), .text(name), .owner, .int4(6), .text("c"), .bool(true), .int4(-1),
+        .oid(TablespaceDescriptor.clusterID.rawValue), .text("C"), .text("C.UTF-8"),
+      ]
+    }
+  }
+
+  private static let abilities = ["super", "inherit", "createrole", "createdb", "canlogin", "replication", "bypassrls"]
+
+  private static func role(_ input: VirtualTables.Input) -> Row {
+    let own: Row = [.owner, .text(input.facts.user), .int4(-1)]
+    return own + abilities.map { _ in Datum.bool(true) }
+  }
+
+  static let authorizations = VirtualTable(
+    "pg_authid", ["oid", "rolname", "rolconnlimit"] + abilities.map { "rol\($0)" }
+  ) { input in [role(input)] }
+
+  package static let roles = VirtualTable(
+    "pg_roles", ["oid", "rolname", "rolconnlimit"] + abilities.map { "rol\($0)" } + ["rolpassword"]
+  ) { input in [role(input) + [Datum.text("********")]] }
+
+  static let users = VirtualTable(
+    "pg_user", ["usename", "usesysid", "usecreatedb", "usesuper", "userepl", "usebypassrls", "passwd"]
+  ) { input in
+    [[.text(input.facts.user), .owner, .bool(true), .bool(true), .bool(true), .bool(true), .text("********")]]
+  }
+
+  package static let settings = VirtualTable(
+    "pg_settings", from: .moment,
+    [
+      "name", "setting", "unit", "category", "short_desc", "context", "vartype", "source", "min_val", "max_val",
+      "boot_val", "reset_val", "pending_restart", "enumvals",
+    ]
+  ) { input in
+    input.settings.all.map { definition, value, reset in
+      let (type, unit, low, high) = definition.shape
+      var choices = Datum.null
+      if case .choice(let values) = definition.kind {
+        choices = .array(ArrayValue(values.map { .text($0) }, of: .text))
+      }
+      return [
+        .text(definition.name), .text(definition.inBaseUnit(value)), unit.map { .text($0) } ?? .null,
+        .text(definition.category), .text(definition.summary), .text(definition.isReadOnly ? "internal" : "user"),
+        .text(type), .text(value == reset ? "default" : "session"), low.map { .text($0) } ?? .null,
+        high.map { .text($0) } ?? .null, .text(definition.inBaseUnit(definition.initial)),
+        .text(definition.inBaseUnit(reset)), .bool(false), choices,
+      ]
+    }
+  }
+
+  // MARK: - Objects by name
+
+  private static func tablespace(_ id: TableID, in catalog: CatalogSnapshot) -> Datum {
+    id == TablespaceDescriptor.clusterID ? .null : catalog.tablespaces[id].map { .text($0.name) } ?? .null
+  }
+
+  package static let tables = VirtualTable(
+    "pg_tables",
+    [
+      "schemaname", "tablename", "tableowner", "tablespace", "hasindexes", "hasrules", "hastriggers", "rowsecurity",
+    ]
+  ) { input in
+    input.catalog.sortedTables.filter { !$0.isMaterializedView }.map { table in
+      [
+        .text(table.schema), .text(table.name), .text(input.facts.user),
+        tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),
+        .bool(false), .bool(!table.foreignKeys.isEmpty || !input.catalog.referencing(table.id).isEmpty), .bool(false),
+      ]
+    }
+  }
+
+  static let views = VirtualTable(
+    "pg_views", from: .moment, ["schemaname", "viewname", "viewowner", "definition"]
+  ) { input in
+    let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
+    return input.catalog.sortedObjects.compactMap { object in
+      guard let view = object.view, !object.isMaterializedView else { return nil }
+      return [
+        .text(object.schema), .text(object.name), .text(input.facts.user),
+        .text(StoredQuery.shown(view, of: object, in: input.catalog, isVisible: names.isVisible)),
+      ]
+    }
+  }
+
+  static let materializedViews = VirtualTable(
+    "pg_matviews", from: .moment,
+    ["schemaname", "matviewname", "matviewowner", "tablespace", "hasindexes", "ispopulated", "definition"]
+  ) { input in
+    let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
+    return input.catalog.sortedTables.compactMap { object in
+      guard case .materializedView(let view, let isPopulated) = object.kind else { return nil }
+      return [
+        .text(object.schema), .text(object.name), .text(input.facts.user),
+        tablespace(object.tablespace, in: input.catalog), .bool(!object.indexes.isEmpty), .bool(isPopulated),
+        .text(StoredQuery.shown(view, of: object, in: input.catalog, isVisible: names.isVisible)),
+      ]
+    }
+  }
+
+  package static let indexes = VirtualTable(
+    "pg_indexes", ["schemaname", "tablename", "indexname", "tablespace", "indexdef"]
+  ) { input in
+    input.catalog.listedIndexes.map { listed in
+      [
+        .text(listed.table.schema), .text(listed.table.name), .text(listed.name),
+        tablespace(listed.tablespace, in: input.catalog), .text(listed.definition()),
+      ]
+    }
+  }
+
+  package static let sequences = VirtualTable(
+    "pg_sequences",
+    [
+      "schemaname", "sequencename", "sequenceowner", "data_type", "start_value", "min_value", "max_value",
+      "increment_by", "cycle", "cache_size",
+    ]
+  ) { input in
+    input.catalog.sortedObjects.compactMap { object in
+      guard let sequence = object.sequence else { return nil }
+      return [
+        .text(object.schema), .text(object.name), .text(input.facts.user), .oid(sequence.type.oid),
+        .int8(sequence.start), .int8(sequence.minimum), .int8(sequence.maximum), .int8(sequence.increment),
+        .bool(sequence.isCyclic), .int8(sequence.cache),
+      ]
+    }
+  }
+}
+
+/// Relations about what this database does not have, and so without rows.
+enum EmptyCatalog {
+  static let all = [
+    "pg_amop", "pg_amproc", "pg_auth_members", "pg_conversion", "pg_db_role_setting", "pg_default_acl",
+    "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table", "pg_group",
+    "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
+    "pg_policies", "pg_policy", "pg_prepared_xacts", "pg_publication",
+    "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",
+    "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels", "pg_shdepend", "pg_shdescription",
+    "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_subscription", "pg_subscription_rel",
+    "pg_transform", "pg_trigger", "pg_ts_config", "pg_ts_config_map", "pg_ts_dict", "pg_ts_parser", "pg_ts_template",
+    "pg_user_mapping", "pg_user_mappings",
+  ].map { VirtualTable($0, from: .program) }
+}
+
+extension SettingDefinition {
+  /// `vartype`, `unit`, `min_val`, `max_val` of `pg_settings`.
+  fileprivate var shape: (type: String, unit: String?, low: String?, high: String?) {
+    switch kind {
+    case .boolean: ("bool", nil, nil, nil)
+    case .integer(let bounds, let unit):
+      ("integer", unit?.rawValue, String(bounds.lowerBound), String(bounds.upperBound))
+    case .real(let bounds): ("real", nil, String(bounds.lowerBound), String(bounds.upperBound))
+    case .choice: ("enum", nil, nil, nil)
+    case .string: ("string", nil, nil, nil)
+    }
+  }
+
+  /// `pg_settings` shows numbers in the base unit, where SHOW takes the greatest that divides.
+  fileprivate func inBaseUnit(_ shown: String) -> String {
+    guard case .integer(_, let unit?) = kind else { return shown }
+    return String(Settings.base(shown, unit))
+  }
+}

@@ -1,0 +1,41 @@
+import Plan
+import Schema
+import Values
+
+/// What ANALYZE found, as PostgreSQL shows it.
+enum StatisticsView {
+  static let columns = VirtualTable(
+    "pg_stats",
+    [
+      "schemaname", "tablename", "attname", "null_frac", "avg_width", "n_distinct", "most_common_vals",
+      "most_common_freqs", "histogram_bounds",
+    ]
+  ) { input in
+    input.catalog.sortedTables.flatMap { table -> [Row] in
+      guard let statistics = input.catalog.statistics(of: table) else { return [] }
+      return table.visibleColumns.compactMap { column in
+        guard let known = statistics.columns[column.id], known.type == column.type.kind else { return nil }
+        let common: [Datum] =
+          known.common.isEmpty
+          ? [.null, .null]
+          : [
+            .array(ArrayValue(known.common.map(\.value), of: known.type)),
+            .array(ArrayValue(known.common.map { .float4(Float($0.fraction)) }, of: .float4)),
+          ]
+        let bounds: Datum = known.bounds.count < 2 ? .null : .array(ArrayValue(known.bounds, of: known.type))
+        return [
+          .text(table.schema), .text(table.name), .text(column.name), .float4(Float(known.nullFraction)),
+          .int4(Int32(clamping: Int64(known.averageWidth.rounded()))),
+          .float4(known.shownDistinctCount(of: statistics.rowCount)),
+        ] + common + [bounds]
+      }
+    }
+  }
+}
+
+extension ColumnStatistics {
+  /// Where there are more with every row, their part of the rows, below 0.
+  fileprivate func shownDistinctCount(of rowCount: Double) -> Float {
+    Float(distinctCount > rowCount / 10 ? -distinctCount / max(1, rowCount) : distinctCount)
+  }
+}
