@@ -277,6 +277,13 @@ let package = Package(
       name: "PostgresWireTests",
       dependencies: ["PostgresWire", "SessionState", "SQL", "Values", "Runtime", nio, nioPosix],
       swiftSettings: tests),
+    .testTarget(
+      name: "FormatTests",
+      dependencies: [
+        "Node", "Transactions", "Catalog", "Tablet", "MVCC", "Schema", "Expressions", "Transport", "WriteAheadLog",
+        "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", nio,
+      ],
+      exclude: ["Samples"], swiftSettings: tests),
     .testTarget(name: "ServerTests", dependencies: ["Server", "PlacementRules"], swiftSettings: tests),
     .testTarget(
       name: "SimulationTests",
@@ -289,7 +296,7 @@ let package = Package(
     .testTarget(name: "LiveWorkloadsTests", dependencies: ["LiveWorkloads", "Checkers"], swiftSettings: tests),
     .testTarget(
       name: "ClusterTests", dependencies: ["Mutants", "PostgresClient", "LiveWorkloads", "TestSupport"],
-      exclude: ["terminal.py", "Clients/Statements", "Differential/Scripts", "Isolation/Scripts"],
+      exclude: ["terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts"],
       swiftSettings: tests),
     .testTarget(name: "RepositoryTests", swiftSettings: tests),
   ]

@@ -10,7 +10,7 @@ import Coding
 /// before a column was added or dropped is read without its descriptor. The module's page has an example in bytes.
 enum PackedRow {
   /// The low half of the first byte.
-  static let version: UInt8 = 1
+  static var version: UInt8 { Format.row.version }
   static let versionMask: UInt8 = 0x0f
   /// Set if the ids are listed; otherwise they are 1, 2, … in order.
   static let idsListed: UInt8 = 0x10

@@ -38,12 +38,12 @@ package struct BatchLimits: Sendable {
 }
 
 /// What a resume token holds: the key between what was read and what is left, and how many rows the read has given.
-struct ResumeToken {
-  private static let format: UInt8 = 1
+package struct ResumeToken {
+  private static let format = Format.resumeToken.version
   var key: [UInt8]
   var rowCount: Int
 
-  var encoded: [UInt8] {
+  package var encoded: [UInt8] {
     var writer = ByteWriter(reservingCapacity: key.count + 8)
     writer.write(Self.format)
     writer.writeCount(rowCount)
@@ -51,12 +51,12 @@ struct ResumeToken {
     return writer.bytes
   }
 
-  init(key: [UInt8], rowCount: Int) {
+  package init(key: [UInt8], rowCount: Int) {
     self.key = key
     self.rowCount = rowCount
   }
 
-  init(_ bytes: [UInt8]) throws(CodingError) {
+  package init(_ bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
     guard try reader.readByte() == Self.format, let count = Int(exactly: try reader.readVarint())
     else {

@@ -9,7 +9,7 @@ import Transport
 ///
 /// Format of the file `folders`: version byte `1` · whether this folder is an older copy (1) · how often it has lost a part of its
 /// log (2) · count · for each node its number (4), incarnation (8) and progress (8).
-final class FolderRecord: Sendable {
+package final class FolderRecord: Sendable {
   private struct Heard: Equatable {
     var incarnation: UInt64
     var progress: UInt64
@@ -23,11 +23,11 @@ final class FolderRecord: Sendable {
   private let saved: Mutex<State>
   private let path: String
   private let files: any FileSystem
-  private static let formatVersion: UInt8 = 1
+  private static let formatVersion = Format.folderRecord.version
 
   /// - Parameter hasLost: the log lacks records that it had. What it counts from here on must not be taken for less than before.
   /// - Throws: `NodeStartError` where another node has said that this folder is an older copy.
-  init(directory: String, files: any FileSystem, hasLost: Bool) throws {
+  package init(directory: String, files: any FileSystem, hasLost: Bool) throws {
     path = "\(directory)/folders"
     self.files = files
     var state = State()
@@ -58,7 +58,7 @@ final class FolderRecord: Sendable {
 
   /// Another node says how far its folder has come.
   /// - Returns: the most that it has ever said.
-  func heard(_ node: NodeIdentity, _ progress: UInt64) -> UInt64 {
+  package func heard(_ node: NodeIdentity, _ progress: UInt64) -> UInt64 {
     state.withLock { state in
       if let known = state.heard[node.node], known.incarnation == node.incarnation, known.progress > progress {
         return known.progress
@@ -80,7 +80,7 @@ final class FolderRecord: Sendable {
   }
 
   /// Brings it to the disk if there is news. Blocks.
-  func save() throws(FileError) {
+  package func save() throws(FileError) {
     try saved.withLock { saved throws(FileError) in
       let state = state.withLock { $0 }
       if state == saved { return }

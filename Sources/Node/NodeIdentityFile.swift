@@ -9,11 +9,11 @@ import Transport
 /// folders that the cluster began with: their count, and for each its node (4) and incarnation (8) · the members as they were
 /// configured when the folder was made: their count, and for each its node (4) and address. Integers are little-endian.
 package struct NodeIdentityFile: Sendable {
-  /// Counts incompatible changes of anything in the data folder.
-  package static let formatVersion: UInt32 = 9
   private static let name = "identity"
   private static let magic = Array("apusnode".utf8)
 
+  /// The format of the directory. A release that does not know it leaves the directory alone.
+  package private(set) var format = UInt32(Format.directory.version)
   package let identity: NodeIdentity
   /// The folders that the cluster began with; nil while this one belongs to no cluster. Then the node has promised nothing.
   package private(set) var founders: Folders?
@@ -21,12 +21,13 @@ package struct NodeIdentityFile: Sendable {
   package let members: [NodeID: Address]
   private let path: String
 
-  /// Reads the identity of a data folder, or gives a new one its own.
+  /// Reads the identity of a data folder, or gives a new one its own. A directory of an older format is marked with this
+  /// release's format before anything in it changes.
   /// - Throws: `NodeStartError` where the folder belongs to another node, cluster or version.
   package static func open(
     directory: String, cluster: ClusterID, node: NodeID, members: [NodeID: Address], runtime: Runtime
   ) throws -> NodeIdentityFile {
-    guard let file = try read(from: directory, files: runtime.files) else {
+    guard var file = try read(from: directory, files: runtime.files) else {
       let leftovers = try runtime.files.list(directory).filter { $0 == "wal" || $0 == "tablets" }
       guard leftovers.isEmpty else {
         throw NodeStartError(
@@ -45,6 +46,10 @@ package struct NodeIdentityFile: Sendable {
           + "cluster \(cluster)",
         hint: "Give each node a data directory of its own.")
     }
+    if file.format < Format.directory.version {
+      file.format = UInt32(Format.directory.version)
+      try file.save(to: runtime.files)
+    }
     return file
   }
 
@@ -57,11 +62,16 @@ package struct NodeIdentityFile: Sendable {
     guard bytes.count > 12, try reader.readRaw(count: magic.count) == magic else {
       throw NodeStartError("\(path) is not the identity file of a node", hint: "Is this the right directory?")
     }
-    let version: UInt32 = try reader.readFixed()
-    guard version == formatVersion else {
+    let format: UInt32 = try reader.readFixed()
+    let known = UInt32(Format.oldestDirectory)...UInt32(Format.directory.version)
+    guard known.contains(format) else {
       throw NodeStartError(
-        "\(directory) was written in format \(version), and this program knows format \(formatVersion)",
-        hint: "Start the version of Apus that wrote it, or remove the directory to begin anew (its data is lost).")
+        "\(directory) was written in format \(format), and this program knows formats \(known.lowerBound) to "
+          + "\(known.upperBound)",
+        hint: format > known.upperBound
+          ? "The data is unchanged. Start the release of Apus that wrote it, or a later one."
+          : "The data is unchanged. Start the release of Apus that wrote it, and copy it into a new cluster through SQL."
+      )
     }
     let identity = NodeIdentity(
       cluster: ClusterID(high: try reader.readFixed(), low: try reader.readFixed()),
@@ -72,8 +82,10 @@ package struct NodeIdentityFile: Sendable {
       guard let address = Address(try reader.readString()) else { throw .malformed(what: "address of a node") }
       return (node, address)
     }
-    return NodeIdentityFile(
+    var file = NodeIdentityFile(
       identity: identity, founders: founders, members: Dictionary(members) { first, _ in first }, path: path)
+    file.format = format
+    return file
   }
 
   private init(identity: NodeIdentity, founders: Folders? = nil, members: [NodeID: Address], path: String) {
@@ -84,7 +96,7 @@ package struct NodeIdentityFile: Sendable {
   }
 
   /// From now on the folder belongs to the cluster that began with these; not yet where it throws.
-  mutating func join(_ founders: Folders, files: any FileSystem) throws {
+  package mutating func join(_ founders: Folders, files: any FileSystem) throws {
     var joined = self
     joined.founders = founders
     try joined.save(to: files)
@@ -94,7 +106,7 @@ package struct NodeIdentityFile: Sendable {
   private func save(to files: any FileSystem) throws {
     var writer = ByteWriter()
     writer.writeRaw(Self.magic)
-    writer.writeFixed(Self.formatVersion)
+    writer.writeFixed(format)
     writer.writeFixed(identity.cluster.high)
     writer.writeFixed(identity.cluster.low)
     writer.writeFixed(identity.node.rawValue)

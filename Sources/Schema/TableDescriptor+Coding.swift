@@ -5,7 +5,7 @@ import Values
 
 /// The first byte of every descriptor. A node that meets a greater one was not made for it and says so.
 package enum SchemaFormat {
-  package static let version: UInt8 = 8
+  package static let version = Format.descriptor.version
 }
 
 extension ByteReader {

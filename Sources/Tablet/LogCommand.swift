@@ -11,7 +11,7 @@ import Schema
 package struct LogCommand: Sendable {
   package var writes: [LoggedWrite]
 
-  private static let formatVersion: UInt8 = 3
+  private static let formatVersion = Format.logCommand.version
 
   package init(writes: [LoggedWrite]) { self.writes = writes }
 

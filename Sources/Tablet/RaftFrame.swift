@@ -6,8 +6,8 @@ import Raft
 /// Raft messages of any tablets that leave for one node in one turn.
 ///
 /// Format: version byte `2` · count · for each: tablet · from (8) · to (8) · message · whether the sender rests.
-enum RaftFrame {
-  private static let formatVersion: UInt8 = 2
+package enum RaftFrame {
+  private static let formatVersion = Format.raftFrame.version
 
   /// Packs messages into frames, in order. Only a single message may exceed `bytesMax`: the transport drops what is too
   /// large, and a follower that is far behind in many tablets would get nothing.
@@ -26,7 +26,7 @@ enum RaftFrame {
     send(envelopes[start...])
   }
 
-  static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>) -> [UInt8] {
+  package static func encode(_ envelopes: ArraySlice<TurnOutput.Envelope>) -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 256)
     writer.write(formatVersion)
     writer.writeCount(envelopes.count)
@@ -40,7 +40,7 @@ enum RaftFrame {
     return writer.bytes
   }
 
-  static func decode(_ bytes: [UInt8]) throws(CodingError) -> [TurnOutput.Envelope] {
+  package static func decode(_ bytes: [UInt8]) throws(CodingError) -> [TurnOutput.Envelope] {
     var reader = ByteReader(bytes)
     guard try reader.readByte() == formatVersion else { throw .malformed(what: "Raft frame version") }
     return try reader.readArray(minimumSize: 18) { reader throws(CodingError) in

@@ -17,7 +17,7 @@ package final class ReachedTime: Sendable {
   private let files: any FileSystem
   private let saved: Mutex<HybridTime>
 
-  private static let formatVersion: UInt8 = 1
+  private static let formatVersion = Format.reachedTime.version
 
   /// - Throws: `FileError`, `CodingError` where the file cannot be read.
   package init(directory: String, files: any FileSystem) throws {

@@ -25,7 +25,7 @@ package struct TabletMeta: Sendable {
 
   /// Where it lies in the `regular` family: table 0 is no table, and the key is shorter than any version's.
   package static let key: [UInt8] = [0, 0, 0, 0, 0x6d]
-  private static let formatVersion: UInt8 = 4
+  private static let formatVersion = Format.tabletMeta.version
 
   package init(
     position: LogPosition, time: HybridTime, configuration: Configuration, retries: RetryTable,

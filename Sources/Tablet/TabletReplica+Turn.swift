@@ -12,6 +12,14 @@ package struct TurnOutput {
     package var to: ReplicaID
     package var message: Message
     package var senderRests: Bool
+
+    package init(tablet: TabletID, from: ReplicaID, to: ReplicaID, message: Message, senderRests: Bool) {
+      self.tablet = tablet
+      self.from = from
+      self.to = to
+      self.message = message
+      self.senderRests = senderRests
+    }
   }
   package struct Persisted: Sendable {
     package var tablet: TabletID

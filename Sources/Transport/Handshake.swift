@@ -4,8 +4,8 @@ import Mutants
 
 /// The protocol versions of this build. A node speaks a range, so that a cluster can be upgraded node by node.
 enum ProtocolVersion {
-  static let oldest: UInt16 = 2
-  static let newest: UInt16 = 2
+  static let oldest = UInt16(Format.nodeProtocol.version)
+  static let newest = UInt16(Format.nodeProtocol.version)
 }
 
 /// What a node says of itself before anything else, on both sides of a connection.

@@ -2,7 +2,7 @@ import Coding
 
 /// The beginning of a segment file.
 struct SegmentHeader: Hashable {
-  static let magic: [UInt8] = Array("APUSWAL1".utf8)
+  static let magic: [UInt8] = Array("APUSWAL\(Format.logSegment.version)".utf8)
   static let byteCount = 36
 
   /// Names the log, the same in all of its segments: a segment of another node is recognized.

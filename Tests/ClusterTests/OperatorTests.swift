@@ -81,6 +81,8 @@ extension ClusterTests {
         #expect(output.status == 1, "\(output.text)")
         #expect(output.text.contains("error: ") && output.text.contains(message), "\(output.text)")
         #expect(output.text.contains("hint: "), "\(output.text)")
+        #expect(!["remove", "delete", "empty"].contains { output.text.lowercased().contains($0) }, "\(output.text)")
+        #expect(try Data(contentsOf: data.appendingPathComponent("identity")) == Data(bytes))
       }
     }
   }

@@ -133,7 +133,7 @@ package struct AggregateState: Sendable {
 // MARK: - As a value in a row
 
 extension AggregateState {
-  private static let formatVersion: UInt8 = 2
+  private static let formatVersion = Format.aggregateState.version
 
   /// The state as it travels in a row from a tablet to the gateway.
   package var encoded: Datum {

@@ -3,7 +3,7 @@ import Values
 
 extension RowPipeline {
   /// First byte of a pipeline's binary form. A reader refuses any other.
-  static let formatVersion: UInt8 = 1
+  static let formatVersion = Format.pipeline.version
 }
 
 extension ByteWriter {

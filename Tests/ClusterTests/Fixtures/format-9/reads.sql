@@ -1,0 +1,91 @@
+-- The commits that were under way: 20 and 120 were decided, 30 and 130 were not.
+SELECT * FROM accounts WHERE id % 100 IN (10, 20, 30) ORDER BY id;
+SELECT count(*), sum(balance) FROM accounts;
+SELECT count(*), max(id), sum(length(body)) FROM large;
+SELECT * FROM never_committed;
+SELECT * FROM emptied;
+-- Types, in rows and in keys
+SELECT * FROM every_type ORDER BY id;
+SELECT id FROM every_type WHERE b AND i2 = -32768 AND i8 = 9223372036854775807 AND f4 = 1.5::float4 AND f8 = -2.25e100 AND n = 12345678901234567890.000123 AND n2 = -1234.56 AND o = 4294967295 ORDER BY id;
+SELECT id FROM every_type WHERE t = 'it''s é 鳥' AND vc = 'abc' AND c = 'ab' AND qc = 'x' AND nm = 'a name' AND by = '\x00ff10' AND u = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' AND m = 'fine' ORDER BY id;
+SELECT id FROM every_type WHERE d = '2024-02-29' AND tm = '23:59:59.999999' AND tz = '10:30+05:30' AND ts = '1999-12-31 23:59:59.123' AND tstz = '2024-06-01 10:00+00' AND iv = '1 year 2 mons -3 days 04:05:06.7' ORDER BY id;
+SELECT id FROM every_type WHERE ip = '2001:db8::1/64' AND net = '10.1.0.0/16' AND mac = '08:00:2b:01:02:03' AND jb = '{"b": 1.5, "aa": [null, true, "x"]}' AND r4 = '[1,6)' AND rn = '(1.5,2.5]' ORDER BY id;
+SELECT * FROM keyed ORDER BY t, n DESC;
+SELECT v FROM keyed WHERE t = 'a' AND n = 300 AND at = '1960-01-01 00:00+00' AND m = 'happy' AND a = '{1,2}';
+SELECT enum_range(NULL::mood), enum_range(NULL::colour);
+-- Tables
+SELECT id, name, mail, mood, born, tags, seen < now(), token IS NOT NULL FROM shop.customers ORDER BY id;
+SELECT * FROM shop.orders ORDER BY id;
+SELECT * FROM shop.notes ORDER BY id;
+SELECT id FROM shop.customers WHERE lower(name) = 'grace' AND born > 1800;
+SELECT price, amount FROM shop.orders WHERE customer = 1 ORDER BY price DESC;
+SELECT id FROM shop.orders WHERE ticket = 105;
+SELECT * FROM altered ORDER BY id;
+SELECT * FROM keyless ORDER BY a;
+SELECT count(*) FROM no_columns;
+SELECT * FROM dropped;
+SELECT * FROM dropped_late;
+SELECT * FROM "Odd ""Name""";
+SELECT id, md5(body) FROM wide ORDER BY id;
+SELECT count(*), sum(id), min(v) FROM loaded;
+SELECT * FROM loaded WHERE id = 77;
+SELECT count(*), sum(id) FROM loaded_keyless WHERE v = 'v';
+SELECT * FROM with_functions WHERE twice(price) = 5;
+SELECT count(*), sum(n), min(note) FROM logged WHERE c = 'green';
+-- Tablets and tablespaces
+SELECT * FROM by_hash WHERE k = 7 ORDER BY at DESC;
+SELECT count(*), sum(at) FROM by_hash;
+SELECT count(*), sum(v) FROM split_later;
+SELECT * FROM split_later WHERE id IN (9, 10, 99, 100, 199, 200) ORDER BY id;
+SELECT count(*), sum(id) FROM merged;
+SELECT * FROM placed WHERE v = 'in zone b';
+SELECT * FROM moved ORDER BY id;
+SELECT table_name, count(*) FROM sys.tablets WHERE table_name IN ('by_hash', 'accounts', 'split_later', 'merged') GROUP BY 1 ORDER BY 1;
+SELECT spcname FROM pg_tablespace WHERE spcname NOT LIKE 'pg%' ORDER BY 1;
+SELECT tablename, tablespace FROM pg_tables WHERE tablename IN ('logged', 'moved', 'placed', 'keyed') ORDER BY 1;
+SELECT node, zone FROM sys.nodes ORDER BY 1;
+-- Partitions
+SELECT tableoid::regclass, id FROM users WHERE id < 12 OR id >= 100 ORDER BY id;
+SELECT * FROM users WHERE id = 4 AND region = 'us';
+SELECT id FROM users WHERE name = 'logged' ORDER BY id;
+SELECT count(*) FROM users_us;
+SELECT tableoid::regclass, * FROM readings ORDER BY day;
+SELECT * FROM readings_2023;
+SELECT relname, pg_get_expr(relpartbound, oid) FROM pg_class WHERE relispartition AND relkind IN ('r', 'p') ORDER BY 1;
+-- Functions
+SELECT twice(1.5), twice('ab'::text), twice(NULL::numeric), next_of(1), greeting(), greeting('Ada', mark => '?');
+SELECT total_of(1, 2, 3), is_glad('sad'), shrunk(42), shop.spent(1), logged_count();
+SELECT shop.names();
+SELECT * FROM shop.listed(3);
+SELECT * FROM all_keyless() ORDER BY a;
+SELECT * FROM divided(17, 5);
+-- Views
+SELECT * FROM v_star ORDER BY 1;
+SELECT * FROM v_named;
+SELECT * FROM v_join ORDER BY 1;
+SELECT * FROM v_using ORDER BY 1;
+SELECT * FROM v_natural ORDER BY 1;
+SELECT * FROM shop.v_grouped ORDER BY 1;
+SELECT * FROM v_rollup ORDER BY 2, 1;
+SELECT * FROM v_window ORDER BY 1;
+SELECT * FROM v_recursive ORDER BY 1;
+SELECT * FROM v_sets;
+SELECT * FROM v_subqueries ORDER BY 1;
+SELECT * FROM v_lateral ORDER BY 1, 3;
+SELECT * FROM v_distinct;
+SELECT * FROM v_expressions ORDER BY 1;
+SELECT * FROM v_own ORDER BY 1;
+SELECT * FROM v_function;
+SELECT * FROM v_partitions ORDER BY 1;
+SELECT * FROM "Odd ""View""";
+SELECT * FROM v_system;
+SELECT * FROM v_logged ORDER BY 1;
+SELECT * FROM m_filled ORDER BY 1;
+SELECT * FROM m_empty;
+-- What the catalog says of them
+SELECT string_agg(format_type(atttypid, atttypmod), ', ' ORDER BY attnum) FROM pg_attribute WHERE attrelid = 'every_type'::regclass AND attnum > 0;
+SELECT conname, contype, condeferrable, convalidated FROM pg_constraint WHERE connamespace = 'shop'::regnamespace ORDER BY 1;
+SELECT indexname FROM pg_indexes WHERE schemaname = 'shop' ORDER BY 1;
+SELECT description FROM pg_description WHERE objoid >= 16384 AND description LIKE 'a %' ORDER BY 1;
+SELECT tablename, attname, null_frac, n_distinct FROM pg_stats WHERE tablename IN ('split_later', 'logged') ORDER BY 1, 2;
+SELECT most_common_vals FROM pg_stats WHERE tablename = 'logged' AND attname = 'note';

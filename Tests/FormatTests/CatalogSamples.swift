@@ -1,0 +1,123 @@
+import Catalog
+import Coding
+import Expressions
+import Keys
+import Schema
+import Testing
+import Values
+
+/// The records of the catalog, and the expressions and values that descriptors hold.
+extension Sample {
+  static func catalogRecords() throws -> [Sample] {
+    let keyByteCount = CatalogRecord.Key.version.encoded.count
+    let records = try (objects() + clusterRecords()).map { name, record in
+      Sample(name, bytes: record.key.encoded + record.value) { bytes in
+        let key = try #require(CatalogRecord.Key(decoding: bytes.prefix(keyByteCount)))
+        let record = try CatalogRecord.decode(key: key, value: bytes.dropFirst(keyByteCount))
+        return record.key.encoded + record.value
+      }
+    }
+    let constants = try Example.values().map { ("\($0.name) constant", Expression.constant($0.value, $0.type)) }
+    let expressions = try (Example.expressions.map { ("\($0) expression", $1) } + constants).map { name, expression in
+      try Sample(name, expression, write: { $0.write($1) }, read: { try $0.readExpression() })
+    }
+    return records + expressions
+  }
+
+  private static var table: TableDescriptor {
+    var table = Example.table([.int4, .int4, .int8, .uuid, .int4, .text])
+    let defaults: [DefaultValue] = [
+      .nextValue(of: TableID(31)), .expression(Example.one, sql: "1"), .identity(always: true, sequence: TableID(32)),
+      .rowID, .generated(Example.number, sql: "c0"),
+    ]
+    for (position, value) in defaults.enumerated() { table.columns[position].defaultValue = value }
+    table.columns[1].missingValue = .int4(7)
+    table.columns[1].domain = ColumnDomain(
+      DeclaredType(TableID(33)), rules: [ColumnDomain.Rule(domain: TableID(34), check: Example.check)])
+    table.columns[3].isHidden = true
+    table.columns[5].collation = 950
+    table.checks = [Example.check]
+    table.readableFrom = Example.time
+    table.tablespace = TableID(20_000)
+    table.partIDs = [
+      .constraint("c"): 41, .columnDefault(2): 42, .primaryKeyIndex: 43, .rowType: 44, .rowArrayType: 45,
+    ]
+    table.comments = [.whole: "a table", .column(2): "a column"]
+    table.partitioning = Partitioning(strategy: .list, columns: [1])
+    table.indexes = [
+      IndexDescriptor(
+        relation: TableID(16_400), name: "i", isUnique: true, nullsAreEqual: false, isConstraint: true,
+        keys: [IndexKey(expression: Example.number, sql: "c0", isDescending: true)], includes: [5],
+        predicate: IndexPredicate(expression: Example.condition, sql: "(c0 IS NOT NULL)"), state: .ready,
+        readableFrom: Example.later)
+    ]
+    table.foreignKeys = [
+      ForeignKey(
+        name: "f", columns: [1], referencedTable: TableID(51), referencedColumns: [2], referencedIndex: TableID(52),
+        onDelete: .setNull, onUpdate: .cascade, isMatchFull: true, isValidated: false)
+    ]
+    return table
+  }
+
+  private static func objects() -> [(String, CatalogRecord)] {
+    func partition(_ bound: Partition.Bound) -> ObjectKind {
+      .partition(Partition(table: TableID(61), number: 2, bound: bound, condition: Example.condition))
+    }
+    let view = ViewDefinition(
+      sql: "SELECT 1", dependencies: [ViewDefinition.Dependency(relation: TableID(62), columns: [1, 3])])
+    let function = FunctionDescriptor(
+      name: "f", parameters: [FunctionDescriptor.Parameter(name: "a", type: .int4, defaultValue: "1")], result: .record,
+      returnsSet: true, columns: [FunctionDescriptor.Parameter(name: "b", type: .text)], body: "SELECT 'b'",
+      isStrict: false, volatility: .stable)
+    let domain = DomainDescriptor(
+      type: .int4, base: DeclaredType(TableID(63)), defaultValue: .expression(Example.one, sql: "1"), isNotNull: true,
+      checks: [Example.check])
+    let kinds: KeyValuePairs<String, ObjectKind> = [
+      "view": .view(view), "materialized view": .materializedView(view, isPopulated: true), "schema": .schema,
+      "sequence": .sequence(owner: SequenceOwner(table: TableID(64), column: 2, isIdentity: true)),
+      "enum": .enumeration([EnumerationLabel(number: 500, name: "sad")]), "domain": .domain(domain),
+      "function": .function(function), "list partition": partition(.values([.int4(1), .null])),
+      "range partition": partition(.range(from: [.minimum, .minimum], to: [.value(.int4(5)), .maximum])),
+      "hash partition": partition(.hash(modulus: 4, remainder: 3)), "default partition": partition(.others),
+    ]
+    return [("table", .table(table))]
+      + kinds.map { name, kind -> (String, CatalogRecord) in
+        var object = TableDescriptor(kind, id: TableID(16_500), schema: "s", name: "o")
+        if case .sequence = kind {
+          object.sequences = [SequenceDescriptor(start: 5, increment: 2, minimum: -1, maximum: 90, cache: 7)]
+        }
+        return (name, .table(object))
+      }
+  }
+
+  private static func clusterRecords() throws -> [(String, CatalogRecord)] {
+    let plain = Example.table([.int4])
+    var pending = PendingTable(
+      owner: Example.transaction,
+      states: [PendingTable.State(statement: 1, table: plain), PendingTable.State(statement: 2, table: nil)],
+      lastVersion: 4)
+    pending.hiddenIndexes = [TableID(16_400)]
+    pending.formerValue = PendingTable.FormerValue(position: .before(5), statement: 6)
+    var splitting = Example.tablet
+    splitting.parent = TabletID(1_001)
+    splitting.split = PlannedSplit(key: [0, 0, 0, 5, 9], child: TabletID(1_009), isAutomatic: true)
+    let column = ColumnStatistics(
+      type: .int4, nullFraction: 0.25, averageWidth: 4, distinctCount: 30,
+      common: [ColumnStatistics.CommonValue(value: .int4(7), fraction: 0.5)], bounds: [.int4(1), .int4(9)])
+    let tablespace = try TablespaceDescriptor(
+      id: TableID(20_000), name: "eu", options: [TablespaceOption(name: "survive", value: "zone")])
+    return [
+      ("version", .version(300)), ("counters", .counters(CatalogCounters(table: 1, tablet: 2, replica: 3, storage: 4))),
+      ("node", .node(Example.node)), ("tablet", .tablet(Example.tablet)), ("splitting tablet", .tablet(splitting)),
+      ("sequence position", .sequence(TableID(16_500), .after(-5))), ("pending table", .pending(plain.id, pending)),
+      ("tablespace", .tablespace(tablespace)),
+      ("retired relation", .retired(RetiredRelation(plain, until: Example.time))),
+      ("node number", .nodeNumber(NodeNumber(id: NodeID(4), rpcAddress: "h:4", state: .gone))),
+      (
+        "statistics",
+        .statistics(plain.id, TableStatistics(storage: plain.storage, rowCount: 100, columns: [1: column]))
+      ),
+      ("balance", .balance(isOn: false)),
+    ]
+  }
+}

@@ -1,0 +1,42 @@
+import Coding
+import Foundation
+import Testing
+
+/// Run with `APUS_RECORD_FORMATS=1` to record today's samples. The page of `Coding` says how to change a format.
+@Suite("Stored and wire formats")
+struct FormatSampleTests {
+  @Test("write the recorded bytes, and read them back", arguments: Format.allCases)
+  func today(format: Format) throws {
+    let samples = try Sample.all(of: format)
+    #expect(!samples.isEmpty && Set(samples.map(\.name)).count == samples.count, "each sample needs a name of its own")
+    if ProcessInfo.processInfo.environment["APUS_RECORD_FORMATS"] != nil { try Recording.record(samples, of: format) }
+    let recording = try #require(try Recording.all(of: format).last, "\(format) has no samples; record them")
+    try #require(recording.version == format.version, "version \(format.version) has no samples; record them")
+    let advice =
+      recording.release < Format.directory.version
+      ? "raise Format.\(format).version, and record" : "this version is not released, so record it again"
+    for sample in samples {
+      guard let recorded = recording.samples.first(where: { $0.name == sample.name })?.bytes else {
+        Issue.record("\"\(sample.name)\" is not recorded; run with APUS_RECORD_FORMATS=1")
+        continue
+      }
+      #expect(
+        Recording.hexadecimal(sample.bytes) == Recording.hexadecimal(recorded),
+        "\"\(sample.name)\" has changed: \(advice)")
+      #expect(try sample.rewrite(sample.bytes) == sample.bytes, "\"\(sample.name)\" does not come back as it was")
+    }
+  }
+
+  @Test("read what every earlier release has stored", arguments: Format.allCases.filter(\.isStored))
+  func earlier(format: Format) throws {
+    let samples = try Sample.all(of: format)
+    let recordings = try Recording.all(of: format)
+    #expect(zip(recordings, recordings.dropFirst()).allSatisfy { $0.version < $1.version })
+    for recording in recordings {
+      for (name, bytes) in recording.samples {
+        let sample = try #require(samples.first { $0.name == name }, "the sample \"\(name)\" is gone")
+        #expect(throws: Never.self, "\"\(name)\" of version \(recording.version)") { try sample.rewrite(bytes) }
+      }
+    }
+  }
+}

@@ -1,0 +1,53 @@
+import Coding
+
+/// One value of a format, as this release writes it. A name stays for ever: recorded bytes of earlier releases are read by it.
+struct Sample {
+  var name: String
+  var bytes: [UInt8]
+  /// Decodes bytes of this kind, all of them, and encodes the value again.
+  var rewrite: ([UInt8]) throws -> [UInt8]
+
+  init(_ name: String, bytes: [UInt8], rewrite: @escaping ([UInt8]) throws -> [UInt8]) {
+    self.name = name
+    self.bytes = bytes
+    self.rewrite = rewrite
+  }
+
+  init<Value>(
+    _ name: String, _ value: Value, write: @escaping (inout ByteWriter, Value) throws -> Void,
+    read: @escaping (inout ByteReader) throws -> Value
+  ) throws {
+    func encode(_ value: Value) throws -> [UInt8] {
+      var writer = ByteWriter()
+      try write(&writer, value)
+      return writer.bytes
+    }
+    self.init(name, bytes: try encode(value)) { bytes in
+      var reader = ByteReader(bytes)
+      let value = try read(&reader)
+      guard reader.isAtEnd else { throw CodingError.malformed(what: "length of the sample") }
+      return try encode(value)
+    }
+  }
+
+  static func all(of format: Format) throws -> [Sample] {
+    switch format {
+    case .directory: try identities()
+    case .folderRecord: try folderRecords()
+    case .reachedTime: try reachedTimes()
+    case .logSegment: try logSegments()
+    case .raftRecord: try raftRecords()
+    case .logCommand: logCommands()
+    case .tabletMeta: tabletMetas()
+    case .key: try keys()
+    case .row: try rows()
+    case .descriptor: try catalogRecords()
+    case .operation: try mutationResults()
+    case .nodeProtocol: try frames() + tabletMessages() + catalogMessages()
+    case .raftFrame: try raftFrames()
+    case .pipeline: try pipelines()
+    case .aggregateState: try aggregateStates()
+    case .resumeToken: resumeTokens()
+    }
+  }
+}

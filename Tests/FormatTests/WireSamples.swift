@@ -1,0 +1,216 @@
+import Batches
+import Catalog
+import Coding
+import Expressions
+import Keys
+import MVCC
+import NIOCore
+import Raft
+import Schema
+import Tablet
+import Testing
+import Transactions
+import Transport
+import Values
+
+/// What nodes send each other.
+extension Sample {
+  static func frames() throws -> [Sample] {
+    func encode(_ frame: Frame) -> [UInt8] {
+      var buffer = ByteBuffer()
+      frame.write(to: &buffer)
+      return Array(buffer.readableBytesView)
+    }
+    let frame = Frame(kind: .request, selector: 2, id: 3, time: Example.time, argument: 4, payload: [5, 6])
+    let introduction = Introduction(
+      identity: NodeIdentity(cluster: ClusterID(high: 8, low: 9), node: NodeID(2), incarnation: 7),
+      recipient: NodeID(3), address: "h:1", progress: 500)
+    return [
+      Sample("frame", bytes: encode(frame)) { bytes in
+        var decoder = FrameDecoder(payloadBytesMax: 100)
+        decoder.append(ByteBuffer(bytes: bytes))
+        let frame = try decoder.next()
+        return encode(try #require(frame))
+      },
+      Sample("introduction", bytes: introduction.encoded()) { try Introduction(decoding: $0).encoded() },
+    ]
+  }
+
+  static func tabletMessages() throws -> [Sample] {
+    let (tablet, id, request) = (TabletID(1_005), Example.transaction, RequestID(client: 3, sequence: 9))
+    let (ranges, points) = (KeySelection.ranges([Example.range]), KeySelection.points([[1], [4]]))
+    let read = TableRead(
+      table: TableID(16_384), schemaVersion: 3, selection: ranges,
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: [Example.number], limit: nil)), isOrdered: true)
+    let assignments = [Assignment(column: 1, value: Example.one)]
+    func rows(_ mutation: Mutation) -> MutateRequest.Payload {
+      .rows(TableMutation(table: TableID(16_384), schemaVersion: 3, mutation: mutation, returning: [Example.number]))
+    }
+    let payloads: KeyValuePairs<String, MutateRequest.Payload> = [
+      "insert": rows(.insert(rows: [[.int4(1), .null]], onConflict: .fail)),
+      "upsert": rows(.insert(rows: [[.int4(1)]], onConflict: .update(assignments, filter: Example.condition))),
+      "update": rows(.update(points, filter: Example.condition, assignments)),
+      "delete": rows(.delete(ranges, filter: nil)),
+      "lock": .lock(read, RowLocking(strength: .keyShare, policy: .skipLocked)),
+      "documents": .documents(Example.documents),
+    ]
+    let context = TransactionContext(
+      id: id, isolation: .serializable, readTime: Example.later, statement: 7, oldestRunning: 6, lastKept: 5, epoch: 4,
+      lockTimeoutMilliseconds: 300)
+    let mutations = payloads.map { name, payload in
+      let request = MutateRequest(tablet: tablet, id: request, floor: 8, payload: payload, transaction: context)
+      return Sample(name, bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() }
+    }
+    let commit = CommitStep(
+      id: request, floor: 8, lastKept: 4, participants: [TabletID(1_006)], after: Example.time, time: Example.later,
+      readSet: CommitStep.ReadSet(selections: [points], time: Example.time))
+    let steps: KeyValuePairs<String, TransactionStep> = [
+      "prepare": .prepare(anchor: TabletID(1_006), lastKept: 7), "commit": .commit(commit),
+      "validate": .validate([ranges], after: Example.time, through: Example.later),
+      "roll back": .rollBack(to: 3, through: 5),
+      "abort": .abort, "resolve": .resolve(commitTime: Example.later), "forget": .forget([id]),
+      "settle": .settle(request),
+      "drain": .drain, "surrender": .surrender(to: TabletID(1_008), after: [1]), "use": .use, "status": .status,
+    ]
+    let stepRequests = steps.map { name, step in
+      let request = TransactionRequest(tablet: tablet, transaction: id, epoch: 4, step: step)
+      return Sample("\(name) step", bytes: request.encoded()) { try TransactionRequest(decoding: $0).encoded() }
+    }
+    let answers: KeyValuePairs<String, TabletAnswer<TransactionAnswer>> = [
+      "done": .done(.done), "time": .done(.time(Example.time)), "committed": .done(.status(.committed(Example.time))),
+      "unprepared": .done(.unprepared), "failed": .failed(SQLError(.internalError, "m", detail: "d", hint: "h")),
+      "not leader": .notLeader(hint: NodeID(2)), "not ready": .notReady, "no room": .noRoom, "moved": .moved,
+      "unknown tablet": .unknownTablet, "schema mismatch": .schemaMismatch(version: 3),
+      "outcome unknown": .outcomeUnknown,
+    ]
+    let stepAnswers = answers.map { name, answer in
+      Sample("\(name) answer", bytes: answer.encoded { $0.write($1) }) { bytes in
+        try TabletAnswer(decoding: bytes) { reader throws(CodingError) in try reader.readTransactionAnswer() }
+          .encoded { $0.write($1) }
+      }
+    }
+    let reading = ReadRequest(
+      tablet: tablet, read: read, time: Example.time, resume: [1], maxRows: 10, maxBytes: 300,
+      transaction: TransactionReference(id: id, epoch: 4))
+    let values = try Example.values()
+    var batch = BatchBuilder(types: values.map(\.type.kind), places: Array(values.indices))
+    batch.append(values.map(\.value), at: Array(values.indices))
+    let membership = MembershipRequest(tablet: tablet, change: .vote([1, 2]))
+    let probe = DeadlockProbe(path: [id], target: id)
+    return try mutations + stepRequests + stepAnswers + [
+      Sample("read", bytes: reading.encoded()) { try ReadRequest(decoding: $0).encoded() },
+      Sample("batch", batch.finish(), write: { $0.write($1) }, read: { try $0.readBatch() }),
+      Sample(
+        "mutate answer", MutateAnswer(result: .none, epoch: 3, pendingBytes: 4, locksRows: true, contenderCount: 5),
+        write: { $0.write($1) }, read: { try $0.readMutateAnswer() }),
+      Sample(
+        "wait report", WaitReport(waiting: id, statement: 7, blockers: [id], tablet: tablet, table: TableID(16_384)),
+        write: { $1.write(to: &$0) }, read: { try WaitReport(from: &$0) }),
+      Sample("membership request", bytes: membership.encoded()) { try MembershipRequest(decoding: $0).encoded() },
+      Sample(
+        "membership", Membership(voters: [1, 2], learners: [3], caughtUp: [1], isSettled: true),
+        write: { $1.write(to: &$0) }, read: { try Membership(from: &$0) }),
+      Sample("deadlock probe", bytes: probe.encoded()) { try DeadlockProbe(decoding: $0).encoded() },
+    ]
+  }
+
+  static func catalogMessages() throws -> [Sample] {
+    let table = TableID(16_384)
+    let changes: KeyValuePairs<String, CatalogChange> = [
+      "drop tables": .dropTables([TableName(schema: "s", name: "t")], ifExists: true, cascade: false),
+      "truncate": .truncate([table]), "alter table": .alterTable(table, .addCheck(Example.check)),
+      "create object": .createObject(TableDescriptor(.schema, schema: "", name: "s")),
+      "drop objects": .dropObjects([table], cascade: true), "restart sequence": .restartSequence(table, .after(-5)),
+      "create tablespace": .tablespace("eu", .create([TablespaceOption(name: "survive", value: "zone")])),
+      "drain node": .node(NodeID(2), isLeaving: true), "join node": .joinNode(NodeID(2), rpcAddress: "h:1"),
+      "remove node": .removeNode(NodeID(2)), "prefer leader": .preferLeader(of: TabletID(1_005), NodeID(2)),
+      "plan split": .splitTablet(TabletID(1_005), .plan(key: [7], isAutomatic: true)),
+      "plan merge": .mergeTablets(.plan(TabletID(1_005), TabletID(1_006))), "balance": .balance(isOn: true),
+    ]
+    let owner = CatalogChangeRequest.Owner(transaction: Example.transaction, statement: 7)
+    let requests = changes.map { name, change in
+      let request = CatalogChangeRequest(
+        id: RequestID(client: 3, sequence: 9), floor: 8, action: .change(change, owner: owner))
+      return Sample(name, bytes: request.encoded()) { try CatalogChangeRequest(decoding: $0).encoded() }
+    }
+    let sequence = SequenceRequest(sequence: table, count: 5, unused: .init(version: 2, first: 3, last: 4))
+    let node = NodeStatus(
+      node: Example.node, isLive: true, silentMicroseconds: 7, leaderCount: 1, replicaCount: 2, catalogVersion: 3)
+    let tablet = TabletStatus(
+      tablet: Example.tablet, leader: NodeID(2), term: 4, commitIndex: 9, matchIndexes: [NodeID(2): 8], sizeBytes: 300)
+    return try requests + [
+      Sample("sequence request", bytes: sequence.encoded()) { try SequenceRequest(decoding: $0).encoded() },
+      Sample(
+        "cluster status", ClusterStatus(nodes: [node], tablets: [tablet]), write: { $0.write($1) },
+        read: { try $0.readClusterStatus() }),
+      Sample(
+        "channel message", ChannelMessage(database: "d", channel: "c", payload: "p", processID: 5),
+        write: { $1.write(to: &$0) }, read: { try ChannelMessage(from: &$0) }),
+    ]
+  }
+
+  static func raftFrames() throws -> [Sample] {
+    let entry = Entry(position: position, payload: .command([1, 2]))
+    let rejection = AppendReply.Rejection(index: LogIndex(9), hint: position)
+    let bodies: KeyValuePairs<String, Message.Body> = [
+      "vote request": .voteRequest(VoteRequest(isPreVote: true, last: position, releasedRound: 7)),
+      "vote reply": .voteReply(VoteReply(isPreVote: true, granted: false, horizon: 8)),
+      "append": .append(
+        Append(
+          previous: LogPosition(term: Term(4), index: LogIndex(299)), entries: [entry], commit: LogIndex(9), round: 7,
+          horizon: 8)),
+      "heartbeat": .heartbeat(Heartbeat(commit: position, round: 7, horizon: 8)),
+      "append reply": .appendReply(AppendReply(match: LogIndex(3), rejection: rejection, round: 7, horizon: 8)),
+      "timeout now": .timeoutNow(round: 7), "read request": .readRequest(request: 7),
+      "read reply": .readReply(request: 7, position: position),
+    ]
+    return bodies.map { name, body in
+      let envelope = TurnOutput.Envelope(
+        tablet: TabletID(1_005), from: ReplicaID(1), to: ReplicaID(2), message: Message(term: Term(6), body: body),
+        senderRests: true)
+      return Sample(name, bytes: RaftFrame.encode([envelope])) { RaftFrame.encode(try RaftFrame.decode($0)[...]) }
+    }
+  }
+
+  private static func aggregate(_ oid: UInt32, as type: SQLType) -> AggregateCall {
+    AggregateCall(function: AggregateID(oid), arguments: [Example.number], isDistinct: false, filter: nil, type: type)
+  }
+
+  static func pipelines() throws -> [Sample] {
+    let session = SessionContext(statementTime: 5, transactionTime: 4, settings: .standard)
+    let outputs: KeyValuePairs<String, RowPipeline.Output> = [
+      "rows": .rows(projection: [.inSession(session, Example.number)], limit: 10),
+      "top": .top(
+        projection: [Example.number], keys: [SortKey(column: 0, descending: true, nullsFirst: false)], limit: 5),
+      "groups": .groups(by: [Example.one], aggregates: [aggregate(2_108, as: .int8)]),
+      "sample": .sample(projection: [Example.number], size: 300),
+    ]
+    return try outputs.map { name, output in
+      try Sample(
+        name, RowPipeline(filter: Example.condition, output: output), write: { $0.write($1) },
+        read: { try $0.readRowPipeline() })
+    }
+  }
+
+  static func aggregateStates() throws -> [Sample] {
+    func bytes(of state: AggregateState) throws -> [UInt8] {
+      guard case .bytes(let bytes) = state.encoded else { throw CodingError.malformed(what: "aggregate state") }
+      return bytes
+    }
+    let calls: KeyValuePairs<String, AggregateCall> = [
+      "count": aggregate(2_147, as: .int8), "sum": aggregate(2_108, as: .int8),
+      "average": aggregate(2_101, as: .numeric),
+      "maximum": aggregate(2_116, as: .int4), "variance": aggregate(2_149, as: .numeric),
+      "array": aggregate(2_335, as: SQLType(.int4Array)),
+    ]
+    return try calls.map { name, call in
+      var state = try AggregateState(call)
+      for value: Int32 in [3, 40] { try state.accumulate(.int4(value)) }
+      return Sample(name, bytes: try bytes(of: state)) { try bytes(of: AggregateState(call, encoded: .bytes($0))) }
+    }
+  }
+
+  static func resumeTokens() -> [Sample] {
+    [Sample("token", bytes: ResumeToken(key: [1, 2], rowCount: 300).encoded) { try ResumeToken($0).encoded }]
+  }
+}
