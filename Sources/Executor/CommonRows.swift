@@ -13,6 +13,7 @@ package final class CommonRows: Sendable {
   private let outer: CommonRows?
   private weak let owner: CommonRows?
   let sharedWrites = Mutex(SharedWrites())
+  let earlierWrites = Mutex(EarlierWrites())
 
   package init(around: CommonRows? = nil) {
     outer = around

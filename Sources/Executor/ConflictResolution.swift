@@ -20,6 +20,8 @@ struct ConflictResolution {
   /// Whether an update gave a row another key of the arbiter, which may be that of a row that was not asked for.
   private(set) var movesKeys = false
 
+  var earlier = EarlierWrites()
+
   /// `DO NOTHING`.
   /// - Parameter taken: the keys that stored rows have in common with proposed ones.
   init(by keys: ArbiterKeys, ignoring taken: Set<[UInt8]>, _ context: EvaluationContext) {
@@ -63,6 +65,11 @@ struct ConflictResolution {
     }
     if !Rule.skippedRowsTakeNoKeys.holds { for key in own { owners[key] = met } }
     guard let update else { return }
+    switch earlier.rows[met] {
+    case .skip?: return
+    case .fail(let error)?: throw error
+    case nil: break
+    }
     guard let old = stored[met] else { throw Self.secondUpdate }
     let both = old + row + values
     if let filter = update.filter, try !filter.isTrue(both, context) { return }
@@ -76,7 +83,7 @@ struct ConflictResolution {
     for key in after { owners[key] = met }
   }
 
-  private static let secondUpdate = SQLError(
+  static let secondUpdate = SQLError(
     .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
     hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
 }

@@ -44,6 +44,7 @@ extension Executor {
         } else {
           ConflictResolution(by: keys, ignoring: try await takenKeys(of: rows, by: keys), evaluation)
         }
+      resolution.earlier = earlierWrites
       for (position, row) in rows.enumerated() {
         var values: Row = []
         if !subqueries.isEmpty, let met = try resolution.row(metBy: row) {

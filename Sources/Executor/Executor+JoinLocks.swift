@@ -196,7 +196,7 @@ extension Executor {
   package func run(
     _ changes: [CommonTable], before main: StatementPlan.Body, random: () -> UInt64
   ) async throws(SQLError) {
-    for table in changes {
+    for (place, table) in changes.enumerated() {
       guard case .change(let body, let returned) = table.rows else {
         try await complete(table)
         continue
@@ -208,7 +208,8 @@ extension Executor {
         commonRows[table] = .memory(try await rows(try self.outcome(of: own).returned, through: returned))
         continue
       }
-      let outcome = try await change(body, random: random)
+      let later = changes[(place + 1)...].compactMap { if case .change(let body, _) = $0.rows { body } else { nil } }
+      let outcome = try await change(body, of: table, before: later + [main], random: random)
       commonRows[table] = .memory(try await rows(outcome.returned, through: returned))
       transaction?.beginStatement()
     }

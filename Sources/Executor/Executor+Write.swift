@@ -107,7 +107,10 @@ extension Executor {
     let onConflict = plan.onConflict.mapped { $0.foldConstants(evaluation) }
     // What a subquery says of a row is known to the gateway only.
     let asksSubquery = onConflict.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
-    if !plan.arbiter.indexes.isEmpty || asksSubquery { return try await insert(rows, plan, onConflict) }
+    let mayMeetOwnRows = if case .update = onConflict { !earlierWrites.rows.isEmpty } else { false }
+    if !plan.arbiter.indexes.isEmpty || asksSubquery || mayMeetOwnRows {
+      return try await insert(rows, plan, onConflict)
+    }
     return try await mutate(.insert(rows: rows, onConflict: onConflict), of: plan.table, returning: plan.returning)
   }
 }

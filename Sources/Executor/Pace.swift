@@ -6,9 +6,14 @@ package enum Pace {
   /// Called once for each batch: lets others run on the same thread, and ends a statement that is to stop.
   /// - Throws: 57014 if its task was cancelled.
   package static func breathe() async throws(SQLError) {
+    try checkCancellation()
+    await Task.yield()
+  }
+
+  /// - Throws: 57014 if the statement's task was cancelled.
+  static func checkCancellation() throws(SQLError) {
     if Task.isCancelled, Rule.queriesStopWhenTold.holds {
       throw SQLError(.queryCanceled, "canceling statement due to user request")
     }
-    await Task.yield()
   }
 }

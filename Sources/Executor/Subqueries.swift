@@ -64,6 +64,8 @@ final class AppliedSubquery {
   }
 
   func value(for row: Row) async throws(SQLError) -> Datum {
+    // One batch of outer rows can mean thousands of scans.
+    try Pace.checkCancellation()
     for premise in premises {
       if try premise.isTrue(row, executor.evaluation) { continue }
       if case .exists = plan.kind { return .bool(false) } else { return .null }

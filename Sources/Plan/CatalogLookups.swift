@@ -89,3 +89,8 @@ extension [String] {
     return schema == TemporarySchema.alias ? prefix(1).filter { TemporarySchema.processID(of: $0) != nil } : [schema]
   }
 }
+
+extension ColumnDescriptor {
+  /// Whether it only keeps the place of a column that was dropped.
+  package var isDropped: Bool { isHidden && name.utf8.starts(with: "........pg.dropped.".utf8) }
+}

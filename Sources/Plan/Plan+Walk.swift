@@ -11,6 +11,12 @@ extension SelectPlan {
       }
   }
 
+  /// Whether it reads this table of WITH, itself or by a query below it.
+  package func reads(_ table: CommonTable) -> Bool {
+    if case .common(let own) = source, own === table { return true }
+    return inner.contains { $0.reads(table) }
+  }
+
   /// Whether it may yield other rows when it runs again on the same data.
   package var isVolatile: Bool { contains(where: \.isVolatile) || callsVolatile }
 

@@ -31,6 +31,8 @@ package final class StatementPlan: Sendable {
   /// The tables of WITH that change data, and those that read what these change. They run first, each once.
   package let changes: [CommonTable]
   package let returned: ReturnedQuery?
+  /// Set where the statement is right for one changed row only: the error that it ends with if it changes more.
+  package let secondRowRefusal: SQLError?
 
   // What follows from these, and is asked at each execution.
 
@@ -41,7 +43,7 @@ package final class StatementPlan: Sendable {
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
-    isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil
+    isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil, secondRowRefusal: SQLError? = nil
   ) {
     self.body = body
     self.parameterTypes = parameterTypes
@@ -51,7 +53,8 @@ package final class StatementPlan: Sendable {
     self.isReusable = isReusable
     self.changes = changes
     self.returned = returned
-    rowAccess = changes.isEmpty && returned == nil ? body.rowAccess : .several
+    self.secondRowRefusal = secondRowRefusal
+    rowAccess = changes.isEmpty && returned == nil && secondRowRefusal == nil ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
   }

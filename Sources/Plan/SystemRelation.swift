@@ -35,14 +35,7 @@ package struct SystemRelation: Sendable {
 
   /// The domains of `information_schema` are sent as the types that they are made of.
   private static func type(_ oid: UInt32) -> SQLType {
-    switch oid {
-    case 13_221: .int4
-    case 13_224: SQLType(.varchar)
-    case 13_226: .name
-    case 13_232: .timestampTZ
-    case 13_234: SQLType(.varchar, .length(3))
-    default: TypeCatalog.kind(oid: oid).map { SQLType($0) } ?? .text
-    }
+    StandardDomain.allCases.first { $0.oid == oid }?.type ?? TypeCatalog.kind(oid: oid).map { SQLType($0) } ?? .text
   }
 }
 

@@ -61,8 +61,7 @@ extension CatalogNames {
     default: break
     }
     if function.hasSuffix("_is_visible") { return isVisible(oid, function) }
-    // There is one role, which may do everything.
-    if function.hasPrefix("has_") || function == "pg_has_role" { return .bool(true) }
+    if function.hasPrefix("has_") || function == "pg_has_role" { return try hasPrivilege(function, arguments) }
     // Of what there is not: triggers, rules, comments on shared objects.
     return .null
   }

@@ -68,6 +68,7 @@ extension ExpressionBinder {
     guard resolved.resultType == .boolean, let function = resolved.function else {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires operator to yield boolean", at: location)
     }
+    try context.shapes.requireComparable([value.type, elements.type])
     let right = resolved.argumentTypes[1]
     return .quantified(
       function, try coerce(value, to: resolved.argumentTypes[0], .implicit, at: operand.location),

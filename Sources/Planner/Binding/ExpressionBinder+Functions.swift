@@ -39,7 +39,10 @@ extension ExpressionBinder {
       throw SQLError(.wrongObjectType, "window function \(name) requires an OVER clause", at: call.location)
     }
     if let session = try sessionFunction(name, call) { return session }
-    if FunctionCatalog.functions(named: name).isEmpty, let own = try ownFunction(call) { return own }
+    if FunctionCatalog.functions(named: name).isEmpty {
+      if let own = try ownFunction(call) { return own }
+      if let field = try fieldOfRow(call) { return field }
+    }
     let (resolved, expression) = try resolvedCall(name, call)
     return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
   }

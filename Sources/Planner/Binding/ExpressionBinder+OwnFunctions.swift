@@ -70,6 +70,9 @@ extension ExpressionBinder {
     }
     let function = call.function
     var (body, _, outer) = try query(of: call)
+    if clause != "FROM" || call.arguments.contains(where: { $0.contains(where: parameters.isOuterColumn) }) {
+      try context.noteReads(of: function, body, at: call.location)
+    }
     // A subquery that reads nothing of the row runs once. A volatile function has to run for each row.
     if outer.isEmpty, rowsAreMany, body.isVolatile,
       case .parameter(let parameter, _) = parameters.addSlot(.outerColumn, type: .boolean)

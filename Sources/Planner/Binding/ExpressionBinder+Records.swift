@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Schema
 import Syntax
 import Values
@@ -31,12 +32,37 @@ extension ExpressionBinder {
     guard let row = namedRow(syntax) else { return nil }
     var values: [Expression] = []
     for column in row.columns { values.append(try bindUnsettled(column.value)) }
-    let record = try record(values, names: row.columns.map(\.name))
+    let record = try record(values, names: fieldNames(of: row.scope) ?? row.columns.map(\.name))
     guard row.scope.isOptional, !values.isEmpty else { return record }
     // Behind an outer join there may be no row, which is another thing than a row of NULLs. Such a row counts as none here.
     return .when(
       [WhenClause(condition: .and(values.map { .isNull($0) }), result: .constant(.null, record.type))],
       otherwise: record, record.type)
+  }
+
+  /// The row of a table or view has that relation's column names, whatever FROM calls them. Nil for any other row.
+  private func fieldNames(of scope: Scope) -> [String]? {
+    guard let first = scope.columns.first, first.value == nil,
+      let relation = context.catalog.tables[TableID(first.tableOID)], relation.columns.count == scope.columns.count
+    else { return nil }
+    return relation.visibleColumns.map(\.name)
+  }
+
+  /// `t.f` as `f(t)`, where the relation has no such column and a user's function has the name (PostgreSQL manual, 8.16.5).
+  func callOnRow(_ names: [String], at location: Int?) -> FunctionCallSyntax? {
+    guard names.count == 2, let scope = try? scopes.scope(named: names[0], schema: nil, at: location),
+      scope.position(of: names[1]) == nil,
+      context.ownFunctions(named: [names[1]]).contains(where: { $0.function?.parameters.first?.type.kind == .record })
+    else { return nil }
+    return FunctionCallSyntax(name: [names[1]], arguments: [.star([names[0]], at: location)], location: location)
+  }
+
+  /// `f(t)` as `t.f`, where no function has the name; nil unless the relation has such a column.
+  mutating func fieldOfRow(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    guard call.name.count == 1, call.arguments.count == 1,
+      let column = namedRow(call.arguments[0])?.columns.first(where: { $0.name == call.name[0] })
+    else { return nil }
+    return try bindUnsettled(column.value)
   }
 
   /// The fields of a row value; nil where they are not known.

@@ -1,6 +1,7 @@
 import Coding
 import Expressions
 import Keys
+import Plan
 import Schema
 import Syntax
 import Values
@@ -41,6 +42,7 @@ extension ExpressionBinder {
     }
     var type: SQLType
     do throws(SQLError) {
+      if StandardDomain(syntax) != nil { throw .unsupported("a domain of information_schema outside of a cast") }
       guard isBuiltIn else {
         throw SQLError(.undefinedObject, "type \"\(syntax.names.joined(separator: "."))\" does not exist")
       }

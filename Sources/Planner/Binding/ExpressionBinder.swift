@@ -32,12 +32,11 @@ package struct BindingContext: Sendable {
   /// Whether the query is bound for its columns alone, and will not run.
   package var isForDefinition = false
   package let shapes = RowShapes()
+  let volatileReads = VolatileReads()
 
   package init(
     catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: [String], format: FormatSettings, now: Int64,
-    facts: SessionFacts, commonTables: [String: CommonTable] = [:], changedTables: [TableID: CommonTable] = [:],
-    sharedTables: Set<TableID> = [], names: NameLog? = nil, isStored: Bool = false, arguments: RoutineArguments? = nil,
-    enteredFunctions: [TableID] = [], isForDefinition: Bool = false
+    facts: SessionFacts
   ) {
     self.catalog = catalog
     self.virtualTables = virtualTables
@@ -45,14 +44,6 @@ package struct BindingContext: Sendable {
     self.format = format
     self.now = now
     self.facts = facts
-    self.commonTables = commonTables
-    self.changedTables = changedTables
-    self.sharedTables = sharedTables
-    self.names = names
-    self.isStored = isStored
-    self.arguments = arguments
-    self.enteredFunctions = enteredFunctions
-    self.isForDefinition = isForDefinition
   }
 }
 
@@ -195,6 +186,7 @@ package struct ExpressionBinder {
       if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
         return try field(names[1], of: .column([names[0]], at: at), at: at)
       }
+      if let call = callOnRow(names, at: at) { return try function(call) }
       switch try scopes.resolve(names, at: at) {
       case .own(let value, let column):
         context.names?.note(scopes.logged(names, column), at: at)
@@ -251,6 +243,7 @@ package struct ExpressionBinder {
       return try branching("COALESCE", at: at) { binder throws(SQLError) in try binder.coalesce(operands, at: at) }
     case .extremum(let operands, let isGreatest, let at):
       let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
+      try context.shapes.requireComparable(bound.map(\.type))
       return isGreatest ? .greatest(bound, type) : .least(bound, type)
     case .nullIf(let left, let right, let at):
       let equality = try operation("=", [left, right], at: at)
@@ -297,6 +290,9 @@ package struct ExpressionBinder {
     _ operand: ExpressionSyntax, to type: TypeNameSyntax, at location: Int?
   ) throws(SQLError) -> Expression {
     if let literal = try intervalLiteral(operand, type) { return literal }
+    if let domain = StandardDomain(type) {
+      return try checked(try coerce(try bindUnsettled(operand), to: domain.type, .explicit, at: location), as: domain)
+    }
     let (target, declared) = try self.type(type)
     let bound: Expression
     if case .array(let elements, let at) = operand, let element = target.kind.element {
@@ -312,10 +308,11 @@ package struct ExpressionBinder {
 
   /// Notes the columns that a name stands for, which a grouping has to cover.
   mutating func seen(_ value: Expression, named name: String, at location: Int?) -> Expression {
-    if !isInsideAggregate, grouping != nil {
-      for column in value.columnsUsed.sorted() { grouping?.sawColumn(column, name: name, at: location) }
+    guard !isInsideAggregate, let keyed = grouping?.withKeys(inside: value) else { return value }
+    for column in keyed.columnsUsed.sorted() where column < GroupingBinder.keyBase {
+      grouping?.sawColumn(column, name: name, at: location)
     }
-    return value
+    return keyed
   }
 
   private func isLiteral(_ syntax: ExpressionSyntax) -> Bool {
@@ -363,6 +360,9 @@ package struct ExpressionBinder {
     do {
       call = try FunctionCatalog.resolveOperator(name, left: left?.type, right: right.type)
     } catch { throw error.at(location) }
+    if let left, right.type.holdsRows, call.resultType == .boolean {
+      try context.shapes.requireComparable([left.type, right.type])
+    }
     return try self.call(call, (left.map { [$0] } ?? []) + [right], syntax: operands)
   }
 
@@ -466,6 +466,7 @@ package struct ExpressionBinder {
       }
       return .or(tests)
     }
+    if type.holdsRows { try context.shapes.requireComparable([bound.type] + values.map(\.type)) }
     let plain = SQLType(type.kind)
     for index in values.indices {
       values[index] = try coerce(values[index], to: plain, .implicit, at: elements[index].location)

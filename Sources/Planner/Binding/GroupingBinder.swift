@@ -62,6 +62,15 @@ package struct GroupingBinder {
     return .column(Self.keyBase + key, bound.type)
   }
 
+  /// A column that USING has merged or converted, with the keys among its parts in their places.
+  func withKeys(inside value: Expression) -> Expression {
+    if case .column = value { return value }
+    return value.replacing { node in
+      if case .constant = node { return nil }
+      return keys.firstIndex { $0.isSame(as: node) }.map { .column(Self.keyBase + $0, node.type) }
+    }
+  }
+
   /// The expression with what its keys stand for in their places.
   func overInput(_ bound: Expression) -> Expression {
     bound.replacing { node in

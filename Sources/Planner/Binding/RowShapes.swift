@@ -24,6 +24,23 @@ package final class RowShapes: Sendable {
     guard type.kind == .record, case .shape(let number) = type.modifier else { return nil }
     return known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)] : nil }
   }
+
+  /// Row values, and arrays of them, compare field by field without a conversion.
+  /// - Throws: 42804 where two of these types hold a field in different ways.
+  func requireComparable(_ types: [SQLType]) throws(SQLError) {
+    let rows = types.compactMap { $0.holdsRows ? fields(of: SQLType(.record, $0.modifier)) : nil }
+    for other in rows.dropFirst() {
+      for (place, (first, second)) in zip(rows[0], other).enumerated() {
+        try requireComparable([first.type, second.type])
+        let (a, b) = (SQLType(first.type.kind), SQLType(second.type.kind))
+        if a == b || a.representation == .text && b.representation == .text { continue }
+        throw SQLError(
+          .datatypeMismatch,
+          "cannot compare dissimilar column types \(TypeCatalog.format(a)) and \(TypeCatalog.format(b)) "
+            + "at record column \(place + 1)")
+      }
+    }
+  }
 }
 
 extension SQLType {

@@ -18,6 +18,8 @@ package struct Scope: Sendable {
   var isOpen = true
   /// Whether an outer join may put NULLs in the place of its rows.
   var isOptional = false
+  /// Whether it is a function that yields single values. Its name then stands for the value, not for a row.
+  var isScalar = false
 
   package init(name: String, schema: String? = nil, hiddenName: String? = nil, columns: [ScopeColumn], offset: Int = 0)
   {
@@ -31,8 +33,10 @@ package struct Scope: Sendable {
   package init(table: TableDescriptor, alias: String?, columnAliases: [String] = [], at location: Int?) throws(SQLError)
   {
     let columns = table.columns.enumerated().map { position, column in
+      // No identifier is empty, so no statement can name a dropped column.
       ScopeColumn(
-        name: column.name, type: column.type, isHidden: column.isHidden, tableOID: table.id.rawValue,
+        name: column.isDropped ? "" : column.name, type: column.type, isHidden: column.isHidden,
+        tableOID: table.id.rawValue,
         attributeNumber: Int16(truncatingIfNeeded: position + 1))
     }
     self.init(
@@ -76,6 +80,8 @@ package struct Scopes: Sendable {
     self.outer = outer
   }
 
+  private static let systemColumns = ["ctid", "xmax", "cmin", "cmax"]
+
   /// Finds a column, first among this query's own.
   func resolve(_ names: [String], at location: Int?) throws(SQLError) -> Resolution {
     guard let name = names.last, names.count <= 3 else {
@@ -90,6 +96,17 @@ package struct Scopes: Sendable {
       if let (scope, position) = try Self.find(name, of: table, schema, in: level, at: location) {
         return .outer(scope.columns[position])
       }
+    }
+    if table == nil {
+      func isMeant(_ scope: Scope) -> Bool { scope.isScalar && scope.name == name }
+      if let scope = list.first(where: isMeant) { return .own(scope.value(at: 0), scope.columns[0]) }
+      if let scope = outer.joined().first(where: isMeant) { return .outer(scope.columns[0]) }
+    }
+    if Self.systemColumns.contains(name),
+      outer.reduce(list, +).contains(where: { $0.columns.first?.tableOID ?? 0 != 0 })
+    {
+      throw .unsupported(
+        "the system column \"\(name)\" here", hint: "Identify rows by their primary key.", at: location)
     }
     if let table {
       // Says that there is no such table, if that is what is wrong.

@@ -47,9 +47,12 @@ extension StatementBinder {
     var plan = query ?? SelectPlan(allOf: .functions(sources, hasOrdinality: hasOrdinality), columns)
     if query == nil { plan.subqueries = subqueries ?? [] }
     let isPlain = query == nil && plan.subqueries.isEmpty && !columns.contains(where: \.type.hasShape)
+    let isScalar = plan.columns.count == 1 && !plan.columns[0].type.hasShape
     // A row value becomes a column for each field.
     plan.setOutput(zip(plan.columns, plan.shape.projection).flatMap { binder.fields(of: $1) ?? [($0.name, $1)] })
-    return (isPlain ? plan.source : .subquery(plan), try Self.scope(named: relation, columnAliases, over: plan))
+    var scope = try Self.scope(named: relation, columnAliases, over: plan)
+    scope.isScalar = isScalar
+    return (isPlain ? plan.source : .subquery(plan), scope)
   }
 }
 
@@ -64,6 +67,10 @@ extension ExpressionBinder {
     var inner = call
     inner.arguments = call.arguments.enumerated().map { .column($0, $1.type) }
     let (body, _, lateral) = try query(of: inner)
+    // Without a column among its arguments it runs once, before the statement has changed a row.
+    if call.arguments.contains(where: { $0.contains(where: parameters.isOuterColumn) }) {
+      try context.noteReads(of: call.function, body, at: call.location)
+    }
     var scope = try StatementBinder.scope(named: call.function.name, [], over: body)
     scope.offset = call.arguments.count
     let left = JoinLeaf(.subquery(given), try StatementBinder.scope(named: "arguments", [], over: given))

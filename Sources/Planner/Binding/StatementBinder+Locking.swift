@@ -46,10 +46,14 @@ extension StatementBinder {
     if relation.schema != nil {
       throw SQLError(.syntaxError, "\(name) must specify unqualified relation names", at: relation.location)
     }
-    guard scopes.list.contains(where: { $0.name == relation.name }) else {
+    guard let scope = scopes.list.first(where: { $0.name == relation.name }) else {
       throw SQLError(
         .undefinedTable, "relation \"\(relation.name)\" in \(name) clause not found in FROM clause",
         at: relation.location)
+    }
+    // Only the columns of a join stand for others.
+    if scope.columns.first?.value != nil {
+      throw SQLError(.featureNotSupported, "\(name) cannot be applied to a join", at: relation.location)
     }
     if case .functions = source {
       throw SQLError(.featureNotSupported, "\(name) cannot be applied to a function", at: relation.location)

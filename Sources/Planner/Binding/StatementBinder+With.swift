@@ -37,6 +37,7 @@ extension StatementBinder {
     let around = subqueries
     let (body, columns) = try bindChange(statement)
     subqueries = around
+    if let refusal = context.volatileReads.refusal(changing: body.changedTables(in: context.catalog)) { throw refusal }
     var scope = Scope(name: syntax.name, columns: (columns ?? []).map { ScopeColumn(name: $0.name, type: $0.type) })
     try scope.rename(syntax.columnAliases, at: syntax.location)
     let table = CommonTable(
@@ -76,6 +77,9 @@ extension StatementBinder {
           type = try FunctionCatalog.commonType(of: [SQLType(type.kind), SQLType(next.kind)], context: name)
         }
         if type.kind == .unknown { type = .text }
+      }
+      if operation.kind != .union || !operation.isAll {
+        try context.shapes.requireComparable(branches.map { $0.columns[column].type })
       }
       types.append(type)
     }

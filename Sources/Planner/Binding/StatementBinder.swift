@@ -116,6 +116,7 @@ package struct StatementBinder {
         delete.filter = context.condition(of: partition, and: delete.filter, on: delete.relation)
       }
       return try bindDelete(delete)
+    case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
     default: throw SQLError(.internalError, "a statement that changes no rows")
     }
   }
@@ -128,7 +129,8 @@ package struct StatementBinder {
     return StatementPlan(
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps,
-      returned: returned)
+      returned: returned,
+      secondRowRefusal: context.volatileReads.refusal(changing: body.changedTables(in: context.catalog)))
   }
 
   // MARK: - Shared by statements

@@ -264,6 +264,7 @@ extension SQLSession {
   func computeChange(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> WriteOutcome {
     try await queryLoop.compute { [random] () throws(SQLError) in
       var outcome = try await executor.change(plan.body, random: { random.next() })
+      if let refusal = plan.secondRowRefusal, outcome.affectedCount > 1 { throw refusal }
       outcome.returned = try await executor.rows(outcome.returned, through: plan.returned)
       return outcome
     }

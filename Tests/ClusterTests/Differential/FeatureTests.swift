@@ -8,7 +8,10 @@ extension ClusterTests {
   struct FeatureTests {
     @Test(
       "get PostgreSQL's answers",
-      arguments: ["queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep"])
+      arguments: [
+        "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
+        "names_and_rows",
+      ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       let trial = try Trial(schema: "feature_\(name)")
