@@ -42,7 +42,7 @@ import Values
       # What is missing
 
       Types, functions and system relations of PostgreSQL 15 that this database refuses by name, with SQLSTATE 0A000. A test asks for each of them and writes
-      this page. What is missing among statements is in the README.
+      this page. [The manual](../../apus/apus.docc/Differences.md) lists the statements.
 
       ## Types
 
