@@ -73,14 +73,16 @@ extension Sample {
       type: .int4, base: DeclaredType(TableID(63)), defaultValue: .expression(Example.one, sql: "1"), isNotNull: true,
       checks: [Example.check])
     let kinds: KeyValuePairs<String, ObjectKind> = [
-      "view": .view(view), "materialized view": .materializedView(view, isPopulated: true), "schema": .schema,
+      "view": .view(view), "schema": .schema,
       "sequence": .sequence(owner: SequenceOwner(table: TableID(64), column: 2, isIdentity: true)),
       "enum": .enumeration([EnumerationLabel(number: 500, name: "sad")]), "domain": .domain(domain),
       "function": .function(function), "list partition": partition(.values([.int4(1), .null])),
       "range partition": partition(.range(from: [.minimum, .minimum], to: [.value(.int4(5)), .maximum])),
       "hash partition": partition(.hash(modulus: 4, remainder: 3)), "default partition": partition(.others),
     ]
-    return [("table", .table(table))]
+    var materialized = Example.table([.int4])
+    materialized.kind = .materializedView(view, isPopulated: true)
+    return [("table", .table(table)), ("materialized view", .table(materialized))]
       + kinds.map { name, kind -> (String, CatalogRecord) in
         var object = TableDescriptor(kind, id: TableID(16_500), schema: "s", name: "o")
         if case .sequence = kind {
