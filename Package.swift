@@ -51,6 +51,7 @@ let package = Package(
     .systemLibrary(name: "CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
     .systemLibrary(name: "CLibPQ", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
+    .target(name: "CRocksDBFiles", linkerSettings: [.linkedLibrary("rocksdb")]),
     .target(name: "CCatalogData", exclude: ["tables"]),
     .target(name: "Coding", swiftSettings: strict),
     .target(name: "Mutants", swiftSettings: strict),
@@ -70,7 +71,8 @@ let package = Package(
 
     // Floor 3
     .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
-    .target(name: "Storage", dependencies: ["Keys", "CRocksDB", "CXXHash"], swiftSettings: strictMemory),
+    .target(
+      name: "Storage", dependencies: ["Keys", "CRocksDB", "CRocksDBFiles", "CXXHash"], swiftSettings: strictMemory),
     .target(
       name: "WriteAheadLog", dependencies: ["Runtime", "Coding", "CISAL", deque, logging],
       swiftSettings: strict),
@@ -284,7 +286,8 @@ let package = Package(
         "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", nio,
       ],
       exclude: ["Samples"], swiftSettings: tests),
-    .testTarget(name: "ServerTests", dependencies: ["Server", "PlacementRules"], swiftSettings: tests),
+    .testTarget(
+      name: "ServerTests", dependencies: ["Server", "PlacementRules", "Keys", "Runtime"], swiftSettings: tests),
     .testTarget(
       name: "SimulationTests",
       dependencies: [

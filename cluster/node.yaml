@@ -13,8 +13,11 @@ rpc_host: 127.0.0.1            # for other nodes
 rpc_port: 7433
 http_host: 127.0.0.1           # for /livez, /readyz, /metrics and /status
 http_port: 8433
-members: "1=127.0.0.1:7433"    # all nodes as number=host:port, the same on every node; the first three hold the catalog
-# join: 127.0.0.1:5433         # in place of node, cluster and members: the SQL address of any node of a cluster to join
+sql_advertise: ""              # where others reach each of these ports, as host or host:port, if not where the node listens:
+rpc_advertise: ""              # behind a port mapping, under a name, or with 0.0.0.0 or "::" as the host
+http_advertise: ""
+members: ""                    # all nodes as "1=host:port,2=[::1]:port", the same on every node; empty: this node alone
+join: ""                       # in place of node, cluster and members: the SQL address of any node of a cluster to join
 link_delays_ms: ""             # messages to other nodes wait for this long, as 2=40,3=40: to imitate distances
 replication_factor: 3          # replicas of each tablet: 1, 3, 5 or 7
 node_dead_after: 900           # seconds of silence after which a node's replicas are replaced, if others may have them
@@ -23,9 +26,9 @@ loops: 0                       # event loops (threads); 0 stands for one
 log_level: info                # trace, debug, info, notice, warning, error, critical
 block_cache_mib: 128           # memory for stored blocks that were read
 row_cache_mib: 64              # memory for rows that are read by key; 0 for none
-memory_mib: 0                  # memory for all that clients ask for: queries, cursors, transactions; 0: a quarter of the machine's
+memory_mib: 0                  # memory for all that clients ask for: queries, cursors, transactions; 0: a quarter of the machine's or container's
 transaction_mib: 16            # memory for what one transaction writes to one tablet; beyond it goes to the disk
 tablet_split_mib: 512          # a tablet of this size on the disk is cut in two; 0 for none
 tablet_merge_mib: 4            # quiet neighbouring tablets are merged if two have no more together; 0 for none
 copy_mib_per_second: 64        # what the node sends and fetches of data for new replicas
-connections_max: 10000         # SQL clients at once
+connections_max: 10000         # SQL clients at once; fewer where ulimit -n is low, of which the node keeps a third

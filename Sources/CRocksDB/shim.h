@@ -1,1 +1,4 @@
 #include <rocksdb/c.h>
+
+// What the C interface lacks.
+#include "../CRocksDBFiles/include/CRocksDBFiles.h"

@@ -19,9 +19,14 @@ final class ClusterMembers: Sendable {
   private let state = Mutex(State())
   /// Those of the configuration, this node included.
   private let configured: [NodeID: Address]
+  /// The configured addresses are from the time when this node joined, so the catalog's are newer.
+  private let areRemembered: Bool
   private let changed = Mutex<@Sendable () -> Void>({})
 
-  init(_ configured: [NodeID: Address]) { self.configured = configured }
+  init(_ configured: [NodeID: Address], areRemembered: Bool) {
+    self.configured = configured
+    self.areRemembered = areRemembered
+  }
 
   /// Calls `body` when anything is not as it was; from any thread.
   func onChange(_ body: @escaping @Sendable () -> Void) { changed.withLock { $0 = body } }
@@ -33,7 +38,7 @@ final class ClusterMembers: Sendable {
   var everyone: [NodeID] { state.withLock { Set(addresses($0).keys).union($0.gone).sorted() } }
 
   private func addresses(_ state: State) -> [NodeID: Address] {
-    var all = state.registered.merging(configured) { _, configured in configured }
+    var all = state.registered.merging(configured) { areRemembered ? $0 : $1 }
     for (node, address) in state.said where all[node] != nil || !state.catalogIsCurrent { all[node] = address }
     return all.filter { !state.gone.contains($0.key) }
   }

@@ -32,7 +32,7 @@ final class DiskReserve: Sendable {
       take()
       return
     }
-    if free >= spareBytes || !Rule.startsOnFullDisks.holds {
+    if hasRoom(for: spareBytes) || !Rule.startsOnFullDisks.holds {
       state.withLock { $0 = true }
     } else {
       try files.remove(path)
@@ -44,7 +44,7 @@ final class DiskReserve: Sendable {
   @discardableResult
   func take() -> Bool {
     state.withLock { isThere in
-      guard !isThere, free >= byteCount + spareBytes else { return isThere }
+      guard !isThere, hasRoom(for: byteCount + spareBytes) else { return isThere }
       do {
         try files.allocate(path, byteCount: byteCount)
         isThere = true
@@ -56,6 +56,16 @@ final class DiskReserve: Sendable {
     }
   }
 
-  /// Where the system does not say, there is room until a write fails.
-  private var free: Int { Int(clamping: (try? files.freeByteCount(directory)) ?? .max) }
+  /// The free space that the system reports ignores quotas, so the room is also tried out.
+  private func hasRoom(for byteCount: Int) -> Bool {
+    guard (try? files.freeByteCount(directory)) ?? .max >= UInt64(byteCount) else { return false }
+    let trial = "\(path).trial"
+    defer { try? files.remove(trial) }
+    do {
+      try files.allocate(trial, byteCount: byteCount)
+      return true
+    } catch {
+      return !error.isOutOfSpace
+    }
+  }
 }

@@ -55,6 +55,9 @@ package final class NodeCore: Sendable {
   ) async throws -> NodeCore {
     do {
       return try await startWithRoom(configuration, runtime: runtime, engine: engine, logger: logger, fatal: fatal)
+    } catch let error as FileError where error.isOutOfDescriptors {
+      throw NodeStartError(
+        "the node cannot open its files: \(error)", hint: "Raise the limit of open files (ulimit -n).")
     } catch let error as FileError where error.isOutOfSpace {
       throw NodeStartError(
         "the disk is full, and there is no room left that was kept for a start: \(error)",
@@ -146,7 +149,7 @@ package final class NodeCore: Sendable {
     }
     let catalog = CatalogBox()
     self.catalog = catalog
-    let members = ClusterMembers(configuration.members)
+    let members = ClusterMembers(configuration.members, areRemembered: configuration.hasJoined)
     self.members = members
     let verifier = PeerVerifier(catalog: catalog, members: members)
     let transport = Transport(
@@ -334,8 +337,12 @@ package final class NodeCore: Sendable {
     }
     // The node is being stopped.
     guard folder.isFounded else { return true }
-    logger.notice(
-      isFounder ? "the cluster begins" : "the cluster is older than this data directory: the data is rebuilt")
+    if isFounder || folder.founders?[configuration.node] == nil {
+      logger.notice(
+        isFounder ? "the cluster begins" : "the node joins a running cluster, and copies its data from there")
+    } else {
+      logger.critical("the cluster is older than this data directory: the data is rebuilt")
+    }
     return !isFounder
   }
 

@@ -25,6 +25,8 @@ package struct NodeCoreConfiguration: Sendable {
   package var httpAddress: Address
   /// All nodes of the cluster, this one included. The first three (in number order) hold the catalog's voters.
   package var members: [NodeID: Address]
+  /// Whether `members` are those that the cluster named when this node joined it, and not an operator's list.
+  package var hasJoined = false
   package var replicationFactor = 3
   package var maxSkewMicroseconds: UInt64 = 500_000
   /// How often the node writes down how far it has heard that the others' folders have come.

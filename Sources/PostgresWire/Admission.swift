@@ -57,6 +57,11 @@ package struct Admission: Sendable {
     unauthenticatedByHost[host] = sameHost == 0 ? nil : sameHost
   }
 
+  static let withoutDescriptors = SQLError(
+    .tooManyConnections, "sorry, too many clients already",
+    detail: "The node keeps its remaining file descriptors for its data.",
+    hint: "Raise the node's limit of open files (ulimit -n).")
+
   private static let crowded = SQLError(
     .tooManyConnections, "too many connections are waiting to be authenticated")
 }

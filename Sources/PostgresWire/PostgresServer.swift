@@ -156,10 +156,16 @@ package final class PostgresServer: Sendable {
 
   // MARK: - Connections
 
+  private static let connectionsMin = 8
+
   /// On the channel's own loop.
   private func accept(_ channel: any Channel, on loop: NIOLoop, _ batch: ArrivalBatch) throws {
     let socket = ChannelSocket(channel)
-    let refusal = services.arrive(from: socket.peer)
+    // An operator can still get in where the node's own files have taken the clients' share.
+    let isFirst = state.withLock { $0.connections.count < Self.connectionsMin }
+    let supply = isFirst ? .ample : FileDescriptors.supply
+    if supply == .reserved { return socket.close() }
+    let refusal = services.arrive(from: socket.peer, hasDescriptors: supply == .ample)
     if refusal != nil, !services.admit({ $0.keepRefused() }) { return socket.close() }
     let connection = ClientConnection(loop: loop, services: services, socket: socket, refusal: refusal)
     try channel.pipeline.syncOperations.addHandler(ConnectionHandler(connection, in: batch))

@@ -1,3 +1,5 @@
+import Glibc
+
 /// Files as the durable parts of a node need them. All calls block, so they run on a `BlockingWorker`
 /// (start-up may call them directly). Paths are absolute.
 package protocol FileSystem: Sendable {
@@ -59,4 +61,8 @@ package struct FileError: Error, Sendable, CustomStringConvertible {
     self.code = code
     self.description = description
   }
+
+  /// Whether the same call may succeed later: the disk or the quota is full, or no file descriptor is free.
+  package var isOutOfSpace: Bool { code == ENOSPC || code == EDQUOT || isOutOfDescriptors }
+  package var isOutOfDescriptors: Bool { code == EMFILE || code == ENFILE }
 }

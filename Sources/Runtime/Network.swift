@@ -25,11 +25,18 @@ package struct Address: Hashable, Sendable, CustomStringConvertible {
     guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...]),
       (1...65535).contains(port)
     else { return nil }
-    var host = text[..<colon]
-    if host.hasPrefix("["), host.hasSuffix("]") { host = host.dropFirst().dropLast() }
-    guard !host.isEmpty else { return nil }
-    self.init(host: String(host), port: port)
+    let host = Self.host(text[..<colon])
+    guard !host.isEmpty, !host.contains(where: { $0.isWhitespace || "[]/".contains($0) }) else { return nil }
+    self.init(host: host, port: port)
   }
+
+  /// A host without the brackets that an IPv6 address has before a port.
+  package static func host(_ text: some StringProtocol) -> String {
+    text.hasPrefix("[") && text.hasSuffix("]") ? String(text.dropFirst().dropLast()) : String(text)
+  }
+
+  /// Whether it stands for all addresses of the machine: a node can listen there, and cannot be reached there.
+  package var isWildcard: Bool { host == "0.0.0.0" || host.allSatisfy { $0 == ":" || $0 == "0" } }
 }
 
 package protocol Listener: Sendable {

@@ -46,14 +46,17 @@ package final class ApusNode: Sendable {
     let runtime = RealRuntime.make(loops: max(1, configuration.loops), queries: 2, memory: memory) {
       standstills.add($0)
     }
-    let members = try configuration.memberAddresses()
+    var members = try configuration.memberAddresses()
+    let advertised = configuration.advertisedAddresses(listedAs: members[NodeID(configuration.node)])
+    members[NodeID(configuration.node)] = advertised.rpc
+    let sqlAddress = Address(host: configuration.sqlHost, port: configuration.sqlPort)
+    let httpAddress = Address(host: configuration.httpHost, port: configuration.httpPort)
     let rpc = Address(host: configuration.rpcHost, port: configuration.rpcPort)
     var core = NodeCoreConfiguration(
       node: NodeID(configuration.node), cluster: cluster, cloud: configuration.cloud, region: configuration.region,
       zone: configuration.zone, dataDirectory: absoluteDataDirectory, listen: rpc,
-      advertise: members[NodeID(configuration.node)] ?? rpc,
-      sqlAddress: Address(host: configuration.sqlHost, port: configuration.sqlPort),
-      httpAddress: Address(host: configuration.httpHost, port: configuration.httpPort), members: members)
+      advertise: advertised.rpc, sqlAddress: advertised.sql, httpAddress: advertised.http, members: members)
+    core.hasJoined = configuration.hasJoined
     core.replicationFactor = configuration.replicationFactor
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000
     core.transport.delaysNanoseconds = try configuration.linkDelaysNanoseconds()
@@ -85,7 +88,7 @@ package final class ApusNode: Sendable {
       absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking, loop: runtime.loops[0])
     let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
     let factory = GatedSessions(core: node, inner: sessions)
-    let sql = try await listening(for: "SQL clients", setting: "sql_port", on: core.sqlAddress) {
+    let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
       try await PostgresServer.start(
         host: configuration.sqlHost, port: configuration.sqlPort, loops: runtime.loops, factory: factory,
         random: runtime.random, memory: runtime.memory, settings: wire, logger: logger,
@@ -96,7 +99,7 @@ package final class ApusNode: Sendable {
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace,
       started: runtime.clock.wallMicroseconds())
-    let http = try await listening(for: "HTTP", setting: "http_port", on: core.httpAddress) {
+    let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
       try await HTTPServer.start(
         host: configuration.httpHost, port: configuration.httpPort, loop: runtime.loops[0], logger: logger
       ) { await status.respond(to: $0) }
@@ -104,8 +107,8 @@ package final class ApusNode: Sendable {
     logger.notice(
       "serving",
       metadata: [
-        "sql": "\(configuration.sqlHost):\(configuration.sqlPort)", "rpc": "\(rpc)",
-        "http": "\(configuration.httpHost):\(configuration.httpPort)", "data": "\(absoluteDataDirectory)",
+        "sql": "\(sqlAddress)", "rpc": "\(rpc)", "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
+        "open_files_max": "\(FileDescriptors.limit)",
       ])
     return ApusNode(core: node, sql: sql, http: http, runtime: runtime)
   }

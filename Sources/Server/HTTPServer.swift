@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Runtime
+import Synchronization
 
 /// A request as the status pages see it.
 package struct HTTPRequest: Sendable {
@@ -42,17 +43,24 @@ package final class HTTPServer: Sendable {
 
   /// How long a connection may stay without a whole request.
   private static let idleSeconds: Int64 = 30
+  /// So many are served however few file descriptors are left: a supervisor ends a node that does not answer.
+  private static let connectionsMin = 8
 
   package static func start(
     host: String, port: Int, loop: any Loop, logger: Logger,
     respond: @escaping @Sendable (HTTPRequest) async -> HTTPResponse
   ) async throws -> HTTPServer {
     guard let real = loop as? NIOLoop else { throw NotARealLoop() }
+    let open = OpenConnections()
     let listener = try await ServerBootstrap(group: real.eventLoop)
       .serverChannelOption(.backlog, value: 64)
       .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
       .childChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
+          // An error closes the connection.
+          let others = open.count.add(1, ordering: .relaxed).oldValue
+          channel.closeFuture.whenComplete { _ in open.count.subtract(1, ordering: .relaxed) }
+          guard others < connectionsMin || FileDescriptors.supply != .reserved else { throw NoDescriptors() }
           try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
           try channel.pipeline.syncOperations.addHandlers([
             IdleStateHandler(readTimeout: .seconds(idleSeconds)),
@@ -65,6 +73,8 @@ package final class HTTPServer: Sendable {
   }
 
   package struct NotARealLoop: Error {}
+  private struct NoDescriptors: Error {}
+  private final class OpenConnections: Sendable { let count = Atomic(0) }
 
   package func stop() async {
     // Fails only where it is closed already.

@@ -92,6 +92,7 @@ struct MetricsPage {
     let rows = node.rowCache.counters
     page.counter("apus_row_cache_hits_total", "Rows that were read from the row cache.", Double(rows.hits))
     page.counter("apus_row_cache_misses_total", "Rows that were not in the row cache.", Double(rows.misses))
+    page.gauge("apus_row_cache_bytes", "Memory of the row cache.", Double(rows.bytes))
     let memory = await node.tablets.memory
     page.begin("apus_memory_bytes", "Where the memory of this node is, as far as it is counted.", "gauge")
     for (part, bytes) in [

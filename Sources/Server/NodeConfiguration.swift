@@ -1,4 +1,5 @@
 import Keys
+import Logging
 import Node
 import Runtime
 import Tablet
@@ -24,10 +25,16 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var rpcPort = 7433
   package var httpHost = "127.0.0.1"
   package var httpPort = 8433
+  /// Where others reach each of the three ports, as `host` or `host:port`. Empty: where the node listens.
+  package var sqlAdvertise = ""
+  package var rpcAdvertise = ""
+  package var httpAdvertise = ""
   /// Every node of the cluster, as `number=host:port`, this one included. Empty: this node alone.
   package var members: [String] = []
   /// The SQL address of any node of a running cluster, as `host:port`: this one joins it. Empty: `members` says who belongs.
   package var join = ""
+  /// Whether `node`, `cluster` and `members` came from the cluster, when this node joined it.
+  package var hasJoined = false
   /// How long messages to other nodes wait before they leave, as `number=milliseconds`: to imitate distances.
   package var linkDelays: [String] = []
   package var replicationFactor = 3
@@ -37,8 +44,7 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var maxClockSkewMilliseconds = 500
   /// Event loops; 0 stands for one.
   package var loops = 0
-  /// trace, debug, info, notice, warning, error or critical.
-  package var logLevel = "info"
+  package var logLevel = Logger.Level.info
   /// Memory for blocks of stored data that were read, in MiB.
   package var blockCacheMebibytes = 128
   /// Memory for the newest versions of rows that are read by key, in MiB; 0 for none.
@@ -85,20 +91,27 @@ extension NodeConfiguration {
     text("region", "Where the node is, for placement rules.") { $0.region = $1 },
     text("zone", "Where the node is; replicas of a tablet are kept in different zones.") { $0.zone = $1 },
     text("data_directory", "Where the node keeps its data.") { $0.dataDirectory = $1 },
-    text("sql_host", "The address for SQL clients.") { $0.sqlHost = $1 },
+    text("sql_host", "The address for SQL clients.") { $0.sqlHost = Address.host($1) },
     number("sql_port", "The port for SQL clients.", 1...65535) { $0.sqlPort = $1 },
-    text("rpc_host", "The address for other nodes.") { $0.rpcHost = $1 },
+    text("rpc_host", "The address for other nodes.") { $0.rpcHost = Address.host($1) },
     number("rpc_port", "The port for other nodes.", 1...65535) { $0.rpcPort = $1 },
-    text("http_host", "The address for /livez, /readyz, /metrics and /status.") { $0.httpHost = $1 },
+    text("http_host", "The address for /livez, /readyz, /metrics and /status.") { $0.httpHost = Address.host($1) },
     number("http_port", "The port for /livez, /readyz, /metrics and /status.", 1...65535) { $0.httpPort = $1 },
-    text("members", "All nodes, as 1=host:port,2=host:port,….") {
-      $0.members = $1.split(separator: ",").map { $0.filter { $0 != " " } }
+    optional("sql_advertise", "Where clients reach sql_port, as host or host:port, if not at sql_host.") {
+      $0.sqlAdvertise = $1
     },
-    text("join", "A running cluster that this node joins: the SQL address of any of its nodes, host:port.") {
+    optional("rpc_advertise", "Where other nodes reach rpc_port, as host or host:port, if not at rpc_host.") {
+      $0.rpcAdvertise = $1
+    },
+    optional("http_advertise", "Where operators reach http_port, as host or host:port, if not at http_host.") {
+      $0.httpAdvertise = $1
+    },
+    optional("members", "All nodes, as 1=host:port,2=host:port,….") { $0.members = items(of: $1) },
+    optional("join", "A running cluster that this node joins: the SQL address of any of its nodes, host:port.") {
       $0.join = $1
     },
-    text("link_delays_ms", "Messages to other nodes wait for this long, as 2=40,3=40: to imitate distances.") {
-      $0.linkDelays = $1.split(separator: ",").map { $0.filter { $0 != " " } }
+    optional("link_delays_ms", "Messages to other nodes wait for this long, as 2=40,3=40: to imitate distances.") {
+      $0.linkDelays = items(of: $1)
     },
     number("replication_factor", "Replicas of each tablet: 1, 3, 5 or 7.", 1...7) { $0.replicationFactor = $1 },
     number("node_dead_after", "Seconds of silence after which a node's replicas are replaced.", 5...604_800) {
@@ -108,7 +121,13 @@ extension NodeConfiguration {
       $0.maxClockSkewMilliseconds = $1
     },
     number("loops", "Event loops; 0 stands for one.", 0...64) { $0.loops = $1 },
-    text("log_level", "trace, debug, info, notice, warning, error or critical.") { $0.logLevel = $1 },
+    Key(name: "log_level", help: "\(logLevels).") { configuration, value throws(ConfigurationError) in
+      let name = value.lowercased()
+      guard let level = name == "warn" ? .warning : Logger.Level(rawValue: name) else {
+        throw ConfigurationError("log_level is \"\(value)\"; it must be \(logLevels)")
+      }
+      configuration.logLevel = level
+    },
     number("block_cache_mib", "Memory for stored blocks that were read, in MiB.", 1...1_048_576) {
       $0.blockCacheMebibytes = $1
     },
@@ -136,6 +155,19 @@ extension NodeConfiguration {
     },
     number("connections_max", "SQL clients at once.", 1...1_000_000) { $0.connectionsMax = $1 },
   ]
+
+  private static let logLevels = "trace, debug, info, notice, warning, error or critical"
+
+  private static func items(of list: String) -> [String] {
+    list.filter { !$0.isWhitespace }.split(separator: ",").map(String.init)
+  }
+
+  /// Text that is empty by default.
+  private static func optional(
+    _ name: String, _ help: String, _ set: @escaping @Sendable (inout NodeConfiguration, String) -> Void
+  ) -> Key {
+    Key(name: name, help: help) { set(&$0, $1) }
+  }
 
   private static func text(
     _ name: String, _ help: String, _ set: @escaping @Sendable (inout NodeConfiguration, String) -> Void
@@ -192,13 +224,7 @@ extension NodeConfiguration {
   }
 
   private mutating func apply(yaml text: String, named name: String) throws(ConfigurationError) {
-    let node: Node?
-    do {
-      node = try Yams.compose(yaml: text)
-    } catch {
-      throw ConfigurationError("\(name) is not YAML: \(error)")
-    }
-    guard let node else { return }
+    guard let node = try YAMLReader(name: name).document(in: text) else { return }
     guard let mapping = node.mapping else { throw ConfigurationError("\(name): a list of `key: value` is expected") }
     for (keyNode, valueNode) in mapping {
       let line = keyNode.mark.map { ", line \($0.line)" } ?? ""
@@ -208,10 +234,10 @@ extension NodeConfiguration {
           "\(name)\(line): there is no setting \"\(keyNode.scalar?.string ?? "?")\". The settings are: \(known)")
       }
       let value: String
-      if let sequence = valueNode.sequence {
+      if let sequence = valueNode.sequence, sequence.allSatisfy({ $0.scalar != nil }) {
         value = sequence.compactMap { $0.scalar?.string }.joined(separator: ",")
       } else if let scalar = valueNode.scalar {
-        value = scalar.string
+        value = valueNode.null == nil ? scalar.string : ""
       } else {
         throw ConfigurationError("\(name)\(line): \(keyName) must be a value or a list of values")
       }
@@ -237,6 +263,32 @@ extension NodeConfiguration {
       throw ConfigurationError("members does not list this node, number \(node)")
     }
     _ = try linkDelaysNanoseconds()
+    for (name, text) in [("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise)] where !text.isEmpty {
+      guard Self.address(text, port: 1)?.isWildcard == false else {
+        throw ConfigurationError(
+          "\(name)_advertise is \"\(text)\"; a host or host:port is expected, at which others reach this node")
+      }
+    }
+  }
+
+  /// `host:port`, or a host alone with this port; nil for other text, and for none.
+  private static func address(_ text: String, port: Int) -> Address? {
+    let colons = text.count { $0 == ":" }
+    let hasPort = text.hasPrefix("[") ? !text.hasSuffix("]") : colons == 1
+    return Address(hasPort ? text : "\(text):\(port)")
+  }
+
+  /// What the node tells the cluster of its three ports.
+  /// - Parameter listed: its own entry of `members`. That of a node that has joined is as old as its data directory.
+  package func advertisedAddresses(listedAs listed: Address?) -> (sql: Address, rpc: Address, http: Address) {
+    var own = Address(host: rpcHost, port: rpcPort)
+    if let listed, !hasJoined { own = listed }
+    if let listed, own.isWildcard { own.host = listed.host }
+    return (
+      Self.address(sqlAdvertise, port: sqlPort) ?? Address(host: sqlHost, port: sqlPort),
+      Self.address(rpcAdvertise, port: rpcPort) ?? own,
+      Self.address(httpAdvertise, port: httpPort) ?? Address(host: httpHost, port: httpPort)
+    )
   }
 
   package var clusterID: ClusterID? {
@@ -250,12 +302,10 @@ extension NodeConfiguration {
     if members.isEmpty { return [NodeID(node): Address(host: rpcHost, port: rpcPort)] }
     var addresses: [NodeID: Address] = [:]
     for member in members {
-      guard let equals = member.firstIndex(of: "="), let colon = member.lastIndex(of: ":"), equals < colon,
-        let number = UInt32(member[..<equals]), number > 0, let port = Int(member[member.index(after: colon)...]),
-        (1...65535).contains(port)
+      guard let equals = member.firstIndex(of: "="), let number = UInt32(member[..<equals]), number > 0,
+        let address = Address(member[equals...].dropFirst())
       else { throw ConfigurationError("members has \"\(member)\"; each member is number=host:port") }
-      let host = String(member[member.index(after: equals)..<colon])
-      guard addresses.updateValue(Address(host: host, port: port), forKey: NodeID(number)) == nil else {
+      guard addresses.updateValue(address, forKey: NodeID(number)) == nil else {
         throw ConfigurationError("members lists node \(number) twice")
       }
     }

@@ -6,8 +6,7 @@ struct ProcessFacts {
   /// The machine's memory, or what a container has of it.
   static var memoryBytesMax: Int {
     let machine = Int(sysconf(Int32(_SC_PHYS_PAGES))) * Int(sysconf(Int32(_SC_PAGESIZE)))
-    guard let text = firstLine(of: "/sys/fs/cgroup/memory.max"), let container = Int(text) else { return machine }
-    return min(machine, container)
+    return min(machine, ControlGroup.own.memoryBytesMax ?? .max)
   }
 
   /// What the kernel has counted of the calling thread and of the machine; zero for what it does not tell.
@@ -19,10 +18,12 @@ struct ProcessFacts {
     // proc(5): utime and stime, counted from behind the thread's name; idle and iowait.
     let thread = firstLine(of: "/proc/thread-self/stat")?.split(separator: ")").last?.split(separator: " ")
     let machine = firstLine(of: "/proc/stat")?.split(separator: " ")
-    return ProcessorTimes(
+    var times = ProcessorTimes(
       machine: firstLine(of: "/proc/sys/kernel/random/boot_id") ?? "",
       threadNanoseconds: nanoseconds(thread?.dropFirst(11).prefix(2)),
       idleNanoseconds: nanoseconds(machine?.dropFirst(4).prefix(2)))
+    times.limit = ControlGroup.own.processorLimit
+    return times
   }
 
   private static func firstLine(of path: String) -> String? {

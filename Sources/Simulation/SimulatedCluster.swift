@@ -64,6 +64,8 @@ package final class SimulatedCluster {
 
   /// Of nodes that are not in region `r`.
   package var regions: [Int: String] = [:]
+  /// Event loops of each node.
+  package var loops = 1
 
   /// Small limits, so that flushes, checkpoints and old segments come often.
   private func configuration(of node: Int) -> NodeCoreConfiguration {
@@ -193,7 +195,7 @@ package final class SimulatedCluster {
 
   /// Starts a node that is down, and comes back at once: it is in the registry when its own parts run.
   package func launch(_ node: Int) {
-    let runtime = world.makeRuntime(node: node)
+    let runtime = world.makeRuntime(node: node, loops: loops)
     let configuration = configuration(of: node)
     let engine = engines[node] ?? MemoryStorageEngine()
     var logger = logger

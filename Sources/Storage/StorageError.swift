@@ -8,8 +8,8 @@ package enum StorageError: Error, Hashable, Sendable, CustomStringConvertible {
   case missing(String)
   /// Bytes on disk are not what was written. The replica must be rebuilt from its peers; never go on with the rest.
   case corrupt(String)
-  /// The disk is full. The store stays readable; writes fail until there is room, which RocksDB looks for every few
-  /// seconds.
+  /// The disk or the quota is full, or the process has no file descriptor left. The store stays readable; writes fail until
+  /// there is room, which RocksDB looks for every few seconds.
   case noSpace(String)
   /// Any other failure of the engine or the operating system.
   case failed(String)

@@ -8,6 +8,10 @@ package struct ProcessorTimes: Sendable {
   package var threadNanoseconds: UInt64
   /// For how long the machine's processors were idle, all together.
   package var idleNanoseconds: UInt64
+  /// How many cores the process's container may use, and for how long it has computed; nil without a limit.
+  package var limit: (cores: Double, usedNanoseconds: UInt64)?
+
+  fileprivate var usedNanoseconds: UInt64 { limit?.usedNanoseconds ?? 0 }
 
   package init(machine: String = "", threadNanoseconds: UInt64 = 0, idleNanoseconds: UInt64 = 0) {
     self.machine = machine
@@ -31,9 +35,10 @@ struct LoopMeter {
       let (before, after) = (last.times[keyPath: time], times[keyPath: time])
       return Int(clamping: (after - min(before, after)) / max(1, (now - last.now) / 100))
     }
+    let allowed = times.limit.map { max(0, Int($0.cores * 100) - percent(\.usedNanoseconds)) } ?? .max
     load = NodeLoad(
       machine: times.machine, busyPercent: min(100, percent(\.threadNanoseconds)),
-      idlePercent: percent(\.idleNanoseconds))
+      idlePercent: min(allowed, percent(\.idleNanoseconds)))
     overloadedWindows = load.busyPercent >= LoadBalance.overloadedPercent ? overloadedWindows + 1 : 0
   }
 }

@@ -139,9 +139,15 @@ extension TabletHost {
     guard descriptor.replicas.count > 1 else { throw TabletIsLost(tablet: descriptor.id, reason: reason) }
     let token = environment.runtime.random.next()
     rebuilds[descriptor.id] = Rebuild(descriptor: descriptor, own: own, observer: observer, token: token)
-    environment.logger.critical(
-      "the data of a replica is damaged: it takes no part in its group until it is rebuilt from its peers",
-      metadata: ["tablet": "\(descriptor.id)", "reason": "\(reason)"])
+    if environment.runtime.files.exists(directory(of: descriptor.id)) {
+      environment.logger.critical(
+        "the data of a replica is damaged: it takes no part in its group until it is rebuilt from its peers",
+        metadata: ["tablet": "\(descriptor.id)", "reason": "\(reason)"])
+    } else {
+      environment.logger.notice(
+        "this node has no data of a replica: it takes part in its group when it has a copy from its peers",
+        metadata: ["tablet": "\(descriptor.id)"])
+    }
     let tablet = descriptor.id
     loop.spawn { await self.askForRebuild(tablet, token: token) }
   }
@@ -256,7 +262,7 @@ extension TabletHost {
     install(replica, leads: false)
     replica.probe("damaged replica rebuilt")
     environment.logger.notice(
-      "a damaged replica is rebuilt", metadata: ["tablet": "\(tablet)", "index": "\(meta.position.index.raw)"])
+      "a replica is rebuilt from its peers", metadata: ["tablet": "\(tablet)", "index": "\(meta.position.index.raw)"])
     for waiter in ended?.waiters ?? [] { waiter.resume() }
     let engine = environment.engine
     try? await work(on: flusher) { try Self.destroyStores(through: old, in: directory, engine) }

@@ -38,6 +38,8 @@ extension TabletReplica {
     // Its gateway does not know yet where the rows are.
     case .wrongTablet: return .moved
     case .storage(.closed): return .unknownTablet
+    // No file descriptor was free for one of its files.
+    case .storage(.noSpace): return .notReady
     case .storage(let error):
       storeFailed(error, "cannot read its store")
       return .notReady

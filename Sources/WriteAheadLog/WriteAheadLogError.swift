@@ -30,7 +30,6 @@ package enum WriteAheadLogError: Error, Sendable, CustomStringConvertible {
 }
 
 extension FileError {
-  package var isOutOfSpace: Bool { code == ENOSPC || code == EDQUOT }
   var isInputOutputError: Bool { code == EIO }
   var isMissingFile: Bool { code == ENOENT }
 }

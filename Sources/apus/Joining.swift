@@ -12,9 +12,14 @@ struct Joining {
   /// The data directory; absolute.
   var directory: String
 
-  /// Puts what the node has to know into its settings.
+  /// Puts what the node has to know into its settings, if it joins or has joined.
   func complete(_ configuration: inout NodeConfiguration, logger: Logger) throws {
-    if let file = try NodeIdentityFile.read(from: directory, files: PosixFileSystem()) {
+    guard configuration.members.isEmpty else { return }
+    let file = try NodeIdentityFile.read(from: directory, files: PosixFileSystem())
+    let hasJoined = file.flatMap { file in file.founders.map { $0[file.identity.node] == nil } } ?? false
+    guard hasJoined || !configuration.join.isEmpty else { return }
+    configuration.hasJoined = true
+    if let file {
       let node = file.identity.node.rawValue
       guard !configuration.nodeIsGiven || configuration.node == node else {
         throw NodeStartError(
@@ -26,12 +31,13 @@ struct Joining {
       configuration.members = file.members.sorted { $0.key < $1.key }.map { "\($0.key.rawValue)=\($0.value)" }
       return
     }
-    guard !["0.0.0.0", "::", "[::]"].contains(configuration.rpcHost) else {
+    let own = configuration.advertisedAddresses(listedAs: nil).rpc
+    guard !own.isWildcard else {
       throw NodeStartError(
         "rpc_host is \(configuration.rpcHost), where no other node reaches this one",
-        hint: "Set it to an address of this machine.")
+        hint: "Set it, or rpc_advertise, to an address of this machine.")
     }
-    let answer = try ask(configuration, logger: logger)
+    let answer = try ask(configuration, own: "\(own)", logger: logger)
     let words = answer.split(separator: " ").map(String.init)
     guard words.count == 3, let node = UInt32(words[0]) else {
       throw NodeStartError("what answers on \(configuration.join) is not a node of this version: \(answer)")
@@ -43,11 +49,10 @@ struct Joining {
   }
 
   /// The cluster's answer. Waits while nobody answers: this node may have been started first.
-  private func ask(_ configuration: NodeConfiguration, logger: Logger) throws -> String {
+  private func ask(_ configuration: NodeConfiguration, own: String, logger: Logger) throws -> String {
     guard let door = Address(configuration.join) else {
       throw NodeStartError("join is \"\(configuration.join)\"; host:port is expected")
     }
-    let own = "\(Address(host: configuration.rpcHost, port: configuration.rpcPort))"
     var complaint = ""
     while true {
       do throws(PostgresError) {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import PostgresClient
+import Runtime
 import Server
 
 extension PlacementCommand {
@@ -75,11 +76,10 @@ extension StatusDocument {
   /// Runs a statement on the node that this status is from.
   /// - Parameter hint: for the user, where it fails.
   func execute(_ statement: String, hint: String) throws {
-    guard let address = (nodes.first { $0.id == node } ?? nodes.first(where: \.live))?.sql,
-      let colon = address.lastIndex(of: ":"), let port = Int(address[address.index(after: colon)...])
+    guard let text = (nodes.first { $0.id == node } ?? nodes.first(where: \.live))?.sql, let address = Address(text)
     else { throw CleanExit.failure("error: no node serves SQL\nhint: apus status shows the nodes") }
     do throws(PostgresError) {
-      try PostgresConnection(.init(host: String(address[..<colon]), port: port)).execute(statement)
+      try PostgresConnection(.init(host: address.host, port: address.port)).execute(statement)
     } catch {
       throw CleanExit.failure("\(error.report)\nhint: \(hint)")
     }

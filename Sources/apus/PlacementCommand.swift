@@ -38,11 +38,9 @@ struct PlacementCommand: ParsableCommand {
 
     static func reading<Value>(_ file: String, _ read: (String) throws -> Value) throws -> Value {
       do {
-        return try read(try String(contentsOfFile: file, encoding: .utf8))
-      } catch let error as ConfigurationError {
-        throw CleanExit.failure("error: \(error)")
+        return try read(try TextFile.read(file))
       } catch {
-        throw CleanExit.failure("error: \(file) cannot be read: \(error.localizedDescription)")
+        throw CleanExit.failure("error: \(error)")
       }
     }
   }

@@ -3,6 +3,7 @@ import Foundation
 import Logging
 import Mutants
 import Node
+import Runtime
 import Server
 
 /// `apus start`: runs one node in the foreground until SIGTERM or SIGINT.
@@ -37,29 +38,22 @@ struct StartCommand: AsyncParsableCommand {
   func run() async throws {
     var configuration = try load()
     if check {
-      print(
-        "the settings are good; node \(configuration.node) would serve SQL on \(configuration.sqlHost):\(configuration.sqlPort)"
-      )
+      let address = Address(host: configuration.sqlHost, port: configuration.sqlPort)
+      print("the settings are good; node \(configuration.node) would serve SQL on \(address)")
       return
     }
-    let level = Logger.Level(rawValue: configuration.logLevel) ?? .info
+    let level = configuration.logLevel
     LoggingSystem.bootstrap { label in
       var handler = StreamLogHandler.standardError(label: label)
       handler.logLevel = level
       return handler
     }
-    FileLimit.raise()
+    FileDescriptors.raiseLimit()
     let directory = URL(fileURLWithPath: configuration.dataDirectory).standardizedFileURL.path
-    if !configuration.join.isEmpty {
-      do {
-        try Joining(directory: directory).complete(&configuration, logger: Logger(label: "apus"))
-      } catch {
-        end("error: \(error)")
-      }
-    }
-    var logger = Logger(label: "apus")
-    logger[metadataKey: "node"] = "\(configuration.node)"
     do {
+      var logger = Logger(label: "apus")
+      try Joining(directory: directory).complete(&configuration, logger: logger)
+      logger[metadataKey: "node"] = "\(configuration.node)"
       let node = try await ApusNode.start(configuration, absoluteDataDirectory: directory, logger: logger)
       await TerminationSignal.wait()
       logger.notice("stopping")
@@ -82,9 +76,9 @@ struct StartCommand: AsyncParsableCommand {
     var file: (name: String, text: String)?
     if let config {
       do {
-        file = (config, try String(contentsOfFile: config, encoding: .utf8))
+        file = (config, try TextFile.read(config))
       } catch {
-        throw ValidationError("\(config) cannot be read: \(error.localizedDescription)")
+        throw ValidationError("\(error)")
       }
     }
     var flags: [String: String] = [:]

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Foundation
 import Server
 
 /// `apus topology FILE`: what `cluster/start` needs to know of it.
@@ -15,14 +14,7 @@ struct TopologyCommand: ParsableCommand {
   var file: String
 
   func run() throws {
-    let topology: Topology
-    do {
-      topology = try Topology(yaml: try String(contentsOfFile: file, encoding: .utf8), named: file)
-    } catch let error as ConfigurationError {
-      throw CleanExit.failure("error: \(error)")
-    } catch {
-      throw CleanExit.failure("error: \(file) cannot be read: \(error.localizedDescription)")
-    }
+    let topology = try PlacementCommand.File.reading(file) { try Topology(yaml: $0, named: file) }
     for (position, place) in topology.places.enumerated() {
       let delays = topology.linkDelays(of: position + 1)
       print(place.cloud, place.region, place.zone, delays.isEmpty ? "-" : delays)

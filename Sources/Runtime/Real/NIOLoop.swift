@@ -11,7 +11,7 @@ import Synchronization
 /// A **turn** runs what is queued, at most `jobsPerTurn` of it and for little longer than `nanosecondsPerTurn`, and then flushes
 /// the connections that were written to.
 package final class NIOLoop: Loop, @unchecked Sendable {
-  // `@unchecked`: `queue`, `isTurnScheduled`, `turnEnds`, `timers`, `armed` and `watch` are touched only on the event
+  // `@unchecked`: `queue`, `isTurnScheduled`, `turnEnds`, `actorJobs`, `timers`, `armed` and `watch` are touched only on the event
   // loop's thread (`add` and `schedule` test for it, everything else runs from `turn`, `takeInbox` or a timer). The rest is
   // constant or under a lock.
 
@@ -44,6 +44,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   private var queue = Deque<Work>()
   private var isTurnScheduled = false
   private var turnEnds: [any TurnEndObserver] = []
+  private let actorJobs = ActorJobs()
   private var timers = TimerQueue()
   private var armed: (deadline: UInt64, callback: NIOScheduledCallback)?
   private let inbox = Mutex(Inbox())
@@ -59,7 +60,8 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   package var isCurrent: Bool { eventLoop.inEventLoop }
 
   package func enqueue(_ job: consuming ExecutorJob) {
-    add(.isolated(UnownedJob(job)))
+    let job = UnownedJob(job)
+    if !(eventLoop.inEventLoop && actorJobs.continues(with: job)) { add(.isolated(job)) }
   }
 
   // The language has one `enqueue` for both kinds of executor, and does not say of a job which kind it is for. A job
@@ -134,8 +136,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
       if watch.turnLasts(longerThan: Self.nanosecondsPerTurn) { left = 0 }
       switch work {
       case .preferring(let job): job.runSynchronously(on: asUnownedTaskExecutor())
-      case .isolated(let job):
-        job.runSynchronously(isolatedTo: asUnownedSerialExecutor(), taskExecutor: asUnownedTaskExecutor())
+      case .isolated(let job): actorJobs.run(job, on: self)
       case .body(let body): body()
       }
     }

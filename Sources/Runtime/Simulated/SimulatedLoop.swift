@@ -18,6 +18,7 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
   unowned let world: SimulatedWorld
   private let clock: SimulatedClock
   private var queue = Deque<Work>()
+  private let actorJobs = ActorJobs()
   /// Where this loop stands among the runnable ones.
   var runnableIndex: Int?
   private(set) var isDead = false
@@ -39,7 +40,9 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
   package func isIsolatingCurrentContext() -> Bool? { isCurrent }
 
   package func enqueue(_ job: consuming ExecutorJob) {
-    add(.isolated(UnownedJob(job)))
+    world.checkThread()
+    let job = UnownedJob(job)
+    if isDead || !actorJobs.continues(with: job) { add(.isolated(job)) }
   }
 
   @_implements(TaskExecutor,enqueue(_:))
@@ -74,8 +77,7 @@ package final class SimulatedLoop: Loop, @unchecked Sendable {
     if queue.isEmpty { world.makeIdle(self) }
     switch work {
     case .preferring(let job): job.runSynchronously(on: asUnownedTaskExecutor())
-    case .isolated(let job):
-      job.runSynchronously(isolatedTo: asUnownedSerialExecutor(), taskExecutor: asUnownedTaskExecutor())
+    case .isolated(let job): actorJobs.run(job, on: self)
     case .body(let body): body()
     case .timer(let timer): timer.take()?()
     }

@@ -7,23 +7,41 @@ struct YAMLReader {
   let name: String
 
   func root(of text: String) throws(ConfigurationError) -> Yams.Node {
-    let root: Yams.Node?
-    do {
-      root = try Yams.compose(yaml: text)
-    } catch let error as YamlError {
-      throw self.error(error)
-    } catch {
-      throw ConfigurationError("\(name) is not YAML: \(error)")
-    }
-    guard let root else { throw ConfigurationError("\(name) is empty") }
+    guard let root = try document(in: text) else { throw ConfigurationError("\(name) is empty") }
     return root
   }
 
-  private func error(_ error: YamlError) -> ConfigurationError {
+  /// Nil for a file that has only comments.
+  func document(in text: String) throws(ConfigurationError) -> Yams.Node? {
+    // libyaml would count a byte order mark as a column of the first line.
+    let text = String(text.unicodeScalars.trimmingPrefix(["\u{feff}"]))
+    let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    // Text from a web page has them. YAML takes one for a letter, so `key: value` would become a single word.
+    if let line = lines.firstIndex(where: { $0.prefix { !"#\"'".contains($0) }.contains(":\u{a0}") }) {
+      throw ConfigurationError("\(name), line \(line + 1): a no-break space follows the colon; write a blank")
+    }
+    do {
+      return try Yams.compose(yaml: text)
+    } catch let error as YamlError {
+      throw self.error(error, lines: lines)
+    } catch {
+      throw ConfigurationError("\(name) is not YAML: \(error)")
+    }
+  }
+
+  private func error(_ error: YamlError, lines: [Substring]) -> ConfigurationError {
     switch error {
     case .scanner(let context, let problem, let mark, _), .parser(let context, let problem, let mark, _),
       .composer(let context, let problem, let mark, _):
-      let hint = "\(context?.text ?? "") \(problem)".contains("alias") ? "; an asterisk needs quotes: \"*\"" : ""
+      let line = lines.indices.contains(mark.line - 1) ? lines[mark.line - 1] : ""
+      let hint =
+        if "\(context?.text ?? "") \(problem)".contains("alias") {
+          "; an asterisk needs quotes: \"*\""
+        } else if line.prefix(while: \.isWhitespace).contains("\t") {
+          "; indent with blanks, not with tabs"
+        } else if line.contains("]:") {
+          "; an IPv6 address needs quotes: \"[::1]:5433\""
+        } else { "" }
       return ConfigurationError("\(place(mark)): this is not YAML: \(problem)\(hint)")
     case .duplicatedKeysInMapping(let duplicates, let context):
       return ConfigurationError("\(place(context.mark)): \(duplicates.joined(separator: ", ")) is given twice")

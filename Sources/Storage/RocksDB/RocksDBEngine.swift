@@ -118,16 +118,13 @@ import CRocksDB
     unsafe rocksdb_options_set_writable_file_max_buffer_size(base, 16 << 10)
     unsafe rocksdb_options_set_table_cache_numshardbits(base, 0)
 
-    // Opening: no scan of files, no threads for it, no statistics, hardly any log of its own.
+    // Opening: no scan of files, no threads for it, no statistics.
     unsafe rocksdb_options_set_max_open_files(base, CInt(settings.openFilesMax))
     unsafe rocksdb_options_set_max_file_opening_threads(base, 1)
     unsafe rocksdb_options_set_skip_stats_update_on_db_open(base, 1)
     unsafe rocksdb_options_set_skip_checking_sst_file_sizes_on_db_open(base, 1)
     unsafe rocksdb_options_set_stats_dump_period_sec(base, 0)
     unsafe rocksdb_options_set_stats_persist_period_sec(base, 0)
-    unsafe rocksdb_options_set_info_log_level(base, 3)
-    unsafe rocksdb_options_set_keep_log_file_num(base, 2)
-    unsafe rocksdb_options_set_max_log_file_size(base, 1 << 20)
     unsafe rocksdb_options_set_avoid_unnecessary_blocking_io(base, 1)
 
     let table = unsafe rocksdb_block_based_options_create()!
@@ -161,6 +158,7 @@ import CRocksDB
       unsafe rocksdb_options_destroy(native)
       throw error
     }
+    unsafe apus_rocksdb_options_survive_shortages(native)
     return unsafe native
   }
 }

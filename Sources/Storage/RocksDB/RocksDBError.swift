@@ -16,10 +16,13 @@ extension StorageError {
 
   /// RocksDB's C interface gives the text of a `Status`, whose beginning names its code.
   init(message: String) {
-    if message.hasPrefix("Corruption") {
-      self = .corrupt(message)
-    } else if message.contains("No space left on device") {
+    // These first: RocksDB calls it corruption when it cannot list a store's files.
+    if ["No space left on device", "Disk quota exceeded", "Too many open files"].contains(where: {
+      message.contains($0)
+    }) {
       self = .noSpace(message)
+    } else if message.hasPrefix("Corruption") {
+      self = .corrupt(message)
     } else if message.contains("No such file or directory") {
       self = .missing(message)
     } else if message.hasPrefix("Shutdown in progress") {

@@ -10,8 +10,7 @@ struct StoreDirectory {
   /// Whether a store was made here to the end: RocksDB writes this file last.
   var hasStore: Bool { unsafe access("\(directory)/CURRENT", F_OK) == 0 }
 
-  /// RocksDB ends the process where there is no room for the first files of a store: it does not expect to write on after the first
-  /// failure, and does.
+  /// A store that begins on a disk that is nearly full would take the last room from those that are there.
   func requireRoom(bytes: UInt64) throws(StorageError) {
     let end = directory.lastIndex(of: "/") ?? directory.startIndex
     var status = statvfs()
@@ -119,7 +118,7 @@ struct StoreDirectory {
     let detail = unsafe "\(operation) \(directory) \(name): \(String(cString: strerror(code)))"
     return switch code {
     case ENOENT: .missing(detail)
-    case ENOSPC, EDQUOT: .noSpace(detail)
+    case ENOSPC, EDQUOT, EMFILE, ENFILE: .noSpace(detail)
     default: .failed(detail)
     }
   }

@@ -1,0 +1,89 @@
+// RocksDB recovers by itself from ENOSPC, and takes every other failed write for the end of the database. Its C interface cannot
+// change that, so this file puts a file system in between.
+
+#include "CRocksDBFiles.h"
+
+#include <rocksdb/env.h>
+#include <rocksdb/file_system.h>
+#include <rocksdb/options.h>
+
+#include <cerrno>
+#include <cstring>
+
+using namespace rocksdb;
+
+namespace {
+
+/// A status has the error number only as text, at its end.
+IOStatus translated(IOStatus status) {
+  if (status.ok() || status.getState() == nullptr) return status;
+  const Slice text(status.getState());
+  for (int code : {EDQUOT, EMFILE, ENFILE}) {
+    if (!text.ends_with(std::strerror(code))) continue;
+    IOStatus full = IOStatus::NoSpace(text);
+    full.SetRetryable(true);
+    return full;
+  }
+  return status;
+}
+
+class File final : public FSWritableFileOwnerWrapper {
+ public:
+  using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
+
+  IOStatus Append(const Slice &data, const IOOptions &options, IODebugContext *debug) override {
+    return translated(target()->Append(data, options, debug));
+  }
+  IOStatus Append(const Slice &data, const IOOptions &options, const DataVerificationInfo &,
+                  IODebugContext *debug) override {
+    return Append(data, options, debug);
+  }
+  // Network file systems report the quota late.
+  IOStatus Sync(const IOOptions &options, IODebugContext *debug) override {
+    return translated(target()->Sync(options, debug));
+  }
+  IOStatus Close(const IOOptions &options, IODebugContext *debug) override {
+    return translated(target()->Close(options, debug));
+  }
+};
+
+class Files final : public FileSystemWrapper {
+ public:
+  Files() : FileSystemWrapper(FileSystem::Default()) {}
+  const char *Name() const override { return "ApusFiles"; }
+
+  IOStatus NewWritableFile(const std::string &path, const FileOptions &options, std::unique_ptr<FSWritableFile> *file,
+                           IODebugContext *debug) override {
+    IOStatus status = target()->NewWritableFile(path, options, file, debug);
+    if (status.ok()) *file = std::make_unique<File>(std::move(*file));
+    return translated(status);
+  }
+  // A flush opens the file that it has written.
+  IOStatus NewRandomAccessFile(const std::string &path, const FileOptions &options,
+                               std::unique_ptr<FSRandomAccessFile> *file, IODebugContext *debug) override {
+    return translated(target()->NewRandomAccessFile(path, options, file, debug));
+  }
+  IOStatus RenameFile(const std::string &from, const std::string &to, const IOOptions &options,
+                      IODebugContext *debug) override {
+    return translated(target()->RenameFile(from, to, options, debug));
+  }
+};
+
+/// RocksDB's own logger aborts the process when it writes again after a failed write. Errors reach the node as statuses.
+class NoLog final : public Logger {
+ public:
+  NoLog() : Logger(InfoLogLevel::HEADER_LEVEL) {}
+  using Logger::Logv;
+  void Logv(const char *, va_list) override {}
+};
+
+}  // namespace
+
+void apus_rocksdb_options_survive_shortages(rocksdb_options_t *options) {
+  // Never freed: background threads use it until the process ends.
+  static Env *const environment = NewCompositeEnv(std::make_shared<Files>()).release();
+  // The C interface's options are a structure with these as its only member.
+  auto *native = reinterpret_cast<Options *>(options);
+  native->env = environment;
+  native->info_log = std::make_shared<NoLog>();
+}

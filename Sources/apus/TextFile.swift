@@ -1,0 +1,24 @@
+import Foundation
+import Server
+
+/// A file that an operator wrote: UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
+enum TextFile {
+  static func read(_ path: String) throws(ConfigurationError) -> String {
+    let bytes: Data
+    do {
+      bytes = try Data(contentsOf: URL(fileURLWithPath: path))
+    } catch {
+      throw ConfigurationError("\(path) cannot be read: \(error.localizedDescription)")
+    }
+    if bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]),
+      let text = String(data: bytes, encoding: .utf16)
+    {
+      return text
+    }
+    let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+    if let wrong = lines.firstIndex(where: { String(validating: $0, as: UTF8.self) == nil }) {
+      throw ConfigurationError("\(path), line \(wrong + 1): this is not UTF-8; save the file in that encoding")
+    }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+}
