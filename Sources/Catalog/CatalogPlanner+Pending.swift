@@ -100,7 +100,7 @@ extension CatalogPlanner {
         ofNames: [TableName(schema: object.schema, name: object.name), TableName(schema: "", name: object.schema)],
         besides: owner)
     case .truncate, .freeze, .replaceStorage, .moveStorage, .alterTable, .dropObjects, .restartSequence, .tablespace,
-      .node, .joinNode, .removeNode, .describe, .preferLeader, .splitTablet, .mergeTablets, .balance:
+      .node, .joinNode, .removeNode, .describe, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade:
       nil
     }
   }

@@ -83,6 +83,7 @@ package struct CatalogPlanner: Sendable {
     case .restartSequence(let id, let position): plan = try restart(id, at: position)
     case .describe(let id, let statistics): plan = describe(id, statistics)
     case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])
+    case .upgrade(let version): plan = upgrade(to: version)
     }
     return completed(plan, counters: counters)
   }

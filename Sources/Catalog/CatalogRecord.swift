@@ -20,6 +20,7 @@ package enum CatalogRecord: Sendable {
   case nodeNumber(NodeNumber)
   case statistics(TableID, TableStatistics)
   case balance(isOn: Bool)
+  case clusterVersion(UInt32)
 
   package enum Key: Hashable, Sendable {
     case version
@@ -34,6 +35,7 @@ package enum CatalogRecord: Sendable {
     case nodeNumber(NodeID)
     case statistics(TableID)
     case balance
+    case clusterVersion
   }
 
   private static let prefix: [UInt8] = [0, 0, 0, 1]
@@ -52,6 +54,7 @@ package enum CatalogRecord: Sendable {
     case .nodeNumber(let number): .nodeNumber(number.id)
     case .statistics(let id, _): .statistics(id)
     case .balance: .balance
+    case .clusterVersion: .clusterVersion
     }
   }
 
@@ -74,6 +77,7 @@ package enum CatalogRecord: Sendable {
     case .nodeNumber(let number): writer.write(number)
     case .statistics(_, let statistics): writer.write(statistics)
     case .balance(let isOn): writer.write(isOn)
+    case .clusterVersion(let version): writer.writeFixed(version)
     }
     return writer.bytes
   }
@@ -97,6 +101,7 @@ package enum CatalogRecord: Sendable {
     case .nodeNumber: return .nodeNumber(try reader.readNodeNumber())
     case .statistics(let id): return .statistics(id, try reader.readTableStatistics())
     case .balance: return .balance(isOn: try reader.readBool())
+    case .clusterVersion: return .clusterVersion(try reader.readFixed())
     }
   }
 }
@@ -117,6 +122,7 @@ extension CatalogRecord.Key {
       case .statistics(let id): (10, UInt64(id.rawValue))
       case .nodeNumber(let id): (11, UInt64(id.rawValue))
       case .balance: (12, 0)
+      case .clusterVersion: (20, 0)
       }
     return CatalogRecord.keyBytes(kind: kind, id: id)
   }
@@ -140,6 +146,7 @@ extension CatalogRecord.Key {
     case 10: self = .statistics(TableID(UInt32(truncatingIfNeeded: id)))
     case 11: self = .nodeNumber(NodeID(UInt32(truncatingIfNeeded: id)))
     case 12: self = .balance
+    case 20: self = .clusterVersion
     default: return nil
     }
   }

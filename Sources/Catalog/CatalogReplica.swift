@@ -21,6 +21,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var nodeNumbers: [NodeID: NodeNumber] = [:]
     var statistics: [TableID: TableStatistics] = [:]
     var isBalancing = true
+    var clusterVersion = ClusterVersion.initial
     var waiters: [(version: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
   }
 
@@ -78,7 +79,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     do {
       guard let value else {
         switch key {
-        case .version, .counters, .balance: break
+        case .version, .counters, .balance, .clusterVersion: break
         case .node(let id): state.nodes[id] = nil
         case .table(let id): state.tables[id] = nil
         case .tablet(let id): state.tablets[id] = nil
@@ -104,6 +105,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .nodeNumber(let number): state.nodeNumbers[number.id] = number
       case .statistics(let id, let statistics): state.statistics[id] = statistics
       case .balance(let isOn): state.isBalancing = isOn
+      case .clusterVersion(let version): state.clusterVersion = version
       }
     } catch {
       // Going on would deny tables that exist. Other bytes than this program writes mean another version's data.
@@ -120,7 +122,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         drawn: DrawnIDs(
           table: state.counters.table, storage: state.counters.storage, tablet: state.counters.tablet,
           nodes: state.nodeNumbers),
-        statistics: state.statistics, isBalancing: state.isBalancing)
+        statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion)
       let version = state.version
       let ready = state.waiters.filter { $0.version <= version }.map(\.continuation)
       state.waiters.removeAll { $0.version <= version }

@@ -20,10 +20,11 @@ final class ClusterServices: Sendable {
   let tablets: TabletDirectory
   let transport: Transport
   let live: LiveNodes
+  let members: ClusterMembers
 
   init(
     node: NodeID, router: Router, service: CatalogService, replica: CatalogReplica, catalog: CatalogBox,
-    tablets: TabletDirectory, transport: Transport, live: LiveNodes
+    tablets: TabletDirectory, transport: Transport, live: LiveNodes, members: ClusterMembers
   ) {
     self.node = node
     self.router = router
@@ -33,6 +34,7 @@ final class ClusterServices: Sendable {
     self.tablets = tablets
     self.transport = transport
     self.live = live
+    self.members = members
   }
 
   // MARK: Answering
@@ -41,7 +43,7 @@ final class ClusterServices: Sendable {
   func serve(on transport: Transport, commits: CommitGate) {
     let loop = service.loop
     transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
-      await self.service.change(try CatalogChangeRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
+      await self.change(try CatalogChangeRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.takeSequence.rawValue, on: loop) { _, bytes, _ in
       await self.service.takeSequence(try SequenceRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
@@ -69,6 +71,17 @@ final class ClusterServices: Sendable {
     transport.handle(NodeService.status.rawValue, on: loop) { _, _, _ in await self.ownStatus().encoded() }
   }
 
+  /// The catalog's leader decides a change. Which versions the members know, it has from its handshakes with them.
+  private func change(_ request: CatalogChangeRequest) async -> TabletAnswer<CatalogChangeOutcome> {
+    if case .change(.upgrade(let version), _) = request.action {
+      guard await tablets.host(of: .catalog).isServing(.catalog) else { return .notLeader(hint: nil) }
+      let status = UpgradeStatus(
+        clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)
+      if let obstacle = status.obstacle(to: version) { return .failed(obstacle) }
+    }
+    return await service.change(request)
+  }
+
   private func ownStatus() async -> OwnStatus {
     OwnStatus(
       catalogVersion: catalog.current.version, replicas: await tablets.status(),
@@ -77,11 +90,11 @@ final class ClusterServices: Sendable {
 
   // MARK: Asking
 
-  func gatewayServices(members: ClusterMembers) -> GatewayServices {
+  func gatewayServices() -> GatewayServices {
     GatewayServices(
-      members: { members.nodes },
+      members: { self.members.nodes },
       changeCatalog: { node, request, timeout in
-        if node == self.node { return .answer(await self.service.change(request)) }
+        if node == self.node { return .answer(await self.change(request)) }
         return await self.router.remote(node, .changeCatalog, request.encoded(), timeout: timeout) {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try CatalogChangeOutcome(from: &reader) }
         }

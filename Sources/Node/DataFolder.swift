@@ -87,6 +87,11 @@ final class DataFolder: Sendable {
     }
   }
 
+  /// Marks the directory with a cluster version, so that releases which do not know it refuse the directory. Blocks.
+  func mark(_ version: UInt32) throws {
+    try state.withLock { try $0.file.raiseFormat(to: version, files: runtime.files) }
+  }
+
   // MARK: What keeps the cluster from going on
 
   /// The members that are away or without their data, each in a few words; nil where there are none.

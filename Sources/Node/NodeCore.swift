@@ -75,7 +75,7 @@ package final class NodeCore: Sendable {
       directory: configuration.dataDirectory, byteCount: configuration.reserveBytes, files: runtime.files)
     let identity = try NodeIdentityFile.open(
       directory: configuration.dataDirectory, cluster: configuration.cluster, node: configuration.node,
-      members: configuration.members, runtime: runtime)
+      members: configuration.members, versions: configuration.versions, runtime: runtime)
     let loop = runtime.loops[0]
     let opened = try await WriteAheadLog.open(
       directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: configuration.log, loop: loop
@@ -167,6 +167,11 @@ package final class NodeCore: Sendable {
           try? folders.isOlderCopy()
           fatal("\(NodeStartError.olderCopy(configuration.dataDirectory))")
         }),
+      versions: { [marked = identity.format] in
+        NodeVersions(
+          release: configuration.release, known: configuration.versions,
+          current: max(marked, catalog.current.clusterVersion))
+      },
       verifyPeer: { verifier.verdict(on: $0) })
     self.transport = transport
 
@@ -187,7 +192,8 @@ package final class NodeCore: Sendable {
     }
     let tablets = TabletDirectory(hosts: hosts)
     self.tablets = tablets
-    folder = DataFolder(identity, members: members, runtime: runtime, transport: transport, tablets: tablets)
+    let folder = DataFolder(identity, members: members, runtime: runtime, transport: transport, tablets: tablets)
+    self.folder = folder
     let loop = runtime.loops[0]
     let assignments = TabletAssignments(
       node: configuration.node,
@@ -196,6 +202,12 @@ package final class NodeCore: Sendable {
       hasAllGroups: { loop.spawn { await log.hasAllGroups() } }, logger: logger)
     self.assignments = assignments
     let replica = CatalogReplica(box: catalog, fatal: fatal) { snapshot in
+      guard snapshot.clusterVersion <= configuration.versions.upperBound else {
+        return fatal(
+          "the cluster is at version \(snapshot.clusterVersion), which this release does not know: start a later one")
+      }
+      // On a full disk `keepFolderRecord` tries again.
+      try? folder.mark(snapshot.clusterVersion)
       configuration.catalogObserver?(snapshot)
       members.follow(snapshot)
       loop.spawn { await assignments.follow(snapshot) }
@@ -237,13 +249,13 @@ package final class NodeCore: Sendable {
     }
     let services = ClusterServices(
       node: configuration.node, router: router, service: catalogService, replica: replica, catalog: catalog,
-      tablets: tablets, transport: transport, live: live)
+      tablets: tablets, transport: transport, live: live, members: members)
     balancer = LoadBalancer(
       service: catalogService, windowNanoseconds: configuration.tablets.windowNanoseconds, logger: logger
     ) { await services.clusterStatus() }
     gateway = Gateway(
       router: router, clock: clock,
-      services: services.gatewayServices(members: members), commits: commits)
+      services: services.gatewayServices(), commits: commits)
     services.serve(on: transport, commits: commits)
     gateway.serve()
     peers.install(gateway.peerServices)
@@ -269,6 +281,7 @@ package final class NodeCore: Sendable {
     if !reserve.isThere { runtime.loops[0].spawn { await self.regainReserve() } }
     runtime.loops[0].spawn {
       do {
+        let wasFounded = self.folder.isFounded
         let mayMissReplicas = try await self.join()
         try await self.openCatalog(mayBeLost: mayMissReplicas)
         self.runtime.loops[0].spawn {
@@ -276,6 +289,7 @@ package final class NodeCore: Sendable {
         }
         await self.catchUpWithCatalog(mayMissReplicas: mayMissReplicas)
         await self.register()
+        if !wasFounded, !mayMissReplicas { await self.beginAtNewestVersion() }
       } catch {
         self.fatal("\(error)")
       }
@@ -292,8 +306,12 @@ package final class NodeCore: Sendable {
 
   /// Where the disk takes nothing, the next time will do.
   private func saveFolderRecord() async {
-    let folders = folders
-    _ = await inFolder { try folders.save() }
+    let (folders, folder) = (folders, folder)
+    let version = min(catalog.current.clusterVersion, configuration.versions.upperBound)
+    _ = await inFolder {
+      try folder.mark(version)
+      try folders.save()
+    }
   }
 
   /// The node started on a full disk. When there is room for the next start, its log grows again.
@@ -403,6 +421,16 @@ package final class NodeCore: Sendable {
         await runtime.loops[0].sleep(nanoseconds: 50_000_000)
       }
     }
+  }
+
+  /// A new cluster has no release to go back to. Where its founders run different ones, the operator finalizes later.
+  private func beginAtNewestVersion() async {
+    let newest = configuration.versions.upperBound
+    if newest > catalog.current.clusterVersion { _ = try? await gateway.change(.upgrade(to: newest), deadline: nil) }
+  }
+
+  package var upgradeStatus: UpgradeStatus {
+    UpgradeStatus(clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)
   }
 
   /// The most frames that the node has on its disk of another one's log; nil where it has heard nothing.

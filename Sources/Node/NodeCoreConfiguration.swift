@@ -27,6 +27,9 @@ package struct NodeCoreConfiguration: Sendable {
   package var members: [NodeID: Address]
   /// Whether `members` are those that the cluster named when this node joined it, and not an operator's list.
   package var hasJoined = false
+  /// The program's version, and the cluster versions that it knows.
+  package var release = ""
+  package var versions = ClusterVersion.known
   package var replicationFactor = 3
   package var maxSkewMicroseconds: UInt64 = 500_000
   /// How often the node writes down how far it has heard that the others' folders have come.

@@ -12,8 +12,9 @@ package struct NodeIdentityFile: Sendable {
   private static let name = "identity"
   private static let magic = Array("apusnode".utf8)
 
-  /// The format of the directory. A release that does not know it leaves the directory alone.
-  package private(set) var format = UInt32(Format.directory.version)
+  /// The format of the directory: the highest cluster version that the node has heard of. A release that does not know it leaves
+  /// the directory alone.
+  package private(set) var format: UInt32
   package let identity: NodeIdentity
   /// The folders that the cluster began with; nil while this one belongs to no cluster. Then the node has promised nothing.
   package private(set) var founders: Folders?
@@ -21,13 +22,14 @@ package struct NodeIdentityFile: Sendable {
   package let members: [NodeID: Address]
   private let path: String
 
-  /// Reads the identity of a data folder, or gives a new one its own. A directory of an older format is marked with this
-  /// release's format before anything in it changes.
+  /// Reads the identity of a data folder, or gives a new one its own. A directory of an older format is marked with the
+  /// oldest of the cluster versions that this release knows, before anything in it changes.
   /// - Throws: `NodeStartError` where the folder belongs to another node, cluster or version.
   package static func open(
-    directory: String, cluster: ClusterID, node: NodeID, members: [NodeID: Address], runtime: Runtime
+    directory: String, cluster: ClusterID, node: NodeID, members: [NodeID: Address],
+    versions: ClosedRange<UInt32> = ClusterVersion.known, runtime: Runtime
   ) throws -> NodeIdentityFile {
-    guard var file = try read(from: directory, files: runtime.files) else {
+    guard var file = try read(from: directory, versions: versions, files: runtime.files) else {
       let leftovers = try runtime.files.list(directory).filter { $0 == "wal" || $0 == "tablets" }
       guard leftovers.isEmpty else {
         throw NodeStartError(
@@ -35,7 +37,8 @@ package struct NodeIdentityFile: Sendable {
           hint: "Restore the file, or start with an empty directory: the other nodes rebuild what was in it.")
       }
       let identity = NodeIdentity(cluster: cluster, node: node, incarnation: runtime.random.next() | 1)
-      let file = NodeIdentityFile(identity: identity, members: members, path: "\(directory)/\(name)")
+      let file = NodeIdentityFile(
+        format: versions.lowerBound, identity: identity, members: members, path: "\(directory)/\(name)")
       try file.save(to: runtime.files)
       return file
     }
@@ -46,15 +49,14 @@ package struct NodeIdentityFile: Sendable {
           + "cluster \(cluster)",
         hint: "Give each node a data directory of its own.")
     }
-    if file.format < Format.directory.version {
-      file.format = UInt32(Format.directory.version)
-      try file.save(to: runtime.files)
-    }
+    try file.raiseFormat(to: versions.lowerBound, files: runtime.files)
     return file
   }
 
   /// What a data folder says of itself; nil for one that is new.
-  package static func read(from directory: String, files: any FileSystem) throws -> NodeIdentityFile? {
+  package static func read(from directory: String, versions: ClosedRange<UInt32>, files: any FileSystem) throws
+    -> NodeIdentityFile?
+  {
     let path = "\(directory)/\(name)"
     guard files.exists(path) else { return nil }
     let bytes = try files.read(path)
@@ -63,7 +65,7 @@ package struct NodeIdentityFile: Sendable {
       throw NodeStartError("\(path) is not the identity file of a node", hint: "Is this the right directory?")
     }
     let format: UInt32 = try reader.readFixed()
-    let known = UInt32(Format.oldestDirectory)...UInt32(Format.directory.version)
+    let known = UInt32(Format.oldestDirectory)...versions.upperBound
     guard known.contains(format) else {
       throw NodeStartError(
         "\(directory) was written in format \(format), and this program knows formats \(known.lowerBound) to "
@@ -82,13 +84,15 @@ package struct NodeIdentityFile: Sendable {
       guard let address = Address(try reader.readString()) else { throw .malformed(what: "address of a node") }
       return (node, address)
     }
-    var file = NodeIdentityFile(
-      identity: identity, founders: founders, members: Dictionary(members) { first, _ in first }, path: path)
-    file.format = format
-    return file
+    return NodeIdentityFile(
+      format: format, identity: identity, founders: founders, members: Dictionary(members) { first, _ in first },
+      path: path)
   }
 
-  private init(identity: NodeIdentity, founders: Folders? = nil, members: [NodeID: Address], path: String) {
+  private init(
+    format: UInt32, identity: NodeIdentity, founders: Folders? = nil, members: [NodeID: Address], path: String
+  ) {
+    self.format = format
     self.identity = identity
     self.founders = founders
     self.members = members
@@ -101,6 +105,15 @@ package struct NodeIdentityFile: Sendable {
     joined.founders = founders
     try joined.save(to: files)
     self = joined
+  }
+
+  /// Durable when it returns; unchanged where it throws.
+  mutating func raiseFormat(to version: UInt32, files: any FileSystem) throws {
+    guard version > format else { return }
+    var raised = self
+    raised.format = version
+    try raised.save(to: files)
+    self = raised
   }
 
   private func save(to files: any FileSystem) throws {

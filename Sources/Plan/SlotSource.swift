@@ -190,4 +190,6 @@ package enum NodeFunction: Sendable {
   case mergeTablets
   /// Turns moves for balance on or off.
   case balance
+  /// Raises the cluster version.
+  case upgrade
 }

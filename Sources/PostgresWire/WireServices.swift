@@ -45,7 +45,7 @@ package final class WireServices: Sendable {
   /// A client was accepted.
   /// - Returns: why it must go again; nil if it may stay, and then `ClientConnection.run` gives its place back.
   package func arrive(from peer: ClientAddress, hasDescriptors: Bool = true) -> SQLError? {
-    let refusal = hasDescriptors ? admit { $0.arrive(from: peer.host) } : Admission.withoutDescriptors
+    let refusal: SQLError? = hasDescriptors ? admit { $0.arrive(from: peer.host) } : Admission.withoutDescriptors
     var arrival = WireCounters()
     arrival.connectionsAccepted = 1
     arrival.connectionsRefused = refusal == nil ? 0 : 1

@@ -22,6 +22,8 @@ package final class CatalogSnapshot: Sendable {
   package let map: TabletMap
   /// Whether replicas and leaders move for balance. Rules are kept, and replicas repaired, in any case.
   package let isBalancing: Bool
+  /// Which formats the nodes may write and send.
+  package let clusterVersion: UInt32
   /// Voters of the tablet that has the fewest.
   package let fewestVoters: Int
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
@@ -55,9 +57,11 @@ package final class CatalogSnapshot: Sendable {
     version: UInt64, tables: [TableID: TableDescriptor], tablets: [TabletID: TabletDescriptor],
     nodes: [NodeID: NodeDescriptor], tablespaces: [TableID: TablespaceDescriptor] = [:],
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
-    drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true
+    drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true,
+    clusterVersion: UInt32 = ClusterVersion.initial
   ) {
     self.isBalancing = isBalancing
+    self.clusterVersion = clusterVersion
     self.statistics = statistics
     self.tablespaces = tablespaces
     var tables = tables

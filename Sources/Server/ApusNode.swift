@@ -56,6 +56,10 @@ package final class ApusNode: Sendable {
       node: NodeID(configuration.node), cluster: cluster, cloud: configuration.cloud, region: configuration.region,
       zone: configuration.zone, dataDirectory: absoluteDataDirectory, listen: rpc,
       advertise: advertised.rpc, sqlAddress: advertised.sql, httpAddress: advertised.http, members: members)
+    (core.release, core.versions) = (ApusVersion.text, ApusVersion.clusterVersions)
+    if core.versions != ClusterVersion.known {
+      logger.warning("APUS_PRETEND_VERSION is set: after a finalize, the node starts only with it")
+    }
     core.hasJoined = configuration.hasJoined
     core.replicationFactor = configuration.replicationFactor
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000

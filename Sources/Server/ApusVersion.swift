@@ -1,4 +1,12 @@
+import Keys
+import Runtime
+
 /// The version of this program. `version()` in SQL, `apus --version` and the metrics show the same.
 package enum ApusVersion {
   package static let text = "0.1.0"
+
+  /// The cluster versions that it knows, or pretends to for a test of upgrades.
+  package static let clusterVersions =
+    ClusterVersion.known
+    .lowerBound...max(ClusterVersion.known.upperBound, RealRuntime.Disturbance.fromEnvironment().pretendedVersion ?? 0)
 }

@@ -85,6 +85,7 @@ struct MetricsPage {
     page.gauge(
       "apus_replicas_missing", "Replicas that the rules of all tablets ask for, and no node has that this one hears.",
       Double(node.missingReplicaCount))
+    page.gauge("apus_cluster_version", "Which formats the nodes write.", Double(node.catalog.current.clusterVersion))
     page.gauge("apus_catalog_version", "Version of the catalog here.", Double(node.catalog.current.version))
     page.gauge(
       "apus_store_bytes", "Bytes of all stores, on disk and in memory.",

@@ -35,6 +35,7 @@ struct StatusPages: Sendable {
       )
     case "/status": return json(await statusDocument())
     case "/transactions": return await transactions()
+    case "/upgrade": return json(node.upgradeStatus)
     case "/cluster": return json(ClusterDocument(await statusDocument()))
     case "/folder": return json(await FolderDocument.read(of: node, spillSpace: spillSpace))
     case "/": return HTTPResponse(status: 200, contentType: "text/html; charset=utf-8", body: ClusterPage.html)

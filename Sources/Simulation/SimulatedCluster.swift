@@ -66,6 +66,8 @@ package final class SimulatedCluster {
   package var regions: [Int: String] = [:]
   /// Event loops of each node.
   package var loops = 1
+  /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
+  package var versions: [Int: ClosedRange<UInt32>] = [:]
 
   /// Small limits, so that flushes, checkpoints and old segments come often.
   private func configuration(of node: Int) -> NodeCoreConfiguration {
@@ -79,6 +81,7 @@ package final class SimulatedCluster {
       dataDirectory: Self.dataDirectory, listen: Self.address(of: node), advertise: Self.address(of: node),
       sqlAddress: Address(host: "node\(node)", port: 5433), httpAddress: Address(host: "node\(node)", port: 8433),
       members: members)
+    configuration.versions = versions[node] ?? configuration.versions
     configuration.reserveBytes = 256 << 10
     configuration.folderRecordNanoseconds = 200_000_000
     configuration.tablets.memtableBytesMax = 4 << 10

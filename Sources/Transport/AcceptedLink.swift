@@ -88,13 +88,13 @@ final class AcceptedLink: @unchecked Sendable {
     }
     let heard = core.folders.heard(peer, introduction.progress)
     if heard > introduction.progress {
-      let known = Introduction(identity: core.identity, recipient: peer.node, progress: heard)
+      var known = core.introduction(to: peer.node)
+      known.progress = heard
       return refuse(Introduction.olderCopy, because: "its data directory is an older copy", known.encoded())
     }
     phase = .ready(introduction.identity, core.meter(of: introduction.identity.node))
     stream.admitPayloads(upTo: core.settings.payloadBytesMax)
-    let own = Introduction(
-      identity: core.identity, recipient: introduction.identity.node, progress: core.folders.own())
+    let own = core.introduction(to: peer.node)
     stream.send(Frame(kind: .welcome, time: core.clock.now(), payload: own.encoded()))
     stream.delayNanoseconds = core.settings.delaysNanoseconds[introduction.identity.node] ?? 0
     core.introduced(self, introduction.identity)

@@ -28,6 +28,7 @@ package struct Introduction: Hashable, Sendable {
   package var address: String
   /// How far the sender's data folder has come (`FolderProgress`).
   package var progress: UInt64
+  package var versions = NodeVersions()
 
   package func encoded() -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 64)
@@ -41,6 +42,7 @@ package struct Introduction: Hashable, Sendable {
     writer.writeFixed(recipient.rawValue)
     writer.write(address)
     writer.writeFixed(progress)
+    writer.write(versions)
     return writer.bytes
   }
 
@@ -64,6 +66,8 @@ package struct Introduction: Hashable, Sendable {
     recipient = NodeID(try reader.readFixed())
     address = try reader.readString()
     progress = try reader.readFixed()
+    // An earlier protocol ends here. Its sender is still told why it is refused.
+    if newest >= 3 { versions = try reader.readNodeVersions() }
     oldestVersion = oldest
     newestVersion = newest
   }

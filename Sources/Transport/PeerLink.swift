@@ -92,9 +92,7 @@ final class PeerLink: @unchecked Sendable {
     stream.start(
       onFrame: { [self] frame in received(frame, on: stream) },
       onEnd: { [self] reason in ended(stream, reason) })
-    let introduction = Introduction(
-      identity: core.identity, recipient: node, address: core.address, progress: core.folders.own())
-    stream.send(Frame(kind: .hello, time: core.clock.now(), payload: introduction.encoded()))
+    stream.send(Frame(kind: .hello, time: core.clock.now(), payload: core.introduction(to: node).encoded()))
   }
 
   private func ended(_ stream: FrameStream, _ reason: String) {
@@ -198,6 +196,7 @@ final class PeerLink: @unchecked Sendable {
       if core.folders.heard(introduction.identity, introduction.progress) > introduction.progress {
         return stream.close(because: "refused: its data directory is an older copy")
       }
+      meter.update { $0.versions = introduction.versions }
       ready(stream, introduction.identity)
     case .refusal where frame.selector == Introduction.olderCopy:
       stream.close(because: "\(node) refused: this data directory is an older copy")

@@ -7,6 +7,7 @@ package struct PeerStatus: Sendable {
   package var isConnected = false
   /// Of the peer, from its last handshake.
   package var incarnation: UInt64?
+  package var versions: NodeVersions?
   /// When the present state began, on the monotonic clock.
   package var sinceNanoseconds: UInt64 = 0
   package var bytesSent: UInt64 = 0

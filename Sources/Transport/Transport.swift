@@ -22,18 +22,19 @@ package final class Transport: @unchecked Sendable {
   ///   - address: where others reach this node, if it is to tell them.
   ///   - peerSaidAddress: called on the loop with where a node is reached that has introduced itself.
   ///   - folders: how far this node's data folder has come, and who judges those of others.
+  ///   - versions: of this node, asked at each handshake.
   ///   - verifyPeer: asked on the loop about every node that introduces itself, after its cluster and protocol version were
   ///     found right, and about those that are connected whenever the peers change.
   package init(
     identity: NodeIdentity, runtime: Runtime, loop: any Loop, clock: HybridClock,
     settings: TransportSettings = TransportSettings(), logger: Logger = Logger(label: "apus.transport"),
     address: Address? = nil, peerSaidAddress: @escaping @Sendable (NodeID, Address) -> Void = { _, _ in },
-    folders: FolderProgress = FolderProgress(),
+    folders: FolderProgress = FolderProgress(), versions: @escaping @Sendable () -> NodeVersions = { NodeVersions() },
     verifyPeer: @escaping @Sendable (NodeIdentity) -> PeerVerdict
   ) {
     core = TransportCore(
       identity: identity, runtime: runtime, loop: loop, clock: clock, settings: settings, logger: logger,
-      address: address, peerSaidAddress: peerSaidAddress, folders: folders, verifyPeer: verifyPeer)
+      address: address, peerSaidAddress: peerSaidAddress, folders: folders, versions: versions, verifyPeer: verifyPeer)
     local = LocalCalls(core: core)
   }
 
@@ -200,6 +201,8 @@ package final class Transport: @unchecked Sendable {
   }
 
   // MARK: Peers
+
+  package var versions: NodeVersions { core.versions() }
 
   package func peerStatus() -> [NodeID: PeerStatus] { core.statuses }
 

@@ -20,6 +20,7 @@ final class TransportCore: @unchecked Sendable {
   let verifyPeer: @Sendable (NodeIdentity) -> PeerVerdict
   let peerSaidAddress: @Sendable (NodeID, Address) -> Void
   let folders: FolderProgress
+  let versions: @Sendable () -> NodeVersions
   private let observers = Mutex<[@Sendable (NodeID, PeerChange) -> Void]>([])
   private let meters = Mutex<[NodeID: PeerMeter]>([:])
   private var limiter = LogLimiter()
@@ -28,11 +29,13 @@ final class TransportCore: @unchecked Sendable {
   init(
     identity: NodeIdentity, runtime: Runtime, loop: any Loop, clock: HybridClock, settings: TransportSettings,
     logger: Logger, address: Address?, peerSaidAddress: @escaping @Sendable (NodeID, Address) -> Void,
-    folders: FolderProgress, verifyPeer: @escaping @Sendable (NodeIdentity) -> PeerVerdict
+    folders: FolderProgress, versions: @escaping @Sendable () -> NodeVersions,
+    verifyPeer: @escaping @Sendable (NodeIdentity) -> PeerVerdict
   ) {
     self.address = address?.description ?? ""
     self.peerSaidAddress = peerSaidAddress
     self.folders = folders
+    self.versions = versions
     self.identity = identity
     self.runtime = runtime
     self.loop = loop
@@ -59,7 +62,16 @@ final class TransportCore: @unchecked Sendable {
     let peer = introduction.identity
     if let expected, peer.node != expected { return "\(expected) was dialed, and \(peer.node) answered" }
     if case .refuse(let reason) = verifyPeer(peer) { return reason }
-    return nil
+    let (own, theirs) = (versions(), introduction.versions)
+    if let obstacle = theirs.obstacle(beside: own) { return "node \(peer.node.rawValue) \(obstacle)" }
+    return own.obstacle(beside: theirs).map { "node \(identity.node.rawValue) \($0)" }
+  }
+
+  /// What this node says of itself to another one.
+  func introduction(to node: NodeID) -> Introduction {
+    var introduction = Introduction(identity: identity, recipient: node, address: address, progress: folders.own())
+    introduction.versions = versions()
+    return introduction
   }
 
   /// Moves the hybrid clock behind the time that came with a frame.

@@ -15,7 +15,8 @@ struct Joining {
   /// Puts what the node has to know into its settings, if it joins or has joined.
   func complete(_ configuration: inout NodeConfiguration, logger: Logger) throws {
     guard configuration.members.isEmpty else { return }
-    let file = try NodeIdentityFile.read(from: directory, files: PosixFileSystem())
+    let file = try NodeIdentityFile.read(
+      from: directory, versions: ApusVersion.clusterVersions, files: PosixFileSystem())
     let hasJoined = file.flatMap { file in file.founders.map { $0[file.identity.node] == nil } } ?? false
     guard hasJoined || !configuration.join.isEmpty else { return }
     configuration.hasJoined = true

@@ -119,7 +119,7 @@ extension Sample {
         "statistics",
         .statistics(plain.id, TableStatistics(storage: plain.storage, rowCount: 100, columns: [1: column]))
       ),
-      ("balance", .balance(isOn: false)),
+      ("balance", .balance(isOn: false)), ("cluster version", .clusterVersion(11)),
     ]
   }
 }

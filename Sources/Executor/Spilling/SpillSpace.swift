@@ -1,4 +1,3 @@
-import Glibc
 import Keys
 import Runtime
 import Synchronization
@@ -132,7 +131,7 @@ package struct SpillSpace: Sendable {
     }
     do { return try result.get() } catch {
       if let error = error as? SQLError { throw error }
-      if let error = error as? FileError, error.code == ENOSPC { throw Self.fullDisk }
+      if let error = error as? FileError, error.isOutOfSpace, !error.isOutOfDescriptors { throw Self.fullDisk }
       throw SQLError(.ioError, "temporary files cannot be used: \(error)")
     }
   }

@@ -295,6 +295,7 @@ extension ExpressionBinder {
       return try slot(.node(.mergeTablet, [try argument(call, 0, .int8)]), .int8, call)
     case ("apus_merge_tablets", 1):
       return try slot(.node(.mergeTablets, [try argument(call, 0, .oid)]), .int8, call)
+    case ("apus_finalize_upgrade", 1): return try slot(.node(.upgrade, [try argument(call, 0, .int4)]), .int4, call)
     case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
     case ("apus_join_node", 2):
       return try slot(.node(.join, [try argument(call, 0, .text), try argument(call, 1, .int4)]), .text, call)

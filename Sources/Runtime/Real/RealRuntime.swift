@@ -14,17 +14,21 @@ package enum RealRuntime {
     package var perturb: String?
     /// Added to the wall clock.
     package var wallSkewMicroseconds: Int64
+    /// The node behaves as a later release that knows this cluster version, too.
+    package var pretendedVersion: UInt32?
 
     package init(perturb: String? = nil, wallSkewMicroseconds: Int64 = 0) {
       self.perturb = perturb
       self.wallSkewMicroseconds = wallSkewMicroseconds
     }
 
-    /// From `APUS_PERTURB` and `APUS_WALL_SKEW_US`; none if they are not set.
+    /// From `APUS_PERTURB`, `APUS_WALL_SKEW_US` and `APUS_PRETEND_VERSION`; none if they are not set.
     package static func fromEnvironment() -> Disturbance {
       func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
-      return Disturbance(
+      var disturbance = Disturbance(
         perturb: variable("APUS_PERTURB"), wallSkewMicroseconds: variable("APUS_WALL_SKEW_US").flatMap(Int64.init) ?? 0)
+      disturbance.pretendedVersion = variable("APUS_PRETEND_VERSION").flatMap { UInt32($0) }
+      return disturbance
     }
   }
 

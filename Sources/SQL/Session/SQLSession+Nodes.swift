@@ -18,7 +18,10 @@ extension SQLSession {
     case (.balance, .bool(let isOn)?):
       try await make(.balance(isOn: isOn))
       return .bool(isOn)
-    case (.splitTablet, _), (.balance, _), (.mergeTablet, _), (.mergeTablets, _): return .null
+    case (.upgrade, .int4(let version)?):
+      try await make(.upgrade(to: UInt32(clamping: version)))
+      return .int4(version)
+    case (.splitTablet, _), (.balance, _), (.upgrade, _), (.mergeTablet, _), (.mergeTablets, _): return .null
     default: break
     }
     var number: NodeID?
@@ -34,7 +37,7 @@ extension SQLSession {
     }
     guard let number else { return .null }
     switch function {
-    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance: break
+    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade: break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))
     case .decommission:

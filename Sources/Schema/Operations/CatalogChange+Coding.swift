@@ -102,6 +102,9 @@ extension ByteWriter {
     case .mergeTablets(.giveUp(let new)):
       write(UInt8(25))
       writeVarint(new.rawValue)
+    case .upgrade(let version):
+      write(UInt8(40))
+      writeFixed(version)
     case .balance(let isOn):
       write(UInt8(26))
       write(isOn)
@@ -198,6 +201,7 @@ extension ByteReader {
     case 23: return .mergeTablets(.plan(TabletID(try readVarint()), TabletID(try readVarint())))
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
+    case 40: return .upgrade(to: try readFixed())
     case 26: return .balance(isOn: try readBool())
     case 15: return .describe(try readTableID(), try readTableStatistics())
     default: throw .malformed(what: "catalog change")

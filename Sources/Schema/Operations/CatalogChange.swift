@@ -47,6 +47,8 @@ package enum CatalogChange: Sendable {
   case restartSequence(TableID, SequencePosition)
   /// Whether replicas and leaders move for balance.
   case balance(isOn: Bool)
+  /// Raises the cluster version.
+  case upgrade(to: UInt32)
   /// What ANALYZE found in a table's rows. It changes nothing for statements that run.
   case describe(TableID, TableStatistics)
 
@@ -59,7 +61,7 @@ package enum CatalogChange: Sendable {
     case .redefine(let table): table.id
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .preferLeader, .splitTablet, .mergeTablets, .balance:
+      .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade:
       nil
     }
   }

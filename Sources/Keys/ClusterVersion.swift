@@ -1,0 +1,10 @@
+import Coding
+
+/// The cluster version says which formats the nodes may write and send. The catalog holds it, and each data directory is marked
+/// with it: its numbers are those of `Format.directory`.
+package enum ClusterVersion {
+  /// That of a catalog that has never been upgraded.
+  package static let initial: UInt32 = 10
+  /// Those at which this release can run.
+  package static let known = initial...UInt32(Format.directory.version)
+}

@@ -1,0 +1,41 @@
+import Coding
+import Keys
+
+/// What a node says of versions in its handshake.
+package struct NodeVersions: Hashable, Sendable {
+  /// The program's version, for operators.
+  package var release: String
+  /// The cluster versions at which the program can run.
+  package var known: ClosedRange<UInt32>
+  /// The cluster version, as far as the node has heard.
+  package var current: UInt32
+
+  package init(release: String = "", known: ClosedRange<UInt32> = ClusterVersion.known, current: UInt32? = nil) {
+    self.release = release
+    self.known = known
+    self.current = current ?? known.lowerBound
+  }
+
+  /// Why this node cannot work in a cluster with the other one; nil if it can. The other one may only be behind.
+  func obstacle(beside other: NodeVersions) -> String? {
+    guard other.current > known.upperBound else { return nil }
+    return "runs a release that knows cluster versions up to \(known.upperBound), and the cluster is at version "
+      + "\(other.current): start it with a later release"
+  }
+}
+
+extension ByteWriter {
+  mutating func write(_ versions: NodeVersions) {
+    write(versions.release)
+    for version in [versions.known.lowerBound, versions.known.upperBound, versions.current] { writeFixed(version) }
+  }
+}
+
+extension ByteReader {
+  mutating func readNodeVersions() throws(CodingError) -> NodeVersions {
+    let release = try readString()
+    let (oldest, newest): (UInt32, UInt32) = (try readFixed(), try readFixed())
+    guard oldest <= newest else { throw .malformed(what: "cluster versions") }
+    return NodeVersions(release: release, known: oldest...newest, current: try readFixed())
+  }
+}

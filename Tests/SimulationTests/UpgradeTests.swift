@@ -1,0 +1,83 @@
+import Keys
+import Node
+import Simulation
+import Testing
+import Values
+
+@Suite("Upgrades")
+struct UpgradeTests {
+  private let old = ClusterVersion.known
+  private let next = ClusterVersion.known.upperBound + 1
+  private var new: ClosedRange<UInt32> { old.lowerBound...next }
+
+  private func restart(_ node: Int, of cluster: SimulatedCluster, knowing versions: ClosedRange<UInt32>) throws {
+    if cluster.isUp(node) { cluster.crash(node, .powerCut) }
+    cluster.versions[node] = versions
+    try cluster.start(node)
+    cluster.world.advance(nanoseconds: 5_000_000_000)
+  }
+
+  /// Why the cluster refuses; nil where it does not.
+  private func finalize(_ version: UInt32, in cluster: SimulatedCluster) throws -> String? {
+    try cluster.run(on: 2) { core in
+      do throws(SQLError) {
+        _ = try await core.run("SELECT apus_finalize_upgrade(\(version))", timeout: "30s")
+        return nil
+      } catch { return error.message }
+    }
+  }
+
+  private func versions(in cluster: SimulatedCluster) -> [UInt32?] {
+    cluster.members.map { cluster.registry.core(of: $0)?.upgradeStatus.clusterVersion }
+  }
+
+  @Test(
+    "Nodes go forth and back until the upgrade is finalized, and never back after it", arguments: [1, 2] as [UInt64])
+  func forthAndBack(seed: UInt64) throws {
+    let cluster = SimulatedCluster(seed: seed)
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    try cluster.run(on: 1) { _ = try await $0.run("CREATE TABLE t (id int PRIMARY KEY)", timeout: "30s") }
+    let steps = [(1, new), (2, new), (3, new), (1, old), (3, old), (3, new)]
+    for (number, (node, known)) in steps.enumerated() {
+      try restart(node, of: cluster, knowing: known)
+      try cluster.run(on: node) { _ = try await $0.run("INSERT INTO t VALUES (\(number))", timeout: "30s") }
+    }
+    #expect(try finalize(next, in: cluster)?.hasSuffix("node 1 knows versions up to \(old.upperBound)") == true)
+    try restart(1, of: cluster, knowing: new)
+    cluster.crash(3, .kill)
+    cluster.world.advance(nanoseconds: 5_000_000_000)
+    #expect(try finalize(next, in: cluster)?.hasSuffix("node 3 is not heard") == true)
+    try restart(3, of: cluster, knowing: new)
+    #expect(try finalize(next + 1, in: cluster)?.contains("knows versions up to \(next)") == true)
+    #expect(versions(in: cluster) == [old.upperBound, old.upperBound, old.upperBound])
+
+    for _ in 0..<2 { #expect(try finalize(next, in: cluster) == nil) }
+    #expect(versions(in: cluster) == [next, next, next])
+    #expect(try finalize(old.upperBound, in: cluster)?.contains("cannot go back") == true)
+
+    // The directory is marked as soon as the finalize is acknowledged.
+    #expect(throws: SimulationFailure.self) { try restart(3, of: cluster, knowing: old) }
+    #expect(cluster.registry.takeFailure()?.contains("was written in format \(next)") == true)
+    // With an empty directory, the old release gets no further than the handshake.
+    cluster.crash(3, .kill)
+    cluster.lose(.folder, of: 3)
+    try restart(3, of: cluster, knowing: old)
+    let (isReady, waits) = try cluster.run(on: 3) { ($0.readiness.isReady, await $0.absentees()) }
+    #expect(!isReady && waits?.contains("the cluster is at version \(next)") == true, "\(waits ?? "")")
+    try restart(3, of: cluster, knowing: new)
+    try ClusterWatch(cluster).settle()
+    #expect(try cluster.run(on: 3) { try await $0.run("SELECT id FROM t", timeout: "30s").count } == steps.count)
+    #expect(versions(in: cluster) == [next, next, next])
+  }
+
+  @Test("A new cluster begins at the newest version that all founders know", arguments: [false, true])
+  func newCluster(isMixed: Bool) throws {
+    let cluster = SimulatedCluster(seed: 1)
+    cluster.versions = [1: new, 2: new, 3: isMixed ? old : new]
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    cluster.world.advance(nanoseconds: 5_000_000_000)
+    #expect(versions(in: cluster).allSatisfy { $0 == (isMixed ? old.upperBound : next) })
+  }
+}
