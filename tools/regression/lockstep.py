@@ -118,6 +118,7 @@ class Lockstep:
 
     def _step(self, statement: Statement) -> Outcome:
         status = self.theirs.status
+        earlier = self._reach(statement) & (self.diverged | self.unsteady)
         is_bare = NEVER_GUARDED.match(statement.outline) or (status == "I" and GUARDED_IN_BLOCKS.match(statement.plain))
         ours, theirs = self._run_bare(statement) if is_bare or status == "E" else self._run_guarded(statement)
         if self.ours.status != self.theirs.status:
@@ -126,7 +127,6 @@ class Lockstep:
             self.theirs.run("ROLLBACK")
             if ours.state == theirs.state:
                 return Outcome(statement, Verdict.SILENT, statuses, ours, theirs)
-        earlier = self._reach(statement) & (self.diverged | self.unsteady)
         if ours.state or theirs.state:
             outcome = Outcome(statement, self._judge_errors(statement, ours, theirs), "", ours, theirs)
         else:
