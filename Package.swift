@@ -54,20 +54,22 @@ let package = Package(
     .target(name: "CRocksDBFiles", linkerSettings: [.linkedLibrary("rocksdb")]),
     .target(name: "CCatalogData", exclude: ["tables"]),
     .target(name: "Coding", swiftSettings: strict),
+    .target(name: "Encodings", swiftSettings: strict),
     .target(name: "Mutants", swiftSettings: strict),
 
     // Floor 1
     .target(name: "Values", dependencies: ["Coding", "CCatalogData"], swiftSettings: strict),
     .target(
       name: "Runtime", dependencies: ["Mutants", nio, nioPosix, logging, deque, heap], swiftSettings: strict),
-    .target(name: "PostgresClient", dependencies: ["CLibPQ"], swiftSettings: strict),
+    .target(name: "PostgresClient", dependencies: ["CLibPQ", "Encodings"], swiftSettings: strict),
     .target(name: "Checkers", swiftSettings: strict),
 
     // Floor 2
     .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
     .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
     .target(name: "Raft", dependencies: ["Mutants", "Coding", deque], swiftSettings: strict),
-    .target(name: "SQLShell", dependencies: ["Mutants", "PostgresClient", "CEditLine"], swiftSettings: strict),
+    .target(
+      name: "SQLShell", dependencies: ["Encodings", "Mutants", "PostgresClient", "CEditLine"], swiftSettings: strict),
 
     // Floor 3
     .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
@@ -100,7 +102,7 @@ let package = Package(
     // Floor 6
     .target(
       name: "SessionState",
-      dependencies: ["Keys", "Mutants", "Schema", "Syntax", "Values"],
+      dependencies: ["Encodings", "Keys", "Mutants", "Schema", "Syntax", "Values"],
       swiftSettings: strict),
     .target(
       name: "Tablet",
@@ -176,7 +178,8 @@ let package = Package(
     .target(
       name: "SQL",
       dependencies: [
-        "Definitions", "Executor", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+        "Encodings", "Definitions", "Executor", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime",
+        "Schema",
         "SessionState", "Syntax", "SystemCatalog", "Values",
       ],
       swiftSettings: strict),
@@ -184,7 +187,9 @@ let package = Package(
     // Floor 12
     .target(
       name: "PostgresWire",
-      dependencies: ["Mutants", "Values", "Schema", "SessionState", "SQL", "Runtime", nio, nioPosix, logging],
+      dependencies: [
+        "Encodings", "Mutants", "Values", "Schema", "SessionState", "SQL", "Runtime", nio, nioPosix, logging,
+      ],
       swiftSettings: strict),
 
     // Floor 13
@@ -207,7 +212,9 @@ let package = Package(
       swiftSettings: strict),
 
     // Floor 14
-    .target(name: "LiveWorkloads", dependencies: ["Checkers", "PostgresClient"], swiftSettings: strict),
+    .target(
+      name: "LiveWorkloads", dependencies: ["Checkers", "PostgresClient", .product(name: "Yams", package: "Yams")],
+      swiftSettings: strict),
 
     // Floor 15
     .executableTarget(

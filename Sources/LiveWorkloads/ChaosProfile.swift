@@ -1,3 +1,6 @@
+import Foundation
+import Yams
+
 /// What can happen to a local cluster while clients work.
 package enum ChaosFault: String, CaseIterable, Sendable, Codable {
   /// One node's process is killed, as a power failure would end it.
@@ -45,46 +48,61 @@ package struct ChaosProfile: Sendable {
 
   package struct Mistake: Error, CustomStringConvertible { package var description: String }
 
-  /// Reads lines of `key: value`, of which `faults` is a list in one line. Comments begin with `#`.
-  package init(_ text: String) throws(Mistake) {
-    for line in text.split(separator: "\n") {
-      let line = line.prefix { $0 != "#" }.trimmingBlanks
-      if line.isEmpty { continue }
-      let parts = line.split(separator: ":", maxSplits: 1).map { $0.trimmingBlanks }
-      guard parts.count == 2 else { throw Mistake(description: "\"\(line)\": `key: value` is expected") }
-      switch parts[0] {
-      case "nodes": nodes = try Self.number(parts, 3...9)
-      case "rounds": rounds = try Self.number(parts, 1...10_000)
-      case "seconds": limit = .seconds(try Self.number(parts, 1...86_400))
-      case "budget": budget = .seconds(try Self.number(parts, 1...600))
-      case "faults":
-        faults = []
-        for name in parts[1].split(whereSeparator: { ",[] ".contains($0) }) {
-          guard let fault = ChaosFault(rawValue: String(name)) else {
-            let known = ChaosFault.allCases.map(\.rawValue).joined(separator: ", ")
-            throw Mistake(description: "there is no fault \"\(name)\"; there are \(known)")
-          }
-          faults.append(fault)
-        }
-        if faults.isEmpty { throw Mistake(description: "faults: at least one is expected") }
-      default:
-        throw Mistake(
-          description: "there is no setting \"\(parts[0])\"; there are nodes, rounds, seconds, budget, faults")
+  /// Reads a YAML mapping, in UTF-8 or in UTF-16 with a byte order mark.
+  package init(_ data: Data) throws(Mistake) {
+    let isUTF16 = data.starts(with: [0xff, 0xfe]) || data.starts(with: [0xfe, 0xff])
+    guard let text = String(data: data, encoding: isUTF16 ? .utf16 : .utf8) else {
+      throw Mistake(description: "the file is not in UTF-8")
+    }
+    let root: Node?
+    do {
+      root = try compose(yaml: text)
+    } catch {
+      throw Mistake(description: "this is not YAML: \(error)")
+    }
+    guard let root else { return }
+    guard let mapping = root.mapping else { throw Mistake(root, "`key: value` is expected") }
+    for (key, value) in mapping {
+      switch key.scalar?.string ?? "" {
+      case "nodes": nodes = try Self.number(key, value, 3...9)
+      case "rounds": rounds = try Self.number(key, value, 1...10_000)
+      case "seconds": limit = .seconds(try Self.number(key, value, 1...86_400))
+      case "budget": budget = .seconds(try Self.number(key, value, 1...600))
+      case "faults": faults = try Self.faults(value)
+      case let other:
+        throw Mistake(key, "there is no setting \"\(other)\"; there are nodes, rounds, seconds, budget, faults")
       }
     }
     if faults.contains(.ring), nodes < 4 { throw Mistake(description: "a ring takes four nodes or more") }
   }
 
-  private static func number(_ parts: [String], _ range: ClosedRange<Int>) throws(Mistake) -> Int {
-    guard let number = Int(parts[1]), range.contains(number) else {
-      throw Mistake(description: "\(parts[0]): \(range.lowerBound) to \(range.upperBound) is expected, not \(parts[1])")
+  private static func number(_ key: Node, _ value: Node, _ range: ClosedRange<Int>) throws(Mistake) -> Int {
+    guard let text = value.scalar?.string, let number = Int(text), range.contains(number) else {
+      throw Mistake(key, "\(key.string ?? ""): a number from \(range.lowerBound) to \(range.upperBound) is expected")
     }
     return number
   }
+
+  /// A list, or names between commas or blanks.
+  private static func faults(_ value: Node) throws(Mistake) -> [ChaosFault] {
+    var faults: [ChaosFault] = []
+    for item in value.sequence.map({ Array($0) }) ?? [value] {
+      guard let names = item.scalar?.string else { throw Mistake(item, "faults: a name is expected") }
+      for name in names.split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
+        guard let fault = ChaosFault(rawValue: String(name)) else {
+          let known = ChaosFault.allCases.map(\.rawValue).joined(separator: ", ")
+          throw Mistake(item, "there is no fault \"\(name)\"; there are \(known)")
+        }
+        faults.append(fault)
+      }
+    }
+    if faults.isEmpty { throw Mistake(value, "faults: at least one is expected") }
+    return faults
+  }
 }
 
-extension StringProtocol {
-  fileprivate var trimmingBlanks: String {
-    String(drop { $0.isWhitespace }.reversed().drop { $0.isWhitespace }.reversed())
+extension ChaosProfile.Mistake {
+  fileprivate init(_ node: Node, _ message: String) {
+    self.init(description: node.mark.map { "line \($0.line): \(message)" } ?? message)
   }
 }

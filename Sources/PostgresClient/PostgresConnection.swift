@@ -1,4 +1,5 @@
 import CLibPQ
+import Encodings
 import Foundation
 
 /// One session with a server, by libpq. It ends when the last reference goes.
@@ -28,12 +29,14 @@ package final class PostgresConnection {
   package var isInterrupted: () -> Bool = { false }
 
   /// Connects.
-  /// - Parameter timeoutSeconds: for the whole handshake; libpq takes 1 as 2.
-  package init(_ target: Target, timeoutSeconds: Int = 5) throws(PostgresError) {
+  /// - Parameters:
+  ///   - timeoutSeconds: for the whole handshake; libpq takes 1 as 2.
+  ///   - encoding: the first `client_encoding`. Results are decoded by the current one; a `String` is sent as UTF-8.
+  package init(_ target: Target, timeoutSeconds: Int = 5, encoding: String = "UTF8") throws(PostgresError) {
     self.target = target
     let settings = [
       ("host", target.host), ("port", "\(target.port)"), ("user", target.user), ("dbname", target.database),
-      ("connect_timeout", "\(timeoutSeconds)"), ("client_encoding", "UTF8"), ("sslmode", "disable"),
+      ("connect_timeout", "\(timeoutSeconds)"), ("client_encoding", encoding), ("sslmode", "disable"),
       ("gssencmode", "disable"), ("application_name", "apus sql"),
     ]
     let names = settings.map { strdup($0.0) }
@@ -51,7 +54,8 @@ package final class PostgresConnection {
       made,
       { context, result in
         guard let context, let result else { return }
-        Unmanaged<Notices>.fromOpaque(context).takeUnretainedValue().list.append(PostgresError(result))
+        let notices = Unmanaged<Notices>.fromOpaque(context).takeUnretainedValue()
+        notices.list.append(PostgresError(result, notices.encoding))
       }, Unmanaged.passUnretained(notices).toOpaque())
   }
 
@@ -74,6 +78,11 @@ package final class PostgresConnection {
 
   /// What the server said of itself at the start, as `server_version`.
   package func parameter(_ name: String) -> String? { PQparameterStatus(handle, name).map { String(cString: $0) } }
+
+  package var encoding: ClientEncoding {
+    let name = parameter("client_encoding") ?? "UTF8"
+    return name == "UTF8" ? .utf8 : ClientEncoding(named: name) ?? .utf8
+  }
 
   /// The notices since the last call.
   package func takeNotices() -> [PostgresError] {
@@ -122,6 +131,12 @@ package final class PostgresConnection {
     guard PQsendQuery(handle, sql) == 1 else { throw connectionError() }
   }
 
+  /// The same for statements in the client's encoding, which the server checks.
+  package func send(bytes: [UInt8]) throws(PostgresError) {
+    notices.encoding = encoding
+    guard PQsendQuery(handle, bytes.map { CChar(truncatingIfNeeded: $0) } + [0]) == 1 else { throw connectionError() }
+  }
+
   /// The next statement's result, or nil after the last one.
   ///
   /// After a thrown error too the results must be asked for until nil comes, unless ``isUsable`` is false.
@@ -130,12 +145,12 @@ package final class PostgresConnection {
     guard let result = PQgetResult(handle) else { return nil }
     defer { PQclear(result) }
     switch PQresultStatus(result) {
-    case PGRES_TUPLES_OK: return Self.copied(result, .rows)
-    case PGRES_COMMAND_OK: return Self.copied(result, .command)
+    case PGRES_TUPLES_OK: return Self.copied(result, .rows, encoding)
+    case PGRES_COMMAND_OK: return Self.copied(result, .command, .utf8)
     case PGRES_EMPTY_QUERY: return PostgresResult(kind: .emptyQuery)
-    case PGRES_COPY_IN: return PostgresResult(kind: .copyIn)
+    case PGRES_COPY_IN: return PostgresResult(kind: .copyIn, isBinary: PQbinaryTuples(result) == 1)
     case PGRES_COPY_OUT: return PostgresResult(kind: .copyOut)
-    default: throw PostgresError(result)
+    default: throw PostgresError(result, encoding)
     }
   }
 
@@ -183,17 +198,19 @@ package final class PostgresConnection {
     return String(cString: message).trimmingCharacters(in: .whitespacesAndNewlines)
   }
 
-  private static func copied(_ result: OpaquePointer, _ kind: PostgresResult.Kind) -> PostgresResult {
+  private static func copied(_ result: OpaquePointer, _ kind: PostgresResult.Kind, _ encoding: ClientEncoding)
+    -> PostgresResult
+  {
     let columnCount = PQnfields(result)
     let columns = (0..<columnCount).map {
-      PostgresResult.Column(name: text(PQfname(result, $0)), type: PQftype(result, $0))
+      PostgresResult.Column(name: encoding.text(PQfname(result, $0)) ?? "", type: PQftype(result, $0))
     }
     let rows = (0..<PQntuples(result)).map { row in
       (0..<columnCount).map { column -> String? in
         guard PQgetisnull(result, row, column) == 0, let bytes = PQgetvalue(result, row, column) else { return nil }
         let count = Int(PQgetlength(result, row, column))
         return bytes.withMemoryRebound(to: UInt8.self, capacity: count) {
-          String(decoding: UnsafeBufferPointer(start: $0, count: count), as: UTF8.self)
+          encoding.text(showing: UnsafeBufferPointer(start: $0, count: count))
         }
       }
     }
@@ -204,12 +221,19 @@ package final class PostgresConnection {
 /// Where libpq's notice receiver puts what comes; it holds no reference to the connection.
 private final class Notices {
   var list: [PostgresError] = []
+  var encoding = ClientEncoding.utf8
+}
+
+extension ClientEncoding {
+  fileprivate func text(_ string: UnsafePointer<CChar>?) -> String? {
+    string.map { text(showing: UnsafeRawBufferPointer(start: $0, count: strlen($0))) }
+  }
 }
 
 extension PostgresError {
-  init(_ result: OpaquePointer) {
+  init(_ result: OpaquePointer, _ encoding: ClientEncoding) {
     func field(_ code: Character) -> String? {
-      PQresultErrorField(result, Int32(code.asciiValue ?? 0)).map { String(cString: $0) }
+      encoding.text(PQresultErrorField(result, Int32(code.asciiValue ?? 0)))
     }
     guard let message = field("M") else {
       self.init(message: PostgresConnection.text(PQresultErrorMessage(result)), severity: "FATAL")
@@ -220,7 +244,7 @@ extension PostgresError {
     hint = field("H")
     context = field("W")
     position = field("P").flatMap { Int($0) }
-    report = PQresultErrorMessage(result).map { String(cString: $0) } ?? report
+    report = encoding.text(PQresultErrorMessage(result)) ?? report
     while report.last == "\n" { report.removeLast() }
   }
 }

@@ -27,12 +27,17 @@ package struct PostgresResult: Sendable, Equatable {
   package var rows: [[String?]]
   /// As `INSERT 0 1`.
   package var commandTag: String
+  /// Whether `COPY FROM STDIN` expects the binary format.
+  package var isBinary: Bool
 
-  package init(kind: Kind, columns: [Column] = [], rows: [[String?]] = [], commandTag: String = "") {
+  package init(
+    kind: Kind, columns: [Column] = [], rows: [[String?]] = [], commandTag: String = "", isBinary: Bool = false
+  ) {
     self.kind = kind
     self.columns = columns
     self.rows = rows
     self.commandTag = commandTag
+    self.isBinary = isBinary
   }
 
   /// The number at the end of the command tag; 0 where it has none.

@@ -1,3 +1,4 @@
+import Encodings
 import NIOCore
 import Schema
 import SessionState
@@ -38,7 +39,7 @@ package enum ErrorSeverity: String, Hashable, Sendable {
 }
 
 extension BackendMessage {
-  package func write(into out: inout ByteBuffer) {
+  package func write(into out: inout ByteBuffer, encoding: ClientEncoding = .utf8) {
     switch self {
     case .authenticationOk: out.writeMessage("R") { $0.writeInteger(0 as Int32) }
     case .negotiateProtocolVersion(let unknownOptions):
@@ -50,7 +51,7 @@ extension BackendMessage {
     case .parameterStatus(let name, let value):
       out.writeMessage("S") { out in
         out.writeCString(name)
-        out.writeCString(value)
+        out.writeCString(value, encoding)
       }
     case .backendKeyData(let key):
       out.writeMessage("K") { $0.writeMultipleIntegers(key.processID, key.secret) }
@@ -66,27 +67,30 @@ extension BackendMessage {
         out.writeInteger(UInt16(clamping: types.count))
         for type in types { out.writeInteger(type.kind.oid) }
       }
-    case .rowDescription(let columns): Self.writeRowDescription(columns, into: &out)
+    case .rowDescription(let columns): Self.writeRowDescription(columns, encoding, into: &out)
     case .commandComplete(let tag): out.writeMessage("C") { $0.writeCString(tag) }
     case .copyInResponse(let format, let count): Self.writeCopy("G", format, columnCount: count, into: &out)
     case .copyOutResponse(let format, let count): Self.writeCopy("H", format, columnCount: count, into: &out)
     case .copyDone: out.writeEmptyMessage("c")
-    case .error(let error, let severity): Self.write(error, severity: severity.rawValue, as: "E", into: &out)
+    case .error(let error, let severity): Self.write(error, severity: severity.rawValue, as: "E", encoding, into: &out)
     case .notification(let message):
       out.writeMessage("A") { out in
         out.writeInteger(message.processID)
-        out.writeCString(message.channel)
-        out.writeCString(message.payload)
+        out.writeCString(message.channel, encoding)
+        out.writeCString(message.payload, encoding)
       }
-    case .notice(let notice, let severity): Self.write(notice, severity: severity.rawValue, as: "N", into: &out)
+    case .notice(let notice, let severity):
+      Self.write(notice, severity: severity.rawValue, as: "N", encoding, into: &out)
     }
   }
 
-  private static func writeRowDescription(_ columns: [ResultColumn], into out: inout ByteBuffer) {
+  private static func writeRowDescription(
+    _ columns: [ResultColumn], _ encoding: ClientEncoding, into out: inout ByteBuffer
+  ) {
     out.writeMessage("T") { out in
       out.writeInteger(UInt16(clamping: columns.count))
       for column in columns {
-        out.writeCString(column.name)
+        out.writeCString(column.name, encoding)
         let type = column.type.kind
         out.writeMultipleIntegers(
           column.tableOID, column.attributeNumber, type.oid, TypeCatalog.entry(type).length,
@@ -109,22 +113,22 @@ extension BackendMessage {
 
   /// The fields in PostgreSQL's order; those that are not set are left out.
   private static func write(
-    _ error: SQLError, severity: String, as kind: Unicode.Scalar, into out: inout ByteBuffer
+    _ error: SQLError, severity: String, as kind: Unicode.Scalar, _ encoding: ClientEncoding, into out: inout ByteBuffer
   ) {
     out.writeMessage(kind) { out in
-      out.writeField("S", severity)
-      out.writeField("V", severity)
-      out.writeField("C", error.state.code)
-      out.writeField("M", error.message)
-      out.writeField("D", error.detail)
-      out.writeField("H", error.hint)
-      out.writeField("W", error.context)
-      out.writeField("s", error.schema)
-      out.writeField("t", error.table)
-      out.writeField("c", error.column)
-      out.writeField("d", error.dataType)
-      out.writeField("n", error.constraint)
-      out.writeField("P", error.position.map { String($0) })
+      out.writeField("S", severity, encoding)
+      out.writeField("V", severity, encoding)
+      out.writeField("C", error.state.code, encoding)
+      out.writeField("M", error.message, encoding)
+      out.writeField("D", error.detail, encoding)
+      out.writeField("H", error.hint, encoding)
+      out.writeField("W", error.context, encoding)
+      out.writeField("s", error.schema, encoding)
+      out.writeField("t", error.table, encoding)
+      out.writeField("c", error.column, encoding)
+      out.writeField("d", error.dataType, encoding)
+      out.writeField("n", error.constraint, encoding)
+      out.writeField("P", error.position.map { String($0) }, encoding)
       out.writeInteger(0 as UInt8)
     }
   }
@@ -147,9 +151,9 @@ extension ByteBuffer {
 
   /// Writes a string and a NUL. A NUL inside the string would end it early for the client and put the stream out of
   /// sync, so it goes out as a space.
-  mutating func writeCString(_ string: String) {
+  mutating func writeCString(_ string: String, _ encoding: ClientEncoding = .utf8) {
     let start = writerIndex
-    let count = writeString(string)
+    let count = encoding.converts ? writeBytes(encoding.bytes(showing: string)) : writeString(string)
     if string.hasNUL {
       for index in start..<start + count where getInteger(at: index, as: UInt8.self) == 0 {
         setInteger(UInt8(ascii: " "), at: index)
@@ -158,9 +162,9 @@ extension ByteBuffer {
     writeInteger(0 as UInt8)
   }
 
-  fileprivate mutating func writeField(_ code: Unicode.Scalar, _ value: String?) {
+  fileprivate mutating func writeField(_ code: Unicode.Scalar, _ value: String?, _ encoding: ClientEncoding) {
     guard let value else { return }
     writeInteger(UInt8(ascii: code))
-    writeCString(value)
+    writeCString(value, encoding)
   }
 }

@@ -33,7 +33,9 @@ extension ClientConnection: ResultSink {
 
   package func notice(_ notice: SQLError, severity: NoticeSeverity) async throws(SQLError) {
     send(.notice(notice, severity))
-    try await drain()
+    // The statement may run for a long time yet.
+    flush()
+    if !socket.isWritable { try await waitUntilWritable() }
   }
 
   package func parameterStatus(name: String, value: String) async throws(SQLError) {

@@ -1,3 +1,4 @@
+import Encodings
 import Mutants
 import NIOCore
 import Runtime
@@ -339,7 +340,12 @@ extension ClientConnection {
 
 extension ClientConnection {
   func send(_ message: BackendMessage) {
-    message.write(into: &out)
+    // Both sides change their encoding with this message.
+    if case .parameterStatus("client_encoding", let name) = message, let encoding = ClientEncoding(named: name) {
+      decoder.encoding = encoding
+      rowWriter.encoding = encoding
+    }
+    message.write(into: &out, encoding: rowWriter.encoding)
   }
 
   func flush() {
@@ -375,7 +381,7 @@ extension ClientConnection {
     if !socket.isWritable { try await waitUntilWritable() }
   }
 
-  private func waitUntilWritable() async throws(SQLError) {
+  func waitUntilWritable() async throws(SQLError) {
     let deadline = loop.schedule(after: services.settings.writeNanoseconds) { [weak self] in
       self?.assumeIsolated { $0.clientDoesNotRead() }
     }

@@ -271,7 +271,8 @@ extension ConnectionMachine {
       effects += [.send(.error(error, .error)), .ready]
     case .extended, .copyIn(during: .extended), .copyOut(during: .extended):
       phase = .discarding
-      effects.append(.send(.error(error, .error)))
+      // The client may wait for this answer before it sends Sync, and its Flush is skipped from here on.
+      effects += [.send(.error(error, .error)), .flush]
     case .discarding: break
     case .startup, .authenticating, .starting: ended(error, effects: &effects)
     case .closed: break

@@ -1,3 +1,4 @@
+import Encodings
 import NIOCore
 import SessionState
 import Values
@@ -5,12 +6,14 @@ import Values
 /// Writes DataRow messages from values. The common types go straight into the buffer; the others through one scratch
 /// array that is used again.
 struct DataRowWriter {
+  var encoding = ClientEncoding.utf8
   private var scratch: [UInt8] = []
   /// Kind, length and number of columns.
   private static let headerBytes = 7
 
   /// Appends one row.
-  /// - Throws: 54000 for a row that no message can hold; then nothing of it is in the buffer.
+  /// - Throws: 54000 for a row that no message can hold, 22P05 for text that the client's encoding lacks. Nothing of
+  ///   the row is in the buffer then.
   mutating func write(
     _ row: Row, columns: [ResultColumn], settings: FormatSettings, into out: inout ByteBuffer
   ) throws(SQLError) {
@@ -23,8 +26,19 @@ struct DataRowWriter {
       room.storeBytes(of: count.bigEndian, toByteOffset: 5, as: UInt16.self)
       return Self.headerBytes
     }
-    for index in 0..<row.count {
-      write(row[index], column: columns[index], settings: settings, into: &out)
+    do throws(SQLError) {
+      for index in 0..<row.count {
+        if encoding.converts, !row[index].isNull {
+          scratch = try encoding.bytes(
+            of: row[index], as: columns[index].type, columns[index].format, settings: settings)
+          writeScratch(into: &out)
+        } else {
+          write(row[index], column: columns[index], settings: settings, into: &out)
+        }
+      }
+    } catch {
+      out.moveWriterIndex(to: start)
+      throw error
     }
     guard let length = Int32(exactly: out.writerIndex - start - 1) else {
       out.moveWriterIndex(to: start)

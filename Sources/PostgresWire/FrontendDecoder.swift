@@ -1,3 +1,4 @@
+import Encodings
 import NIOCore
 import Values
 
@@ -14,6 +15,8 @@ package struct FrontendDecoder: Sendable {
   private var buffer = ByteBuffer()
   /// Bytes of the current CopyData message that have not come out yet.
   private var copyBytesLeft = 0
+  /// Of statements and names. The session converts parameters and COPY data.
+  var encoding = ClientEncoding.utf8
 
   /// CopyData comes out in pieces of about this size.
   private static let copyBatchBytes = 64 * 1024
@@ -104,7 +107,7 @@ package struct FrontendDecoder: Sendable {
       let body = readFrame(headerBytes: 5, bodyBytes: length)
     else { return nil }
     if kind == .sync, length == 0 { return .sync }
-    var reader = MessageReader(body)
+    var reader = MessageReader(body, encoding: encoding)
     do {
       return try FrontendMessage(kind, reading: &reader)
     } catch {
@@ -155,7 +158,10 @@ package struct FrontendDecoder: Sendable {
       copyBytesLeft -= count
     }
     releaseIfEmpty()
-    return batch.isEmpty ? nil : .copyData(batch)
+    if !batch.isEmpty { return .copyData(batch) }
+    // Behind empty CopyData messages another kind may be waiting.
+    let type = buffer.getInteger(at: buffer.readerIndex, as: UInt8.self)
+    return type == nil || type == MessageKind.copyData.rawValue ? nil : try next()
   }
 
   /// An idle connection holds no buffer.

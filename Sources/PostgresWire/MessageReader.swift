@@ -1,3 +1,4 @@
+import Encodings
 import NIOCore
 import SessionState
 import Values
@@ -5,9 +6,13 @@ import Values
 /// Reads the body of one message. Every read is checked against the end of the body; nothing traps.
 struct MessageReader {
   private var body: ByteBuffer
+  private let encoding: ClientEncoding
 
   /// - Parameter body: exactly the bytes of the body.
-  init(_ body: ByteBuffer) { self.body = body }
+  init(_ body: ByteBuffer, encoding: ClientEncoding = .utf8) {
+    self.body = body
+    self.encoding = encoding
+  }
 
   var bytesLeft: Int { body.readableBytes }
 
@@ -30,12 +35,12 @@ struct MessageReader {
   }
 
   /// A string that ends at a NUL.
-  /// - Throws: 22021 where it is not UTF-8, after moving behind it.
+  /// - Throws: 22021 or 22P05 where it is not in the client's encoding, after moving behind it.
   mutating func string() throws(SQLError) -> String {
     let (length, text) = try Self.firstString(of: body.readableBytesUInt8Span)
-    body.moveReaderIndex(forwardBy: length + 1)
-    guard let text else { throw Self.notUTF8 }
-    return text
+    defer { body.moveReaderIndex(forwardBy: length + 1) }
+    if let text, !encoding.converts { return text }
+    return try encoding.text(Array(body.readableBytesView.prefix(length))[...])
   }
 
   /// Up to a NUL. No text where it is not UTF-8.
@@ -74,5 +79,4 @@ struct MessageReader {
 
   static let tooShort = SQLError(.protocolViolation, "insufficient data left in message")
   static let unterminated = SQLError(.protocolViolation, "invalid string in message")
-  static let notUTF8 = SQLError(.characterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\"")
 }

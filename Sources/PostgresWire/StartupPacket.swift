@@ -39,7 +39,7 @@ package struct StartupRequest: Hashable, Sendable {
   package var user: String
   /// The user's name where the client gave none.
   package var database: String
-  /// The other parameters in order, those of `options` first, names in lower case; `client_encoding` as `UTF8`.
+  /// The other parameters in order, those of `options` first, names in lower case.
   package var settings: [Setting]
   /// Protocol options (`_pq_.…`) that this server does not know: all of them.
   package var unknownOptions: [String]
@@ -84,7 +84,7 @@ package struct StartupRequest: Hashable, Sendable {
     return parameters
   }
 
-  /// - Throws: 28000 without a user, 22023 for another encoding than UTF-8, 42601 for options that cannot be read.
+  /// - Throws: 28000 without a user, 42601 for options that cannot be read.
   package init(minorVersion: UInt16, parameters: [Setting]) throws(SQLError) {
     self.minorVersion = minorVersion
     var (user, database) = ("", "")
@@ -110,20 +110,6 @@ package struct StartupRequest: Hashable, Sendable {
     self.user = user
     self.database = database.isEmpty ? user : database
     settings = fromOptions + given
-    for index in settings.indices where settings[index].name == "client_encoding" {
-      settings[index].value = try Self.encoding(settings[index].value)
-    }
-  }
-
-  /// asyncpg writes `'utf-8'` with the quotes; PostgreSQL compares letters and digits only.
-  private static func encoding(_ value: String) throws(SQLError) -> String {
-    let name = value.lowercased().unicodeScalars.filter { ("a"..."z").contains($0) || ("0"..."9").contains($0) }
-    guard ["utf8", "unicode"].contains(String(String.UnicodeScalarView(name))) else {
-      throw SQLError(
-        .invalidParameterValue, "invalid value for parameter \"client_encoding\": \"\(value)\"",
-        hint: "This server speaks UTF8 only.")
-    }
-    return "UTF8"
   }
 }
 

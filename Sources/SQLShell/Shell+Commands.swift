@@ -1,3 +1,4 @@
+import Foundation
 import PostgresClient
 
 /// The backslash commands.
@@ -12,9 +13,19 @@ extension Shell {
     Query buffer
       \\p                     show the unfinished statement
       \\r                     drop the unfinished statement
+      \\g | \\gx               run it; \\gx shows a record under the other
+      \\gset [PREFIX]         run it, and keep its one row in variables
+      \\gexec                 run it, and then each value of its result
+
+    Variables
+      \\set NAME VALUE        for :NAME, :'NAME' and :"NAME"; ON_ERROR_STOP and QUIET act as in psql
+      \\unset NAME
+      \\if | \\elif | \\else | \\endif
 
     Input and output
-      \\i FILE                run a script
+      \\i FILE                run a script; \\ir looks for it beside the current one
+      \\copy …                COPY from or to a file of this machine
+      \\encoding [NAME]       show or set the client's encoding
       \\echo TEXT             write TEXT
       \\pset null TEXT        show null as TEXT
 
@@ -33,12 +44,21 @@ extension Shell {
 
     """
 
-  func runCommand(_ line: String) {
-    let words = Self.words(line)
-    guard let first = words.first else { return }
-    let arguments = Array(words.dropFirst())
+  func run(_ command: BackslashCommand, of source: Source) {
+    let first = command.name
+    if let problem = command.problem { return fail("error: \(first): \(problem)") }
+    guard restrictionKey == nil || first == "\\unrestrict" else {
+      return fail("error: backslash commands are restricted; only \\unrestrict is allowed")
+    }
+    let words = command.arguments.map { encoding.text(showing: $0) }
+    let arguments = Self.withoutSemicolon(words)
     let argument = arguments.first
     switch first {
+    case "\\restrict", "\\unrestrict": restrict(first, key: argument)
+    case "\\set", "\\unset": setVariable(command)
+    case "\\g", "\\gx", "\\gset", "\\gexec": send(first, arguments, of: source)
+    case "\\copy": copy(command.arguments.first ?? [], of: source)
+    case "\\encoding": changeEncoding(to: argument, source)
     case "\\q", "\\quit": wantsToQuit = true
     case "\\?", "\\h", "\\help": Terminal.write(Self.help)
     case "\\timing":
@@ -48,10 +68,17 @@ extension Shell {
     case "\\pset" where argument == "null":
       table.null = arguments.dropFirst().first ?? ""
       say("Null display is \"\(table.null)\".")
-    case "\\echo": Terminal.write(arguments.joined(separator: " ") + "\n")
-    case "\\i", "\\include":
-      if let argument { _ = runScript(argument) } else { fail("\\i: missing required argument") }
-    case "\\r", "\\p": break
+    case "\\echo": Terminal.write(words.joined(separator: " ") + "\n", encoding)
+    case "\\i", "\\include", "\\ir", "\\include_relative":
+      guard let argument else { return fail("\(first): missing required argument") }
+      let isBeside = (first == "\\ir" || first == "\\include_relative") && !argument.hasPrefix("/")
+      let directory = isBeside ? NSString(string: source.name).deletingLastPathComponent : ""
+      _ = runScript(directory.isEmpty ? argument : "\(directory)/\(argument)")
+    case "\\r", "\\reset":
+      _ = source.scanner.takeStatement()
+      say("Query buffer reset (cleared).")
+    case "\\p", "\\print":
+      say(source.scanner.open == .nothing ? "Query buffer is empty." : encoding.text(showing: source.scanner.rest))
     case "\\c", "\\connect": reconnect(arguments)
     case "\\conninfo":
       say(
@@ -64,11 +91,70 @@ extension Shell {
     case "\\l", "\\l+": listDatabases()
     case "\\nodes": listNodes()
     case "\\tablets": listTablets(of: argument)
-    default: fail("invalid command \(first)\nTry \\? for help.")
+    default:
+      fail("invalid command \(first)\nTry \\? for help.")
+      source.scanner.skipLine()
     }
   }
 
-  private func say(_ text: String) { Terminal.write(text + "\n") }
+  private func say(_ text: String) { Terminal.write(text + "\n", encoding) }
+
+  /// pg_dump puts its output between these two, so that no name in a dump can turn into a command.
+  private func restrict(_ command: String, key: String?) {
+    guard let key, !key.isEmpty else { return fail("error: \(command): missing required argument") }
+    if command == "\\restrict" {
+      restrictionKey = key
+    } else if key == restrictionKey {
+      restrictionKey = nil
+    } else {
+      fail("error: \(command): \(restrictionKey == nil ? "not currently in restricted mode" : "wrong key")")
+    }
+  }
+
+  private func setVariable(_ command: BackslashCommand) {
+    guard let name = command.arguments.first.map({ String(decoding: $0, as: UTF8.self) }) else {
+      return fail("error: \(command.name): missing required argument")
+    }
+    let value = command.name == "\\set" ? Array(command.arguments.dropFirst().joined()) : nil
+    variables[name] = value
+    // The rest of the script would commit what psql would not, or the other way round.
+    guard value != nil, variables.isOn(name) ? name == "ON_ERROR_ROLLBACK" : name == "AUTOCOMMIT" else { return }
+    fail("error: changing \(name) is not supported; use BEGIN and SAVEPOINT")
+    if place != nil { wantsToQuit = true }
+  }
+
+  /// The commands that run the unfinished statement.
+  private func send(_ command: String, _ arguments: [String], of source: Source) {
+    lastStatement = source.scanner.takeStatement() ?? lastStatement
+    guard arguments.isEmpty || command == "\\gset" else {
+      return fail("error: \(command): arguments are not supported")
+    }
+    guard command == "\\gset" || command == "\\gexec" else {
+      let before = table
+      if command == "\\gx" { table.isExpanded = true }
+      runStatement(lastStatement, of: source)
+      table = before
+      return
+    }
+    var last: PostgresResult?
+    runStatement(lastStatement, of: source, takeRows: { last = $0 })
+    guard let result = last else { return }
+    let rows = result.rows.map { $0.map { $0.map(encoding.bytes(showing:)) } }
+    if command == "\\gexec" {
+      for case let sql? in rows.joined() where !wantsToQuit { runStatement(sql, of: source) }
+    } else if rows.count == 1 {
+      for (column, value) in zip(result.columns, rows[0]) { variables[(arguments.first ?? "") + column.name] = value }
+    } else {
+      fail("error: \(rows.isEmpty ? "no rows" : "more than one row") returned for \\gset")
+    }
+  }
+
+  private func changeEncoding(to name: String?, _ source: Source) {
+    guard let name else { return say(encoding.name) }
+    let sql =
+      Array("SELECT set_config('client_encoding', ".utf8) + Variables.literal(Array(name.utf8)) + ", false)".utf8
+    runStatement(sql, of: source, takeRows: { _ in })
+  }
 
   private func toggle(_ flag: inout Bool, _ argument: String?, _ command: String) -> Bool {
     switch argument?.lowercased() {
@@ -82,33 +168,22 @@ extension Shell {
     return true
   }
 
-  /// Words at blanks; single quotes hold one together, a semicolon at the end is dropped as psql does.
-  static func words(_ line: String) -> [String] {
-    var words: [String] = []
-    var word: String?
-    var isQuoted = false
-    for character in line {
-      if character == "'" {
-        isQuoted.toggle()
-        word = word ?? ""
-      } else if character.isWhitespace, !isQuoted {
-        if let done = word { words.append(done) }
-        word = nil
-      } else {
-        word = (word ?? "") + String(character)
-      }
-    }
-    if let done = word { words.append(done) }
-    if let last = words.last, last.hasSuffix(";"), !isQuoted {
-      words[words.count - 1] = String(last.dropLast())
-      if words.last?.isEmpty == true { words.removeLast() }
-    }
-    return words
+  /// People end commands like statements.
+  private static func withoutSemicolon(_ words: [String]) -> [String] {
+    guard let last = words.last, last.hasSuffix(";") else { return words }
+    return words.dropLast() + (last == ";" ? [] : [String(last.dropLast())])
+  }
+
+  /// A name out of its double quotes, and a database out of pg_dump's `dbname='…'`.
+  private static func unquoted(_ argument: String) -> String {
+    let name = argument.wholeMatch(of: /"(.*)"/).map { $0.1.replacingOccurrences(of: "\"\"", with: "\"") } ?? argument
+    return name.wholeMatch(of: /dbname='(.*)'/).map { String($0.1).replacing(/\\(.)/) { $0.1 } } ?? name
   }
 
   /// `\c`, `\c HOST:PORT`, `\c PORT`, or psql's `\c DATABASE USER HOST PORT` with `-` for what stays.
   private func reconnect(_ arguments: [String]) {
     var wanted = target
+    let arguments = arguments.filter { $0 != "-reuse-previous=on" }.map(Self.unquoted)
     if arguments.count == 1, let place = arguments.first, let port = Int(place) {
       wanted.port = port
     } else if arguments.count == 1, let place = arguments.first, let colon = place.lastIndex(of: ":"),
@@ -131,10 +206,12 @@ extension Shell {
     let (old, oldTarget) = (connection, target)
     target = wanted
     guard connect() else {
+      // The rest of a script is meant for the other database.
+      if place != nil { return connection = nil }
       (connection, target) = (old, oldTarget)
       return fail(old == nil ? "not connected" : "Previous connection kept")
     }
-    say(
+    inform(
       "You are now connected to database \"\(target.database)\" as user \"\(target.user)\" on host \"\(target.host)\" "
         + "at port \"\(target.port)\".")
   }

@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 import PostgresClient
 
@@ -21,7 +22,15 @@ package final class Shell {
   private(set) var failures = 0
   /// File and line of the script that is read, for messages.
   var place: (file: String, line: Int)?
-  private var scriptDepth = 0
+  var scriptDepth = 0
+  let standardInput = Source(name: "stdin", file: .standardInput)
+  var variables = Variables()
+  /// The key of `\restrict`: until `\unrestrict` names it, no other command runs.
+  var restrictionKey: String?
+  /// What `\g` runs when nothing was typed since.
+  var lastStatement: [UInt8] = []
+
+  var encoding: ClientEncoding { connection?.encoding ?? .utf8 }
 
   package init(_ target: PostgresConnection.Target) {
     self.target = target
@@ -35,7 +44,11 @@ package final class Shell {
   package func run(commands: [String]) -> Int32 {
     guard connect() else { return ExitStatus.noConnection }
     for command in commands {
-      if command.hasPrefix("\\") { runCommand(command) } else { runStatement(command) }
+      if command.hasPrefix("\\") {
+        run(line: Array(command.utf8), of: standardInput)
+      } else {
+        runStatement(Array(command.utf8), of: standardInput)
+      }
       if connection == nil { return ExitStatus.noConnection }
       if failures > 0 { return ExitStatus.commandFailed }
       if wantsToQuit { break }
@@ -43,7 +56,7 @@ package final class Shell {
     return ExitStatus.good
   }
 
-  /// Runs a script, all of it even where a statement fails.
+  /// Runs a script, all of it even where a statement fails, unless it sets `ON_ERROR_STOP`. The name `-` is standard input.
   package func run(file: String) -> Int32 {
     guard connect() else { return ExitStatus.noConnection }
     guard runScript(file) else { return ExitStatus.commandFailed }
@@ -54,8 +67,7 @@ package final class Shell {
   package func run() -> Int32 {
     guard connect() else { return ExitStatus.noConnection }
     guard isInteractive, let editor = LineEditor(historyFile: Self.historyFile) else {
-      runLines(named: "stdin") { readLine(strippingNewline: true) }
-      return scriptStatus
+      return runScript("-") ? scriptStatus : ExitStatus.commandFailed
     }
     Interrupt.listen()
     Terminal.write("apus sql; the server is \(connection?.parameter("server_version") ?? "unknown")\n")
@@ -77,54 +89,35 @@ package final class Shell {
   // MARK: A conversation
 
   private func converse(_ editor: LineEditor) {
-    var scanner = StatementScanner()
+    let source = Source(editor: editor)
     var typed: [String] = []
     while !wantsToQuit {
-      switch editor.readLine(prompt: prompt(scanner.open)) {
+      switch editor.readLine(prompt: prompt(source.scanner.open)) {
       case .interrupted:
         Terminal.write("^C\n")
-        scanner.reset()
-        typed = []
+        (source.scanner, source.branches, typed) = (StatementScanner(), Branches(), [])
       case .end:
-        if scanner.open == .nothing {
+        if source.scanner.open == .nothing {
           Terminal.write("\\q\n")
           return
         }
         Terminal.write("\n")
-        scanner.reset()
-        typed = []
+        (source.scanner, typed) = (StatementScanner(), [])
       case .text(let line):
         _ = Interrupt.take()
-        if scanner.isBetweenTokens, isCommand(line) {
-          editor.remember(line)
-          if !runEditing(line, &scanner) { runCommand(line) }
+        typed.append(line)
+        guard let bytes = try? encoding.fromUTF8(line.utf8) else {
+          fail("error: the line has characters that \(encoding.name) lacks")
           continue
         }
-        typed.append(line)
-        let statements = scanner.feed(line)
-        if scanner.open == .nothing {
+        run(line: bytes, of: source)
+        if source.scanner.open == .nothing {
           let whole = typed.joined(separator: "\n")
           if !whole.allSatisfy(\.isWhitespace) { editor.remember(whole) }
           typed = []
         }
-        for statement in statements { runStatement(statement, editor: editor) }
       }
     }
-  }
-
-  private func isCommand(_ line: String) -> Bool { line.drop { $0 == " " || $0 == "\t" }.first == "\\" }
-
-  /// `\r` and `\p` act on the unfinished statement, which commands do not see.
-  private func runEditing(_ line: String, _ scanner: inout StatementScanner) -> Bool {
-    switch line.trimmingCharacters(in: .whitespaces) {
-    case "\\r", "\\reset":
-      scanner.reset()
-      Terminal.write("Query buffer reset (cleared).\n")
-    case "\\p", "\\print":
-      Terminal.write((scanner.open == .nothing ? "Query buffer is empty." : scanner.rest) + "\n")
-    default: return false
-    }
-    return true
   }
 
   private func prompt(_ open: StatementScanner.Open) -> String {
@@ -149,81 +142,37 @@ package final class Shell {
     return "\(target.database)\(mark)\(transaction)> "
   }
 
-  // MARK: Scripts
-
-  /// - Returns: whether the file could be read.
-  func runScript(_ file: String) -> Bool {
-    guard scriptDepth < 16 else {
-      fail("\(file): scripts include each other more than 16 deep")
-      return false
-    }
-    guard let data = FileManager.default.contents(atPath: file) else {
-      fail("\(file): the file cannot be read")
-      return false
-    }
-    var lines = String(decoding: data, as: UTF8.self).split(separator: "\n", omittingEmptySubsequences: false)[...]
-    if lines.last?.isEmpty == true { lines.removeLast() }
-    let outer = place
-    scriptDepth += 1
-    runLines(named: file) { lines.popFirst().map(String.init) }
-    scriptDepth -= 1
-    place = outer
-    return true
-  }
-
-  private func runLines(named file: String, _ next: @escaping () -> String?) {
-    var scanner = StatementScanner()
-    var number = 0
-    let nextLine: () -> String? = {
-      guard let line = next() else { return nil }
-      number += 1
-      return line.last == "\r" ? String(line.dropLast()) : line
-    }
-    while !wantsToQuit, connection != nil, let line = nextLine() {
-      place = (file, number)
-      if scanner.isBetweenTokens, isCommand(line) {
-        runCommand(line)
-        continue
-      }
-      for statement in scanner.feed(line) { runStatement(statement, copyLine: nextLine) }
-    }
-    if !wantsToQuit, connection != nil, let statement = scanner.finish() {
-      runStatement(statement, copyLine: nextLine)
-    }
-    place = nil
-  }
-
   // MARK: Statements
 
-  private func runStatement(_ sql: String, editor: LineEditor) {
-    runStatement(sql) {
-      guard case .text(let line) = editor.readLine(prompt: ">> ") else { return nil }
-      return line
-    }
-  }
-
   /// Runs statements and prints what they give.
-  /// - Parameter copyLine: gives the data of `COPY FROM STDIN`, a line a call.
-  private func runStatement(_ sql: String, copyLine: @escaping () -> String? = { readLine(strippingNewline: true) }) {
+  /// - Parameters:
+  ///   - source: has the data of `COPY FROM STDIN`.
+  ///   - copyOutput: takes the data of `COPY TO STDOUT`.
+  ///   - takeRows: gets the rows of the results, which are then not printed.
+  func runStatement(
+    _ sql: [UInt8], of source: Source, copyOutput: FileHandle? = nil, takeRows: ((PostgresResult) -> Void)? = nil
+  ) {
     guard let connection = connection ?? reconnected() else { return }
     let start = ContinuousClock.now
     do throws(PostgresError) {
-      try connection.send(sql)
+      try connection.send(bytes: sql)
     } catch {
       report(error)
     }
-    var copiesOut = false
+    var hidesTag = false
     while true {
       do throws(PostgresError) {
         guard let result = try connection.nextResult() else { break }
         reportNotices(connection)
-        // The rows of COPY TO STDOUT stand alone, so that they can go to a file.
-        if result.kind == .command, copiesOut {
-          copiesOut = false
-          continue
+        switch result.kind {
+        case .rows: if let takeRows { takeRows(result) } else { show(result) }
+        case .command: if !hidesTag { inform(result.commandTag) }
+        case .emptyQuery: break
+        case .copyIn: try copyIn(from: source, isBinary: result.isBinary, connection)
+        case .copyOut: try copyOut(to: copyOutput ?? .standardOutput, connection)
         }
-        copiesOut = result.kind == .copyOut
-        try show(result, connection, copyLine)
+        // The rows of COPY TO STDOUT stand alone, so that they can go to a file.
+        hidesTag = result.kind == .copyOut && copyOutput == nil
       } catch {
         reportNotices(connection)
         report(error)
@@ -234,29 +183,14 @@ package final class Shell {
     if !connection.isUsable { connectionWasLost() }
   }
 
-  private func show(
-    _ result: PostgresResult, _ connection: PostgresConnection, _ copyLine: () -> String?
-  ) throws(PostgresError) {
-    switch result.kind {
-    case .rows:
-      Terminal.write(table.text(result))
-      if !result.commandTag.hasPrefix("SELECT"), !result.commandTag.hasPrefix("SHOW"),
-        !result.commandTag.hasPrefix("EXPLAIN")
-      {
-        Terminal.write(result.commandTag + "\n")
-      }
-    case .command: Terminal.write(result.commandTag + "\n")
-    case .emptyQuery: break
-    case .copyOut:
-      while let row = try connection.copyRow() { Terminal.write(String(decoding: row, as: UTF8.self)) }
-    case .copyIn:
-      if isInteractive, place == nil {
-        Terminal.write("Enter data to be copied followed by a newline.\n")
-        Terminal.write("End with a backslash and a period on a line by itself, or an EOF signal.\n")
-      }
-      while let line = copyLine(), line != "\\." { try connection.sendCopy(Array((line + "\n").utf8)) }
-      try connection.finishCopy()
-    }
+  private func show(_ result: PostgresResult) {
+    Terminal.write(table.text(result), encoding)
+    if ["INSERT", "UPDATE", "DELETE"].contains(where: result.commandTag.hasPrefix) { inform(result.commandTag) }
+  }
+
+  /// Prints a line, unless `QUIET` is set.
+  func inform(_ text: String) {
+    if !variables.isOn("QUIET") { Terminal.write(text + "\n", encoding) }
   }
 
   private static func milliseconds(_ duration: Duration) -> String {
@@ -269,6 +203,7 @@ package final class Shell {
   func fail(_ message: String) {
     failures += 1
     Terminal.complain(prefix + message)
+    if place != nil, variables.isOn("ON_ERROR_STOP") { wantsToQuit = true }
   }
 
   private func report(_ error: PostgresError) { fail(error.report) }
@@ -284,7 +219,8 @@ package final class Shell {
   /// Connects to the target, or says why not.
   func connect() -> Bool {
     do throws(PostgresError) {
-      let connection = try PostgresConnection(target)
+      let connection = try PostgresConnection(
+        target, encoding: ProcessInfo.processInfo.environment["PGCLIENTENCODING"] ?? "UTF8")
       connection.isInterrupted = { [isInteractive] in isInteractive && Interrupt.take() }
       self.connection = connection
       return true

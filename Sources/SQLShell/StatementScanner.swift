@@ -1,7 +1,8 @@
-/// Cuts what a person or a script gives, line by line, into statements that end with a semicolon.
+/// Cuts input, line by line, into statements and backslash commands, as psql does. It works on bytes and changes none of
+/// a literal, so that the server sees what the file holds.
 ///
 /// Follows PostgreSQL 15, chapter 4.1 "Lexical Structure": a semicolon inside a quoted string, a quoted name, a
-/// dollar-quoted string, a comment or parentheses ends nothing. Block comments nest.
+/// dollar-quoted string, a comment, parentheses or a function's `BEGIN ATOMIC … END` ends nothing. Block comments nest.
 package struct StatementScanner: Sendable {
   /// What the text so far leaves open, for the prompt.
   package enum Open: Sendable, Equatable {
@@ -12,6 +13,12 @@ package struct StatementScanner: Sendable {
     case dollarString
     case comment
     case parenthesis
+  }
+
+  package enum Piece: Sendable, Equatable {
+    /// With its semicolon.
+    case statement([UInt8])
+    case command(BackslashCommand)
   }
 
   private enum State: Equatable {
@@ -28,6 +35,15 @@ package struct StatementScanner: Sendable {
   /// The statement so far.
   private var text: [UInt8] = []
   private var hasWords = false
+  /// The first words of the statement, in lower case.
+  private var firstWords: [String] = []
+  /// How many `BEGIN` and `CASE` of a function's body wait for their `END`.
+  private var bodyDepth = 0
+  /// The current line with its newline, and how far it is read.
+  private var line: [UInt8] = []
+  private var index = 0
+  /// Up to here the line holds the value of a variable, in which no other is replaced.
+  private var valueEnd = 0
 
   package init() {}
 
@@ -41,41 +57,65 @@ package struct StatementScanner: Sendable {
     }
   }
 
-  /// Whether a backslash at the start of the next line would be a command of the shell.
-  package var isBetweenTokens: Bool { state == .plain }
-
   /// The unfinished statement.
-  package var rest: String { String(decoding: text, as: UTF8.self) }
+  package var rest: [UInt8] { Array(text.reversed().drop(while: Self.isBlank).reversed()) }
 
-  package mutating func reset() { self = StatementScanner() }
+  /// Takes a line, without the newline at its end. ``next(_:)`` yields its pieces.
+  package mutating func feed(_ bytes: [UInt8]) {
+    (line, index, valueEnd) = (bytes + [UInt8(ascii: "\n")], 0, 0)
+    if bytes.isEmpty, state == .plain { skipLine() }
+  }
 
-  /// Takes one line, without the newline at its end.
-  /// - Returns: the statements that end in it, without the semicolon.
-  package mutating func feed(_ line: some StringProtocol) -> [String] {
-    var statements: [String] = []
-    let bytes = Array(line.utf8) + [UInt8(ascii: "\n")]
-    var index = 0
-    while index < bytes.count {
-      let length = step(bytes, index)
-      if state == .plain, parenthesisDepth == 0, length == 1, bytes[index] == UInt8(ascii: ";") {
-        if hasWords { statements.append(Self.trimmed(text)) }
-        text = []
-        hasWords = false
-      } else if !text.isEmpty || !Self.isBlank(bytes[index]) {
-        text += bytes[index..<index + length]
+  /// The next statement or command that ends in the current line. A command may change the variables for the next call.
+  package mutating func next(_ variables: Variables) -> Piece? {
+    while index < line.count {
+      if state == .plain {
+        if line[index] == UInt8(ascii: "\\") {
+          guard [UInt8(ascii: ";"), UInt8(ascii: ":")].contains(line[index + 1]) else {
+            return .command(BackslashCommand(reading: line, at: &index, variables))
+          }
+          text.append(line[index + 1])
+          hasWords = true
+          if line[index + 1] == UInt8(ascii: ";") { firstWords = [] }
+          index += 2
+          continue
+        }
+        if index >= valueEnd, let (value, length) = variables.reference(in: line, at: index) {
+          line.replaceSubrange(index..<index + length, with: value)
+          valueEnd = index + value.count
+          continue
+        }
+        if line[index] == UInt8(ascii: ";"), parenthesisDepth == 0, bodyDepth == 0 {
+          text.append(line[index])
+          index += 1
+          if let statement = takeStatement() { return .statement(statement) }
+          continue
+        }
       }
+      let length = step(line, index)
+      if !text.isEmpty || !(Self.isBlank(line[index]) || state == .lineComment) { text += line[index..<index + length] }
       index += length
     }
-    return statements
+    return nil
   }
 
-  /// The statement that the end of the input ends.
-  package mutating func finish() -> String? {
-    defer { reset() }
-    return hasWords ? Self.trimmed(text) : nil
+  package mutating func skipLine() { index = line.count }
+
+  /// Goes back to the unfinished statement of an earlier state, and stays at its place in the line.
+  mutating func restoreStatement(of earlier: StatementScanner) {
+    let place = (line, index, valueEnd)
+    self = earlier
+    (line, index, valueEnd) = place
   }
 
-  private static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0D).contains(byte) }
+  /// Ends the unfinished statement here. Nil where it has nothing but comments.
+  package mutating func takeStatement() -> [UInt8]? {
+    defer { (state, parenthesisDepth, bodyDepth, text, hasWords, firstWords) = (.plain, 0, 0, [], false, []) }
+    // The server reports a comment that never ends.
+    return hasWords || open == .comment ? rest : nil
+  }
+
+  static func isBlank(_ byte: UInt8) -> Bool { byte == 0x20 || (0x09...0x0D).contains(byte) }
 
   private static func isNamePart(_ byte: UInt8) -> Bool {
     switch byte {
@@ -84,12 +124,6 @@ package struct StatementScanner: Sendable {
     case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "$"): true
     default: false
     }
-  }
-
-  private static func trimmed(_ text: [UInt8]) -> String {
-    var text = text[...]
-    while let last = text.last, isBlank(last) { text.removeLast() }
-    return String(decoding: text, as: UTF8.self)
   }
 
   /// Reads one token's part at `index` and changes the state.
@@ -115,7 +149,7 @@ package struct StatementScanner: Sendable {
         return tag.count
       }
     case .lineComment:
-      if byte == UInt8(ascii: "\n") { state = .plain }
+      if byte == UInt8(ascii: "\n") || byte == UInt8(ascii: "\r") { state = .plain }
     case .blockComment(let depth):
       if byte == UInt8(ascii: "/"), next == UInt8(ascii: "*") {
         state = .blockComment(depth: depth + 1)
@@ -137,8 +171,6 @@ package struct StatementScanner: Sendable {
     case UInt8(ascii: "/") where next == UInt8(ascii: "*"):
       state = .blockComment(depth: 1)
       return 2
-    case UInt8(ascii: ";") where parenthesisDepth == 0:
-      return 1
     case _ where Self.isBlank(byte):
       return 1
     default:
@@ -153,14 +185,31 @@ package struct StatementScanner: Sendable {
       parenthesisDepth += 1
     case UInt8(ascii: ")"):
       parenthesisDepth = max(0, parenthesisDepth - 1)
-    case UInt8(ascii: "$") where index == 0 || !Self.isNamePart(bytes[index - 1]):
+    case UInt8(ascii: ":") where next == byte:
+      return 2
+    case UInt8(ascii: "$"):
       if let tag = Self.dollarTag(bytes, index) {
         state = .dollarString(tag: tag)
         return tag.count
       }
+    case _ where Self.isNamePart(byte):
+      let word = bytes[index...].prefix(while: Self.isNamePart)
+      note(word)
+      return word.count
     default: break
     }
     return 1
+  }
+
+  /// Follows the body of `CREATE [OR REPLACE] FUNCTION` or `PROCEDURE` by its keywords.
+  private mutating func note(_ bytes: ArraySlice<UInt8>) {
+    guard firstWords.isEmpty || firstWords[0] == "create" else { return }
+    let word = String(decoding: bytes, as: UTF8.self).lowercased()
+    if firstWords.count < 4 { firstWords.append(word) }
+    let kind = firstWords.dropFirst().first { $0 != "or" && $0 != "replace" }
+    guard kind == "function" || kind == "procedure", parenthesisDepth == 0 else { return }
+    if word == "begin" || (word == "case" && bodyDepth > 0) { bodyDepth += 1 }
+    if word == "end", bodyDepth > 0 { bodyDepth -= 1 }
   }
 
   /// Whether an `E` that is a word of its own stands before the quote.

@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 import Mutants
 import Synchronization
@@ -7,9 +8,8 @@ enum Terminal {
   /// Whether a person sits at both ends.
   static var isInteractive: Bool { isatty(0) == 1 && isatty(1) == 1 }
 
-  static func write(_ text: String) {
-    print(text, terminator: "")
-    fflush(nil)
+  static func write(_ text: String, _ encoding: ClientEncoding = .utf8) {
+    try? FileHandle.standardOutput.write(contentsOf: encoding.bytes(showing: text))
   }
 
   static func complain(_ text: String) {

@@ -15,12 +15,4 @@ package enum CommandTag {
     case .fetch: "FETCH \(count)"
     }
   }
-
-  /// Whether Execute with a row limit may stop in the middle (PostgreSQL manual, 55.2.3).
-  package var maySuspend: Bool {
-    switch self {
-    case .select: true
-    case .insert, .update, .delete, .show, .explain, .fetch: false
-    }
-  }
 }

@@ -10,7 +10,18 @@ package struct SettingDefinition: Sendable {
     case choice([String])
     case string
   }
-  package enum Unit: String, Sendable { case milliseconds = "ms", kilobytes = "kB" }
+  package enum Unit: String, Sendable {
+    case milliseconds = "ms", seconds = "s", bytes = "B", kilobytes = "kB", blocks = "8kB"
+
+    /// The units in which a value may be written, the greatest first, each as a multiple of this one.
+    var multiples: [(name: String, factor: Double)] {
+      let times = [("d", 86_400e6), ("h", 3_600e6), ("min", 60e6), ("s", 1e6), ("ms", 1e3), ("us", 1)]
+      let sizes = [("TB", 0x1p40), ("GB", 0x1p30), ("MB", 0x1p20), ("kB", 0x1p10), ("B", 1)]
+      let all = self == .milliseconds || self == .seconds ? times : sizes
+      let own = all.first { $0.0 == rawValue }?.1 ?? 8192
+      return all.map { ($0.0, $0.1 / own) }
+    }
+  }
 
   package var name: String
   package var kind: Kind
@@ -20,10 +31,14 @@ package struct SettingDefinition: Sendable {
   var isReported = false
   package var category: String
   package var summary: String
+  /// Where other values would need a feature that is not here: the values that can be set.
+  var supportedValues: [String]?
 }
 
 enum SettingCatalog {
-  static let definitions: [SettingDefinition] = make()
+  /// The settings that Apus acts on.
+  static let own: [SettingDefinition] = make()
+  static let definitions = (own + PostgresSettings.definitions).sorted { $0.name.lowercased() < $1.name.lowercased() }
   static let byName: [String: SettingDefinition] = Dictionary(
     uniqueKeysWithValues: definitions.map { ($0.name.lowercased(), $0) })
 
@@ -99,6 +114,9 @@ enum SettingCatalog {
         "idle_in_transaction_session_timeout", milliseconds, "0", client,
         "Sets the maximum allowed idle time between queries, when in a transaction."),
       setting(
+        "idle_session_timeout", milliseconds, "0", client,
+        "Sets the maximum allowed idle time between queries, when not in a transaction."),
+      setting(
         "in_hot_standby", .boolean, "off", readOnly: true, reported: true, preset,
         "Shows whether hot standby is currently active."),
       setting(
@@ -128,7 +146,6 @@ enum SettingCatalog {
         "max_index_keys", .integer(32...32, unit: nil), "32", readOnly: true, preset,
         "Shows the maximum number of index keys."),
       none("max_logical_replication_workers", "Shows the maximum number of logical replication worker processes."),
-      none("max_parallel_workers", "Shows the maximum number of parallel workers that can be active at one time."),
       none("max_prepared_transactions", "Shows the maximum number of simultaneously prepared transactions."),
       none("max_replication_slots", "Shows the maximum number of simultaneously defined replication slots."),
       none("max_wal_senders", "Shows the maximum number of simultaneously running WAL sender processes."),

@@ -1,3 +1,4 @@
+import Encodings
 import Mutants
 import Syntax
 import Values
@@ -5,6 +6,7 @@ import Values
 /// A session's settings: what `SET`, `SHOW`, `RESET` and `set_config` see, and what execution needs of it ready to use.
 package struct Settings: Sendable {
   private var initial: [String: String] = [:]
+  /// Those of `PostgresSettings` are here only once they were set.
   private var values: [String: String] = [:]
   /// Of all names and values.
   package private(set) var bytes = 0
@@ -14,6 +16,7 @@ package struct Settings: Sendable {
   private(set) var characteristics: TransactionCharacteristics?
   package private(set) var defaultCharacteristics = TransactionCharacteristics()
   package private(set) var format = FormatSettings.standard
+  package private(set) var clientEncoding = ClientEncoding.utf8
   package private(set) var searchPath = ["public"]
   package private(set) var statementTimeoutMilliseconds = 0
   package private(set) var applicationName = ""
@@ -21,6 +24,7 @@ package struct Settings: Sendable {
   package private(set) var clientMinMessages = NoticeSeverity.notice
   package private(set) var lockTimeoutMilliseconds = 0
   package private(set) var idleInTransactionTimeoutMilliseconds = 0
+  package private(set) var idleSessionTimeoutMilliseconds = 0
   package private(set) var transactionTimeoutMilliseconds = 0
   package private(set) var copyRowsPerTransaction = 0
   /// The time as of which the session reads, as it was written; nil for now.
@@ -38,7 +42,7 @@ package struct Settings: Sendable {
   /// - Parameter connectionsMax: of the node.
   package init(user: String, connectionsMax: Int) {
     self.user = user
-    for definition in SettingCatalog.definitions { initial[definition.name.lowercased()] = definition.initial }
+    for definition in SettingCatalog.own { initial[definition.name.lowercased()] = definition.initial }
     initial["session_authorization"] = user
     initial["max_connections"] = String(connectionsMax)
     values = initial
@@ -55,21 +59,24 @@ package struct Settings: Sendable {
 
   private func shown(_ key: String) -> String? {
     if let name = TransactionCharacteristics.Name(rawValue: key) { return currentCharacteristics.shown(name) }
-    return values[key]
+    return values[key] ?? SettingCatalog.byName[key]?.initial
   }
+
+  /// What RESET sets. A name of the client's own stays known, with an empty value.
+  private func resetValue(_ key: String) -> String { initial[key] ?? SettingCatalog.byName[key]?.initial ?? "" }
 
   package var currentCharacteristics: TransactionCharacteristics { characteristics ?? defaultCharacteristics }
   package var isReadOnly: Bool { currentCharacteristics.isReadOnly }
 
   package var reported: [(name: String, value: String)] {
-    SettingCatalog.definitions.filter(\.isReported).map { ($0.name, values[$0.name.lowercased()] ?? "") }
+    SettingCatalog.own.filter(\.isReported).map { ($0.name, values[$0.name.lowercased()] ?? "") }
   }
 
   /// Every setting, in order of name.
   package var all: [(definition: SettingDefinition, value: String, resetValue: String)] {
     SettingCatalog.definitions.map {
       let key = $0.name.lowercased()
-      return ($0, shown(key) ?? "", initial[key] ?? "")
+      return ($0, shown(key) ?? "", resetValue(key))
     }
   }
 
@@ -113,16 +120,11 @@ package struct Settings: Sendable {
     if let value {
       stored = try accepted(name, value)
     } else {
-      guard let definition = SettingCatalog.byName[key] else {
-        guard let custom = initial[key] ?? values[key] else { throw Self.unknown(name) }
-        values[key] = initial[key]
-        return custom
-      }
-      if definition.isReadOnly { throw Self.readOnly(definition.name) }
-      stored = initial[key] ?? definition.initial
+      _ = try Self.changeable(name)
+      stored = resetValue(key)
     }
     try requireRoom(for: stored, as: key)
-    if isLocal, beforeLocal[key] == nil, let before = values[key] { beforeLocal[key] = before }
+    if isLocal, beforeLocal[key] == nil { beforeLocal[key] = shown(key) ?? "" }
     if !isLocal { beforeLocal[key] = nil }
     values[key] = stored
     settle()
@@ -130,11 +132,7 @@ package struct Settings: Sendable {
   }
 
   package mutating func resetAll() {
-    for definition in SettingCatalog.definitions where !definition.isReadOnly {
-      let key = definition.name.lowercased()
-      values[key] = initial[key]
-    }
-    for key in values.keys where SettingCatalog.byName[key] == nil { values[key] = initial[key] }
+    replaceValues(by: initial)
     beforeLocal = [:]
     settle()
   }
@@ -163,15 +161,38 @@ package struct Settings: Sendable {
   package mutating func restore(_ earlier: Settings) {
     characteristics = earlier.characteristics
     if values == earlier.values, beforeLocal == earlier.beforeLocal { return }
-    values = earlier.values
+    replaceValues(by: earlier.values)
     beforeLocal = earlier.beforeLocal
     settle()
   }
 
+  /// The client's own names stay known, unless they would keep new ones out.
+  private mutating func replaceValues(by new: [String: String]) {
+    let others = values.keys.filter { new[$0] == nil }
+    values = new
+    guard others.reduce(0, { $0 + $1.utf8.count }) < Self.bytesMax / 8 else { return }
+    for key in others { values[key] = resetValue(key) }
+  }
+
   // MARK: - Rules
 
+  /// Nil for a name with a dot, which is the client's own.
+  private static func changeable(_ name: String) throws(SQLError) -> SettingDefinition? {
+    let key = name.lowercased()
+    guard let definition = SettingCatalog.byName[key] else {
+      if PostgresSettings.serverNames.contains(key) { throw readOnly(key) }
+      guard key.contains("."), !key.hasPrefix("."), !key.hasSuffix(".") else { throw unknown(name) }
+      return nil
+    }
+    if definition.isReadOnly { throw readOnly(definition.name) }
+    return definition
+  }
+
   private static func unknown(_ name: String) -> SQLError {
-    SQLError(.undefinedObject, "unrecognized configuration parameter \"\(name)\"")
+    if PostgresSettings.serverNames.contains(name.lowercased()) || PostgresSettings.isUnsupported(name.lowercased()) {
+      return .unsupported("the setting \"\(name)\"", hint: "SHOW ALL lists the settings of Apus.")
+    }
+    return SQLError(.undefinedObject, "unrecognized configuration parameter \"\(name)\"")
   }
 
   private static func readOnly(_ name: String) -> SQLError {
@@ -184,21 +205,18 @@ package struct Settings: Sendable {
 
   /// The value in the form in which it is kept and shown.
   private func accepted(_ name: String, _ value: String) throws(SQLError) -> String {
-    let key = name.lowercased()
-    guard let definition = SettingCatalog.byName[key] else {
-      // Names with a dot are the client's own.
-      guard key.contains("."), !key.hasPrefix("."), !key.hasSuffix(".") else { throw Self.unknown(name) }
-      return value
-    }
-    if definition.isReadOnly { throw Self.readOnly(definition.name) }
+    guard let definition = try Self.changeable(name) else { return value }
+    let kept = try parsed(value, as: definition)
+    guard let supported = definition.supportedValues, !supported.contains(kept) else { return kept }
+    throw .unsupported("\(definition.name) = \(kept)", hint: "Leave it at \"\(definition.initial)\".")
+  }
+
+  private func parsed(_ value: String, as definition: SettingDefinition) throws(SQLError) -> String {
     let trimmed = value.trimmingBlanks
-    switch key {
+    switch definition.name.lowercased() {
     case "client_encoding":
-      let plain = trimmed.filter { $0.isLetter || $0.isNumber }.lowercased()
-      guard plain == "utf8" || plain == "unicode" else {
-        throw .unsupported("the client encoding \"\(value)\"", hint: "Use UTF8.")
-      }
-      return "UTF8"
+      guard let encoding = try ClientEncoding.supported(value) else { throw Self.invalid(definition.name, value) }
+      return encoding.name
     case "datestyle":
       var format = self.format
       guard format.setDateStyle(trimmed) else { throw Self.invalid("DateStyle", value) }
@@ -230,9 +248,10 @@ package struct Settings: Sendable {
     case .integer(let bounds, let unit): return try Self.integer(definition.name, trimmed, bounds, unit)
     case .real(let bounds):
       guard let number = Double(trimmed), bounds.contains(number) else { throw Self.invalid(definition.name, value) }
-      return trimmed
+      return String(number).hasSuffix(".0") ? String(String(number).dropLast(2)) : String(number)
     case .choice(let choices):
-      guard let choice = choices.first(where: { $0 == trimmed.lowercased() }) else {
+      let word = (choices.contains("on") ? try? Self.boolean(definition.name, trimmed) : nil) ?? trimmed.lowercased()
+      guard let choice = choices.first(where: { $0 == word }) else {
         throw Self.invalid(
           definition.name, value, hint: "Available values: \(choices.joined(separator: ", ")).")
       }
@@ -259,20 +278,15 @@ package struct Settings: Sendable {
   ) throws(SQLError) -> String {
     let digits = text.prefix { $0.isNumber || $0 == "-" || $0 == "+" || $0 == "." }
     let suffix = text.dropFirst(digits.count).description.trimmingBlanks
-    let factors: [String: Double] =
-      switch unit {
-      case .milliseconds: ["": 1, "us": 0.001, "ms": 1, "s": 1_000, "min": 60_000, "h": 3_600_000, "d": 86_400_000]
-      case .kilobytes: ["": 1, "B": 1 / 1024, "kB": 1, "MB": 1024, "GB": 1_048_576, "TB": 1_073_741_824]
-      case nil: ["": 1]
+    let multiples = unit?.multiples ?? []
+    guard let number = Double(digits),
+      let factor = suffix.isEmpty ? 1 : multiples.first(where: { $0.name == suffix })?.factor
+    else {
+      let names = multiples.reversed().map { "\"\($0.name)\"" }
+      let hint = names.last.map {
+        "Valid units for this parameter are \(names.dropLast().joined(separator: ", ")), and \($0)."
       }
-    guard let number = Double(digits), let factor = factors[suffix] else {
-      throw invalid(
-        name, text,
-        hint: unit == nil
-          ? nil
-          : unit == .milliseconds
-            ? "Valid units for this parameter are \"us\", \"ms\", \"s\", \"min\", \"h\", and \"d\"."
-            : "Valid units for this parameter are \"B\", \"kB\", \"MB\", \"GB\", and \"TB\".")
+      throw invalid(name, text, hint: hint)
     }
     let scaled = (number * factor).rounded()
     guard scaled.magnitude < 1e15, bounds.contains(Int(scaled)) else {
@@ -287,27 +301,20 @@ package struct Settings: Sendable {
 
   /// As SHOW writes a number with a unit: in the greatest that divides it.
   private static func shown(_ value: Int, _ unit: SettingDefinition.Unit?) -> String {
-    guard let unit, value != 0 else { return String(value) }
-    let steps: [(Int, String)] =
-      switch unit {
-      case .milliseconds: [(86_400_000, "d"), (3_600_000, "h"), (60_000, "min"), (1_000, "s"), (1, "ms")]
-      case .kilobytes: [(1 << 30, "TB"), (1 << 20, "GB"), (1 << 10, "MB"), (1, "kB")]
-      }
-    for (step, name) in steps where value % step == 0 { return "\(value / step)\(name)" }
+    guard let unit, value > 0 else { return String(value) }
+    for (name, factor) in unit.multiples where Double(value).truncatingRemainder(dividingBy: factor) == 0 {
+      return "\(Int(Double(value) / factor))\(name)"
+    }
     return String(value)
   }
 
   /// The number behind a value that `shown` wrote.
   package static func base(_ text: String, _ unit: SettingDefinition.Unit) -> Int {
-    let units: [(String, Int)] =
-      switch unit {
-      case .milliseconds: [("ms", 1), ("min", 60_000), ("s", 1_000), ("h", 3_600_000), ("d", 86_400_000)]
-      case .kilobytes: [("kB", 1), ("MB", 1 << 10), ("GB", 1 << 20), ("TB", 1 << 30)]
-      }
-    for (suffix, factor) in units where text.hasSuffix(suffix) {
-      if let number = Int(text.dropLast(suffix.count)) { return number * factor }
+    if let number = Int(text) { return number }
+    for (name, factor) in unit.multiples where text.hasSuffix(name) {
+      if let number = Double(text.dropLast(name.count)) { return Int(number * factor) }
     }
-    return Int(text) ?? 0
+    return 0
   }
 
   /// As PostgreSQL's `check_timezone` reads it: an interval, hours east of UTC, or a zone's name.
@@ -339,6 +346,9 @@ package struct Settings: Sendable {
     _ = format.setDateStyle(current("datestyle"))
     _ = format.setIntervalStyle(current("intervalstyle"))
     if let zone = Self.timeZone(current("timezone")) { format.timeZone = zone }
+    if current("client_encoding") != clientEncoding.name {
+      clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
+    }
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
     searchPath = Self.schemas(current("search_path"), user: user)
@@ -354,6 +364,7 @@ package struct Settings: Sendable {
       }
     lockTimeoutMilliseconds = Self.base(current("lock_timeout"), .milliseconds)
     idleInTransactionTimeoutMilliseconds = Self.base(current("idle_in_transaction_session_timeout"), .milliseconds)
+    idleSessionTimeoutMilliseconds = Self.base(current("idle_session_timeout"), .milliseconds)
     transactionTimeoutMilliseconds = Self.base(current("transaction_timeout"), .milliseconds)
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
     readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")

@@ -594,7 +594,8 @@ package struct DeclareCursorSyntax: Sendable {
   package var query: StatementSyntax
   /// `WITH HOLD`.
   package var isHeld: Bool
-  package var isScrolled = false
+  /// Nil without `SCROLL` and `NO SCROLL`.
+  package var isScrolled: Bool?
   /// The first of its options that is not supported, as `BINARY`.
   package var unsupportedOption: String?
 }

@@ -148,10 +148,11 @@ extension TreeReader {
     guard let query = body["query"] else { return .unsupported("this DECLARE CURSOR", hint: nil) }
     // `CURSOR_OPT_…` of parsenodes.h.
     let options = body.int("options")
+    if options & 0x06 == 0x06 { throw SQLError(SQLState(code: "42P11"), "cannot specify both SCROLL and NO SCROLL") }
     return .declareCursor(
       DeclareCursorSyntax(
         name: body.string("portalname") ?? "", query: try statement(query),
-        isHeld: options & 0x20 != 0, isScrolled: options & 0x02 != 0,
+        isHeld: options & 0x20 != 0, isScrolled: options & 0x06 == 0 ? nil : options & 0x02 != 0,
         unsupportedOption: options & 0x01 != 0 ? "a BINARY cursor" : nil))
   }
 

@@ -73,11 +73,11 @@ struct ChaosCommand: ParsableCommand {
   private func readProfile() throws -> ChaosProfile {
     let named = URL(fileURLWithPath: scripts).appendingPathComponent("faults/\(profile).yaml").path
     let path = FileManager.default.fileExists(atPath: named) ? named : profile
-    guard let text = try? String(contentsOfFile: path, encoding: .utf8) else {
+    guard let data = FileManager.default.contents(atPath: path) else {
       throw ValidationError("there is no profile \(profile); cluster/faults has some")
     }
     do {
-      return try ChaosProfile(text)
+      return try ChaosProfile(data)
     } catch {
       throw ValidationError("\(path): \(error)")
     }

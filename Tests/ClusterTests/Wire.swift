@@ -8,12 +8,30 @@ enum Wire {
   final class Socket {
     private let descriptor: Int32
 
-    init(port: Int) throws {
-      descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    private init(family: Int32) throws {
+      descriptor = socket(family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
       guard descriptor >= 0 else { throw SocketError() }
       var limit = timeval(tv_sec: 2, tv_usec: 0)
       setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
       setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
+    }
+
+    /// To a socket in the file system.
+    convenience init(path: String) throws {
+      try self.init(family: AF_UNIX)
+      var address = sockaddr_un()
+      address.sun_family = sa_family_t(AF_UNIX)
+      withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
+      let result = withUnsafePointer(to: &address) { pointer in
+        pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+          connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+        }
+      }
+      guard result == 0 else { throw SocketError() }
+    }
+
+    convenience init(port: Int) throws {
+      try self.init(family: AF_INET)
       var address = sockaddr_in()
       address.sin_family = sa_family_t(AF_INET)
       address.sin_port = in_port_t(port).bigEndian
@@ -96,8 +114,8 @@ enum Wire {
   }
 
   /// PostgreSQL's start of a session, protocol 3.0.
-  static func startup() -> [UInt8] {
-    let body = integer(196_608) + Array("user\0apus\0database\0apus\0\0".utf8)
+  static func startup(database: String = "apus", encoding: String = "UTF8") -> [UInt8] {
+    let body = integer(196_608) + Array("user\0apus\0database\0\(database)\0client_encoding\0\(encoding)\0\0".utf8)
     return integer(UInt32(body.count + 4)) + body
   }
 

@@ -13,15 +13,29 @@ struct ChaosTests {
     let names = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path).sorted()
     #expect(names.contains("processes.yaml") && names.contains("links.yaml"))
     for name in names {
-      let text = try String(contentsOf: Self.folder.appendingPathComponent(name), encoding: .utf8)
-      #expect(try !ChaosProfile(text).faults.isEmpty, "\(name)")
+      let data = try Data(contentsOf: Self.folder.appendingPathComponent(name))
+      #expect(try !ChaosProfile(data).faults.isEmpty, "\(name)")
     }
   }
 
   @Test(
     "A mistake in a profile is named",
-    arguments: ["faults: [kil]", "round: 3", "nodes: 2", "faults: []", "kill", "faults: [ring]"])
-  func mistakes(text: String) { #expect(throws: ChaosProfile.Mistake.self) { try ChaosProfile(text) } }
+    arguments: [
+      "faults: [kil]", "round: 3", "nodes: 2", "faults: []", "kill", "faults: [ring]", "nodes: 3\nnodes: 4",
+      "faults: [kill", "nodes: [3]", "# a\r\nnodes: 2\r\n", "nodes: 3\n---\nnodes: 4",
+    ])
+  func mistakes(text: String) { #expect(throws: ChaosProfile.Mistake.self) { try ChaosProfile(Data(text.utf8)) } }
+
+  @Test(
+    "A profile means the same however it is written and saved",
+    arguments: [
+      "# five\r\nnodes: 5 # of them\r\nfaults: [kill, pause]\r\n", "\u{feff}nodes: 5\nfaults:\n  - kill\n  - pause",
+      "---\n{nodes: '5', faults: [\"kill\",\n pause]}", "nodes: 5\rfaults: kill, pause\r",
+    ], [String.Encoding.utf8, .utf16])
+  func forms(text: String, encoding: String.Encoding) throws {
+    let profile = try ChaosProfile(try #require(text.data(using: encoding)))
+    #expect(profile.nodes == 5 && profile.faults == [.kill, .pause])
+  }
 
   @Test("A page shows what happened, and is safe to open")
   func page() {

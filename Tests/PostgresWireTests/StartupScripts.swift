@@ -92,17 +92,6 @@ import Testing
       """#)
   }
 
-  @Test("Only UTF-8")
-  func encoding() {
-    expectScript(
-      isStarted: false,
-      #"""
-      > Startup user=me client_encoding=LATIN1
-      < Error S=FATAL | V=FATAL | C=22023 | M=invalid value for parameter "client_encoding": "LATIN1" | H=This server speaks UTF8 only.
-      < closed
-      """#)
-  }
-
   @Test("No replication connections")
   func replication() {
     expectScript(

@@ -17,7 +17,7 @@ extension SQLSession {
         hint: "Use COPY … FROM STDIN or TO STDOUT; psql's \\copy does so for files of the client.")
     }
     do throws(SQLError) {
-      let options = try CopyOptions(copy.options, isFrom: copy.isFrom)
+      let options = try CopyOptions(copy.options, isFrom: copy.isFrom, clientEncoding: settings.clientEncoding)
       if copy.isFrom {
         try requireWritable("COPY FROM")
         return try await copyIn(copy, options, execution, sink: sink)
@@ -35,11 +35,8 @@ extension SQLSession {
     for column in plan.columns where column.type.kind == .void {
       throw .unsupported("COPY of a column of type void")
     }
-    if case .some(let names) = options.forceQuote {
-      for name in names where !plan.columns.contains(where: { $0.name == name }) {
-        throw SQLError(.invalidColumnReference, "FORCE_QUOTE column \"\(name)\" not referenced by COPY")
-      }
-    }
+    try plan.columns.requireSendable()
+    try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
     var executor = execution.executor.with(parameters: Row(repeating: .null, count: parameterCount))
     executor.transaction = try dataTransaction(for: plan.rowAccess, writes: false)
@@ -48,7 +45,7 @@ extension SQLSession {
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
     if options.header != .none || options.format == .binary {
       var bytes: [UInt8] = []
-      writer.writeHeader(into: &bytes)
+      try writer.writeHeader(into: &bytes)
       try await sink.copyOut(bytes, rowEnds: [bytes.count])
     }
     var count = 0
@@ -57,7 +54,7 @@ extension SQLSession {
       var ends: [Int] = []
       ends.reserveCapacity(rows.count)
       for row in rows {
-        writer.write(row, into: &bytes)
+        try writer.write(row, into: &bytes)
         ends.append(bytes.count)
       }
       try await sink.copyOut(bytes, rowEnds: ends)
@@ -78,15 +75,13 @@ extension SQLSession {
     }
     var select = SelectSyntax()
     select.from = [.relation(relation)]
-    select.items =
-      copy.columns.isEmpty
-      ? [TargetSyntax(name: nil, value: .star([], at: nil), location: nil)]
-      : copy.columns.map { TargetSyntax(name: $0, value: .column([$0], at: nil), location: nil) }
+    var names = copy.columns
     if case .table(let table) = try binder.context.relation(relation) {
-      for name in copy.columns where table.column(named: name)?.isHidden ?? true {
-        throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist")
-      }
+      names = try table.positions(copying: names).map { table.columns[$0].name }
+    } else if names.isEmpty {
+      select.items = [TargetSyntax(name: nil, value: .star([], at: nil), location: nil)]
     }
+    select.items += names.map { TargetSyntax(name: $0, value: .column([$0], at: nil), location: nil) }
     return try outputPlan(select, &binder)
   }
 
@@ -126,7 +121,7 @@ extension SQLSession {
     let random = self.random
     do throws(SQLError) {
       while let piece = try await sink.copyData() {
-        loader.add(piece)
+        try loader.add(piece)
         try await loader.loadFullBatches(random: { random.next() })
       }
       try await loader.finish(random: { random.next() })
@@ -141,5 +136,28 @@ extension SQLSession {
     }
     transaction?.rowsChanged[loader.table.id, default: RowChanges()].inserted += loader.loadedCount
     return loader.loadedCount
+  }
+}
+
+extension TableDescriptor {
+  /// The columns that COPY reads or writes: the named ones, or else all that are not generated.
+  func positions(copying names: [String]) throws(SQLError) -> [Int] {
+    if names.isEmpty { return columns.indices.filter { !columns[$0].isHidden && !columns[$0].isGenerated } }
+    var positions: [Int] = []
+    for name in names {
+      guard let position = position(ofColumnNamed: name), !columns[position].isHidden else {
+        throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(self.name)\" does not exist")
+      }
+      guard !positions.contains(position) else {
+        throw SQLError(.duplicateColumn, "column \"\(name)\" specified more than once")
+      }
+      if columns[position].isGenerated {
+        throw SQLError(
+          .invalidColumnReference, "column \"\(name)\" is a generated column",
+          detail: "Generated columns cannot be used in COPY.")
+      }
+      positions.append(position)
+    }
+    return positions
   }
 }

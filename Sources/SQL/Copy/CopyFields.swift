@@ -1,5 +1,7 @@
+import Encodings
 import Expressions
 import Schema
+import SessionState
 import Values
 
 /// Makes values of the fields of COPY input, on any thread.
@@ -10,9 +12,11 @@ struct CopyFields: Sendable {
   private let types: [SQLType]
   private let settings: FormatSettings
   private let now: Int64
+  private let encoding: ClientEncoding
 
   /// - Parameter targets: positions in the table of the input's columns.
-  init(_ targets: [Int], of table: TableDescriptor, _ evaluation: EvaluationContext) {
+  init(_ targets: [Int], of table: TableDescriptor, _ evaluation: EvaluationContext, _ encoding: ClientEncoding) {
+    self.encoding = encoding
     self.table = table.name
     names = targets.map { table.columns[$0].name }
     types = targets.map { table.columns[$0].type }
@@ -26,7 +30,7 @@ struct CopyFields: Sendable {
       do {
         values.append(
           try field.map { bytes throws(SQLError) in
-            try BinaryFormat.parse(bytes, as: types[place], settings: settings)
+            try encoding.value(binary: bytes, as: types[place], settings: settings)
           } ?? .null)
       } catch { throw error.in("COPY \(table), line \(row.line), column \(names[place])") }
     }

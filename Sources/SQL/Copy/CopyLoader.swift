@@ -72,27 +72,9 @@ final class CopyLoader {
     if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
     table = target
     self.executor = executor
-    var targets: [Int] = []
-    for name in copy.columns {
-      guard let position = table.position(ofColumnNamed: name), !table.columns[position].isHidden else {
-        throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist")
-      }
-      guard !targets.contains(position) else {
-        throw SQLError(.duplicateColumn, "column \"\(name)\" specified more than once")
-      }
-      if table.columns[position].isGenerated {
-        throw SQLError(
-          .invalidColumnReference, "column \"\(name)\" is a generated column",
-          detail: "Generated columns cannot be used in COPY.")
-      }
-      targets.append(position)
-    }
-    if copy.columns.isEmpty {
-      targets = table.columns.indices.filter { [table] in
-        !table.columns[$0].isHidden && !table.columns[$0].isGenerated
-      }
-    }
-    fields = CopyFields(targets, of: table, executor.evaluation)
+    let targets = try target.positions(copying: copy.columns)
+    fields = CopyFields(targets, of: table, executor.evaluation, options.encoding)
+    try options.requireNamedColumns(among: fields.names)
 
     var sources: [ColumnSource] = []
     for (position, column) in table.columns.enumerated() {
@@ -126,7 +108,7 @@ final class CopyLoader {
     rowsPerTransaction > 0 ? min(rowsPerTransaction, Self.batchRowsLargest) : Self.batchRowsLargest
   }
 
-  func add(_ piece: [UInt8]) { reader.add(piece) }
+  func add(_ piece: [UInt8]) throws(SQLError) { try reader.add(piece) }
 
   /// Reads the rows that are there, and sends each batch that is full.
   func loadFullBatches(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {

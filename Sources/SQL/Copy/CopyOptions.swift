@@ -1,3 +1,4 @@
+import Encodings
 import Planner
 import SessionState
 import Syntax
@@ -30,9 +31,11 @@ struct CopyOptions: Sendable {
   var forceQuote = Columns.none
   var forceNotNull = Columns.none
   var forceNull = Columns.none
+  var encoding: ClientEncoding
 
   /// - Throws: 42601, 22023 or 0A000, in PostgreSQL's words.
-  init(_ options: [OptionSyntax], isFrom: Bool) throws(SQLError) {
+  init(_ options: [OptionSyntax], isFrom: Bool, clientEncoding: ClientEncoding) throws(SQLError) {
+    encoding = clientEncoding
     var seen: Set<String> = []
     for option in options {
       guard seen.insert(option.name).inserted else {
@@ -59,10 +62,13 @@ struct CopyOptions: Sendable {
       case "force_not_null": forceNotNull = try Self.columns(option)
       case "force_null": forceNull = try Self.columns(option)
       case "encoding":
-        let name = try Self.text(option).lowercased().filter { $0 != "-" && $0 != "_" }
-        guard name == "utf8" || name == "unicode" else {
-          throw .unsupported("a COPY encoding other than UTF8", at: option.location)
+        guard let named = try ClientEncoding.supported(Self.text(option)) else {
+          throw SQLError(
+            .invalidParameterValue, "argument to option \"encoding\" must be a valid encoding name", at: option.location
+          )
         }
+        // Text in the binary format is always in the client's encoding.
+        if format != .binary { encoding = named }
       default: throw SQLError(.syntaxError, "option \"\(option.name)\" not recognized", at: option.location)
       }
     }
@@ -70,6 +76,15 @@ struct CopyOptions: Sendable {
     if let quoteText { quote = try Self.character(quoteText, of: "quote") }
     escape = try escapeText.map { text throws(SQLError) in try Self.character(text, of: "escape") } ?? quote
     try checkCharacters()
+  }
+
+  /// - Throws: 42P10 where an option names a column that is not copied.
+  func requireNamedColumns(among copied: [String]) throws(SQLError) {
+    for (option, columns) in [("FORCE_QUOTE", forceQuote), ("FORCE_NOT_NULL", forceNotNull), ("FORCE_NULL", forceNull)]
+    {
+      guard case .some(let names) = columns, let name = names.first(where: { !copied.contains($0) }) else { continue }
+      throw SQLError(.invalidColumnReference, "\(option) column \"\(name)\" not referenced by COPY")
+    }
   }
 
   /// How the client is told to expect the data.

@@ -1,3 +1,4 @@
+import SessionState
 import Values
 
 /// One row of COPY input: its fields as text, nil for NULL, and the line that it came from.
@@ -20,6 +21,11 @@ struct CopyReader {
   /// How far the row at `position` was looked at, so that a row in many pieces is looked at once.
   private var scanned = 0
   private var (inQuotes, hasQuotes) = (false, false)
+  /// How far into that row of the text format the first `\.` stands.
+  private var markerOffset: Int?
+  /// How the first line ended. All others have to end alike: a stray CR or LF would cut a row in two.
+  private var lineEnd: LineEnd?
+  private enum LineEnd { case lf, cr, crlf }
   private(set) var isAtEnd = false
   /// Whether the header of binary input was read.
   private(set) var hasHeader = false
@@ -36,14 +42,14 @@ struct CopyReader {
     self.table = table
   }
 
-  mutating func add(_ piece: [UInt8]) {
+  mutating func add(_ piece: [UInt8]) throws(SQLError) {
     if isOver { return }
     if position > 1 << 16 {
       bytes.removeFirst(position)
       scanned -= position
       position = 0
     }
-    bytes += piece
+    bytes += options.format == .binary ? piece : try options.encoding.decoded(piece)
   }
 
   mutating func end() { isAtEnd = true }
@@ -52,8 +58,16 @@ struct CopyReader {
   mutating func next() throws(SQLError) -> CopyRow? {
     if options.format == .binary { return isOver ? nil : try nextBinary() }
     while !isOver {
-      guard let (raw, quoted) = try takeLine() else { return nil }
+      guard let (whole, quoted) = try takeLine() else { return nil }
+      var raw = whole
       line += 1
+      if let markerOffset {
+        guard markerOffset + 2 == raw.count else {
+          throw SQLError(.badCopyFileFormat, "end-of-copy marker corrupt").in("COPY \(table), line \(line)")
+        }
+        (raw, isOver) = (raw.dropLast(2), true)
+        if raw.isEmpty { return nil }
+      }
       if raw.elementsEqual([UInt8(ascii: "\\"), UInt8(ascii: ".")]), !quoted {
         isOver = true
         return nil
@@ -135,14 +149,17 @@ struct CopyReader {
       } else if byte == UInt8(ascii: "\\") {
         // A backslash keeps whatever follows, even an end of line, in the row.
         if !hasNext, !isAtEnd { break }
+        if hasNext, bytes[scanned + 1] == UInt8(ascii: "."), markerOffset == nil { markerOffset = scanned - position }
         scanned += hasNext ? 2 : 1
         continue
       }
       if !inQuotes, byte == 10 || byte == 13 {
         if byte == 13, !hasNext, !isAtEnd { break }
         let raw = bytes[position..<scanned]
-        position = scanned + 1
-        if byte == 13, position < bytes.count, bytes[position] == 10 { position += 1 }
+        let end: LineEnd = byte == 10 ? .lf : hasNext && bytes[scanned + 1] == 10 && lineEnd != .cr ? .crlf : .cr
+        guard end == lineEnd ?? end else { throw strayLineEnd(isNewline: byte == 10) }
+        lineEnd = end
+        position = scanned + (end == .crlf ? 2 : 1)
         return startLine(raw)
       }
       scanned += 1
@@ -158,6 +175,15 @@ struct CopyReader {
     let raw = bytes[position...]
     position = bytes.count
     return startLine(raw)
+  }
+
+  private func strayLineEnd(isNewline: Bool) -> SQLError {
+    let (name, escape) = isNewline ? ("newline", "\\n") : ("carriage return", "\\r")
+    let isCSV = options.format == .csv
+    return SQLError(
+      .badCopyFileFormat, "\(isCSV ? "unquoted" : "literal") \(name) found in data",
+      hint: "Use \(isCSV ? "quoted CSV field" : "\"\(escape)\"") to represent \(name)."
+    ).in("COPY \(table), line \(line + 1)")
   }
 
   private mutating func startLine(_ raw: ArraySlice<UInt8>) -> (ArraySlice<UInt8>, hasQuotes: Bool) {
@@ -182,11 +208,12 @@ struct CopyReader {
   }
 
   private func checked(_ fields: [String?], _ raw: ArraySlice<UInt8>) throws(SQLError) -> [String?] {
+    // An empty line is one empty field, or a row without columns.
+    if columns.isEmpty, raw.isEmpty { return [] }
     if fields.count > columns.count {
       throw SQLError(.badCopyFileFormat, "extra data after last expected column")
     }
     if fields.count < columns.count {
-      // An empty line is one empty field, which a table without columns would not have.
       throw SQLError(.badCopyFileFormat, "missing data for column \"\(columns[fields.count])\"")
     }
     return fields

@@ -15,33 +15,33 @@ struct CopyWriter {
     forcesQuote = columns.map { options.forceQuote.contains($0.name) }
   }
 
-  func writeHeader(into bytes: inout [UInt8]) {
+  func writeHeader(into bytes: inout [UInt8]) throws(SQLError) {
     if options.format == .binary { return bytes.append(contentsOf: BinaryCopy.header) }
     for (index, column) in columns.enumerated() {
       if index > 0 { bytes.append(options.delimiter) }
-      writeField(Array(column.name.utf8), forced: false, into: &bytes)
+      writeField(try options.encoding.encoded(Array(column.name.utf8)), forced: false, into: &bytes)
     }
     bytes.append(10)
   }
 
-  func write(_ row: Row, into bytes: inout [UInt8]) {
-    if options.format == .binary { return writeBinary(row, into: &bytes) }
+  func write(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
+    if options.format == .binary { return try writeBinary(row, into: &bytes) }
     var field: [UInt8] = []
     for index in columns.indices {
       if index > 0 { bytes.append(options.delimiter) }
       guard index < row.count, !row[index].isNull else {
-        bytes += options.null
+        bytes += try options.encoding.encoded(options.null)
         continue
       }
       field.removeAll(keepingCapacity: true)
       TextFormat.write(row[index], as: columns[index].type, settings: settings, into: &field)
-      writeField(field, forced: forcesQuote[index], into: &bytes)
+      writeField(try options.encoding.encoded(field), forced: forcesQuote[index], into: &bytes)
     }
     bytes.append(10)
   }
 
   /// The number of fields, then each behind its length.
-  private func writeBinary(_ row: Row, into bytes: inout [UInt8]) {
+  private func writeBinary(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
     bytes += [UInt8(truncatingIfNeeded: columns.count >> 8), UInt8(truncatingIfNeeded: columns.count)]
     var field: [UInt8] = []
     for index in columns.indices {
@@ -50,7 +50,11 @@ struct CopyWriter {
         continue
       }
       field.removeAll(keepingCapacity: true)
-      BinaryFormat.write(row[index], as: columns[index].type, settings: settings, into: &field)
+      if options.encoding.converts {
+        field = try options.encoding.bytes(of: row[index], as: columns[index].type, .binary, settings: settings)
+      } else {
+        BinaryFormat.write(row[index], as: columns[index].type, settings: settings, into: &field)
+      }
       for shift in [24, 16, 8, 0] { bytes.append(UInt8(truncatingIfNeeded: field.count >> shift)) }
       bytes += field
     }

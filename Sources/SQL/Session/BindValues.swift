@@ -1,3 +1,4 @@
+import Encodings
 import Plan
 import SessionState
 import Values
@@ -8,7 +9,7 @@ extension StatementPlan {
   /// - Parameter name: of the prepared statement, for errors.
   func values(
     of parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], named name: String,
-    _ settings: FormatSettings, now: Int64
+    _ settings: FormatSettings, _ encoding: ClientEncoding, now: Int64
   ) throws(SQLError) -> [Datum] {
     guard parameters.count == userParameterCount else {
       throw SQLError(
@@ -25,23 +26,29 @@ extension StatementPlan {
     values.reserveCapacity(parameters.count + slots.count)
     for (index, parameter) in parameters.enumerated() {
       let format = parameterFormats.isEmpty ? .text : parameterFormats[min(index, parameterFormats.count - 1)]
-      values.append(try Self.value(parameter, parameterTypes[index], format, settings, now))
+      values.append(try Self.value(parameter, parameterTypes[index], format, settings, encoding, now))
     }
     return values
   }
 
   private static func value(
-    _ bytes: ArraySlice<UInt8>?, _ type: SQLType, _ format: DataFormat, _ settings: FormatSettings, _ now: Int64
+    _ bytes: ArraySlice<UInt8>?, _ type: SQLType, _ format: DataFormat, _ settings: FormatSettings,
+    _ encoding: ClientEncoding, _ now: Int64
   ) throws(SQLError) -> Datum {
     guard let bytes else { return .null }
     switch format {
-    case .binary: return try BinaryFormat.parse(bytes, as: type, settings: settings)
-    case .text: return try TextFormat.parse(TextFormat.utf8Text(bytes), as: type, settings: settings, now: now)
+    case .binary: return try encoding.value(binary: bytes, as: type, settings: settings)
+    case .text: return try TextFormat.parse(encoding.text(bytes), as: type, settings: settings, now: now)
     }
   }
 }
 
 extension [ResultColumn] {
+  /// PostgreSQL's limit. The protocol counts columns in 16 bits.
+  func requireSendable() throws(SQLError) {
+    if count > 1664 { throw SQLError(SQLState(code: "54011"), "target lists can have at most 1664 entries") }
+  }
+
   /// - Parameter formats: none, one for all columns, or one for each.
   func formatted(_ formats: [DataFormat]) throws(SQLError) -> [ResultColumn] {
     guard formats.count <= 1 || formats.count == count else {

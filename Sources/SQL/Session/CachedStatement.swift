@@ -4,6 +4,7 @@ import Plan
 import Planner
 import Runtime
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -63,7 +64,7 @@ final class CachedStatement {
     }
     let made: StatementPlan
     do {
-      made = try StatementBinder.plan(statement, given: given, context: context)
+      made = try Self.bind(statement, given: given, context: context)
     } catch { throw error.located(in: text) }
     if isPrepared, let plan, !plan.yieldsSameColumns(as: made) {
       throw SQLError(.featureNotSupported, "cached plan must not change result type")
@@ -79,10 +80,31 @@ final class CachedStatement {
     let start = clock.monotonicNanoseconds()
     let made = try await thread.compute { [statement, given, text] () throws(SQLError) -> StatementPlan in
       do throws(SQLError) {
-        return try StatementBinder.plan(statement, given: given, context: context)
+        return try Self.bind(statement, given: given, context: context)
       } catch { throw error.located(in: text) }
     }
     keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
+  }
+
+  private static func bind(_ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext)
+    throws(SQLError) -> StatementPlan
+  {
+    let plan = try StatementBinder.plan(statement, given: given, context: context)
+    try plan.columns?.requireSendable()
+    guard statement.parameterCount > 0 else { return plan }
+    switch statement.syntax {
+    case .declareCursor(let cursor):
+      // Its parameters are those of its query.
+      var inner = statement
+      inner.syntax = cursor.query
+      let query = try bind(inner, given: given, context: context)
+      return StatementPlan(
+        body: plan.body, parameterTypes: Array(query.parameterTypes.prefix(query.userParameterCount)),
+        userParameterCount: query.userParameterCount, slots: [], columns: nil, isReusable: query.isReusable)
+    case .createTableAs:
+      throw .unsupported("CREATE TABLE AS with parameters", hint: "Create the table, and fill it with INSERT … SELECT.")
+    default: return plan
+    }
   }
 
   private func keep(

@@ -15,7 +15,7 @@ final class Portal {
   var parameterMemory: MemoryShare?
   var columns: [ResultColumn]?
   var rows: PortalRows?
-  /// Of a `SCROLL` cursor.
+  /// Of a cursor, and of any portal that FETCH or MOVE has named.
   var scrolled: ScrolledRows?
   /// Of a cursor over the rows of a table.
   var current: CurrentRow?
@@ -23,6 +23,8 @@ final class Portal {
   var readsInSteps = false
   /// `WITH HOLD`: it outlives its transaction, if that commits.
   var hold = Hold.none
+  /// Without `rows`, it has failed or is about to have them.
+  var isStarted = false
   /// It ran to its end and cannot run again.
   var isDone = false
   /// It was tried at once, and takes longer.
@@ -41,6 +43,13 @@ final class Portal {
     self.parameters = parameters
     self.columns = columns
   }
+
+  /// At most `count` more rows, as the client sees them; nil at the end.
+  func take(_ count: Int) async throws(SQLError) -> [Row]? {
+    let taken = if let scrolled { try await scrolled.advance(count) } else { try await rows?.take(count) }
+    let shown = shown(taken ?? [])
+    return taken == nil ? nil : shown
+  }
 }
 
 /// Rows that a portal has yet to send, in pieces as the client asks for them.
@@ -48,6 +57,8 @@ final class PortalRows {
   private let cursor: any RowCursor
   private var waiting: ArraySlice<Row> = []
   private var isWhole = false
+  private var hasFailed = false
+  private(set) var takenCount = 0
   /// An estimate of what `keepAll` has fetched.
   private(set) var keptBytes = 0
   private let memory: MemoryShare
@@ -68,7 +79,7 @@ final class PortalRows {
   func keepAll(bytesMax: Int) async throws(SQLError) -> Bool {
     while !isWhole {
       guard keptBytes <= bytesMax, memory.holds(keptBytes) else { return false }
-      guard let rows = try await cursor.next() else {
+      guard let rows = try await next() else {
         isWhole = true
         break
       }
@@ -81,13 +92,28 @@ final class PortalRows {
   /// At most `count` rows; nil at the end.
   func take(_ count: Int) async throws(SQLError) -> [Row]? {
     if waiting.isEmpty {
-      guard !isWhole, let rows = try await cursor.next() else { return nil }
-      if rows.count <= count { return rows }
+      guard !isWhole, let rows = try await next() else { return nil }
+      if rows.count <= count {
+        takenCount += rows.count
+        return rows
+      }
       waiting = rows[...]
     }
     let taken = Array(waiting.prefix(count))
     waiting = waiting.dropFirst(taken.count)
+    takenCount += taken.count
     return taken
+  }
+
+  /// After an error, which a savepoint may outlive, the cursor could skip rows.
+  private func next() async throws(SQLError) -> [Row]? {
+    if hasFailed { throw SQLError(.objectNotInPrerequisiteState, "the cursor has failed, and cannot be run") }
+    do {
+      return try await cursor.next()
+    } catch {
+      hasFailed = true
+      throw error
+    }
   }
 }
 

@@ -31,7 +31,9 @@ extension SQLSession {
 
   package nonisolated func executeAtOnce(portal name: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? {
     assumeIsolated { session in
-      guard maxRows == 0, let portal = session.portals[name], portal.rows == nil, !portal.isDone else { return nil }
+      guard maxRows == 0, !session.settings.clientEncoding.converts, let portal = session.portals[name],
+        portal.rows == nil, !portal.isDone
+      else { return nil }
       if let declined = session.declinedPortal.take(), declined.statement === portal.statement {
         portal.isLong = declined.isLong
         return nil
@@ -62,6 +64,8 @@ extension SQLSession {
     resultFormats: [DataFormat]
   ) -> (result: ImmediateResult, readiness: SessionReadiness)? {
     assumeIsolated { session in
+      // A row that cannot be converted would fail after its statement has run.
+      if session.settings.clientEncoding.converts { return nil }
       let result =
         session.transaction == nil
         ? try? session.lookUp(name, parameters, parameterFormats, resultFormats)
@@ -100,7 +104,8 @@ extension SQLSession {
     try requireNotFailed(statement)
     messageCame(statement.text)
     let format = formatSettings
-    let values = try plan.values(of: parameters, parameterFormats, named: name, format, now: statementTime)
+    let values = try plan.values(
+      of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
     guard let columns = try plan.columns?.formatted(resultFormats), let read = try lookup.read(values),
       let rows = dataPlane.readAtOnce(read)
     else { return nil }

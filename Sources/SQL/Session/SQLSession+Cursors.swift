@@ -4,8 +4,7 @@ import Plan
 import Syntax
 import Values
 
-// Cursors: portals that SQL makes and reads. They end with their transaction unless they are held, and go forward only unless they are
-// to SCROLL.
+// Cursors: portals that SQL makes and reads. They end with their transaction unless they are held.
 
 extension SQLSession {
   func declare(_ cursor: DeclareCursorSyntax, _ execution: Execution, sink: any ResultSink) async throws(SQLError) {
@@ -21,6 +20,7 @@ extension SQLSession {
     guard portals.count < limits.portalsMax else {
       throw SQLError(.insufficientResources, "too many portals (\(limits.portalsMax))", hint: "Close some first.")
     }
+    let history = try cursor.history()
     let text = execution.statement.text
     let parameters = execution.executor.evaluation.parameters
     let (begun, current) = try beginQuery(
@@ -29,10 +29,11 @@ extension SQLSession {
         CachedStatement(
           ParsedScript.Statement(
             syntax: $0, text: execution.statement.statement.text,
-            parameterCount: execution.statement.statement.parameterCount), text: text)
+            parameterCount: execution.statement.statement.parameterCount), text: text,
+          given: execution.plan.parameterTypes)
       }, parameters: parameters)
     guard case .select = begun.plan.body, case .rows(let rows, let columns, _, _) = try await start(begun, sink: sink)
-    else { throw SQLError(.internalError, "a cursor over something else than a query") }
+    else { throw .unsupported("a cursor over a function that changes data", hint: "Call it in a SELECT of its own.") }
     let portal = Portal(
       statement: begun.statement, parameters: parameters,
       columns: columns.map { Array($0.dropLast(current?.count ?? 0)) })
@@ -40,10 +41,8 @@ extension SQLSession {
     portal.readsInSteps = begun.plan.readsInSteps
     let portalRows = PortalRows(cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory)
     portal.rows = portalRows
-    if cursor.isScrolled {
-      portal.scrolled = ScrolledRows(
-        portalRows, memory: limits.execution.memory, bytesMax: limits.execution.memoryBytesMax)
-    }
+    portal.scrolled = ScrolledRows(
+      portalRows, history: history, memory: limits.execution.memory, bytesMax: limits.execution.memoryBytesMax)
     if cursor.isHeld { portal.hold = .wanted }
     add(portal, as: cursor.name)
   }
@@ -72,25 +71,32 @@ extension SQLSession {
     }
   }
 
-  func fetch(_ fetch: FetchSyntax) async throws(SQLError) -> StatementResult {
+  func fetch(_ fetch: FetchSyntax, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     guard let portal = portals[fetch.cursor], portal !== runningPortal else {
       throw SQLError(.invalidCursorName, "cursor \"\(fetch.cursor)\" does not exist")
     }
-    if let scrolled = portal.scrolled {
-      let rows = portal.shown(try await scrolled.go(fetch.motion))
-      if fetch.isMove { return .command(tag: "MOVE \(rows.count)") }
-      return .rows(ListCursor(rows), columns: portal.columns, .fetch, count: nil)
-    }
-    guard case .forward(let count) = fetch.motion, count ?? 0 >= 0 else {
-      throw SQLError(
-        .objectNotInPrerequisiteState, "cursor can only scan forward",
-        hint: "Declare it with SCROLL option to enable backward scan.")
+    // A client has bound it, and not executed it yet.
+    if portal.rows == nil, portal.columns != nil, !portal.isDone, !portal.isStarted {
+      _ = try await start(portal, sink: sink)
     }
     guard let rows = portal.rows else {
       throw SQLError(.objectNotInPrerequisiteState, "portal \"\(fetch.cursor)\" cannot be run")
     }
-    let cursor = FetchCursor(rows, of: portal, count: count ?? .max)
-    guard fetch.isMove else { return .rows(cursor, columns: portal.columns, .fetch, count: nil) }
+    let scrolled = portal.scrolled ?? ScrolledRows(rows, history: .none, memory: nil, bytesMax: 0)
+    portal.scrolled = scrolled
+    let cursor: any RowCursor
+    switch fetch.motion {
+    case .forward(0) where fetch.isMove, .backward(0) where fetch.isMove, .relative(0) where fetch.isMove:
+      return .command(tag: "MOVE \(scrolled.isOnRow ? 1 : 0)")
+    case .forward(let count) where count ?? 1 > 0: cursor = FetchCursor(portal, count: count ?? .max)
+    case .backward(let count?) where count < 0: cursor = FetchCursor(portal, count: -max(count, -Int.max))
+    default:
+      cursor = ListCursor(portal.shown(try await scrolled.go(fetch.motion)))
+      if !scrolled.isOnRow { _ = portal.shown([]) }
+    }
+    guard fetch.isMove else {
+      return .rows(cursor, columns: try portal.columns?.formatted([.text]), .fetch, count: nil)
+    }
     var moved = 0
     while let batch = try await cursor.next() { moved += batch.count }
     return .command(tag: "MOVE \(moved)")
@@ -130,25 +136,35 @@ extension SQLSession {
   }
 }
 
+extension DeclareCursorSyntax {
+  /// Without an option, PostgreSQL scrolls where its plan can run backwards. Those of joins, groups and locks cannot.
+  fileprivate func history() throws(SQLError) -> ScrolledRows.History {
+    guard case .select(let select) = query else { return .none }
+    let locks = !select.locking.isEmpty
+    if locks, isScrolled == true {
+      throw SQLError(
+        .featureNotSupported, "DECLARE SCROLL CURSOR ... FOR UPDATE is not supported",
+        detail: "Scrollable cursors must be READ ONLY.")
+    }
+    if let isScrolled { return isScrolled ? .all : .none }
+    let joins = select.from.count > 1 || select.from.contains { if case .join = $0 { true } else { false } }
+    return locks || (select.orderBy.isEmpty && (joins || !select.groupBy.isEmpty)) ? .none : .recent
+  }
+}
+
 /// The next rows of a portal.
 final class FetchCursor: RowCursor {
-  private let rows: PortalRows
   private let portal: Portal
   private var remaining: Int
 
-  init(_ rows: PortalRows, of portal: Portal, count: Int) {
-    self.rows = rows
+  init(_ portal: Portal, count: Int) {
     self.portal = portal
     remaining = count
   }
 
   func next() async throws(SQLError) -> [Row]? {
-    if remaining == 0 { return nil }
-    guard let batch = try await rows.take(remaining) else {
-      _ = portal.shown([])
-      return nil
-    }
+    guard remaining > 0, let batch = try await portal.take(remaining) else { return nil }
     remaining -= batch.count
-    return portal.shown(batch)
+    return batch
   }
 }

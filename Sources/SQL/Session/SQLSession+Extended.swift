@@ -13,6 +13,8 @@ extension SQLSession {
     do throws(SQLError) {
       try await parsePrepared(name: name, sql: sql, parameterTypes: parameterTypes)
     } catch {
+      // A Bind that follows must not run the statement before.
+      if name.isEmpty { close(statement: name) }
       await fail()
       throw error
     }
@@ -110,7 +112,8 @@ extension SQLSession {
       return empty
     }
     let plan = try plan(of: statement)
-    let values = try plan.values(of: parameters, parameterFormats, named: name, formatSettings, now: now())
+    let values = try plan.values(
+      of: parameters, parameterFormats, named: name, formatSettings, settings.clientEncoding, now: now())
     let memory = try memory(for: parameters)
     let columns = try columns(of: statement, plan)?.formatted(resultFormats)
     let made = Portal(statement: statement, parameters: values, columns: columns)
@@ -135,10 +138,15 @@ extension SQLSession {
     portals[name] = portal
   }
 
-  /// What a statement yields; FETCH yields what its cursor does.
-  private func columns(of statement: CachedStatement, _ plan: StatementPlan) -> [ResultColumn]? {
-    guard case .fetch(let fetch) = statement.statement.syntax, !fetch.isMove else { return plan.columns }
-    return portals[fetch.cursor]?.columns
+  /// What a statement yields; FETCH yields what its cursor does, and EXECUTE what its prepared statement does.
+  private func columns(of statement: CachedStatement, _ plan: StatementPlan) throws(SQLError) -> [ResultColumn]? {
+    switch statement.statement.syntax {
+    case .fetch(let fetch) where !fetch.isMove: return try portals[fetch.cursor]?.columns?.formatted([.text])
+    case .execute(let name, _):
+      guard let inner = prepared[name], !inner.isEmpty else { return nil }
+      return try self.plan(of: inner).columns
+    default: return plan.columns
+    }
   }
 
   package func describe(statement name: String) async throws(SQLError) -> StatementDescription {
@@ -147,7 +155,7 @@ extension SQLSession {
       if statement.isEmpty { return StatementDescription(parameterTypes: [], columns: nil) }
       try await requireCurrentCatalogInTask(for: statement)
       let plan = try plan(of: statement)
-      let columns = columns(of: statement, plan)
+      let columns = try columns(of: statement, plan)
       if columns != nil { try requireNotFailed(statement) }
       return StatementDescription(
         parameterTypes: Array(plan.parameterTypes.prefix(plan.userParameterCount)), columns: columns)
@@ -196,36 +204,38 @@ extension SQLSession {
       portal.isDone = true
       return .complete(tag: tag)
     }
-    if portal.rows == nil {
-      try await requireCurrentCatalog(for: portal.statement)
-      let execution = try begin(portal.statement, parameters: portal.parameters)
-      switch try await start(execution, sink: sink) {
-      case .command(let tag):
-        portal.isDone = true
-        return .complete(tag: tag)
-      case .rows(let cursor, let columns, let tagName, let count):
-        portal.rows = PortalRows(
-          cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory)
-        portal.readsInSteps = execution.plan.readsInSteps
-        if portal.columns == nil { portal.columns = columns }
-      }
-    }
+    if portal.rows == nil, let tag = try await start(portal, sink: sink) { return .complete(tag: tag) }
     guard let rows = portal.rows else { throw SQLError(.internalError, "a portal without rows") }
-    guard portal.scrolled == nil else {
-      throw .unsupported("an Execute message for a SCROLL cursor", hint: "Use FETCH.")
-    }
-    // Only queries may stop half way; what writes runs to its end.
-    let limit = maxRows > 0 && rows.tagName.maySuspend ? maxRows : .max
+    // FETCH moves its cursor all the way, however few of its rows the client asks for.
+    if maxRows > 0, rows.tagName == .fetch { _ = try await rows.keepAll(bytesMax: limits.execution.memoryBytesMax) }
+    let limit = maxRows > 0 ? maxRows : .max
     var sent = 0
     while sent < limit {
-      guard let batch = try await rows.take(limit - sent) else {
-        portal.isDone = !rows.tagName.maySuspend
-        return .complete(tag: rows.tagName.tag(count: rows.count ?? sent))
+      guard let batch = try await portal.take(limit - sent) else {
+        return .complete(tag: rows.tagName.tag(count: rows.takenCount == sent ? rows.count ?? sent : sent))
       }
       sent += batch.count
-      try await sink.rows(portal.shown(batch), columns: portal.columns ?? [], settings: formatSettings)
+      try await sink.rows(batch, columns: portal.columns ?? [], settings: formatSettings)
     }
     return .suspended
+  }
+
+  /// Executes the portal's statement up to its first rows. A statement that writes runs to its end.
+  /// - Returns: the command tag of a statement that yields no rows.
+  func start(_ portal: Portal, sink: any ResultSink) async throws(SQLError) -> String? {
+    portal.isStarted = true
+    try await requireCurrentCatalog(for: portal.statement)
+    let execution = try begin(portal.statement, parameters: portal.parameters)
+    switch try await start(execution, sink: sink) {
+    case .command(let tag):
+      portal.isDone = true
+      return tag
+    case .rows(let cursor, let columns, let tagName, let count):
+      portal.rows = PortalRows(cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory)
+      portal.readsInSteps = execution.plan.readsInSteps
+      if portal.columns == nil { portal.columns = columns }
+      return nil
+    }
   }
 
   /// The most frequent statements that wait need no executor: the COMMIT of a block, and a write by key that stands alone.

@@ -27,7 +27,7 @@ extension SQLSession {
       case .portal(let portal)?: return .text(portal.statement.text)
       case nil: return .null
       }
-    case .encoding: return .text("UTF8")
+    case .encoding: return .text(settings.clientEncoding.name)
     case .triggerDepth: return .int4(0)
     case .cursors: return openCursors()
     case .preparedStatements: return preparedStatements()

@@ -10,7 +10,8 @@ extension SQLSession {
         [
           ("name", .string(name)), ("statement", .string(portal.statement.statement.text)),
           ("is_holdable", .bool(portal.hold != .none)), ("is_binary", .bool(false)),
-          ("is_scrollable", .bool(portal.scrolled != nil)), ("creation_time", time(portal.began)),
+          ("is_scrollable", .bool(portal.scrolled.map { $0.history != .none } ?? false)),
+          ("creation_time", time(portal.began)),
         ]
       })
   }

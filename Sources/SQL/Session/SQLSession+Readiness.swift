@@ -15,9 +15,14 @@ extension SQLSession {
     return SessionReadiness(status: status, changedSettings: changedSettings(), idleLimit: idleLimit(status))
   }
 
-  /// What a transaction may still take while its client says nothing.
+  /// How long the client may say nothing.
   private func idleLimit(_ status: TransactionStatus) -> IdleLimit? {
-    guard status != .idle else { return nil }
+    guard status != .idle else {
+      guard settings.idleSessionTimeoutMilliseconds > 0 else { return nil }
+      return IdleLimit(
+        nanoseconds: UInt64(settings.idleSessionTimeoutMilliseconds) * 1_000_000,
+        error: SQLError(SQLState(code: "57P05"), "terminating connection due to idle-session timeout"))
+    }
     var limit: IdleLimit?
     if settings.idleInTransactionTimeoutMilliseconds > 0 {
       limit = IdleLimit(

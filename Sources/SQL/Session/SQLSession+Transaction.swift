@@ -100,6 +100,7 @@ extension SQLSession {
       // Nothing of it can be kept: others need not wait for its locks until the client says so.
       dropPortals()
       if let before = transaction?.settingsBefore { settings.restore(before) }
+      if let chained = transaction?.chained { settings.setCharacteristics(chained) }
       let data = transaction?.data
       transaction?.data = nil
       await data?.rollback()
@@ -261,6 +262,10 @@ extension SQLSession {
       try requireBlock("RELEASE SAVEPOINT")
       let index = try savepoint(named: name)
       transaction?.savepointBytes = transaction?.savepoints[index].savepointBytes ?? 0
+      // READ ONLY, the one characteristic that can change behind a savepoint, ends with it.
+      if let before = transaction?.savepoints[index].settings {
+        settings.setCharacteristics(before.currentCharacteristics)
+      }
       transaction?.savepoints.removeSubrange(index...)
       giveBackMemory()
       return "RELEASE"
@@ -284,6 +289,7 @@ extension SQLSession {
   private func beginChained(_ characteristics: TransactionCharacteristics) {
     beginImplicitTransaction()
     transaction?.phase = .block
+    transaction?.chained = characteristics
     settings.setCharacteristics(characteristics)
   }
 

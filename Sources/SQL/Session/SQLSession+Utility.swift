@@ -71,7 +71,7 @@ extension SQLSession {
     case .declareCursor(let cursor):
       try await declare(cursor, execution, sink: sink)
       return .command(tag: "DECLARE CURSOR")
-    case .fetch(let fetch): return try await self.fetch(fetch)
+    case .fetch(let fetch): return try await self.fetch(fetch, sink: sink)
     case .needless(let command, let text):
       if let text { try await notice(SQLError("00000", text), .notice, sink) }
       return .command(tag: command)

@@ -48,6 +48,8 @@ final class SessionTransaction {
   let startNanoseconds: UInt64
   /// What a rollback brings back.
   let settingsBefore: Settings
+  /// What `AND CHAIN` began it with. A failure goes back to these, not to the session's defaults.
+  var chained: TransactionCharacteristics?
   /// Begun with the first statement that needs it.
   var data: (any Transaction)?
   /// `AS OF SYSTEM TIME`, as it was written.

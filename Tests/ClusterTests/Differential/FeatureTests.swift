@@ -10,6 +10,7 @@ extension ClusterTests {
       "get PostgreSQL's answers",
       arguments: [
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
+        "sessions",
         "names_and_rows",
       ])
     func script(_ name: String) throws {
