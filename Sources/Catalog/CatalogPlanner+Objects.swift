@@ -58,7 +58,6 @@ extension CatalogPlanner {
     guard var sequence = catalog.tables[id], sequence.sequence != nil else {
       throw SQLError(.undefinedTable, "the sequence was dropped by another statement")
     }
-    // Nodes keep the values that they have taken with the version that they were taken under.
     sequence.version += 1
     var plan = Plan()
     plan.put(sequence)
@@ -159,7 +158,7 @@ extension CatalogPlanner {
     }
     if let (table, column) = dependents.columns.first {
       throw SQLError(
-        .featureNotSupported, "DROP … CASCADE of the type of a column is not supported",
+        .featureNotSupported, "DROP … CASCADE of what a column needs is not supported",
         hint: "Drop column \(column.name) of table \(table.name) first.")
     }
     for (user, key) in dependents.foreignKeys {
@@ -171,8 +170,19 @@ extension CatalogPlanner {
     for (user, column) in dependents.defaults {
       var user = try table(user.id, after: plan)
       if let position = user.position(ofColumn: column.id) { user.columns[position].defaultValue = nil }
+      user.partition?.setDefault(nil, of: column)
       user.version += 1
       plan.put(user)
+    }
+    for (user, check) in dependents.checks {
+      var user = try table(user.id, after: plan)
+      user.checks.removeAll { $0.name == check.name }
+      user.version += 1
+      plan.put(user)
+    }
+    for index in dependents.indexes {
+      guard let id = index.indexedTable else { continue }
+      plan.put(try TableAlteration.dropIndex(relation: index.id).applied(to: try table(id, after: plan), in: catalog))
     }
     try forgetPartitions(dependents.gone, in: &plan)
     for id in dependents.gone.sorted() {

@@ -125,14 +125,12 @@ extension CatalogPlanner {
       var entry =
         catalog.pending[id]
         ?? PendingTable(owner: owner.transaction, states: [], lastVersion: catalog.tables[id]?.version ?? 0)
+      if let position = table.flatMap(replacedPosition) {
+        entry.formerValues.append(PendingTable.FormerValue(position: position, statement: owner.statement))
+      }
       if var base = catalog.tables[id] {
         let hidden = table.map { unread(of: base, once: $0) } ?? []
-        // It counts from there at once, for the owner's own statements: nobody waits for a sequence.
-        let isSet = plan.puts.contains { $0.key == .sequence(id) }
-        if isSet, entry.formerValue == nil, let position = sequencePosition(id) {
-          entry.formerValue = PendingTable.FormerValue(position: position, statement: owner.statement)
-        }
-        if catalog.pending[id] == nil || !hidden.isEmpty || isSet {
+        if catalog.pending[id] == nil || !hidden.isEmpty {
           // What others write was made for a version that is none any more, and so is what they read by such an index.
           entry.lastVersion += 1
           base.version = entry.lastVersion
@@ -181,7 +179,9 @@ extension CatalogPlanner {
       if var table = pending.newest {
         // Old versions of rows need not lie where a new key looks for them.
         let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
-        if hasNewKey || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
+        // Nor do they have the values of a column that was written anew, under another id.
+        let hasNewValues = zip(catalog.tables[id]?.columns ?? [], table.columns).contains { $0.id != $1.id }
+        if hasNewKey || hasNewValues || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
         if dropsPartition(of: table, by: owner) { refuseEarlierSnapshots(of: &table) }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
@@ -206,9 +206,12 @@ extension CatalogPlanner {
       var left = pending
       left.states = statement.map { last in pending.states.filter { $0.statement <= last } } ?? []
       if left.states.count == pending.states.count { continue }
-      if let former = pending.formerValue, statement.map({ $0 < former.statement }) ?? true {
-        left.formerValue = nil
-        plan.puts.append(.sequence(id, former.position))
+      if let first = pending.formerValues.firstIndex(where: { $0.statement > statement ?? 0 }) {
+        left.formerValues.removeSubrange(first...)
+        // A sequence that goes away with the rollback keeps no position.
+        if !left.states.isEmpty || catalog.tables[id] != nil {
+          plan.puts.append(.sequence(id, pending.formerValues[first].position))
+        }
       }
       var base = catalog.tables[id]
       if left.states.isEmpty, var restored = base {

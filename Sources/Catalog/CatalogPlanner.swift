@@ -92,6 +92,7 @@ package struct CatalogPlanner: Sendable {
   func completed(_ plan: Plan, counters: CatalogCounters) -> Plan {
     if plan.isEmpty { return plan }
     var (plan, counters) = (plan, counters)
+    renewCounters(in: &plan, counters: &counters)
     plan.numberParts(&counters)
     if counters != self.counters { plan.puts.append(.counters(counters)) }
     plan.puts.append(.version(catalog.version + 1))

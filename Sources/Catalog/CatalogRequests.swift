@@ -121,20 +121,20 @@ package struct SequenceRange: Sendable, Hashable {
 
 /// Asks for the next values of a sequence.
 package struct SequenceRequest: Sendable {
-  /// Values that a node has taken under a version of the sequence, and will not use.
+  /// Values that a node has taken and will not use.
   package struct Unused: Sendable {
-    var version: UInt32
     var first: Int64
     var last: Int64
 
-    package init(version: UInt32, first: Int64, last: Int64) {
-      self.version = version
+    package init(first: Int64, last: Int64) {
       self.first = first
       self.last = last
     }
   }
 
   package var sequence: TableID
+  /// The counter that the node knows. The leader gives no values of any other (55000).
+  package var counter: StorageID
   /// How many at least; 0 takes none and asks for the position. The answer is then the value that was taken last, or an
   /// empty range at the first value.
   package var count: Int64
@@ -142,7 +142,8 @@ package struct SequenceRequest: Sendable {
   /// Given back by a request that takes none.
   package var unused: Unused?
 
-  package init(sequence: TableID, count: Int64, unused: Unused? = nil) {
+  package init(sequence: TableID, counter: StorageID, count: Int64, unused: Unused? = nil) {
+    self.counter = counter
     self.unused = unused
     self.sequence = sequence
     self.count = count
@@ -151,9 +152,9 @@ package struct SequenceRequest: Sendable {
   package func encoded() -> [UInt8] {
     var writer = ByteWriter()
     writer.writeFixed(sequence.rawValue)
+    writer.write(counter)
     writer.writeSigned(count)
     writer.writeOptional(unused) { writer, unused in
-      writer.writeFixed(unused.version)
       writer.writeSigned(unused.first)
       writer.writeSigned(unused.last)
     }
@@ -163,9 +164,10 @@ package struct SequenceRequest: Sendable {
   package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
     sequence = TableID(try reader.readFixed())
+    counter = try reader.readStorageID()
     count = try reader.readSigned()
     unused = try reader.readOptional { reader throws(CodingError) in
-      Unused(version: try reader.readFixed(), first: try reader.readSigned(), last: try reader.readSigned())
+      Unused(first: try reader.readSigned(), last: try reader.readSigned())
     }
   }
 }

@@ -209,13 +209,15 @@ package actor CatalogService {
     defer { leave() }
     let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
     if let refusal = fate.refusal(as: SequenceRange.self) { return refusal }
-    guard let object = box.current.anyTable(request.sequence), let sequence = object.sequence else {
+    let catalog = box.current
+    guard let object = catalog.counting(request.sequence), let sequence = object.sequence else {
       return .failed(SQLError(.undefinedTable, "the sequence was dropped"))
     }
-    let position = replica.position(of: object.id) ?? .before(sequence.start)
-    if let unused = request.unused, unused.version == object.version, position == .after(unused.last),
-      !sequence.isCyclic
-    {
+    var position = replica.position(of: object.id) ?? .before(sequence.start)
+    if request.counter != object.storage {
+      guard request.count == 0 else { return .failed(.changedMeanwhile(object.name)) }
+      position = catalog.pending[object.id]?.formerValues.first?.position ?? position
+    } else if let unused = request.unused, position == .after(unused.last), !sequence.isCyclic {
       let (used, isOver) = unused.first.subtractingReportingOverflow(sequence.increment)
       let isInside = !isOver && (sequence.minimum...sequence.maximum).contains(used)
       let none = SequenceRange(first: unused.first, increment: sequence.increment, count: 0)

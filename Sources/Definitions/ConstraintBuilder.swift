@@ -16,10 +16,6 @@ struct ConstraintBuilder {
   /// PostgreSQL's limit (`INDEX_MAX_KEYS`).
   static let keyColumnCountMax = 32
 
-  private var scopes: Scopes {
-    get throws(SQLError) { Scopes([try Scope(table: table, alias: nil, at: nil)]) }
-  }
-
   // MARK: - Names
 
   /// PostgreSQL's `ChooseRelationName`: parts joined by `_`, a number behind them where that is taken.
@@ -93,7 +89,10 @@ struct ConstraintBuilder {
     let name =
       constraint.name
       ?? freeName(names, "key") { isRelation($0) || table.constraintNames.contains($0) }
-    if constraint.name != nil { try requireFree(name, at: constraint.location) }
+    if constraint.name != nil {
+      if table.index(named: name) != nil { throw SQLError(.duplicateTable, "relation \"\(name)\" already exists") }
+      try requireFree(name, at: constraint.location)
+    }
     var new = NewIndex(
       name: name, isUnique: true, nullsAreEqual: nullsAreEqual, isConstraint: true, keys: keys, includes: includes,
       hashColumnCount: 0, sharding: .range(splits: []), tablespace: try tablespace(named: constraint.tablespace))
@@ -154,9 +153,8 @@ struct ConstraintBuilder {
       key.isDescending = syntax.isDescending
       return key
     }
-    var binder = ExpressionBinder(context: context, scopes: try scopes, parameters: ParameterTypes(count: 0, given: []))
-    binder.clause = "index expressions"
-    binder.rowsAreMany = true
+    var binder = try ExpressionBinder(over: table, clause: "index expressions", context)
+    try SystemColumns.requireNone(in: syntax.expression, over: table)
     let bound = try binder.bind(syntax.expression)
     try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)
     do {
@@ -164,7 +162,7 @@ struct ConstraintBuilder {
     } catch { throw error.at(syntax.expression.location) }
     let sql = Deparser(columns: table.columns.map(\.name)).text(bound)
     // PostgreSQL shows a call without the brackets that any other expression has.
-    return IndexKey(expression: bound, sql: sql, isDescending: syntax.isDescending)
+    return IndexKey(expression: binder.stored(bound), sql: sql, isDescending: syntax.isDescending)
   }
 
   private func columnKey(_ position: Int, at location: Int?) throws(SQLError) -> IndexKey {
@@ -178,13 +176,12 @@ struct ConstraintBuilder {
 
   private func predicate(_ syntax: ExpressionSyntax?) throws(SQLError) -> IndexPredicate? {
     guard let syntax else { return nil }
-    var binder = ExpressionBinder(context: context, scopes: try scopes, parameters: ParameterTypes(count: 0, given: []))
-    binder.clause = "index predicates"
-    binder.rowsAreMany = true
+    var binder = try ExpressionBinder(over: table, clause: "index predicates", context)
+    try SystemColumns.requireNone(in: syntax, over: table)
     let bound = try binder.bindCondition(syntax)
     try Self.requireImmutable(bound, "index predicate", at: syntax.location)
     return IndexPredicate(
-      expression: bound, sql: Deparser(columns: table.columns.map(\.name)).text(bound))
+      expression: binder.stored(bound), sql: Deparser(columns: table.columns.map(\.name)).text(bound))
   }
 
   static func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
@@ -201,6 +198,7 @@ struct ConstraintBuilder {
 
   func position(of name: String, at location: Int?) throws(SQLError) -> Int {
     guard let position = table.position(ofColumnNamed: name), !table.columns[position].isHidden else {
+      try SystemColumns.requireNone(name, in: table, at: location)
       throw SQLError(.undefinedColumn, "column \"\(name)\" named in key does not exist", at: location)
     }
     return position
@@ -216,6 +214,7 @@ struct ConstraintBuilder {
     var columns: [Int] = []
     for name in names {
       guard let position = table.position(ofColumnNamed: name), !table.columns[position].isHidden else {
+        try SystemColumns.requireNone(name, in: table, at: constraint.location)
         throw SQLError(
           .undefinedColumn, "column \"\(name)\" referenced in foreign key constraint does not exist",
           at: constraint.location)
@@ -244,6 +243,7 @@ struct ConstraintBuilder {
     }
     for name in syntax.referencedColumns {
       guard let position = referenced.position(ofColumnNamed: name), !referenced.columns[position].isHidden else {
+        try SystemColumns.requireNone(name, in: referenced, at: constraint.location)
         throw SQLError(
           .undefinedColumn, "column \"\(name)\" referenced in foreign key constraint does not exist",
           at: constraint.location)
@@ -258,12 +258,15 @@ struct ConstraintBuilder {
     let name = constraint.name ?? freeName(names, "fkey", isTaken: isTaken)
     if constraint.name != nil { try requireFree(name, at: constraint.location) }
     for (column, position) in zip(columns, positions) {
-      let (from, to) = (table.columns[column], referenced.columns[position])
-      guard from.type.kind.isReferable(to: to.type.kind) else {
+      try table.columns[column].requireReferable(to: referenced.columns[position], by: name, at: constraint.location)
+    }
+    if columns.contains(where: { table.columns[$0].isGenerated }) {
+      let setting: [ReferentialAction] = [.setNull, .setDefault]
+      let event =
+        (setting + [.cascade]).contains(syntax.onUpdate) ? "UPDATE" : setting.contains(syntax.onDelete) ? "DELETE" : nil
+      if let event {
         throw SQLError(
-          .datatypeMismatch, "foreign key constraint \"\(name)\" cannot be implemented",
-          detail: "Key columns \"\(from.name)\" and \"\(to.name)\" are of incompatible types: "
-            + "\(TypeCatalog.format(from.type)) and \(TypeCatalog.format(to.type)).", at: constraint.location)
+          .syntaxError, "invalid ON \(event) action for foreign key constraint containing generated column")
       }
     }
     return NewForeignKey(
@@ -278,6 +281,9 @@ struct ConstraintBuilder {
     if relation.name == table.name, relation.schema == nil || relation.schema == table.schema { return table }
     switch try context.relation(relation) {
     case .table(let table): return table
+    case .query(let object, _) where object.partition != nil:
+      throw .unsupported(
+        "a foreign key that refers to a partition", hint: "Refer to the partitioned table.", at: relation.location)
     case .view, .query:
       throw SQLError(
         .wrongObjectType, "referenced relation \"\(relation.name)\" is not a table", at: relation.location)
@@ -322,9 +328,13 @@ struct ConstraintBuilder {
   func check(
     _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, column: String?
   ) throws(SQLError) -> CheckConstraint {
-    var binder = ExpressionBinder(context: context, scopes: try scopes, parameters: ParameterTypes(count: 0, given: []))
-    binder.clause = "check constraints"
-    binder.rowsAreMany = true
+    var binder = try ExpressionBinder(over: table, clause: "check constraints", context)
+    // The binder knows `tableoid` only of a table that exists.
+    if table.id == TableID(0) { try SystemColumns.requireNone(in: condition, over: table) }
+    if constraint.isUninherited, table.partitioning != nil {
+      throw SQLError(
+        .invalidTableDefinition, "cannot add NO INHERIT constraint to partitioned table \"\(table.name)\"")
+    }
     var bound = try binder.bindUnsettled(condition)
     guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
       throw SQLError(
@@ -343,7 +353,7 @@ struct ConstraintBuilder {
       constraint.name
       ?? (middle.map { freeName([$0], "check", isTaken: isTaken) } ?? freeNameOfTable("check", isTaken: isTaken))
     let sql = Deparser(columns: table.columns.map(\.name)).text(bound)
-    return CheckConstraint(name: name, expression: bound, sql: "CHECK (\(sql))")
+    return CheckConstraint(name: name, expression: binder.stored(bound), sql: "CHECK (\(sql))")
   }
 
   private func freeNameOfTable(_ suffix: String, isTaken: (String) -> Bool) -> String {
@@ -354,10 +364,31 @@ struct ConstraintBuilder {
 }
 
 extension TypeKind {
-  /// Whether a foreign key of this type can look up a key of that one: their values are equal as keys, or as integers.
-  func isReferable(to other: TypeKind) -> Bool {
-    let integers: Set<TypeKind> = [.int2, .int4, .int8]
+  static let integers: Set<TypeKind> = [.int2, .int4, .int8]
+
+  /// Whether a foreign key of this type can look up a key of that one: each value equals at most one value of the other type.
+  fileprivate func isReferable(to other: TypeKind) -> Bool {
     let texts: Set<TypeKind> = [.text, .varchar, .name]
-    return self == other || integers.isSuperset(of: [self, other]) || texts.isSuperset(of: [self, other])
+    let families: [Set<TypeKind>] = [Self.integers, texts, [.float4, .float8], [.date, .timestamp]]
+    return self == other || families.contains { $0.isSuperset(of: [self, other]) }
+      || Self.integers.contains(self) && [.numeric, .float4, .float8].contains(other)
+      || self == .char && texts.contains(other)
+  }
+}
+
+extension ColumnDescriptor {
+  /// - Throws: 42804 where PostgreSQL cannot compare the two columns of a foreign key, 0A000 where only it can.
+  func requireReferable(to other: ColumnDescriptor, by key: String, at location: Int?) throws(SQLError) {
+    if type.kind.isReferable(to: other.type.kind) { return }
+    let (own, referenced) = (TypeCatalog.format(type), TypeCatalog.format(other.type))
+    let isOfTimes = Set<TypeKind>([.date, .timestamp, .timestampTZ]).isSuperset(of: [type.kind, other.type.kind])
+    if isOfTimes || FunctionCatalog.canCoerce(type.kind, to: other.type.kind, .implicit) {
+      throw .unsupported(
+        "a foreign key from \(own) to \(referenced)", hint: "Give both columns the same type.", at: location)
+    }
+    throw SQLError(
+      .datatypeMismatch, "foreign key constraint \"\(key)\" cannot be implemented",
+      detail: "Key columns \"\(name)\" and \"\(other.name)\" are of incompatible types: \(own) and \(referenced).",
+      at: location)
   }
 }

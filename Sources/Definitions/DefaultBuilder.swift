@@ -12,11 +12,16 @@ struct DefaultBuilder {
   /// - Returns: nil for NULL, which is no default unless it overrides that of a domain.
   func value(_ syntax: ExpressionSyntax, for column: ColumnDescriptor) throws(SQLError) -> DefaultValue? {
     if let sequence = try sequence(named: syntax) {
-      guard [.int2, .int4, .int8].contains(column.type.kind) else {
-        throw .unsupported("nextval as the default of a column that is no integer", at: syntax.location)
+      guard FunctionCatalog.canCoerce(.int8, to: column.type.kind, .assignment) else {
+        throw SQLError(
+          .datatypeMismatch,
+          "column \"\(column.name)\" is of type \(TypeCatalog.format(SQLType(column.type.kind))) but default expression "
+            + "is of type bigint", hint: "You will need to rewrite or cast the expression.", at: syntax.location)
       }
       return .nextValue(of: sequence.id)
     }
+    var context = context
+    context.calledFunctions = CalledFunctions()
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "DEFAULT expressions"
     if let names = syntax.firstColumn {
@@ -41,7 +46,7 @@ struct DefaultBuilder {
       let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
       return .expression(bound, sql: precision.map { "\(plain)(\($0))" } ?? plain)
     }
-    return .expression(bound, sql: Self.sql(given, assigned: bound, columns: []))
+    return .expression(binder.stored(bound), sql: Self.sql(given, assigned: bound, columns: []))
   }
 
   /// As PostgreSQL shows it: without what the column's type adds.
@@ -53,7 +58,7 @@ struct DefaultBuilder {
   private func sequence(named syntax: ExpressionSyntax) throws(SQLError) -> TableDescriptor? {
     guard case .call(let call) = syntax, call.name.last == "nextval", call.arguments.count == 1 else { return nil }
     var argument = call.arguments[0]
-    if case .cast(let operand, let type, _) = argument, ["regclass", "text"].contains(type.names.last) {
+    while case .cast(let operand, let type, _) = argument, ["regclass", "text"].contains(type.names.last) {
       argument = operand
     }
     guard case .constant(.string(let name), _) = argument else { return nil }
@@ -64,10 +69,8 @@ struct DefaultBuilder {
   func generated(
     _ syntax: ExpressionSyntax, for column: ColumnDescriptor, of table: TableDescriptor
   ) throws(SQLError) -> DefaultValue {
-    let scopes = Scopes([try Scope(table: table, alias: nil, at: nil)])
-    var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
-    binder.clause = "column generation expressions"
-    binder.rowsAreMany = true
+    var binder = try ExpressionBinder(over: table, clause: "column generation expressions", context)
+    try SystemColumns.requireNone(in: syntax, over: table)
     let given = try binder.bindUnsettled(syntax)
     let bound = try binder.assignment(given, to: column, at: syntax.start)
     guard bound.volatility == .immutable else {
@@ -80,7 +83,7 @@ struct DefaultBuilder {
           detail: "A generated column cannot reference another generated column.", at: syntax.location)
       }
     }
-    return .generated(bound, sql: Self.sql(given, assigned: bound, columns: table.columns.map(\.name)))
+    return .generated(binder.stored(bound), sql: Self.sql(given, assigned: bound, columns: table.columns.map(\.name)))
   }
 }
 

@@ -24,6 +24,8 @@ extension Definer {
       try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice)
       return
     }
+    try await requireNoPendingChecks(of: [table.id], for: "CREATE INDEX", changes)
+    if syntax.relation.isOnly, !catalog.partitions(of: table).isEmpty { try await noticeWholeIndex(of: table) }
     let isMade = try await IndexBuild(self, changes: changes)
       .run(new, on: table, ifNotExists: syntax.ifNotExists)
     if !isMade {
@@ -42,6 +44,8 @@ extension Definer {
       let schemas = bindingContext().schemas(of: relation)
       let found = schemas.lazy.compactMap { catalog.relation(schema: $0, name: relation.name) }.first
       guard let found else {
+        if let table = primaryKeyTable(relation) { throw .neededByConstraint(relation.name, on: table) }
+        try requireNoIndexOfPartition(relation)
         guard ifExists else { throw SQLError(.undefinedObject, "index \"\(relation.name)\" does not exist") }
         try await notice(
           SQLError(SQLState(code: "00000"), "index \"\(relation.name)\" does not exist, skipping"), .notice)
@@ -53,12 +57,7 @@ extension Definer {
         throw SQLError(
           .wrongObjectType, "\"\(relation.name)\" is not an index", hint: "Use DROP TABLE to remove a table.")
       }
-      if index.isConstraint {
-        throw SQLError(
-          "2BP01",
-          "cannot drop index \(index.name) because constraint \(index.name) on table \(table.name) requires it",
-          hint: "You can drop constraint \(index.name) on table \(table.name) instead.")
-      }
+      if index.isConstraint { throw .neededByConstraint(index.name, on: table) }
       dropped.append((table, index))
     }
     for (table, index) in dropped { try await drop(index, of: table, cascade: cascade, changes) }
@@ -99,128 +98,7 @@ extension Definer {
     }
   }
 
-  // MARK: - ALTER TABLE
-
-  package func alterTable(
-    _ relation: RelationSyntax, _ alterations: [AlterationSyntax], ifExists: Bool
-  ) async throws(SQLError) {
-    let context = bindingContext()
-    let alterations = context.object(relation)?.partitioning == nil ? alterations : alterations.map(\.keyedByIndex)
-    if case .addConstraint(let constraint)? = alterations.first, case .primaryKey = constraint.kind,
-      alterations.count == 1
-    {
-      return try await addPrimaryKey(relation, constraint, ifExists: ifExists)
-    }
-    var isOneStep = alterations.count == 1 && alterations[0].isOneStep
-    // A domain brings a default and rules for the rows that are there.
-    if case .addColumn(let column, _)? = alterations.first, context.domain(column.type) != nil { isOneStep = false }
-    let changes = try schemaChanges("ALTER TABLE", isOneStep: isOneStep)
-    var found: TableID?
-    for alteration in alterations {
-      // Each sees what those before it have done.
-      let table: TableDescriptor
-      if let found, let current = changes.catalog.tables[found] {
-        table = current
-      } else {
-        do throws(SQLError) {
-          table = try alteredTable(relation, alteration)
-        } catch {
-          guard ifExists, error.state == .undefinedTable else { throw error.located(in: sourceText) }
-          try await notice(
-            SQLError(SQLState(code: "00000"), "relation \"\(relation.name)\" does not exist, skipping"), .notice)
-          return
-        }
-      }
-      found = table.id
-      try await alter(table, alteration, changes)
-    }
-  }
-
-  private func alteredTable(
-    _ relation: RelationSyntax, _ alteration: AlterationSyntax
-  ) throws(SQLError) -> TableDescriptor {
-    if case .setTablespace = alteration, let table = primaryKeyTable(relation) {
-      throw .unsupported(
-        "a tablespace for a primary key alone",
-        hint: "The rows lie in their key. Use ALTER TABLE \(table.name) SET TABLESPACE.")
-    }
-    // An owner and a tablespace are all that ALTER TABLE can change of other relations here.
-    switch alteration {
-    case .changeOwner, .setTablespace, .tune: if let object = bindingContext().object(relation) { return object }
-    default: break
-    }
-    return try StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
-      .table(relation)
-  }
-
-  private func alter(
-    _ table: TableDescriptor, _ alteration: AlterationSyntax, _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    switch alteration {
-    case .addConstraint(let constraint):
-      guard case .usingIndex(let name, let isPrimaryKey) = constraint.kind else {
-        return try await add(constraint, to: table, changes)
-      }
-      do throws(SQLError) {
-        try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, to: table, changes)
-      } catch { throw error.located(in: sourceText) }
-    case .dropConstraint(let name, let isMissingFine, let cascade):
-      // That copies the table.
-      let isKey = table.hasUserKey && table.primaryKey.constraintName == name
-      let changes = try isKey ? schemaChanges("ALTER TABLE", isOneStep: false) : changes
-      guard try await dropConstraint(name, of: table, cascade: cascade, changes) else {
-        let missing = "constraint \"\(name)\" of relation \"\(table.name)\" does not exist"
-        guard isMissingFine else { throw SQLError(.undefinedObject, missing) }
-        try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice)
-        return
-      }
-    case .skipForeignKeys(let skips): try await changes.redefine(table.id) { $0.skipsForeignKeys = skips }
-    case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)
-    case .addColumn(let column, let ifNotExists):
-      if ifNotExists, table.column(named: column.name) != nil {
-        try await notice(
-          SQLError(
-            .duplicateColumn, "column \"\(column.name)\" of relation \"\(table.name)\" already exists, skipping"),
-          .notice)
-        return
-      }
-      try await add(column, to: table, changes)
-    case .dropColumn(let name, let isMissingFine, let cascade):
-      if isMissingFine, table.visibleColumns.allSatisfy({ $0.name != name }) {
-        try await notice(
-          SQLError(
-            SQLState(code: "00000"), "column \"\(name)\" of relation \"\(table.name)\" does not exist, skipping"),
-          .notice)
-        return
-      }
-      try await dropColumn(name, of: table, cascade: cascade, changes)
-    case .setDefault(let name, let value): try await setDefault(value, of: name, in: table, changes)
-    case .setNotNull(let name, let isNotNull): try await setNotNull(isNotNull, name, of: table, changes)
-    case .setType(let name, let type, let collation, let using):
-      try await setType(type, collation: collation, using: using, of: name, in: table, changes)
-    case .addIdentity(let name, let always, let options):
-      try await addIdentity(name, always: always, options, of: table, changes)
-    case .dropIdentity(let name, let isMissingFine):
-      try await dropIdentity(name, ifExists: isMissingFine, of: table, changes)
-    case .setIdentity(let name, let always, let options):
-      try await setIdentity(name, always: always, options, of: table, changes)
-    case .dropExpression(let name, let isMissingFine):
-      try await dropExpression(name, ifExists: isMissingFine, of: table, changes)
-    case .alterConstraint(let name, let deferral): try await alterConstraint(name, deferral, of: table, changes)
-    case .changeOwner(let role): if let role { try requireRole(role) }
-    case .tune: break
-    case .setTablespace(let name): try await setTablespace(of: table, to: try tablespace(named: name), changes)
-    case .attachPartition(let relation, let bound):
-      do throws(SQLError) {
-        try await attach(relation, bound, to: table)
-      } catch { throw error.located(in: sourceText) }
-    case .detachPartition(let relation): try await detach(relation, from: table)
-    case .split(let split, let rows):
-      do throws(SQLError) {
-        try await self.split(table, split, rows, changes)
-      } catch { throw error.located(in: sourceText) }
-    }
-  }
+  // MARK: - Constraints
 
   /// - Parameter column: the column that the constraint stands with, if it stands with one.
   package func add(
@@ -295,7 +173,7 @@ extension Definer {
     }
   }
 
-  private func validateConstraint(
+  func validateConstraint(
     _ name: String, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
     if let check = table.checks.first(where: { $0.name == name }) {
@@ -315,7 +193,7 @@ extension Definer {
   }
 
   /// Looks up what the rows that are there refer to.
-  private func validateForeignKey(
+  func validateForeignKey(
     _ name: String, of table: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let deadline = changes.deadline
@@ -335,7 +213,7 @@ extension Definer {
   }
 
   /// `ALTER CONSTRAINT … DEFERRABLE`, of foreign keys only, as in PostgreSQL.
-  private func alterConstraint(
+  func alterConstraint(
     _ name: String, _ deferral: ConstraintDeferral, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
     guard table.foreignKeys.contains(where: { $0.name == name }) else {
@@ -352,12 +230,13 @@ extension Definer {
   }
 
   /// - Returns: whether there is such a constraint.
-  private func dropConstraint(
+  func dropConstraint(
     _ name: String, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) -> Bool {
     if table.checks.contains(where: { $0.name == name }) {
       try await changes.change(.alterTable(table.id, .dropCheck(name)))
     } else if table.foreignKeys.contains(where: { $0.name == name }) {
+      try await requireNoPendingChecks(of: name, in: table, changes)
       try await changes.change(.alterTable(table.id, .dropForeignKey(name)))
     } else if let index = table.index(named: name), index.isConstraint {
       try await drop(index, of: table, cascade: cascade, changes)
@@ -370,13 +249,10 @@ extension Definer {
   }
 }
 
-extension AlterationSyntax {
-  /// The same, with a new primary key as a unique index. The rows of a partitioned table then stay in their tablespaces.
-  fileprivate var keyedByIndex: AlterationSyntax {
-    guard case .addConstraint(var constraint) = self, case .primaryKey(let names, let orders) = constraint.kind,
-      !orders.contains(.hash)
-    else { return self }
-    constraint.kind = .deferrablePrimaryKey(names, .never)
-    return .addConstraint(constraint)
+extension SQLError {
+  fileprivate static func neededByConstraint(_ index: String, on table: TableDescriptor) -> SQLError {
+    SQLError(
+      "2BP01", "cannot drop index \(index) because constraint \(index) on table \(table.name) requires it",
+      hint: "You can drop constraint \(index) on table \(table.name) instead.")
   }
 }

@@ -1,3 +1,4 @@
+import Keys
 import Planner
 import Schema
 import Syntax
@@ -9,31 +10,37 @@ import Values
 /// The rows of a partition lie among those of its table. So these statements copy them, in one transaction: a table with the
 /// partition's name takes the partition's place, or the other way. Others can read meanwhile, and wait with writing.
 extension Definer {
-  package func attach(
-    _ relation: RelationSyntax, _ bound: PartitionSyntax.Bound, to table: TableDescriptor
+  /// - Parameter parent: a partitioned table, or a partition that is divided again.
+  func attach(
+    _ relation: RelationSyntax, _ bound: PartitionSyntax.Bound, to parent: TableDescriptor, isOnly: Bool
   ) async throws(SQLError) {
-    guard table.partitioning != nil else { throw SQLError("42P17", "table \"\(table.name)\" is not partitioned") }
-    let changes = try attachment()
-    let context = bindingContext()
-    if context.object(relation)?.partition != nil {
-      throw SQLError(.wrongObjectType, "\"\(relation.name)\" is already a partition")
-    }
-    let given = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
-    if given.partitioning != nil { throw .unsupported("a partition with partitions", at: relation.location) }
-    if let user = context.catalog.referencing(given.id).first(where: { $0.id != given.id }) {
-      throw .unsupported(
-        "attaching a table that table \"\(user.name)\" refers to", hint: "Drop its foreign key first.",
-        at: relation.location)
-    }
-    try requireColumns(of: table, in: given)
+    let changes = try attachment(to: parent)
+    let table = try await changes.lock(parent.partition?.table ?? parent.id)
+    let given = try await changes.lock(try attached(relation, to: table).id)
+    try await requireNoPendingChecks(of: [given.id], for: "ALTER TABLE", changes)
+    // pg_dump attaches empty tables, with ONLY. In a dump of Apus they have no checks.
+    let isOfDump = isOnly ? try await changes.isEmpty(given) : false
+    let comparison = AttachedTable(given: given, table: table, catalog: catalog, mayLackRules: isOfDump)
+    _ = try PartitionBuilder(
+      context: bindingContext(), table: table, parent: parent.partition == nil ? nil : parent, name: given.name
+    ).partition(bound)
+    try comparison.requireAllOfTheTable()
+    try comparison.requireNothingOfItsOwn()
+    try requireNoDependents(of: given, for: "attaching")
     let former = "apus_attached_\(given.id.rawValue)"
     try await changes.redefine(given.id) { $0.name = former }
     var partition = CreateTableSyntax(
       relation: RelationSyntax(schema: given.schema, name: given.name), columns: [], constraints: [], options: [],
       ifNotExists: false)
-    partition.tablespace = context.catalog.tablespaces[given.tablespace]?.name ?? TablespaceDescriptor.clusterName
-    let parent = RelationSyntax(schema: table.schema, name: table.name)
-    try await createPartition(partition, PartitionSyntax(table: parent, bound: bound))
+    partition.tablespace = tablespaceName(of: given)
+    partition.partitioning = given.partitioning.map { partitioning in
+      PartitioningSyntax(
+        strategy: partitioning.strategy, columns: given.partitionKeyPositions.map { given.columns[$0].name },
+        location: nil)
+    }
+    try await createPartition(
+      partition, PartitionSyntax(table: RelationSyntax(schema: parent.schema, name: parent.name), bound: bound))
+    try await redefineSuccessor(of: given, changes) { $0.partition?.ownDefaults = comparison.ownDefaults }
     do throws(SQLError) {
       try await copyRows(from: former, to: given.name, in: given.schema, columnsOf: table)
     } catch {
@@ -45,50 +52,77 @@ extension Definer {
       (violation.schema, violation.table) = (given.schema, given.name)
       throw violation
     }
-    try await session.runPart("DROP TABLE \(Self.quoted(given.schema, former))")
+    try await drop([given.id], cascade: false, by: "ALTER TABLE")
   }
 
-  func detach(
-    _ relation: RelationSyntax, from table: TableDescriptor
-  ) async throws(SQLError) {
-    guard table.partitioning != nil else { throw SQLError("42P17", "table \"\(table.name)\" is not partitioned") }
-    let changes = try attachment()
-    let catalog = changes.catalog
-    guard let object = bindingContext().object(relation), object.partition?.table == table.id else {
-      throw SQLError(
-        .undefinedTable, "relation \"\(relation.name)\" is not a partition of relation \"\(table.name)\"")
+  private func attached(_ relation: RelationSyntax, to table: TableDescriptor) throws(SQLError) -> TableDescriptor {
+    let context = bindingContext()
+    if let object = context.object(relation) {
+      if object.partition != nil { throw SQLError(.wrongObjectType, "\"\(object.name)\" is already a partition") }
+      guard object.syntaxType == .table else { throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a table") }
     }
-    if object.partition?.parent != nil || object.partition?.partitioning != nil {
-      throw .unsupported("detaching a partition within another one, or one that has some", at: relation.location)
+    let given = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
+    if given.id == table.id { throw SQLError(.duplicateTable, "circular inheritance not allowed") }
+    try table.requirePersistence(ofPartitionIn: given.schema, to: "attach")
+    guard context.catalog.partitions(of: given).isEmpty else {
+      throw .unsupported(
+        "attaching a table that has partitions", hint: "Attach the table first, and its partitions afterwards.",
+        at: relation.location)
+    }
+    return given
+  }
+
+  func detach(_ relation: RelationSyntax, from parent: TableDescriptor) async throws(SQLError) {
+    let changes = try attachment(to: parent)
+    // From here on others wait with writing: what they write later would stay behind.
+    let table = try await changes.lock(parent.partition?.table ?? parent.id)
+    guard let found = bindingContext().object(relation), let partition = found.partition,
+      partition.parent ?? partition.table == parent.id
+    else {
+      throw SQLError(
+        .undefinedTable, "relation \"\(relation.name)\" is not a partition of relation \"\(parent.name)\"")
+    }
+    let object = try await changes.lock(found.id)
+    if partition.partitioning != nil {
+      throw .unsupported(
+        "detaching a partition that is divided again", hint: "Detach its partitions.", at: relation.location)
     }
     if let user = catalog.referencing(table.id).first {
       throw .unsupported(
         "detaching a partition of a table that table \"\(user.name)\" refers to", hint: "Drop its foreign key first.",
         at: relation.location)
     }
-    // From here on others wait with writing: what they write later would stay behind.
-    try await changes.redefine(table.id) { _ in }
+    try requireNoDependents(of: object, for: "detaching")
     let former = "apus_detached_\(object.id.rawValue)"
     try await changes.redefine(object.id) { $0.name = former }
     let name = Self.quoted(object.schema, object.name)
-    let tablespace = catalog.tablespaces[object.tablespace]?.name ?? TablespaceDescriptor.clusterName
     try await session.runPart(
       """
-      CREATE TABLE \(name) (LIKE \(Self.quoted(table.schema, table.name)) INCLUDING ALL EXCLUDING IDENTITY)
-        TABLESPACE \(Deparser.quoted(tablespace))
+      CREATE TABLE \(name) (LIKE \(Self.quoted(object.schema, former))
+        INCLUDING ALL EXCLUDING IDENTITY EXCLUDING COMMENTS EXCLUDING CONSTRAINTS)
+        TABLESPACE \(Deparser.quoted(tablespaceName(of: object)))
       """)
     try await copyRows(from: former, to: object.name, in: object.schema, columnsOf: table)
+    // Behind the rows: some may break a check that is NOT VALID.
+    try await redefineSuccessor(of: object, changes) { made in
+      let places = table.columns.map { made.position(ofColumnNamed: $0.name) ?? 0 }
+      made.checks = table.checks
+      for place in made.checks.indices {
+        made.checks[place].expression = made.checks[place].expression.mapColumns { places[$0] }
+      }
+    }
+    let catalog = catalog
     for constraint in catalog.listedConstraints(of: table) where constraint.kind == .foreignKey {
       let definition = constraint.definition(in: catalog) { id in
         catalog.tables[id].map { Self.quoted($0.schema, $0.name) } ?? ""
       }
-      try await session.runPart(
-        "ALTER TABLE \(name) ADD CONSTRAINT \(Deparser.quoted(constraint.name)) \(definition)")
+      try await session.runPart("ALTER TABLE \(name) ADD CONSTRAINT \(Deparser.quoted(constraint.name)) \(definition)")
     }
-    try await session.runPart("DROP TABLE \(Self.quoted(object.schema, former))")
+    try await drop([object.id], cascade: false, by: "ALTER TABLE")
   }
 
-  private func attachment() throws(SQLError) -> SchemaChanges {
+  private func attachment(to parent: TableDescriptor) throws(SQLError) -> SchemaChanges {
+    guard parent.isDivided else { throw SQLError("42P17", "table \"\(parent.name)\" is not partitioned") }
     let changes = try schemaChanges("ALTER TABLE", isOneStep: false)
     guard changes.transaction?.hasSnapshot != true else {
       throw .unsupported(
@@ -98,23 +132,28 @@ extension Definer {
     return changes
   }
 
-  /// - Throws: 42804, as PostgreSQL says it.
-  private func requireColumns(of table: TableDescriptor, in given: TableDescriptor) throws(SQLError) {
-    for column in given.visibleColumns where !table.visibleColumns.contains(where: { $0.name == column.name }) {
-      throw SQLError(
-        .datatypeMismatch,
-        "table \"\(given.name)\" contains column \"\(column.name)\" not found in parent \"\(table.name)\"",
-        detail: "The new partition may contain only the columns present in parent.")
+  /// Another object takes the name, so nothing may refer to this one.
+  private func requireNoDependents(of object: TableDescriptor, for action: String) throws(SQLError) {
+    guard let dependent = Dependents(of: [object.id], in: catalog).names.first else { return }
+    throw .unsupported(
+      "\(action) a table that \(dependent) depends on", hint: "Drop that first, and create it again afterwards.")
+  }
+
+  /// Changes the object that has taken the name of another, and gives it that one's comment.
+  private func redefineSuccessor(
+    of former: TableDescriptor, _ changes: SchemaChanges, _ body: (inout TableDescriptor) -> Void
+  ) async throws(SQLError) {
+    guard let made = changes.catalog.relation(schema: former.schema, name: former.name) else {
+      throw SQLError(.undefinedTable, "relation \"\(former.name)\" was dropped by another statement")
     }
-    for column in table.visibleColumns {
-      guard let own = given.visibleColumns.first(where: { $0.name == column.name }) else {
-        throw SQLError(.datatypeMismatch, "child table is missing column \"\(column.name)\"")
-      }
-      guard own.type == column.type else {
-        throw SQLError(
-          .datatypeMismatch, "child table \"\(given.name)\" has different type for column \"\(column.name)\"")
-      }
+    try await changes.redefine(made.id) { made in
+      made.comments[.whole] = former.comments[.whole]
+      body(&made)
     }
+  }
+
+  private func tablespaceName(of object: TableDescriptor) -> String {
+    catalog.tablespaces[object.tablespace]?.name ?? TablespaceDescriptor.clusterName
   }
 
   private func copyRows(

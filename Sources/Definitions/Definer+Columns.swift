@@ -9,13 +9,6 @@ import Values
 /// The forms of ALTER TABLE that concern a column. Columns keep their places in the table for ever, as expressions name them
 /// by those: a dropped one stays as a hidden column without a value.
 extension Definer {
-  private func position(of name: String, in table: TableDescriptor) throws(SQLError) -> Int {
-    guard let position = table.position(ofColumnNamed: name), !table.columns[position].isHidden else {
-      throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist")
-    }
-    return position
-  }
-
   // MARK: - ADD COLUMN
 
   package func add(
@@ -40,8 +33,8 @@ extension Definer {
     case .expression(let value, _), .generated(let value, _): rewritten = value
     case .nextValue, .identity, .rowID, nil: break
     }
-    let (isNotNull, value) = (column.isNotNull, column.defaultValue)
-    if rewritten == nil, let domain = column.domain {
+    let isNotNull = column.isNotNull
+    if rewritten == nil, column.insertedDefault?.sequence == nil, let domain = column.domain {
       do throws(SQLError) {
         try domain.check(column.missingValue ?? .null, evaluation)
       } catch {
@@ -49,35 +42,23 @@ extension Definer {
         guard try await changes.isEmpty(table) else { throw error }
       }
     }
-    var takesNumbers = false
-    if sequence != nil || rewritten != nil || isNotNull && column.missingValue?.isNull ?? true {
+    var takesNumbers = column.insertedDefault?.sequence != nil
+    if takesNumbers || rewritten != nil || isNotNull && column.missingValue?.isNull ?? true {
       table = try await changes.hold(table)
     }
-    if sequence != nil { takesNumbers = try await !changes.isEmpty(table) }
+    if takesNumbers { takesNumbers = try await !changes.isEmpty(table) }
     if rewritten != nil || takesNumbers { column.isNotNull = false }
-    // An identity cannot be written to.
-    if takesNumbers { column.defaultValue = .nextValue(of: TableID(0)) }
     if column.isNotNull, column.missingValue?.isNull ?? true, try await !changes.isEmpty(table) {
       throw containsNull(column.name, table)
     }
     try await changes.change(.alterTable(table.id, .addColumn(column)))
     if let sequence { try await add(sequence, to: table.id, changes) }
-    if takesNumbers, let sequence {
-      try await number(column, by: sequence, table)
-      if case .identity(let always, _)? = value {
-        try await changes.redefine(table.id) { table in
-          guard let position = table.position(ofColumn: column.id),
-            let sequence = table.columns[position].defaultValue?.sequence
-          else { return }
-          table.columns[position].defaultValue = .identity(always: always, sequence: sequence)
-        }
-      }
-      if isNotNull { try await setNotNull(true, column.name, of: table, changes) }
-    }
+    if takesNumbers { try await number(column, of: table, changes) }
     if let rewritten {
-      try await update(table.id, changes) { [Assignment(column: $0.columns.count - 1, value: rewritten)] }
-      if isNotNull { try await setNotNull(true, column.name, of: table, changes) }
+      let position = try changes.table(table.id).columns.count - 1
+      try await changes.fillColumns(of: table.id, [Assignment(column: position, value: try await folded(rewritten))])
     }
+    if isNotNull, !column.isNotNull { try await setNotNull(true, column.name, of: table, changes) }
     for constraint in syntax.constraints {
       switch constraint.kind {
       case .unique, .check, .foreignKey, .primaryKey, .deferrablePrimaryKey:
@@ -88,16 +69,14 @@ extension Definer {
     }
   }
 
-  /// Gives each row that is there the next value of a sequence.
+  /// Gives each row that is there the next value of the column's sequence.
   private func number(
-    _ column: ColumnDescriptor, by sequence: NewSequence, _ table: TableDescriptor
+    _ column: ColumnDescriptor, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let schema = Deparser.quoted(table.schema)
-    let name = Deparser.literal("\(schema).\(Deparser.quoted(sequence.name))")
-    let sql = """
-      UPDATE \(schema).\(Deparser.quoted(table.name)) SET \(Deparser.quoted(column.name)) = nextval(\(name))
-      """
-    try await session.runPart(sql)
+    let name = "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
+    try await changes.withoutUnvalidatedChecks(of: table.id) { () throws(SQLError) in
+      try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
+    }
   }
 
   private func containsNull(_ column: String, _ table: TableDescriptor) -> SQLError {
@@ -105,22 +84,6 @@ extension Definer {
       .notNullViolation, "column \"\(column)\" of relation \"\(table.name)\" contains null values")
     (error.schema, error.table, error.column) = (table.schema, table.name, column)
     return error
-  }
-
-  /// Writes all rows of a table anew.
-  private func update(
-    _ id: TableID, _ changes: SchemaChanges, _ assignments: (TableDescriptor) -> [Assignment]
-  ) async throws(SQLError) {
-    guard let transaction = changes.transaction, let table = changes.catalog.tables[id] else {
-      throw SQLError(.internalError, "rows are written anew without a transaction")
-    }
-    try changes.requireAllRows(of: id)
-    transaction.beginStatement()
-    _ = try await transaction.mutate(
-      TableMutation(
-        table: id, schemaVersion: table.version,
-        mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments(table)), returning: nil),
-      deadline: changes.deadline)
   }
 
   /// Makes a sequence for a column, which then takes its values.
@@ -143,13 +106,9 @@ extension Definer {
   func dropColumn(
     _ name: String, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let position = try position(of: name, in: table)
+    let position = try table.requirePosition(of: name)
     let column = table.columns[position]
-    if table.partitionKeyPositions.contains(position) {
-      throw SQLError(
-        .invalidTableDefinition,
-        "cannot drop column \"\(name)\" because it is part of the partition key of relation \"\(table.name)\"")
-    }
+    try changes.catalog.requireOutsidePartitionKeys(position, of: table, to: "drop")
     if table.keyPositions.contains(position) {
       try await dropPrimaryKey(of: table, cascade: cascade, changes)
       guard let left = changes.catalog.tables[table.id] else { return }
@@ -165,8 +124,14 @@ extension Definer {
     let generated = table.columns.filter { other in
       if case .generated(let value, _)? = other.defaultValue { value.columnsUsed.contains(position) } else { false }
     }
+    let sequences = catalog.sequences(of: table.id).filter { $0.sequenceOwner?.column == column.id }.map(\.id)
+    // Partitions lose the column, too.
+    let defaults = (sequences.isEmpty ? [] : Dependents(of: sequences, in: catalog).defaults).filter {
+      $0.column.id != column.id || $0.table.partition?.table ?? $0.table.id != table.id
+    }
     let dependents =
-      views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
+      defaults.map { "default value for column \($0.column.name) of table \($0.table.name)" }
+      + views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
       + generated.map { "column \($0.name) of table \(table.name)" }
     if !dependents.isEmpty {
       guard cascade else { throw .hasDependents(shown, dependents: dependents) }
@@ -174,6 +139,7 @@ extension Definer {
         try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(dependent)"), .notice)
       }
     }
+    if !defaults.isEmpty { try await changes.change(.dropObjects(sequences, cascade: true)) }
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
     for user in users { try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name))) }
     try await changes.redefine(table.id) { table throws(SQLError) in
@@ -186,9 +152,10 @@ extension Definer {
   // MARK: - ALTER COLUMN
 
   func setDefault(
-    _ syntax: ExpressionSyntax?, of name: String, in table: TableDescriptor, _ changes: SchemaChanges
+    _ syntax: ExpressionSyntax?, of name: String, in object: TableDescriptor, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let column = table.columns[try position(of: name, in: table)]
+    let table = try await changes.lock(object.partition?.table ?? object.id)
+    let column = table.columns[try table.requirePosition(of: name)]
     switch column.defaultValue {
     case .identity:
       throw SQLError(
@@ -204,8 +171,19 @@ extension Definer {
         try DefaultBuilder(context: bindingContext()).value(syntax, for: column)
       }
     } catch { throw error.located(in: sourceText) }
-    try await changes.redefine(table.id) { table throws(SQLError) in
-      if let position = table.position(ofColumn: column.id) { table.columns[position].defaultValue = value }
+    var inTable = column
+    if object.partition == nil {
+      inTable.defaultValue = value
+      try await changes.redefine(table.id) { table throws(SQLError) in
+        if let position = table.position(ofColumn: column.id) { table.columns[position].defaultValue = value }
+      }
+    }
+    // Each partition notes where it differs from the table.
+    for partition in (object.partition == nil ? [] : [object]) + changes.catalog.partitions(below: object) {
+      let own = partition.partition?.ownDefaults.first { $0.column == column.id }
+      let new = isOnly && partition.id != object.id ? own.map(\.value) ?? column.defaultValue : value
+      if own == nil, inTable.has(default: new) { continue }
+      try await changes.redefine(partition.id) { [inTable] in $0.partition?.setDefault(new, of: inTable) }
     }
   }
 
@@ -213,7 +191,7 @@ extension Definer {
     _ isNotNull: Bool, _ name: String, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let current = changes.catalog.tables[table.id] ?? table
-    let position = try position(of: name, in: current)
+    let position = try current.requirePosition(of: name)
     let column = current.columns[position]
     if !isNotNull {
       let isDeferrableKey = current.indexes.contains { index in
@@ -234,7 +212,7 @@ extension Definer {
     if isNotNull { try await requireNoNulls(in: position, of: table.id, changes) }
   }
 
-  private func requireNoNulls(
+  func requireNoNulls(
     in position: Int, of id: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
     guard let table = changes.catalog.tables[id] else { return }
@@ -250,10 +228,8 @@ extension Definer {
   func addIdentity(
     _ name: String, always: Bool, _ options: [OptionSyntax], of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let column = table.columns[try position(of: name, in: table)]
-    guard [.int2, .int4, .int8].contains(column.type.kind) else {
-      throw SQLError(.invalidParameterValue, "identity column type must be smallint, integer, or bigint")
-    }
+    let column = table.columns[try table.requirePosition(of: name)]
+    try SequenceBuilder.requireIdentityType(column.type, domain: column.domain, at: nil)
     guard column.isNotNull else {
       throw SQLError(
         .objectNotInPrerequisiteState,
@@ -270,16 +246,16 @@ extension Definer {
         table.columns[position].defaultValue = .identity(always: always, sequence: TableID(0))
       }
     }
-    let sequence = NewSequence(
-      name: bindingContext().freeRelationName("\(table.name)_\(name)", "seq", schema: table.schema), column: column.id,
-      sequence: try SequenceBuilder(type: column.type.kind, options).sequence)
+    let sequence = try NewSequence(for: column, options) {
+      bindingContext().freeRelationName("\(table.name)_\(name)", "seq", schema: table.schema)
+    }
     try await add(sequence, to: table.id, changes)
   }
 
   func dropIdentity(
     _ name: String, ifExists: Bool, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let column = table.columns[try position(of: name, in: table)]
+    let column = table.columns[try table.requirePosition(of: name)]
     guard column.defaultValue?.isIdentity ?? false else {
       let missing = "column \"\(name)\" of relation \"\(table.name)\" is not an identity column"
       guard ifExists else { throw SQLError(.objectNotInPrerequisiteState, missing) }
@@ -295,16 +271,13 @@ extension Definer {
   func setIdentity(
     _ name: String, always: Bool?, _ options: [OptionSyntax], of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let column = table.columns[try position(of: name, in: table)]
-    guard case .identity(let wasAlways, let id) = column.defaultValue,
-      let old = changes.catalog.tables[id]?.sequence
-    else {
+    let column = table.columns[try table.requirePosition(of: name)]
+    guard case .identity(let wasAlways, let id) = column.defaultValue else {
       throw SQLError(
         .objectNotInPrerequisiteState,
         "column \"\(name)\" of relation \"\(table.name)\" is not an identity column")
     }
-    let builder = try SequenceBuilder(old, options)
-    guard builder.ownedBy == nil else {
+    guard !options.contains(where: { $0.name == "owned_by" }) else {
       throw SQLError(.syntaxError, "sequence option \"owned_by\" not supported here")
     }
     if let always, always != wasAlways {
@@ -313,18 +286,14 @@ extension Definer {
         table.columns[position].defaultValue = .identity(always: always, sequence: id)
       }
     }
-    if builder.sequence != old {
-      try await builder.requireInside(positionOf: id, dataPlane)
-      try await changes.redefine(id) { $0.sequences = [builder.sequence] }
-    }
-    if let next = builder.restart { try await changes.change(.restartSequence(id, .before(next))) }
+    if !options.isEmpty { try await alterSequence(id, options, changes) }
   }
 
   /// A generated column becomes one like any other, and keeps its values.
   func dropExpression(
     _ name: String, ifExists: Bool, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let column = table.columns[try position(of: name, in: table)]
+    let column = table.columns[try table.requirePosition(of: name)]
     guard column.isGenerated else {
       let missing = "column \"\(name)\" of relation \"\(table.name)\" is not a stored generated column"
       guard ifExists else { throw SQLError(.objectNotInPrerequisiteState, missing) }
@@ -335,124 +304,23 @@ extension Definer {
     }
   }
 
-  // MARK: - TYPE
-
-  func setType(
-    _ syntax: TypeNameSyntax, collation: String?, using: ExpressionSyntax?, of name: String, in table: TableDescriptor,
-    _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    let position = try position(of: name, in: table)
-    guard using == nil || !table.columns[position].isGenerated else {
-      throw SQLError(
-        SQLState(code: "42611"), "cannot specify USING when altering type of generated column",
-        detail: "Column \"\(name)\" is a generated column.")
-    }
-    var change: ColumnTypeChange
-    do throws(SQLError) {
-      change = try ColumnTypeChange(
-        of: position, in: table, to: try bindingContext().type(syntax), using: using, catalog: changes.catalog,
-        bindingContext())
-      change.column.domain = bindingContext().domain(syntax)
-      change.column.collation = try CollationNames.oid(of: collation, for: change.column.type, at: syntax.location)
-    } catch { throw error.located(in: sourceText) }
-    try await apply(change, at: position, of: table, changes)
-    guard let changed = changes.catalog.tables[table.id] else { return }
-    for rule in change.column.domain?.rules ?? [] {
-      try await requireAll(changed, position, keep: rule, changes)
-    }
-  }
-
-  private func apply(
-    _ change: ColumnTypeChange, at position: Int, of table: TableDescriptor, _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    if let key = change.key {
-      try await rewriteKeys(of: table, changing: position, change.column, key, changes)
-      return
-    }
-    // Their keys are of the old type.
-    for index in change.indexes {
-      try await changes.change(.alterTable(table.id, .dropIndex(relation: index.descriptor.relation)))
-    }
-    if let rewrite = change.rewrite {
-      let value = try await folded(rewrite)
-      var new = change.column
-      (new.id, new.isNotNull, new.defaultValue, new.name) = (table.nextColumnID, false, nil, "........apus.new........")
-      new.isHidden = true
-      let added = new
-      // Rows that break a check which is NOT VALID have to be written, too.
-      let checks = change.checks(of: table)
-      try await changes.redefine(table.id) { table in
-        table.columns.append(added)
-        for place in table.checks.indices where !table.checks[place].isValidated {
-          table.checks[place].expression = .constant(.bool(true), .boolean)
-        }
-      }
-      try await update(table.id, changes) { [Assignment(column: $0.columns.count - 1, value: value)] }
-      try await changes.redefine(table.id) { table throws(SQLError) in
-        table.columns.removeLast()
-        table.replaceColumn(at: position, by: change.column, id: added.id)
-        table.retype(position, as: change.column.type)
-        table.checks = table.checks.map { old in checks.first { $0.name == old.name } ?? old }
-      }
-      if change.column.isNotNull { try await requireNoNulls(in: position, of: table.id, changes) }
-      for check in change.checks where check.isValidated { try await requireAll(table.id, check, changes) }
-      for sequence in changes.catalog.sequences(of: table.id) where sequence.sequenceOwner?.column == change.column.id {
-        try await changes.redefine(sequence.id) { sequence throws(SQLError) in
-          guard case .sequence(var owner?) = sequence.kind else { return }
-          owner.column = added.id
-          sequence.kind = .sequence(owner: owner)
-        }
-      }
-    } else {
-      try await changes.redefine(table.id) { table throws(SQLError) in
-        table.columns[position] = change.column
-        table.retype(position, as: change.column.type)
-        table.checks = change.checks(of: table)
-      }
-    }
-    for index in change.indexes {
-      guard let current = changes.catalog.tables[table.id] else { return }
-      _ = try await IndexBuild(self, changes: changes).run(
-        index.rebuilt(on: current), on: current, ifNotExists: false)
-    }
-  }
-
-  /// Copies the table, with its indexes, to where the rows have the new type in their keys.
-  private func rewriteKeys(
-    of table: TableDescriptor, changing position: Int, _ column: ColumnDescriptor, _ value: Expression,
-    _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    if changes.transaction?.hasSnapshot ?? false {
-      throw .unsupported(
-        "another type for the primary key in a transaction whose snapshot may be older than some of the rows",
-        hint: "Change the table in a READ COMMITTED transaction.")
-    }
-    var retyped = table
-    retyped.columns[position].type = column.type
-    retyped.retype(position, as: column.type)
-    let copy = retyped.emptyCopy(in: table.tablespace, .range(splits: []), changes.catalog)
-    try await TableRewrite(
-      changes: changes, table: table, hidden: [], replacement: copy, isMove: true,
-      converted: [position: try await folded(value)]
-    ).run()
-    try await changes.redefine(table.id) { table throws(SQLError) in
-      table.columns[position] = column
-      table.retype(position, as: column.type)
-    }
-  }
-
   // MARK: - RENAME
 
   func renameColumn(
     _ name: String, of relation: TableDescriptor, to new: String, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    if relation.partition != nil {
+      _ = try changes.catalog.shape(of: relation).requirePosition(of: name)
+      throw SQLError(.invalidTableDefinition, "cannot rename inherited column \"\(name)\"")
+    }
+    if relation.isTable { try SystemColumns.requireOther(than: new, at: nil) }
     guard relation.isTable || relation.view != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or view")
     }
     guard relation.column(named: name) != nil else {
       throw SQLError(.undefinedColumn, "column \"\(name)\" does not exist")
     }
-    let position = try position(of: name, in: relation)
+    let position = try relation.requirePosition(of: name)
     guard relation.column(named: new) == nil else {
       throw SQLError(
         .duplicateColumn, "column \"\(new)\" of relation \"\(relation.name)\" already exists")
@@ -490,7 +358,7 @@ extension AlterationSyntax {
     // Its columns become NOT NULL before there is an index.
     case .addConstraint(let constraint):
       switch constraint.kind {
-      case .deferrablePrimaryKey, .usingIndex: false
+      case .primaryKey, .deferrablePrimaryKey, .usingIndex: false
       default: true
       }
     case .dropConstraint, .validateConstraint, .skipForeignKeys, .changeOwner, .setTablespace, .tune, .split: true

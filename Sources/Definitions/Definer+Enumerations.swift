@@ -80,7 +80,7 @@ extension Definer {
       let after = place == labels.count ? before &+ 2 * labelDistance : labels[place].number
       guard after > before, after - before > 1 else {
         throw SQLError(
-          .programLimitExceeded, "there is no room for another label at this place",
+          .featureNotSupported, "there is no room for another label at this place",
           hint: "Make a new type with all labels, and change the columns to it.")
       }
       labels.insert(EnumerationLabel(number: before + (after - before) / 2, name: label), at: place)

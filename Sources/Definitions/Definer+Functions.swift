@@ -34,6 +34,7 @@ extension Definer {
         throw SQLError(
           "42P13", "cannot change return type of existing function", hint: "Use DROP FUNCTION \(known.name) first.")
       }
+      if old.body != function.body || old.isStrict != function.isStrict { try requireNotInlined(known) }
       try await changes.redefine(known.id) { $0.kind = .function(function) }
     } catch { throw error.located(in: sourceText) }
   }
@@ -43,6 +44,7 @@ extension Definer {
   {
     let changes = try schemaChanges("ALTER FUNCTION")
     guard let found = try function(name), var function = found.function else { return }
+    if change.isStrict == !function.isStrict { try requireNotInlined(found) }
     function.name = change.name ?? function.name
     function.isStrict = change.isStrict ?? function.isStrict
     function.volatility = change.volatility ?? function.volatility
@@ -55,6 +57,18 @@ extension Definer {
     try await changes.redefine(found.id) { [function] in
       ($0.schema, $0.name, $0.kind) = (schema, function.objectName, .function(function))
     }
+  }
+
+  /// Defaults, checks and indexes hold a copy of the function's body, which a change would not reach.
+  private func requireNotInlined(_ function: TableDescriptor) throws(SQLError) {
+    let users = Dependents(of: [function.id], in: catalog)
+    let tables =
+      users.defaults.map(\.table) + users.columns.map(\.table) + users.checks.map(\.table)
+      + users.indexes.compactMap { $0.indexedTable.flatMap { catalog.tables[$0] } }
+    guard let table = tables.first else { return }
+    throw .unsupported(
+      "another body for a function that the definition of table \"\(table.name)\" calls",
+      hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
   }
 
   private static func requireOwnName(_ name: String) throws(SQLError) {
@@ -96,7 +110,7 @@ extension Definer {
   package func dropFunctions(
     _ names: [FunctionNameSyntax], ifExists: Bool, cascade: Bool
   ) async throws(SQLError) {
-    let changes = try schemaChanges("DROP FUNCTION")
+    try session.requireWritable("DROP FUNCTION")
     var ids: [TableID] = []
     for name in names {
       do throws(SQLError) {
@@ -110,8 +124,6 @@ extension Definer {
         try await skip("function \(name.name.name)(\(types.joined(separator: ", "))) does not exist")
       }
     }
-    if ids.isEmpty { return }
-    if cascade { try await noticeDependents(of: ids, changes.catalog) }
-    try await changes.change(.dropObjects(ids, cascade: cascade))
+    if !ids.isEmpty { try await drop(ids, cascade: cascade, by: "DROP FUNCTION") }
   }
 }

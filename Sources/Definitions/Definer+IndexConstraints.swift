@@ -28,6 +28,10 @@ extension Definer {
     guard columns.count == index.userKeys(of: table).count else {
       throw refused(.wrongObjectType, "index \"\(name)\" contains expressions")
     }
+    if let place = index.userKeys(of: table).firstIndex(where: { $0.isDescending || $0.nullsFirst }) {
+      throw refused(
+        .wrongObjectType, "index \"\(name)\" column number \(place + 1) does not have default sorting behavior")
+    }
     let newName = constraint.name ?? name
     if newName != name {
       guard !table.constraintNames.contains(newName) else {

@@ -39,71 +39,6 @@ extension Definer {
     guard name == facts.user else { throw SQLError(.undefinedObject, "role \"\(name)\" does not exist") }
   }
 
-  package func createSequence(
-    _ given: RelationSyntax, _ options: [OptionSyntax], ifNotExists: Bool
-  ) async throws(SQLError) {
-    var relation = given
-    try await session.placeTemporary(&relation)
-    let changes = try schemaChanges("CREATE SEQUENCE")
-    let context = bindingContext()
-    do throws(SQLError) {
-      let schema = try TableBuilder.targetSchema(relation, context)
-      if context.catalog.relation(schema: schema, name: relation.name) != nil {
-        let existing = "relation \"\(relation.name)\" already exists"
-        guard ifNotExists else { throw SQLError(.duplicateTable, existing) }
-        return try await skip(existing, .duplicateTable)
-      }
-      let builder = try SequenceBuilder(options)
-      var sequence = TableDescriptor(
-        .sequence(owner: try owner(builder.ownedBy, schema: schema)), schema: schema, name: relation.name)
-      sequence.sequences = [builder.sequence]
-      try await changes.change(.createObject(sequence))
-    } catch { throw error.located(in: sourceText) }
-  }
-
-  /// The column that `OWNED BY` names.
-  private func owner(_ names: [String]?, schema: String) throws(SQLError) -> SequenceOwner? {
-    guard let names, names != ["none"] else { return nil }
-    guard names.count > 1, let column = names.last else {
-      throw SQLError(.syntaxError, "invalid OWNED BY option", hint: "Specify OWNED BY table.column or OWNED BY NONE.")
-    }
-    let relation = RelationSyntax(schema: names.count > 2 ? names[names.count - 3] : nil, name: names[names.count - 2])
-    let table = try StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
-      .table(relation)
-    guard table.schema == schema else {
-      throw SQLError(.objectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
-    }
-    guard let found = table.column(named: column), !found.isHidden else {
-      throw SQLError(
-        .undefinedColumn, "column \"\(column)\" of relation \"\(table.name)\" does not exist")
-    }
-    return SequenceOwner(table: table.id, column: found.id, isIdentity: false)
-  }
-
-  package func alterSequence(
-    _ relation: RelationSyntax, _ options: [OptionSyntax], ifExists: Bool
-  ) async throws(SQLError) {
-    let changes = try schemaChanges("ALTER SEQUENCE", isOneStep: false)
-    guard let found = try await object(relation, .sequence, ifExists: ifExists), let old = found.sequence else {
-      return
-    }
-    let builder = try SequenceBuilder(old, options)
-    if builder.sequence != old || builder.ownedBy != nil {
-      if found.sequenceOwner?.isIdentity ?? false, builder.ownedBy != nil {
-        throw SQLError(
-          .featureNotSupported, "cannot change ownership of identity sequence",
-          detail: "Sequence \"\(found.name)\" is linked to a column that is an identity.")
-      }
-      try await builder.requireInside(positionOf: found.id, dataPlane)
-      let owner = builder.ownedBy == nil ? found.sequenceOwner : try owner(builder.ownedBy, schema: found.schema)
-      try await changes.redefine(found.id) { sequence throws(SQLError) in
-        sequence.sequences = [builder.sequence]
-        sequence.kind = .sequence(owner: owner)
-      }
-    }
-    if let next = builder.restart { try await changes.change(.restartSequence(found.id, .before(next))) }
-  }
-
   // MARK: - Finding
 
   /// An object that a statement names, of the kind that it says; nil where it is missing and that is fine.
@@ -114,6 +49,7 @@ extension Definer {
     let context = bindingContext()
     let found = type == .schema ? context.catalog.schema(named: relation.name) : context.object(relation)
     guard let found else {
+      if type == .index { try requireNoIndexOfPartition(relation) }
       let isSystem =
         type == .schema
         ? context.virtualTables.hasSchema(relation.name)
@@ -151,11 +87,12 @@ extension Definer {
   package func dropObjects(
     _ type: ObjectTypeSyntax, _ relations: [RelationSyntax], ifExists: Bool, cascade: Bool
   ) async throws(SQLError) {
-    let changes = try schemaChanges("DROP \(type.rawValue.uppercased())")
+    let command = "DROP \(type.rawValue.uppercased())"
+    try session.requireWritable(command)
     var ids: [TableID] = []
     for relation in relations {
       guard let found = try await object(relation, type, ifExists: ifExists) else { continue }
-      if let owner = found.sequenceOwner, owner.isIdentity, let table = changes.catalog.tables[owner.table],
+      if let owner = found.sequenceOwner, owner.isIdentity, let table = catalog.tables[owner.table],
         let column = table.column(id: owner.column)
       {
         let shown = "column \(column.name) of table \(table.name)"
@@ -165,9 +102,7 @@ extension Definer {
       }
       if !ids.contains(found.id) { ids.append(found.id) }
     }
-    if ids.isEmpty { return }
-    if cascade { try await noticeDependents(of: ids, changes.catalog) }
-    try await changes.change(.dropObjects(ids, cascade: cascade))
+    if !ids.isEmpty { try await drop(ids, cascade: cascade, by: command) }
   }
 
   /// Says what goes with the objects, as PostgreSQL does.
@@ -198,9 +133,24 @@ extension Definer {
       }
     }
     guard let found = try await altered(rename.relation, ifExists: rename.ifExists) else { return }
+    let leavesOutPartitions = rename.relation.isOnly && !catalog.partitions(below: found).isEmpty
     switch rename.type {
-    case .column: try await renameColumn(rename.part ?? "", of: found, to: rename.name, changes)
+    case .column:
+      guard !leavesOutPartitions else {
+        throw SQLError(
+          .invalidTableDefinition, "inherited column \"\(rename.part ?? "")\" must be renamed in child tables too")
+      }
+      try await renameColumn(rename.part ?? "", of: found, to: rename.name, changes)
     case .constraint:
+      if catalog.shape(of: found).checks.contains(where: { $0.name == rename.part }) {
+        let name = "inherited constraint \"\(rename.part ?? "")\""
+        if found.partition != nil { throw SQLError(.invalidTableDefinition, "cannot rename \(name)") }
+        if leavesOutPartitions {
+          throw SQLError(.invalidTableDefinition, "\(name) must be renamed in child tables too")
+        }
+      }
+      try found.requireNoPartition()
+      try await requireNoPendingChecks(of: rename.part ?? "", in: found, changes)
       guard found.constraintNames.contains(rename.part ?? "") else {
         throw SQLError(
           .undefinedObject, "constraint \"\(rename.part ?? "")\" for table \"\(found.name)\" does not exist")
@@ -234,6 +184,7 @@ extension Definer {
     _ relation: RelationSyntax, ifExists: Bool
   ) async throws(SQLError) -> TableDescriptor? {
     if let found = bindingContext().object(relation) { return found }
+    try requireNoIndexOfPartition(relation)
     let missing = "relation \"\(relation.name)\" does not exist"
     guard ifExists else { throw SQLError(.undefinedTable, missing) }
     try await skip(missing)
@@ -270,6 +221,7 @@ extension Definer {
       guard let relation = bindingContext().object(comment.relation) else {
         throw SQLError(.undefinedTable, "relation \"\(comment.relation.name)\" does not exist")
       }
+      try relation.requireNoPartition()
       found = relation
     case .function:
       guard let name = comment.function, let object = try function(name) else { return }

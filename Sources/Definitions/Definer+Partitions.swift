@@ -5,7 +5,7 @@ import Schema
 import Syntax
 import Values
 
-/// `CREATE TABLE … PARTITION OF`, and the end of a partition.
+/// `CREATE TABLE … PARTITION OF`, and what a partition cannot have.
 extension Definer {
   func createPartition(
     _ syntax: CreateTableSyntax, _ given: PartitionSyntax
@@ -22,6 +22,7 @@ extension Definer {
       (table, parent) = found
       try requireNothingOfItsOwn(syntax, table)
       let schema = try TableBuilder.targetSchema(syntax.relation, context)
+      try table.requirePersistence(ofPartitionIn: schema, to: "create")
       if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
         let existing = "relation \"\(syntax.relation.name)\" already exists"
         guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
@@ -30,6 +31,13 @@ extension Definer {
       }
       builder = PartitionBuilder(context: context, table: table, parent: parent, name: syntax.relation.name)
       var partition = try builder.partition(given.bound)
+      partition.ownDefaults = parent?.partition?.ownDefaults ?? []
+      for own in syntax.columns {
+        let column = table.columns[try table.requirePosition(of: own.name)]
+        for case .defaultValue(let value) in own.constraints.map(\.kind) {
+          partition.setDefault(try DefaultBuilder(context: context).value(value, for: column), of: column)
+        }
+      }
       partition.partitioning = try syntax.partitioning.map { inner throws(SQLError) in
         try self.partitioning(inner, of: table)
       }
@@ -76,11 +84,16 @@ extension Definer {
   private func requireNothingOfItsOwn(_ syntax: CreateTableSyntax, _ table: TableDescriptor) throws(SQLError) {
     let hint = "Say it of the partitioned table \"\(table.name)\"."
     if syntax.split != nil { throw .unsupported("SPLIT for a partition", at: syntax.relation.location) }
-    if syntax.relation.schema == TemporarySchema.alias {
-      throw .unsupported("a temporary partition", at: syntax.relation.location)
-    }
-    if let own = syntax.columns.first(where: { !$0.constraints.isEmpty }) {
-      throw .unsupported("a constraint of a partition's column", hint: hint, at: own.location)
+    if syntax.onCommit != nil { throw .unsupported("ON COMMIT for a partition", hint: hint) }
+    for own in syntax.columns {
+      let column = table.columns[try table.requirePosition(of: own.name)]
+      for constraint in own.constraints {
+        switch constraint.kind {
+        case .defaultValue where !column.isGenerated: continue
+        case .notNull where column.isNotNull: continue
+        default: throw .unsupported("a constraint of a partition's column", hint: hint, at: own.location)
+        }
+      }
     }
     for constraint in syntax.constraints {
       let key = Set(table.userKeyPositions.map { table.columns[$0].name })
@@ -110,50 +123,18 @@ extension Definer {
     }
   }
 
-  /// Drops partitions with their rows. Those that lie in tablets of their own go with these.
-  func dropPartitions(
-    _ objects: [TableDescriptor], cascade: Bool
-  ) async throws(SQLError) {
-    let changes = try schemaChanges("DROP TABLE", isOneStep: false)
-    for object in objects { try await dropKeys(to: object, cascade: cascade, changes) }
-    let leaves = objects.flatMap { changes.catalog.leaves(of: $0) }.filter { leaf in
-      leaf.tablespace == TablespaceDescriptor.clusterID || !changes.catalog.sharedTablets(toBeLeftBy: leaf).isEmpty
-    }
-    try await changes.change(.dropObjects(objects.map(\.id), cascade: cascade))
-    for object in leaves {
-      guard let partition = object.partition, let table = changes.catalog.tables[partition.table],
-        let transaction = changes.transaction
-      else { continue }
-      _ = try await transaction.mutate(
-        TableMutation(
-          table: table.id, schemaVersion: table.version,
-          mutation: .delete(.ranges([try table.range(of: partition)]), filter: nil), returning: nil),
-        deadline: changes.deadline)
-    }
-  }
-}
-
-extension Definer {
-  /// A partition has no storage of its own that could be replaced, so its rows are deleted.
-  package func truncate(partition object: TableDescriptor) async throws(SQLError) {
-    guard let table = object.partition?.table, catalog.referencing(table).isEmpty else {
-      throw .unsupported("TRUNCATE of a partition that a foreign key refers to", hint: "Use DELETE.")
-    }
-    try await session.runPart("DELETE FROM \(Deparser.quoted(object.schema)).\(Deparser.quoted(object.name))")
-  }
-
-  /// A partition is dropped without a look at its rows, so no foreign key may refer to them.
-  private func dropKeys(
-    to object: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    guard let table = object.partition?.table else { return }
-    for user in changes.catalog.referencing(table) {
-      for key in user.foreignKeys where key.referencedTable == table {
-        let shown = "constraint \(key.name) on table \(user.name)"
-        guard cascade else { throw .hasDependents("table \(object.name)", dependents: [shown]) }
-        try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(shown)"), .notice)
-        try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
-      }
+  /// In PostgreSQL each partition has indexes of its own, named after it. Here it has a part of its table's.
+  /// - Throws: 0A000 for such a name.
+  func requireNoIndexOfPartition(_ relation: RelationSyntax) throws(SQLError) {
+    guard ["_pkey", "_key", "_idx"].contains(where: relation.name.hasSuffix) else { return }
+    let schemas = bindingContext().schemas(of: relation)
+    for object in catalog.tables.values.sorted(by: { $0.id < $1.id })
+    where object.partition != nil && schemas.contains(object.schema) {
+      let table = catalog.shape(of: object)
+      let names = (table.hasUserKey ? [table.primaryKey.constraintName] : []) + table.indexes.map(\.name)
+      let own = names.filter { $0.hasPrefix(table.name) }.map { object.name + $0.dropFirst(table.name.count) }
+      guard own.contains(relation.name) else { continue }
+      throw .unsupported("an index of the partition \"\(object.name)\"", hint: "Name that of the partitioned table.")
     }
   }
 
@@ -164,7 +145,33 @@ extension Definer {
   }
 }
 
+extension CatalogSnapshot {
+  /// - Throws: 42P16 for a column that decides on a row's partition, at any level.
+  func requireOutsidePartitionKeys(_ position: Int, of table: TableDescriptor, to action: String) throws(SQLError) {
+    for object in table.partitioning == nil ? [] : [table] + partitions(of: table) {
+      guard let key = object.partitioning ?? object.partition?.partitioning, table.positions(of: key).contains(position)
+      else { continue }
+      throw SQLError(
+        .invalidTableDefinition,
+        "cannot \(action) column \"\(table.columns[position].name)\" because it is part of the partition key of relation "
+          + "\"\(object.name)\"")
+    }
+  }
+}
+
 extension TableDescriptor {
+  func requireNoPartition() throws(SQLError) {
+    guard partition != nil else { return }
+    throw .unsupported("this for the partition \"\(name)\"", hint: "Do it to the partitioned table.")
+  }
+
+  /// - Throws: 42809 unless the table and its partition are both temporary, or both permanent.
+  func requirePersistence(ofPartitionIn schema: String, to action: String) throws(SQLError) {
+    if isTemporary == (TemporarySchema.processID(of: schema) != nil) { return }
+    let (own, other) = isTemporary ? ("temporary", "permanent") : ("permanent", "temporary")
+    throw SQLError(.wrongObjectType, "cannot \(action) a \(other) relation as partition of \(own) relation \"\(name)\"")
+  }
+
   /// The keys of a partition's rows.
   package func range(of partition: Partition) throws(SQLError) -> KeyRange {
     try keyRange(prefix: [.int2(partition.number)], lower: nil, upper: nil)

@@ -80,11 +80,7 @@ extension Definer {
     var columns = table.columns
     let key = try key(&columns)
     // Indexes lead to rows by their keys: they are made again.
-    let indexes = table.indexes.map { index in
-      let relation = catalog.tables[index.relation]
-      return ColumnTypeChange.Index(
-        descriptor: index, hashColumnCount: relation?.primaryKey.hashColumnCount ?? 0, tablespace: relation?.tablespace)
-    }
+    let indexes = table.indexes.map { RebuiltIndex($0, in: catalog) }
     // First of all: from here on others wait, and the new columns are made from those that the table has.
     try await changes.redefine(table.id) { newest throws(SQLError) in
       guard newest.version == table.version else {
@@ -111,10 +107,6 @@ extension Definer {
     }
     try await rewrite.run()
     try await changes.redefine(table.id) { $0.foreignKeys = table.foreignKeys }
-    for index in indexes {
-      guard let current = changes.catalog.tables[table.id] else { return }
-      _ = try await IndexBuild(self, changes: changes).run(
-        index.rebuilt(on: current), on: current, ifNotExists: false)
-    }
+    for index in indexes { try await index.build(on: table.id, self, changes) }
   }
 }

@@ -1,6 +1,5 @@
 import Expressions
 import Keys
-import Mutants
 import Planner
 import Schema
 import Syntax
@@ -9,11 +8,9 @@ import Values
 extension Definer {
   package func createTable(_ given: CreateTableSyntax) async throws(SQLError) {
     try await noticeLogged(given.relation)
-    if let partition = given.partitionOf {
-      return try await createPartition(given, partition)
-    }
     var syntax = given
     try await session.placeTemporary(&syntax.relation)
+    if let partition = given.partitionOf { return try await createPartition(syntax, partition) }
     let changes = try schemaChanges("CREATE TABLE", isOneStep: given.onCommit == nil)
     let context = bindingContext()
     var table: NewTable
@@ -56,7 +53,7 @@ extension Definer {
     try session.requireWritable("DROP TABLE")
     let context = bindingContext()
     var names: [TableName] = []
-    var partitions: [TableDescriptor] = []
+    var partitions: [TableID] = []
     for relation in relations {
       do throws(SQLError) {
         switch try context.relation(relation) {
@@ -65,7 +62,7 @@ extension Definer {
             .wrongObjectType, "\"\(view.name)\" is not a table",
             hint: "Use DROP MATERIALIZED VIEW to remove a materialized view.")
         case .table(let table): names.append(TableName(schema: table.schema, name: table.name))
-        case .query(let object, _) where object.partition != nil: partitions.append(object)
+        case .query(let object, _) where object.partition != nil: partitions.append(object.id)
         case .query(let view, _):
           throw SQLError(
             .wrongObjectType, "\"\(view.name)\" is not a table", hint: "Use DROP VIEW to remove a view.")
@@ -82,50 +79,13 @@ extension Definer {
           SQLError(SQLState(code: "00000"), "table \"\(relation.name)\" does not exist, skipping"), .notice)
       }
     }
-    if !partitions.isEmpty { try await dropPartitions(partitions, cascade: cascade) }
+    let ids = names.compactMap { context.catalog.table(schema: $0.schema, name: $0.name)?.id }
+    if !partitions.isEmpty { return try await drop(partitions + ids, cascade: cascade, by: "DROP TABLE") }
     if names.isEmpty { return }
-    if cascade {
-      let ids = names.compactMap { context.catalog.table(schema: $0.schema, name: $0.name)?.id }
-      try await noticeDependents(of: ids, context.catalog)
-    }
-    // In the transaction that has dropped the partitions, if there is one.
-    try await schemaChanges("DROP TABLE").change(.dropTables(names, ifExists: ifExists, cascade: cascade))
-  }
-
-  /// Empties tables: they get new tablets.
-  package func truncate(
-    _ relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool
-  ) async throws(SQLError) {
-    let context = bindingContext()
-    let partitions = relations.compactMap(context.object).filter { $0.partition != nil }
-    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && partitions.isEmpty)
-    for partition in partitions { try await truncate(partition: partition) }
-    let binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
-    var tables: [TableID] = []
-    do throws(SQLError) {
-      for relation in relations where context.object(relation)?.partition == nil {
-        let table = try binder.table(relation)
-        if !tables.contains(table.id) { tables.append(table.id) }
-      }
-    } catch { throw error.located(in: sourceText) }
-    let catalog = changes.catalog
-    if cascade {
-      var next = 0
-      while next < tables.count {
-        for user in catalog.referencing(tables[next]) where !tables.contains(user.id) {
-          try await notice(
-            SQLError(SQLState(code: "00000"), "truncate cascades to table \"\(user.name)\""), .notice)
-          tables.append(user.id)
-        }
-        next += 1
-      }
-    }
-    if !tables.isEmpty { try await changes.change(.truncate(tables)) }
-    if changes.transaction != nil { for id in tables { session.noteFresh(changes.catalog.tables[id]) } }
-    guard restartsIdentity, Rule.restartsIdentity.holds else { return }
-    for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
-      try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
-    }
+    let changes = try schemaChanges("DROP TABLE")
+    try await requireNoPendingChecks(of: ids, for: "DROP TABLE", changes)
+    if cascade { try await noticeDependents(of: ids, context.catalog) }
+    try await changes.change(.dropTables(names, ifExists: ifExists, cascade: cascade))
   }
 
   // MARK: - ALTER TABLE … ADD PRIMARY KEY

@@ -23,6 +23,10 @@ struct PartitionBuilder {
       if case .others = taken, case .others = bound {
         throw SQLError("42P17", "partition \"\(name)\" conflicts with existing default partition \"\(other.name)\"")
       }
+      if case .hash(let own, _) = bound, case .hash(let modulus, _) = taken, max(own, modulus) % min(own, modulus) != 0
+      {
+        throw SQLError("42P17", "every hash partition modulus must be a factor of the next larger modulus")
+      }
       guard !overlaps(bound, taken) else {
         throw SQLError("42P17", "partition \"\(name)\" would overlap partition \"\(other.name)\"")
       }
@@ -79,6 +83,9 @@ struct PartitionBuilder {
   private func value(_ syntax: ExpressionSyntax, of column: ColumnDescriptor) throws(SQLError) -> Datum {
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "partition bound"
+    if let location = syntax.firstColumn {
+      throw SQLError(.featureNotSupported, "cannot use column reference in partition bound expression", at: location)
+    }
     let bound = try binder.bindAssignment(syntax, to: column)
     return try bound.evaluate(
       row: [],
@@ -99,9 +106,16 @@ struct PartitionBuilder {
       }
       let value = try value(item, of: column)
       guard !value.isNull else {
-        throw SQLError(.invalidTableDefinition, "cannot specify NULL in range bound", at: item.location)
+        throw SQLError("42P17", "cannot specify NULL in range bound", at: item.location)
       }
       ends.append(.value(value))
+    }
+    for (end, next) in zip(ends, ends.dropFirst()) {
+      switch (end, next) {
+      case (.value, _), (.minimum, .minimum), (.maximum, .maximum): continue
+      case (.minimum, _): throw SQLError(.datatypeMismatch, "every bound following MINVALUE must also be MINVALUE")
+      case (.maximum, _): throw SQLError(.datatypeMismatch, "every bound following MAXVALUE must also be MAXVALUE")
+      }
     }
     return ends
   }
@@ -139,12 +153,20 @@ struct PartitionBuilder {
 
   // MARK: - Conditions
 
+  /// Partitions of directory format 9 divide their rows by another hash. A new one beside them has to use the same.
+  private var hasPostgresHash: Bool {
+    siblings.allSatisfy { if case .call(.inHashPartition, _, _)? = $0.partition?.condition { true } else { false } }
+  }
+
   private func condition(of bound: Partition.Bound) throws(SQLError) -> Expression? {
     let columns = keyPositions.map { Expression.column($0, table.columns[$0].type) }
     switch bound {
     case .others: return nil
+    case .hash(let modulus, let remainder) where hasPostgresHash:
+      let numbers = [modulus, remainder].map { Expression.constant(.int4(Int32(clamping: $0)), .int4) }
+      return .call(.inHashPartition, numbers + columns, .boolean)
     case .hash(let modulus, let remainder):
-      // 24 bits of a digest of the values as text. (PostgreSQL has functions of its own, which are nowhere to be seen.)
+      // 24 bits of a digest of the values as text.
       let text = key.map { "coalesce(\(Deparser.quoted($0.name))::text, '')" }.joined(separator: " || ',' || ")
       let digest = "decode(md5(\(text)), 'hex')"
       let bytes = (0..<3).map { "get_byte(\(digest), \($0)) * \(1 << ($0 * 8))" }.joined(separator: " + ")
@@ -217,7 +239,7 @@ extension TableBuilder {
   ) throws(SQLError) -> Partitioning {
     guard syntax.strategy != .list || syntax.columns.count == 1 else {
       throw SQLError(
-        .invalidTableDefinition, "cannot use \"list\" partition strategy with more than one column", at: syntax.location
+        "42P17", "cannot use \"list\" partition strategy with more than one column", at: syntax.location
       )
     }
     var positions: [Int] = []

@@ -60,13 +60,56 @@ package struct SchemaChanges: Sendable {
     }
   }
 
-  /// Keeps others from writing to a table, so that what is found out about its rows stays true until the transaction ends.
-  /// - Returns: the table as it is from then on.
+  /// - Throws: 42P01 where the object is gone.
+  func table(_ id: TableID) throws(SQLError) -> TableDescriptor {
+    guard let table = catalog.tables[id] else {
+      throw SQLError(.undefinedTable, "the object was dropped by another statement")
+    }
+    return table
+  }
+
+  /// Keeps others from changing an object, and from writing to it, until the transaction ends.
+  /// - Returns: the object as it is from then on.
+  @discardableResult
+  func lock(_ id: TableID) async throws(SQLError) -> TableDescriptor {
+    if let transaction, dataPlane.catalog.pending[id]?.owner != transaction.id { try await redefine(id) { _ in } }
+    return try table(id)
+  }
+
+  /// Locks a table, so that what is found out about its rows stays true until the transaction ends.
   package func hold(_ table: TableDescriptor) async throws(SQLError) -> TableDescriptor {
-    guard let transaction else { return table }
+    guard transaction != nil else { return table }
     try requireAllRows(of: table.id)
-    if dataPlane.catalog.pending[table.id]?.owner != transaction.id { try await redefine(table.id) { _ in } }
-    return catalog.tables[table.id] ?? table
+    return try await lock(table.id)
+  }
+
+  /// Gives new columns their values in all rows. No index and no foreign key reads these columns yet.
+  func fillColumns(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {
+    guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
+    try await withoutUnvalidatedChecks(of: id) { () throws(SQLError) in
+      let table = try self.table(id)
+      try requireAllRows(of: id)
+      transaction.beginStatement()
+      _ = try await transaction.mutateAlone(
+        TableMutation(
+          table: id, schemaVersion: table.version,
+          mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments), returning: nil), deadline: deadline)
+    }
+  }
+
+  /// For a step that writes all rows again: some of them may break a check that is NOT VALID.
+  func withoutUnvalidatedChecks(
+    of id: TableID, _ body: () async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    let checks = try table(id).checks
+    if checks.allSatisfy(\.isValidated) { return try await body() }
+    try await redefine(id) { table in
+      for place in table.checks.indices where !table.checks[place].isValidated {
+        table.checks[place].expression = .constant(.bool(true), .boolean)
+      }
+    }
+    try await body()
+    try await redefine(id) { $0.checks = checks }
   }
 
   /// - Throws: 0A000 where the transaction may not see all rows of a table.

@@ -14,16 +14,16 @@ struct SequenceBuilder {
   /// A new sequence.
   init(type: TypeKind = .int8, _ options: [OptionSyntax]) throws(SQLError) {
     sequence = SequenceDescriptor(type: type)
-    try apply(options, isNew: true)
+    try apply(options, type: nil, isNew: true)
   }
 
   /// One that is there, with some options changed.
-  init(_ sequence: SequenceDescriptor, _ options: [OptionSyntax]) throws(SQLError) {
+  init(_ sequence: SequenceDescriptor, type: TypeKind?, _ options: [OptionSyntax]) throws(SQLError) {
     self.sequence = sequence
-    try apply(options, isNew: false)
+    try apply(options, type: type, isNew: false)
   }
 
-  private mutating func apply(_ options: [OptionSyntax], isNew: Bool) throws(SQLError) {
+  private mutating func apply(_ options: [OptionSyntax], type: TypeKind?, isNew: Bool) throws(SQLError) {
     var given: [String: OptionSyntax] = [:]
     for option in options {
       guard given.updateValue(option, forKey: option.name) == nil else {
@@ -41,6 +41,7 @@ struct SequenceBuilder {
       }
     }
     let before = sequence
+    sequence.type = type ?? before.type
     if case .text(let name)? = given["as"]?.value {
       guard let type = try? TypeCatalog.named(name).kind, [.int2, .int4, .int8].contains(type) else {
         throw SQLError(.invalidParameterValue, "sequence type must be smallint, integer, or bigint")
@@ -89,22 +90,22 @@ struct SequenceBuilder {
     }
     if let option = given["cycle"] { sequence.isCyclic = option.value != .text("false") }
     if case .list(let names)? = given["owned_by"]?.value { ownedBy = names }
-    let known: Set = [
-      "as", "increment", "maxvalue", "minvalue", "start", "restart", "cache", "cycle", "owned_by", "sequence_name",
-    ]
+    if let option = given["sequence_name"] {
+      throw SQLError(.syntaxError, "invalid sequence option SEQUENCE NAME", at: option.location)
+    }
+    let known: Set = ["as", "increment", "maxvalue", "minvalue", "start", "restart", "cache", "cycle", "owned_by"]
     if let other = options.first(where: { !known.contains($0.name) }) {
       throw .unsupported("the sequence option \(other.name)", at: other.location)
     }
   }
 
-  /// - Throws: 22023 where the new bounds leave out the value at which the sequence goes on.
-  func requireInside(positionOf id: TableID, _ dataPlane: any DataPlane) async throws(SQLError) {
-    guard restart == nil else { return }
-    try await dataPlane.returnValues(of: id)
-    try requireInside(try await dataPlane.position(of: id).value, "RESTART")
+  static func requireIdentityType(_ type: SQLType, domain: ColumnDomain?, at location: Int?) throws(SQLError) {
+    guard !TypeKind.integers.contains(type.kind) || domain != nil else { return }
+    throw SQLError(.invalidParameterValue, "identity column type must be smallint, integer, or bigint", at: location)
   }
 
-  private func requireInside(_ value: Int64, _ name: String) throws(SQLError) {
+  /// - Throws: 22023 where the bounds leave out a value.
+  func requireInside(_ value: Int64, _ name: String) throws(SQLError) {
     if value < sequence.minimum {
       throw SQLError(
         .invalidParameterValue, "\(name) value (\(value)) cannot be less than MINVALUE (\(sequence.minimum))")
@@ -121,5 +122,24 @@ struct SequenceBuilder {
     case .int4: (Int64(Int32.min), Int64(Int32.max))
     default: (.min, .max)
     }
+  }
+}
+
+extension NewSequence {
+  /// That of a serial or identity column.
+  /// - Parameter freeName: its name, unless `SEQUENCE NAME` gives one.
+  init(for column: ColumnDescriptor, _ options: [OptionSyntax], freeName: () -> String) throws(SQLError) {
+    if let option = options.first(where: { $0.name == "as" }) {
+      throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
+    }
+    if let option = options.first(where: { $0.name == "restart" }) {
+      throw .unsupported("RESTART for a new identity", hint: "Use START WITH.", at: option.location)
+    }
+    var name: String?
+    for option in options where option.name == "sequence_name" {
+      if case .list(let names) = option.value { name = names.last }
+    }
+    let builder = try SequenceBuilder(type: column.type.kind, options.filter { $0.name != "sequence_name" })
+    self.init(name: name ?? freeName(), column: column.id, sequence: builder.sequence)
   }
 }

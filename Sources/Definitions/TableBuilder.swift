@@ -99,7 +99,7 @@ struct TableBuilder {
 
   private func source(of like: TableLikeSyntax) throws(SQLError) -> TableDescriptor {
     switch try context.relation(like.relation) {
-    case .table(let table), .query(let table, _): return table
+    case .table(let table), .query(let table, _): return context.catalog.shape(of: table)
     case .view: throw .unsupported("LIKE a system view", at: like.relation.location)
     }
   }
@@ -117,6 +117,7 @@ struct TableBuilder {
       (copied.domain, copied.collation) = (column.domain, column.collation)
       switch column.defaultValue {
       case .expression, .nextValue: if like.options.contains(.defaults) { copied.defaultValue = column.defaultValue }
+      case .generated where like.options.contains(.generated): copied.defaultValue = .toBeGenerated
       case .identity(let always, let sequence) where like.options.contains(.identity):
         copied.defaultValue = .identity(always: always, sequence: TableID(0))
         try addSequence(for: copied, options: [])
@@ -156,7 +157,7 @@ struct TableBuilder {
       }
     }
     if like.options.contains(.generated) {
-      for column in source.columns {
+      for column in source.visibleColumns {
         guard case .generated(let value, let sql)? = column.defaultValue,
           let place = columns.firstIndex(where: { $0.name == column.name })
         else { continue }
@@ -197,12 +198,6 @@ struct TableBuilder {
         let table = TableDescriptor(
           id: TableID(0), schema: schema, name: tableName, version: 1, columns: columns, primaryKey: key, checks: [],
           storage: StorageID(table: 0), sequences: [])
-        guard columns[position].defaultValue == nil else {
-          throw SQLError(
-            .syntaxError,
-            "both default and generation expression specified for column \"\(column.name)\" of table \"\(tableName)\"",
-            at: constraint.location)
-        }
         columns[position].defaultValue = try DefaultBuilder(context: context)
           .generated(value, for: columns[position], of: table)
       }
@@ -285,7 +280,8 @@ struct TableBuilder {
       throw SQLError(
         .duplicateColumn, "column \"\(column.name)\" specified more than once", at: column.location)
     }
-    if column.name == Self.rowIDName {
+    try SystemColumns.requireOther(than: column.name, at: column.location)
+    if column.name == Self.rowIDName || column.name == Partitioning.columnName && syntax.partitioning != nil {
       throw SQLError(SQLState(code: "42939"), "column name \"\(column.name)\" is reserved", at: column.location)
     }
     let isSerial = column.isSerial
@@ -294,30 +290,34 @@ struct TableBuilder {
       isNotNull: isSerial, defaultValue: nil)
     descriptor.domain = context.domain(column.type)
     descriptor.collation = try CollationNames.oid(of: column.collation, for: descriptor.type, at: column.location)
-    if TypeCatalog.entry(descriptor.type.kind).type == "p" {
-      throw SQLError(
-        .invalidTableDefinition,
-        "column \"\(column.name)\" has pseudo-type \(TypeCatalog.format(descriptor.type))", at: column.location)
-    }
+    try Self.requireStorable(descriptor.type, in: column.name, at: column.location)
     if isSerial {
       descriptor.defaultValue = .nextValue(of: TableID(0))
       try addSequence(for: descriptor, options: [])
     }
     columns.append(descriptor)
     for constraint in column.constraints { try add(constraint, of: columns.count - 1) }
+    if columns[columns.count - 1].isNotNull, let null = column.constraints.first(where: \.saysNull) {
+      throw SQLError(
+        .syntaxError,
+        "conflicting NULL/NOT NULL declarations for column \"\(column.name)\" of table \"\(tableName)\"",
+        at: null.location)
+    }
+  }
+
+  static func requireStorable(_ type: SQLType, in column: String, at location: Int?) throws(SQLError) {
+    guard TypeCatalog.entry(type.kind).type == "p" else { return }
+    throw SQLError(
+      .invalidTableDefinition, "column \"\(column)\" has pseudo-type \(TypeCatalog.format(type))", at: location)
   }
 
   private mutating func addSequence(for column: ColumnDescriptor, options: [OptionSyntax]) throws(SQLError) {
-    var name: String?
-    for option in options where option.name == "sequence_name" {
-      if case .list(let names) = option.value { name = names.last }
+    let new = try NewSequence(for: column, options) {
+      context.freeRelationName("\(tableName)_\(column.name)", "seq", schema: schema) { name in
+        sequences.contains { $0.name == name }
+      }
     }
-    sequences.append(
-      NewSequence(
-        name: name
-          ?? context.freeRelationName("\(tableName)_\(column.name)", "seq", schema: schema) { name in
-            sequences.contains { $0.name == name }
-          }, column: column.id, sequence: try SequenceBuilder(type: column.type.kind, options).sequence))
+    sequences.append(new)
   }
 
   private var schema: String { (try? Self.targetSchema(syntax.relation, context)) ?? "" }
@@ -326,16 +326,24 @@ struct TableBuilder {
 
   private mutating func add(_ constraint: ConstraintSyntax, of column: Int?) throws(SQLError) {
     switch constraint.kind {
-    case .null, .check, .unique, .foreignKey, .generated, .usingIndex: break
+    case .null, .timing, .check, .unique, .foreignKey: break
+    case .usingIndex:
+      throw SQLError(.featureNotSupported, "cannot use an existing index in CREATE TABLE", at: constraint.location)
+    case .generated:
+      guard let column else { break }
+      guard columns[column].defaultValue == nil else {
+        throw SQLError(
+          .syntaxError,
+          "both default and generation expression specified for column \"\(columns[column].name)\" of table \"\(tableName)\"",
+          at: constraint.location)
+      }
+      columns[column].defaultValue = .toBeGenerated
     case .notNull: if let column { columns[column].isNotNull = true }
     case .defaultValue(let value): if let column { try setDefault(value, of: column, at: constraint.location) }
     case .identity(let always, let options):
       guard let column else { break }
-      guard [.int2, .int4, .int8].contains(columns[column].type.kind) else {
-        throw SQLError(
-          .invalidParameterValue, "identity column type must be smallint, integer, or bigint",
-          at: constraint.location)
-      }
+      try SequenceBuilder.requireIdentityType(
+        columns[column].type, domain: columns[column].domain, at: constraint.location)
       if columns[column].defaultValue != nil {
         throw SQLError(
           .syntaxError,
@@ -459,4 +467,13 @@ extension BindingContext {
 
 extension ColumnSyntax {
   var isSerial: Bool { type.names.count == 1 && TypeCatalog.isSerial(type.names[0]) }
+}
+
+extension ConstraintSyntax {
+  fileprivate var saysNull: Bool { if case .null = kind { true } else { false } }
+}
+
+extension DefaultValue {
+  /// Marks a generated column until all columns are known, and its expression can be bound.
+  fileprivate static let toBeGenerated = generated(.constant(.null, .text), sql: "")
 }

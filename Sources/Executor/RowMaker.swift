@@ -11,12 +11,15 @@ package struct RowMaker {
   package let table: TableDescriptor
   package let evaluation: EvaluationContext
   /// Where values of sequences come from, and where the session notes them.
-  private var sequences: (source: any DataPlane, taken: SequenceValues)?
+  private var sequences: (source: any DataPlane, user: SequenceUser, taken: SequenceValues)?
   private let rowIDs = RowIDs()
 
   package init(table: TableDescriptor, executor: Executor) {
     self.init(table: table, evaluation: executor.evaluation)
-    sequences = (executor.dataPlane, executor.sequenceValues)
+    let user = SequenceUser(
+      transaction: executor.transaction?.id,
+      lockTimeoutMilliseconds: UInt64(executor.settings.lockTimeoutMilliseconds), deadline: executor.deadline)
+    sequences = (executor.dataPlane, user, executor.sequenceValues)
   }
 
   /// For rows that take nothing of a sequence.
@@ -114,14 +117,14 @@ package struct RowMaker {
   ) async throws(SQLError) {
     if missing.isEmpty { return }
     let descriptor = table.columns[column]
-    let values = try await sequences?.source.nextValues(of: sequence, count: missing.count) ?? []
+    guard let (source, user, taken) = sequences else { throw SQLError(.internalError, "no source of sequence values") }
+    let values = try await source.nextValues(of: sequence, count: missing.count, for: user)
     guard values.count == missing.count else { throw SQLError(.internalError, "too few sequence values") }
-    if let last = values.last, Rule.defaultsSetLastValue.holds { sequences?.taken.took(last, of: sequence) }
+    if let last = values.last, Rule.defaultsSetLastValue.holds { taken.took(last, of: sequence) }
+    let assigned = Expression.cast(.column(0, .int8), to: descriptor.type, isExplicit: false)
     for (index, value) in zip(missing, values) {
-      guard let datum = Datum.int8(value).exactly(as: descriptor.type) else {
-        throw SQLError(.numericValueOutOfRange, "\(TypeCatalog.format(descriptor.type)) out of range")
-      }
-      rows[index][column] = datum
+      rows[index][column] =
+        descriptor.type.kind == .int8 ? .int8(value) : try assigned.evaluate(row: [.int8(value)], evaluation)
     }
   }
 

@@ -53,7 +53,7 @@ package struct IndexTranslation {
         return .column(position, type)
       }
       let key = index.keys.indices.first { position in
-        index.keys[position].column == nil && index.keys[position].expression.isSame(as: node)
+        index.keys[position].column == nil && index.keys[position].expression.withoutRecord.isSame(as: node)
       }
       return key.map { .column($0, node.type) }
     }

@@ -49,6 +49,18 @@ package struct Partition: Sendable {
     case maximum
   }
 
+  /// What a column gets in rows that are written under the partition's name, where that is not the table's default.
+  package struct OwnDefault: Sendable {
+    /// `ColumnDescriptor.id`.
+    package var column: UInt16
+    /// Nil: no default.
+    package var value: DefaultValue?
+    package init(column: UInt16, value: DefaultValue?) {
+      self.column = column
+      self.value = value
+    }
+  }
+
   package var table: TableID
   /// The partition that this one is a part of; nil for one of the table's own.
   package var parent: TableID?
@@ -59,6 +71,7 @@ package struct Partition: Sendable {
   package var condition: Expression?
   /// How its rows are divided again: it has none but those of its own partitions.
   package var partitioning: Partitioning?
+  package var ownDefaults: [OwnDefault] = []
 
   package init(table: TableID, number: Int16 = 0, bound: Bound, condition: Expression?) {
     self.table = table
@@ -66,10 +79,43 @@ package struct Partition: Sendable {
     self.bound = bound
     self.condition = condition
   }
+
+  /// - Parameter column: as the table has it.
+  package mutating func setDefault(_ value: DefaultValue?, of column: ColumnDescriptor) {
+    ownDefaults.removeAll { $0.column == column.id }
+    if !column.has(default: value) { ownDefaults.append(OwnDefault(column: column.id, value: value)) }
+  }
+}
+
+extension ColumnDescriptor {
+  package func has(default other: DefaultValue?) -> Bool {
+    switch (defaultValue, other) {
+    case (nil, nil): true
+    case (.expression(_, let own), .expression(_, let sql)): own.utf8.elementsEqual(sql.utf8)
+    case (.nextValue(let own), .nextValue(let sequence)): own == sequence
+    default: false
+    }
+  }
 }
 
 extension TableDescriptor {
-  package var partition: Partition? { if case .partition(let partition) = kind { partition } else { nil } }
+  package var partition: Partition? {
+    get { if case .partition(let partition) = kind { partition } else { nil } }
+    set { if let newValue { kind = .partition(newValue) } }
+  }
+
+  /// Whether it is a partitioned table, or a partition that is divided again.
+  package var isDivided: Bool { partitioning != nil || partition?.partitioning != nil }
+
+  /// The table with the defaults of one of its partitions.
+  package func withDefaults(of object: TableDescriptor?) -> TableDescriptor {
+    var table = self
+    for own in object?.partition?.ownDefaults ?? [] {
+      guard let position = position(ofColumn: own.column), !columns[position].isHidden else { continue }
+      table.columns[position].defaultValue = own.value
+    }
+    return table
+  }
 
   /// Position of the column that says which partition a row belongs to; nil where there are no partitions.
   package var partitionPosition: Int? { partitioning == nil ? nil : primaryKey.columns.first?.column }
@@ -150,6 +196,17 @@ extension CatalogSnapshot {
     }
   }
 
+  /// The table whose columns an object has: itself, or that of a partition, with the partition's defaults.
+  package func shape(of object: TableDescriptor) -> TableDescriptor {
+    object.partition.flatMap { tables[$0.table] }?.withDefaults(of: object) ?? object
+  }
+
+  /// The partitions below a table or a partition, at any depth.
+  package func partitions(below object: TableDescriptor) -> [TableDescriptor] {
+    object.partition == nil
+      ? partitions(of: object) : partitions(within: object).flatMap { [$0] + partitions(below: $0) }
+  }
+
   /// The partitions of a partition.
   package func partitions(within object: TableDescriptor) -> [TableDescriptor] {
     guard let partition = object.partition, partition.partitioning != nil else { return [] }
@@ -187,6 +244,22 @@ extension CatalogSnapshot {
     return Set(placedRanges(of: relation).flatMap { tablets(in: $0.range) }).sorted { $0.id < $1.id }
   }
 
+  /// The keys that dropped partitions had in a table or an index, in order; none where this catalog has another version of it.
+  package func rangesOfDroppedPartitions(in relation: TableDescriptor) -> [KeyRange] {
+    let partitioning = relation.indexedTable.map { tables[$0]?.partitioning } ?? relation.partitioning
+    guard let last = partitioning?.lastNumber, tables[relation.id]?.version == relation.version else { return [] }
+    let partitions = partitions(of: relation)
+    if partitions.count == Int(last) { return [] }
+    func keys(_ number: Int) -> KeyRange? {
+      try? relation.keyRange(prefix: [.int2(Int16(number))], lower: nil, upper: nil)
+    }
+    let numbers = partitions.compactMap { $0.partition.map { Int($0.number) } }.sorted()
+    return zip([0] + numbers, numbers + [Int(last) + 1]).compactMap { before, after in
+      guard after - before > 1, let first = keys(before + 1), let last = keys(after - 1) else { return nil }
+      return KeyRange(lower: first.lower, upper: last.upper)
+    }
+  }
+
   /// Whether a relation's keys are divided among partitions.
   package func isPartitioned(_ relation: TableDescriptor) -> Bool {
     (relation.indexedTable.flatMap { anyTable($0) } ?? relation).partitioning != nil
@@ -196,6 +269,8 @@ extension CatalogSnapshot {
 extension Partition {
   /// In the byte that says how it is bounded: what it is a part of, and how it is divided, follows.
   fileprivate static let nestingMark: UInt8 = 0x10
+  /// In the same byte: defaults of its own follow.
+  fileprivate static let defaultsMark: UInt8 = 0x20
 }
 
 extension ByteWriter {
@@ -209,21 +284,27 @@ extension ByteWriter {
     writeVarint(UInt64(partition.table.rawValue))
     writeVarint(UInt64(partition.number))
     let isNested = partition.parent != nil || partition.partitioning != nil
-    let nesting = isNested ? Partition.nestingMark : 0
+    let marks = (isNested ? Partition.nestingMark : 0) | (partition.ownDefaults.isEmpty ? 0 : Partition.defaultsMark)
     switch partition.bound {
     case .values(let values):
-      write(1 | nesting)
+      write(1 | marks)
       writeArray(values) { $0.write($1) }
     case .range(let from, let to):
-      write(2 | nesting)
+      write(2 | marks)
       for ends in [from, to] { writeArray(ends) { $0.write($1) } }
-    case .others: write(3 | nesting)
+    case .others: write(3 | marks)
     case .hash(let modulus, let remainder):
-      write(4 | nesting)
+      write(4 | marks)
       writeCount(modulus)
       writeCount(remainder)
     }
     writeOptional(partition.condition) { $0.write($1) }
+    if !partition.ownDefaults.isEmpty {
+      writeArray(partition.ownDefaults) { writer, own in
+        writer.writeVarint(UInt64(own.column))
+        writer.writeOptional(own.value) { $0.write($1) }
+      }
+    }
     guard isNested else { return }
     writeOptional(partition.parent) { $0.writeVarint(UInt64($1.rawValue)) }
     writeOptional(partition.partitioning) { $0.write($1) }
@@ -255,8 +336,16 @@ extension ByteReader {
     let (table, number): (TableID, Int16) = (try readTableID(), try readNarrow())
     let kind = try readByte()
     var partition = Partition(
-      table: table, number: number, bound: try readPartitionBound(kind & ~Partition.nestingMark),
+      table: table, number: number,
+      bound: try readPartitionBound(kind & ~(Partition.nestingMark | Partition.defaultsMark)),
       condition: try readOptional { reader throws(CodingError) in try reader.readExpression() })
+    if kind & Partition.defaultsMark != 0 {
+      partition.ownDefaults = try readArray { reader throws(CodingError) in
+        Partition.OwnDefault(
+          column: try reader.readNarrow(),
+          value: try reader.readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
+      }
+    }
     guard kind & Partition.nestingMark != 0 else { return partition }
     partition.parent = try readOptional { reader throws(CodingError) in try reader.readTableID() }
     partition.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }

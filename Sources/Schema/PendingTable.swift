@@ -13,12 +13,12 @@ package struct PendingTable: Sendable {
   package var lastVersion: UInt32
   /// Relations of indexes that the owner has dropped: until it is over nobody reads them.
   package var hiddenIndexes: [TableID] = []
-  /// Of a sequence that the owner has set to another value: how it goes on if that is taken back.
-  package var formerValue: FormerValue?
+  /// Of a sequence: the position of each counter that the owner has replaced, oldest first. A rollback restores one of them.
+  package var formerValues: [FormerValue] = []
 
   package struct FormerValue: Sendable {
     package var position: SequencePosition
-    /// The owner's first statement that set it.
+    /// The owner's statement that replaced the counter.
     package var statement: UInt32
     package init(position: SequencePosition, statement: UInt32) {
       self.position = position
@@ -90,7 +90,7 @@ extension ByteWriter {
       writer.writeVarint(UInt64(state.statement))
       writer.writeOptional(state.table) { $0.write($1) }
     }
-    writeOptional(pending.formerValue) { writer, former in
+    writeArray(pending.formerValues) { writer, former in
       writer.write(former.position)
       writer.writeVarint(UInt64(former.statement))
     }
@@ -108,13 +108,13 @@ extension ByteReader {
         statement: try reader.readNarrow(),
         table: try reader.readOptional { reader throws(CodingError) in try reader.readTableDescriptor() })
     }
-    let former = try readOptional { reader throws(CodingError) in
+    let former = try readArray { reader throws(CodingError) in
       PendingTable.FormerValue(position: try reader.readSequencePosition(), statement: try reader.readNarrow())
     }
     guard !states.isEmpty else { throw .malformed(what: "pending table without a state") }
     var pending = PendingTable(owner: owner, states: states, lastVersion: lastVersion)
     pending.hiddenIndexes = hidden
-    pending.formerValue = former
+    pending.formerValues = former
     return pending
   }
 }

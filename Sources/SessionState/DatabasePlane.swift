@@ -139,15 +139,18 @@ package final class DatabasePlane: DataPlane {
 
   package func works(on relation: TableID, _ isWorking: Bool) { outer.works(on: relation, isWorking) }
 
-  package func nextValues(of sequence: TableID, count: Int) async throws(SQLError) -> [Int64] {
-    try await outer.nextValues(of: sequence, count: count)
+  package func nextValues(of sequence: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64] {
+    try await outer.nextValues(of: sequence, count: count, for: user)
   }
 
-  package func position(of sequence: TableID) async throws(SQLError) -> SequencePosition {
-    try await outer.position(of: sequence)
+  package func position(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition
+  {
+    try await outer.position(of: sequence, in: transaction)
   }
 
-  package func returnValues(of sequence: TableID) async throws(SQLError) { try await outer.returnValues(of: sequence) }
+  package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {
+    try await outer.returnValues(of: sequence, in: transaction)
+  }
 
   package func clusterStatus() async -> ClusterStatus { await outer.clusterStatus() }
   package func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
@@ -247,6 +250,19 @@ private final class DatabaseTransaction: Transaction {
 
   func checkConstraints(deadline: Deadline?) async throws(SQLError) {
     try await cluster.checkConstraints(deadline: deadline)
+  }
+
+  func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError) {
+    try await cluster.checkWrites(to: tables, deadline: deadline)
+  }
+
+  func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+    try await cluster.mutateAlone(mutation, deadline: deadline)
+  }
+
+  func readNewest(_ read: TableRead, locking: RowLocking, deadline: Deadline?) async throws(SQLError) -> any RowBatches
+  {
+    try await cluster.readNewest(read, locking: locking, deadline: deadline)
   }
 
   func keepLocks(deadline: Deadline?) async throws(SQLError) { try await cluster.keepLocks(deadline: deadline) }

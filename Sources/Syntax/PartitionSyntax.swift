@@ -6,6 +6,12 @@ package struct PartitioningSyntax: Sendable {
   package var strategy: Partitioning.Strategy
   package var columns: [String]
   package var location: Int?
+
+  package init(strategy: Partitioning.Strategy, columns: [String], location: Int?) {
+    self.strategy = strategy
+    self.columns = columns
+    self.location = location
+  }
 }
 
 /// `PARTITION OF users FOR VALUES IN ('eu')`.
@@ -42,6 +48,16 @@ extension TreeReader {
     for element in body.list("partParams") {
       guard let element = element["PartitionElem"], let column = element.string("name") else {
         throw .unsupported("an expression in a partition key", hint: "Use a column.", at: body.location)
+      }
+      if let operatorClass = element.names("opclass").last, !Self.isStandard(operatorClass) {
+        throw SQLError(
+          .undefinedObject,
+          "operator class \"\(operatorClass)\" does not exist for access method \"\(strategy == .hash ? "hash" : "btree")\""
+        )
+      }
+      if let collation = element.names("collation").last, !Self.isByteOrder(collation) {
+        throw .unsupported(
+          "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".")
       }
       columns.append(column)
     }

@@ -460,6 +460,8 @@ package struct ConstraintSyntax: Sendable {
   package enum Kind: Sendable {
     case null
     case notNull
+    /// `NOT DEFERRABLE` or `INITIALLY IMMEDIATE`: so it is in any case.
+    case timing
     /// The expression and its text.
     case defaultValue(ExpressionSyntax)
     case check(ExpressionSyntax)
@@ -482,6 +484,8 @@ package struct ConstraintSyntax: Sendable {
   package var location: Int?
   /// `NOT VALID`: rows that are there already are not looked at.
   package var skipsValidation = false
+  /// `NO INHERIT`, of a check.
+  package var isUninherited = false
   /// `USING INDEX TABLESPACE`.
   package var tablespace: String?
 }

@@ -81,7 +81,7 @@ extension TreeReader {
   }
 
   /// The operator classes whose order is that of an index without one: text is in the order of its bytes already.
-  private static func isStandard(_ operatorClass: String) -> Bool {
+  static func isStandard(_ operatorClass: String) -> Bool {
     ["text_pattern_ops", "varchar_pattern_ops", "bpchar_pattern_ops"].contains(operatorClass)
       || btreeClasses.contains(operatorClass)
   }
@@ -105,6 +105,7 @@ extension TreeReader {
     func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
       ConstraintSyntax(
         name: name, kind: kind, location: location, skipsValidation: body.bool("skip_validation"),
+        isUninherited: body.bool("is_no_inherit"),
         tablespace: tablespace)
     }
     switch body.string("contype") {
@@ -145,8 +146,7 @@ extension TreeReader {
             referencedColumns: body.names("pk_attrs"), onDelete: action(body.string("fk_del_action")),
             onUpdate: action(body.string("fk_upd_action")), isMatchFull: body.string("fk_matchtype") == "f",
             deferral: deferral(of: body))))
-    // What they say is so in any case.
-    case "CONSTR_ATTR_NOT_DEFERRABLE", "CONSTR_ATTR_IMMEDIATE": return made(.null)
+    case "CONSTR_ATTR_NOT_DEFERRABLE", "CONSTR_ATTR_IMMEDIATE": return made(.timing)
     case "CONSTR_ATTR_DEFERRABLE", "CONSTR_ATTR_DEFERRED": return made(.unsupported("a deferrable constraint"))
     case "CONSTR_EXCLUSION": return made(.unsupported("EXCLUDE"))
     case "CONSTR_GENERATED":

@@ -110,14 +110,11 @@ enum ConstraintCatalog {
           }
         }
       }
-      guard object.isTable else { continue }
-      for (place, column) in object.columns.enumerated() {
-        guard let id = object.partIDs[.columnDefault(column.id)] else { continue }
-        rows.append(row(defaults, id, on: classes, oid, column: place + 1, "a"))
-        if let sequence = column.defaultValue?.sequence {
-          rows.append(row(defaults, id, on: classes, sequence.rawValue, "n"))
-        }
+      for (id, number, value) in input.catalog.listedDefaults(of: object) {
+        rows.append(row(defaults, id, on: classes, oid, column: number, "a"))
+        if let sequence = value.sequence { rows.append(row(defaults, id, on: classes, sequence.rawValue, "n")) }
       }
+      guard object.isTable else { continue }
       for constraint in input.catalog.listedConstraints(of: object) {
         for column in constraint.columns {
           rows.append(row(constraints, constraint.oid, on: classes, oid, column: column + 1, "a"))

@@ -75,7 +75,7 @@ enum InformationSchema {
     }
     var rows: [Row] = []
     for object in input.catalog.sortedObjects where object.isInInformationSchema {
-      let table = object.partition.flatMap { input.catalog.tables[$0.table] } ?? object
+      let table = input.catalog.shape(of: object)
       for (place, column) in table.columns.enumerated() where !column.isHidden {
         var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
         var defaults: Row = [.null, .null, .null]

@@ -134,7 +134,7 @@ enum RelationCatalog {
       }
     }
     for object in input.chosen ?? input.catalog.sortedObjects {
-      let table = object.partition.flatMap { input.catalog.tables[$0.table] } ?? object
+      let table = input.catalog.shape(of: object)
       for (place, column) in table.columns.enumerated() where column.isListed {
         var (identity, generated) = ("", "")
         if case .identity(let always, _)? = column.defaultValue { identity = always ? "a" : "d" }
@@ -176,13 +176,9 @@ enum RelationCatalog {
   }
 
   static let defaults = VirtualTable("pg_attrdef", owner: "adrelid", ["oid", "adrelid", "adnum", "adbin"]) { input in
-    input.tables.flatMap { table in
-      table.columns.enumerated().compactMap { place, column -> Row? in
-        guard !column.isHidden, let sql = column.defaultValue?.stored else { return nil }
-        return [
-          .oid(table.partIDs[.columnDefault(column.id)] ?? 0), .oid(table.id.rawValue), .int2(Int16(place + 1)),
-          .text(sql),
-        ]
+    (input.chosen ?? input.catalog.sortedObjects).flatMap { object in
+      input.catalog.listedDefaults(of: object).map { own -> Row in
+        [.oid(own.oid), .oid(object.id.rawValue), .int2(Int16(own.number)), .text(own.value.stored ?? "")]
       }
     }
   }
@@ -227,6 +223,17 @@ extension Datum {
 }
 
 extension CatalogSnapshot {
+  /// The rows of `pg_attrdef` for a table or a partition. `number` is the column's.
+  func listedDefaults(of object: TableDescriptor) -> [(oid: UInt32, number: Int, value: DefaultValue)] {
+    guard object.isTable || object.partition != nil else { return [] }
+    return shape(of: object).columns.enumerated().compactMap { place, column in
+      guard !column.isHidden, let value = column.defaultValue, value.isListed else { return nil }
+      // No id is allocated for the defaults of a partition: theirs follow from its own, in the upper half of all ids.
+      let derived = 1 << 31 | (object.id.rawValue &* 1_024 &+ UInt32(place))
+      return (object.partIDs[.columnDefault(column.id)] ?? derived, place + 1, value)
+    }
+  }
+
   /// Those of users, without one that was dropped.
   package var schemas: [TableDescriptor] { sortedObjects.filter(\.isSchema) }
 }

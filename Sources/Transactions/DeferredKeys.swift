@@ -138,6 +138,28 @@ package struct DeferredKeys: Sendable {
     return taken
   }
 
+  /// Takes what writes to some tables have left, deferred or not.
+  package mutating func take(writesTo tables: Set<TableID>, in catalog: CatalogSnapshot, by statement: UInt32) -> Taken
+  {
+    var taken = Taken()
+    var judged = Judged(statement: statement)
+    for (name, all) in waiting.sorted(by: { ($0.key.table, $0.key.name) < ($1.key.table, $1.key.name) }) {
+      guard let key = catalog.tables[name.table]?.foreignKeys.first(where: { $0.name == name.name }) else { continue }
+      let values = all.filter { tables.contains($0.value.isReferencedGone ? key.referencedTable : name.table) }
+      if values.isEmpty { continue }
+      waiting[name] = all.filter { values[$0.key] == nil }
+      judged.values[name] = values
+      taken.keys.append((name, values.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)))
+    }
+    for (relation, left) in entries.sorted(by: { $0.key < $1.key }) where tables.contains(left.table) {
+      entries[relation] = nil
+      judged.entries[relation] = left
+      taken.entries.append((relation, left))
+    }
+    if !taken.isEmpty { self.judged.append(judged) }
+    return taken
+  }
+
   /// The statements after the mark are taken back. What they left to be judged stays, as it is in order without them.
   package mutating func rollBack(to mark: SavepointMark) {
     while let last = modes.last, last.statement > mark.sequence { modes.removeLast() }

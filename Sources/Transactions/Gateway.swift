@@ -14,7 +14,7 @@ package final class Gateway: DataPlane, Sendable {
   let router: Router
   let clock: HybridClock
   let services: GatewayServices
-  private let sequences: SequenceCache
+  let sequences: SequenceCache
   let transactions: ActiveTransactions
   let commits: CommitGate
   private let required = Mutex(CatalogSnapshot.empty)
@@ -222,40 +222,6 @@ package final class Gateway: DataPlane, Sendable {
   }
 
   // MARK: The catalog
-
-  package func nextValues(of sequence: TableID, count: Int) async throws(SQLError) -> [Int64] {
-    // What was taken before the sequence was set to another value is of no use.
-    let version = catalog.anyTable(sequence)?.version ?? 0
-    var values: [Int64] = sequences.take(sequence, version: version, count: count)
-    while values.count < count {
-      let missing = Int64(count - values.count)
-      // Each attempt takes values of its own: those of a lost answer are a gap, as gaps are normal.
-      let range = try await askCatalog(deadline: nil) { node, timeout in
-        await self.services.takeSequence(node, SequenceRequest(sequence: sequence, count: missing), timeout)
-      }
-      sequences.add(range, to: sequence, version: version)
-      values.append(contentsOf: sequences.take(sequence, version: version, count: count - values.count))
-    }
-    return values
-  }
-
-  package func position(of sequence: TableID) async throws(SQLError) -> SequencePosition {
-    let version = catalog.anyTable(sequence)?.version ?? 0
-    let last = try await askCatalog(deadline: nil) { node, timeout in
-      await self.services.takeSequence(node, SequenceRequest(sequence: sequence, count: 0), timeout)
-    }
-    if last.count == 0 { return .before(last.first) }
-    return .after(sequences.lastUsed(of: sequence, version: version, upTo: last.first) ?? last.first)
-  }
-
-  package func returnValues(of sequence: TableID) async throws(SQLError) {
-    // Finds the leader, since only the first attempt carries the values: another node may have taken them before a second.
-    _ = try await position(of: sequence)
-    _ = try await askCatalog(deadline: nil) { node, timeout in
-      let request = SequenceRequest(sequence: sequence, count: 0, unused: self.sequences.giveUp(sequence))
-      return await self.services.takeSequence(node, request, timeout)
-    }
-  }
 
   /// Asks the catalog's leader for something that may as well be done twice.
   func askCatalog<Value: Sendable>(

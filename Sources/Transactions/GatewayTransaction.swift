@@ -180,6 +180,16 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken)
   }
 
+  package func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError) {
+    let catalog = catalog
+    let taken = state.withLock { state in
+      state.statement += 1
+      return state.deferred.take(writesTo: tables, in: catalog, by: state.statement)
+    }
+    if taken.isEmpty { return }
+    try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken)
+  }
+
   // MARK: Reads
 
   package func read(

@@ -9,8 +9,8 @@ struct GoneKeys {
   struct Key {
     /// As the referring columns hold it.
     var old: [Datum]
-    /// What the row has instead; nil where the row is gone.
-    var new: [Datum]?
+    /// What the row has instead, assigned to the referring columns; nil where the row is gone.
+    var new: [Expression]?
     var encoded: [UInt8]
   }
   private(set) var deleted: [Key] = []
@@ -25,7 +25,8 @@ struct GoneKeys {
       for (referenced, column) in zip(key.referencedColumns, key.columns) {
         // What the referring column cannot hold, it does not refer to.
         guard !row[referenced].isNull,
-          let value = row[referenced].converted(toKeyOf: child.columns[column].type.kind)
+          let value = row[referenced].converted(
+            from: table.columns[referenced].type, toKeyOf: child.columns[column].type)
         else { return nil }
         values.append(value)
       }
@@ -34,14 +35,24 @@ struct GoneKeys {
     for change in changes {
       if let new = change.new, let values = values(new) { stillThere.insert(Self.encoded(values)) }
       guard let old = change.old, let oldValues = values(old) else { continue }
-      if let new = change.new, old.isEqual(to: new, at: key.referencedColumns) { continue }
+      if let new = change.new, old.isEqual(to: new, at: key.referencedColumns) {
+        // A cascade also passes on another form of an equal value: 0 for -0, or 1.00 for 1.0.
+        let forms = [old, new].map { row in Self.encoded(key.referencedColumns.map { row[$0] }) }
+        if key.onUpdate != .cascade || forms[0] == forms[1] { continue }
+      }
       let encoded = Self.encoded(oldValues)
       guard known.insert(encoded).inserted else { continue }
       guard let new = change.new else {
         deleted.append(Key(old: oldValues, new: nil, encoded: encoded))
         continue
       }
-      updated.append(Key(old: oldValues, new: key.referencedColumns.map { new[$0] }, encoded: encoded))
+      let assigned = zip(key.referencedColumns, key.columns).map { referenced, column -> Expression in
+        let (value, type) = (
+          Expression.constant(new[referenced], table.columns[referenced].type), child.columns[column].type
+        )
+        return value.type == type ? value : .cast(value, to: type, isExplicit: false)
+      }
+      updated.append(Key(old: oldValues, new: assigned, encoded: encoded))
     }
   }
 
@@ -95,10 +106,7 @@ struct ReferencingRows {
     key.columns.enumerated().map { index, position in
       let type = child.columns[position].type
       let clauses = keys.map { gone in
-        WhenClause(
-          condition: condition(of: gone),
-          result: .constant(
-            gone.new?[index].converted(toKeyOf: type.kind) ?? gone.new?[index] ?? .null, type))
+        WhenClause(condition: condition(of: gone), result: gone.new?[index] ?? .constant(.null, type))
       }
       return Assignment(column: position, value: .when(clauses, otherwise: column(position), type))
     }

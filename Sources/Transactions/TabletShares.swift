@@ -6,8 +6,13 @@ import Values
 package struct TabletShares {
   /// In key order; they tile the relation's keys.
   package let parts: [RelationPart]
+  /// No search goes there: rows may be left that belong to no partition.
+  private let dropped: [KeyRange]
 
-  package init(of relation: TableDescriptor, in catalog: CatalogSnapshot) { parts = catalog.parts(of: relation) }
+  package init(of relation: TableDescriptor, in catalog: CatalogSnapshot) {
+    parts = catalog.parts(of: relation)
+    dropped = catalog.rangesOfDroppedPartitions(in: relation)
+  }
 
   /// The part that holds a document key: the last one that begins at or before it.
   package func index(of key: [UInt8]) -> Int {
@@ -37,11 +42,21 @@ package struct TabletShares {
         start = end
       }
       return shares
-    case .ranges(let ranges):
+    case .ranges(var ranges):
+      for gap in dropped { ranges = ranges.flatMap { $0.without(gap) } }
       return parts.compactMap { part in
         let cut = ranges.map { $0.intersection(part.range) }.filter { !$0.isEmpty }
         return cut.isEmpty ? nil : (part.tablet, .ranges(cut))
       }
     }
+  }
+}
+
+extension KeyRange {
+  /// What lies before and behind another range.
+  fileprivate func without(_ other: KeyRange) -> [KeyRange] {
+    if intersection(other).isEmpty { return [self] }
+    return [KeyRange(lower: lower, upper: other.lower), KeyRange(lower: other.upper, upper: upper)]
+      .filter { !$0.isEmpty }
   }
 }

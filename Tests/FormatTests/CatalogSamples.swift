@@ -99,7 +99,7 @@ extension Sample {
       states: [PendingTable.State(statement: 1, table: plain), PendingTable.State(statement: 2, table: nil)],
       lastVersion: 4)
     pending.hiddenIndexes = [TableID(16_400)]
-    pending.formerValue = PendingTable.FormerValue(position: .before(5), statement: 6)
+    pending.formerValues = [PendingTable.FormerValue(position: .before(5), statement: 6)]
     var splitting = Example.tablet
     splitting.parent = TabletID(1_001)
     splitting.split = PlannedSplit(key: [0, 0, 0, 5, 9], child: TabletID(1_009), isAutomatic: true)

@@ -134,7 +134,8 @@ extension Sample {
         id: RequestID(client: 3, sequence: 9), floor: 8, action: .change(change, owner: owner))
       return Sample(name, bytes: request.encoded()) { try CatalogChangeRequest(decoding: $0).encoded() }
     }
-    let sequence = SequenceRequest(sequence: table, count: 5, unused: .init(version: 2, first: 3, last: 4))
+    let sequence = SequenceRequest(
+      sequence: table, counter: StorageID(table: 2), count: 5, unused: .init(first: 3, last: 4))
     let node = NodeStatus(
       node: Example.node, isLive: true, silentMicroseconds: 7, leaderCount: 1, replicaCount: 2, catalogVersion: 3)
     let tablet = TabletStatus(

@@ -106,6 +106,12 @@ extension BuiltinFunction {
         id: .partitionViolation, name: "partition_violation", kind: .function, argumentTypes: [.text],
         variadicType: .any, returnType: .int2, isStrict: false, volatility: .immutable),
       FunctionSignature(
+        id: .inHashPartition, name: "in_hash_partition", kind: .function, argumentTypes: [.int4, .int4],
+        variadicType: .any, returnType: .boolean, isStrict: false, volatility: .immutable),
+      FunctionSignature(
+        id: .withFunctions, name: "with_functions", kind: .function, argumentTypes: [.anyElement], variadicType: .oid,
+        returnType: .anyElement, isStrict: false, volatility: .immutable),
+      FunctionSignature(
         id: .record, name: "row", kind: .function, argumentTypes: [.textArray], variadicType: .any,
         returnType: .record, isStrict: false, volatility: .immutable),
       FunctionSignature(
@@ -160,4 +166,8 @@ extension FunctionID {
   /// A value that has passed one rule of a domain. Behind the value stand the arguments of `domainViolation`, the coded condition
   /// under which the rule is broken, and whether that applies to each element.
   package static let domainRule = FunctionID(9015)
+  /// Whether a row belongs to a hash partition: the modulus, the remainder, and the values of the partition key.
+  package static let inHashPartition = FunctionID(9040)
+  /// Yields its first argument, a stored expression. The others are the ids of the functions of users whose bodies it contains.
+  package static let withFunctions = FunctionID(9041)
 }

@@ -41,6 +41,8 @@ extension FunctionCatalog.Tables {
     define(.field, .general { (arguments, _) throws(SQLError) in try field(arguments) })
     define(.domainViolation, .general { (arguments, _) throws(SQLError) in throw try violation(arguments, from: 0) })
     define(.domainRule, .general { (arguments, context) throws(SQLError) in try keepingRule(arguments, context) })
+    define(.inHashPartition, .general { (arguments, _) throws(SQLError) in try PartitionHash.isInPartition(arguments) })
+    define(.withFunctions, .general { (arguments, _) throws(SQLError) in try arguments.argument(0) })
     define(
       .partitionViolation,
       .general { (arguments, _) throws(SQLError) in

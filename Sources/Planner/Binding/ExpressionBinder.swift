@@ -29,6 +29,8 @@ package struct BindingContext: Sendable {
   package var arguments: RoutineArguments?
   /// The functions whose bodies are being bound, the outermost first.
   var enteredFunctions: [TableID] = []
+  /// Set for an expression that a descriptor is to keep.
+  package var calledFunctions: CalledFunctions?
   /// Whether the query is bound for its columns alone, and will not run.
   package var isForDefinition = false
   package let shapes = RowShapes()

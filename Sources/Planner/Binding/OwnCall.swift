@@ -159,6 +159,7 @@ extension BindingContext {
     var inner = self
     (inner.names, inner.arguments, inner.commonTables) = (nil, nil, [:])
     inner.enteredFunctions.append(function.id)
+    calledFunctions?.note(function.id)
     return inner
   }
 }

@@ -89,7 +89,7 @@ extension StatementBinder {
     let arbiter = ConflictArbiter(
       hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
       indexes: indexes.filter {
-        isMeant($0.userKeys(of: table).map(\.expression)) && planner.impliesPredicate(of: $0, condition)
+        isMeant($0.userKeys(of: table).map(\.expression.withoutRecord)) && planner.impliesPredicate(of: $0, condition)
       },
       isNamed: true)
     try requireImmediate(arbiter.indexes)

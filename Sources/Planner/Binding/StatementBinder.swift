@@ -27,6 +27,8 @@ package struct StatementBinder {
   var locksRows = false
   /// The partition that an UPDATE names, in whose place its table is.
   var updatedPartition: TableDescriptor?
+  /// The partition that an INSERT or UPDATE names: its defaults apply.
+  var writtenPartition: TableDescriptor?
 
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
@@ -94,6 +96,8 @@ package struct StatementBinder {
     case .insert(var insert):
       if let with = insert.with { try bindWith(with) }
       let partition = context.replacePartition(&insert.relation)
+      writtenPartition = partition
+      defer { writtenPartition = nil }
       var (plan, columns) = try bindInsert(insert)
       if let partition { plan.table.requireRows(of: partition, context.numbers(of: partition)) }
       return (.insert(plan), columns)
@@ -105,7 +109,8 @@ package struct StatementBinder {
       if let updatedPartition {
         update.filter = context.condition(of: updatedPartition, and: update.filter, on: update.relation)
       }
-      defer { updatedPartition = nil }
+      writtenPartition = updatedPartition
+      defer { (updatedPartition, writtenPartition) = (nil, nil) }
       return try bindUpdate(update)
     case .delete(var delete):
       if let with = delete.with { try bindWith(with) }
@@ -170,7 +175,7 @@ package struct StatementBinder {
     switch try context.relation(relation) {
     case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isStored:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")
-    case .table(let table): return table
+    case .table(let table): return table.withDefaults(of: writtenPartition)
     case .query(let partition, _) where partition.partition != nil:
       throw .unsupported(
         "this for the partition \"\(partition.name)\"", hint: "Do it to the partitioned table.", at: relation.location)

@@ -117,7 +117,7 @@ struct AccessPlanner {
   /// Whether every row that the condition lets through has an entry: the predicate's parts are parts of the condition,
   /// or say that a column is not NULL that a comparison of the condition needs.
   func impliesPredicate(of index: IndexDescriptor, _ condition: Expression?) -> Bool {
-    guard let predicate = index.predicate?.expression else { return true }
+    guard let predicate = index.predicate?.expression.withoutRecord else { return true }
     let conjuncts = condition?.conjuncts ?? []
     return predicate.conjuncts.allSatisfy { part in
       if conjuncts.contains(where: { $0.isSame(as: part) }) { return true }

@@ -89,7 +89,7 @@ package struct Deparser {
       return
         "\(arguments[0].operands.isEmpty ? inner : "(\(inner))")[\(arguments.dropFirst().map(text).joined(separator: "]["))]"
     case .slice: return slice(arguments)
-    case .domainRule: return text(arguments[0])
+    case .domainRule, .withFunctions: return text(arguments[0])
     default: break
     }
     if let name = Self.operatorNames[id], arguments.count <= 2 {

@@ -68,7 +68,7 @@ final class CopyLoader {
     let binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     var relation = relation
     let partition = context.replacePartition(&relation)
-    var target = try binder.table(relation)
+    var target = try binder.table(relation).withDefaults(of: partition)
     if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
     table = target
     self.executor = executor

@@ -42,7 +42,7 @@ extension SQLSession {
   /// The last value that a sequence has given, and 1; or the first that it will give, and 0.
   func state(ofSequence oid: UInt32) async throws(SQLError) -> (value: Int64, isCalled: Bool)? {
     guard catalog.tables[TableID(oid)]?.sequence != nil else { return nil }
-    let position = try await dataPlane.position(of: TableID(oid))
+    let position = try await dataPlane.position(of: TableID(oid), in: transaction?.data?.id)
     return (position.value, position.isCalled)
   }
 }

@@ -344,8 +344,11 @@ extension SQLSession {
     case .nextValue(let name):
       guard let name = try await text(name) else { return .null }
       let sequence = try bindingContext().sequence(named: name)
-      try requireWritable("nextval()")
-      let values = try await dataPlane.nextValues(of: sequence.id, count: 1)
+      if !sequence.isTemporary { try requireWritable("nextval()") }
+      let user = SequenceUser(
+        transaction: transaction?.data?.id, lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds),
+        deadline: statementDeadline())
+      let values = try await dataPlane.nextValues(of: sequence.id, count: 1, for: user)
       guard let value = values.first else { throw SQLError(.internalError, "no sequence value") }
       sequenceValues.took(value, of: sequence.id)
       return .int8(value)
@@ -358,7 +361,8 @@ extension SQLSession {
       }
       return .int8(value)
     case .lastValue:
-      guard let last = sequenceValues.last, let value = sequenceValues.value(of: last) else {
+      guard let last = sequenceValues.last, catalog.tables[last] != nil, let value = sequenceValues.value(of: last)
+      else {
         throw SQLError(.objectNotInPrerequisiteState, "lastval is not yet defined in this session")
       }
       return .int8(value)
@@ -464,7 +468,7 @@ extension SQLSession {
 
   /// `setval`: at once and for everybody, whatever becomes of the transaction, unless that one has made the sequence.
   private func setValue(_ value: Int64, of object: TableDescriptor, isCalled: Bool) async throws(SQLError) {
-    try requireWritable("setval()")
+    if !object.isTemporary { try requireWritable("setval()") }
     guard let sequence = object.sequence else { return }
     guard (sequence.minimum...sequence.maximum).contains(value) else {
       throw SQLError(

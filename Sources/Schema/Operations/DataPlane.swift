@@ -56,14 +56,15 @@ package protocol DataPlane: Sendable {
   /// works on is taken back by the catalog's leader after a while: its node has stopped.
   func works(on relation: TableID, _ isWorking: Bool)
 
-  /// Takes the next values of a sequence from this node's cached range, or fetches a new range.
-  func nextValues(of sequence: TableID, count: Int) async throws(SQLError) -> [Int64]
+  /// Takes the next values of a sequence from this node's cached range, or fetches a new range. Waits for another transaction
+  /// that has restarted the sequence or changed its options.
+  func nextValues(of sequence: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64]
 
   /// The position of a sequence, or a later one: other nodes may have values that they have not used.
-  func position(of sequence: TableID) async throws(SQLError) -> SequencePosition
+  func position(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition
 
   /// Gives back the values that this node has taken and not used. They become a gap where another node has taken later ones.
-  func returnValues(of sequence: TableID) async throws(SQLError)
+  func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError)
 
   /// Facts for the views of schema `sys`; asks all live nodes, skips those that do not answer in time.
   func clusterStatus() async -> ClusterStatus
@@ -86,7 +87,7 @@ package protocol DataPlane: Sendable {
 }
 
 extension DataPlane {
-  package func returnValues(of sequence: TableID) async throws(SQLError) {}
+  package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {}
 
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
 

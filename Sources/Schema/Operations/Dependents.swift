@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Values
 
@@ -10,11 +11,19 @@ package struct Dependents {
   package var foreignKeys: [(table: TableDescriptor, key: ForeignKey)] {
     found.compactMap { if case .foreignKey(let table, let key) = $0.part { (table, key) } else { nil } }
   }
-  /// Columns of tables that stay, whose default takes values of a sequence that goes.
+  /// Columns of tables and partitions that stay, whose default needs a sequence or a function that goes.
   package var defaults: [(table: TableDescriptor, column: ColumnDescriptor)] {
     found.compactMap { if case .columnDefault(let table, let column) = $0.part { (table, column) } else { nil } }
   }
-  /// Columns of tables that stay, whose type goes.
+  /// Checks of tables that stay, which call a function that goes.
+  package var checks: [(table: TableDescriptor, check: CheckConstraint)] {
+    found.compactMap { if case .check(let table, let check) = $0.part { (table, check) } else { nil } }
+  }
+  /// Indexes of tables that stay, which call a function that goes.
+  package var indexes: [TableDescriptor] {
+    found.compactMap { if case .object(let object) = $0.part, object.isIndex { object } else { nil } }
+  }
+  /// Columns of tables that stay, whose type goes, or a function that generates them.
   package var columns: [(table: TableDescriptor, column: ColumnDescriptor)] {
     found.compactMap { if case .column(let table, let column) = $0.part { (table, column) } else { nil } }
   }
@@ -25,6 +34,7 @@ package struct Dependents {
   private enum Part {
     case object(TableDescriptor)
     case foreignKey(TableDescriptor, ForeignKey)
+    case check(TableDescriptor, CheckConstraint)
     case columnDefault(TableDescriptor, ColumnDescriptor)
     case column(TableDescriptor, ColumnDescriptor)
 
@@ -33,6 +43,7 @@ package struct Dependents {
       switch self {
       case .object(let object): object.shownKind
       case .foreignKey(let table, let key): "constraint \(key.name) on table \(table.name)"
+      case .check(let table, let check): "constraint \(check.name) on table \(table.name)"
       case .columnDefault(let table, let column): "default value for column \(column.name) of table \(table.name)"
       case .column(let table, let column): "column \(column.name) of table \(table.name)"
       }
@@ -54,8 +65,8 @@ package struct Dependents {
     // What belongs to a table that goes needs no mention.
     found = search.found.reversed().filter { found in
       switch found.part {
-      case .object: true
-      case .foreignKey(let table, _), .columnDefault(let table, _), .column(let table, _):
+      case .object(let object): !(object.indexedTable.map(search.gone.contains) ?? false)
+      case .foreignKey(let table, _), .check(let table, _), .columnDefault(let table, _), .column(let table, _):
         !search.gone.contains(table.id)
       }
     }
@@ -104,7 +115,20 @@ package struct Dependents {
         for relation in Set(object.view?.dependencies.map(\.relation) ?? []) {
           users[relation, default: []].append(whole)
         }
+        if let partition = object.partition, !partition.ownDefaults.isEmpty {
+          for column in catalog.shape(of: object).visibleColumns
+          where partition.ownDefaults.contains(where: { $0.column == column.id }) { addDefault(of: column, in: object) }
+        }
         guard object.isTable else { continue }
+        for check in object.checks {
+          let user = User(part: .check(object, check), order: (object.partIDs[.constraint(check.name)] ?? 0, 0))
+          for function in check.expression.recordedFunctions { users[function, default: []].append(user) }
+        }
+        for index in object.indexes {
+          guard let relation = catalog.tables[index.relation] else { continue }
+          let user = User(part: .object(relation), order: (relation.id.rawValue, 0))
+          for function in index.recordedFunctions { users[function, default: []].append(user) }
+        }
         for key in object.foreignKeys {
           users[key.referencedTable, default: []].append(
             User(part: .foreignKey(object, key), order: (object.partIDs[.constraint(key.name)] ?? 0, 0)))
@@ -120,13 +144,20 @@ package struct Dependents {
             users[domain.id, default: []].append(
               User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
           }
-          if let sequence = column.defaultValue?.sequence {
-            users[sequence, default: []].append(
-              User(
-                part: .columnDefault(object, column), order: (object.partIDs[.columnDefault(column.id)] ?? 0, 0)))
+          if case .generated(let value, _)? = column.defaultValue {
+            let user = User(part: .column(object, column), order: (object.id.rawValue, place + 1))
+            for function in value.recordedFunctions { users[function, default: []].append(user) }
           }
+          addDefault(of: column, in: object)
         }
       }
+    }
+
+    private mutating func addDefault(of column: ColumnDescriptor, in object: TableDescriptor) {
+      var needed = column.defaultValue?.sequence.map { [$0] } ?? []
+      if case .expression(let value, _)? = column.defaultValue { needed = value.recordedFunctions }
+      let user = User(part: .columnDefault(object, column), order: (object.partIDs[.columnDefault(column.id)] ?? 0, 0))
+      for id in needed { users[id, default: []].append(user) }
     }
 
     /// In the order in which PostgreSQL drops them.

@@ -68,7 +68,8 @@ package struct ReferencedKeys {
       let value: Datum? =
         switch source {
         case .nothing: .bytes([])
-        case .column(let position): row[position].converted(toKeyOf: target.columns[column.column].type.kind)
+        case .column(let position):
+          row[position].converted(from: table.columns[position].type, toKeyOf: target.columns[column.column].type)
         case .partition(let number): try partition(number, of: row)
         }
       guard let found = value else { throw missing(key.columns.map { row[$0] }) }
@@ -82,7 +83,8 @@ package struct ReferencedKeys {
   private func partition(_ number: Expression, of row: Row) throws(SQLError) -> Datum? {
     var referencedRow = Row(repeating: .null, count: referenced.columns.count)
     for (position, source) in zip(key.referencedColumns, key.columns) {
-      guard let value = row[source].converted(toKeyOf: referenced.columns[position].type.kind) else { return nil }
+      let (own, other) = (table.columns[source].type, referenced.columns[position].type)
+      guard let value = row[source].converted(from: own, toKeyOf: other) else { return nil }
       referencedRow[position] = value
     }
     let found = try number.evaluate(row: referencedRow, EvaluationContext(statementTime: 0, transactionTime: 0))
@@ -141,20 +143,17 @@ extension TableDescriptor {
 }
 
 extension Datum {
-  /// The same value as a key column of this type holds it; nil where it cannot.
-  package func converted(toKeyOf kind: TypeKind) -> Datum? {
-    let integer: Int64
-    switch self {
-    case .int2(let value): integer = Int64(value)
-    case .int4(let value): integer = Int64(value)
-    case .int8(let value): integer = value
-    default: return self
+  /// The same value as a key column of another type holds it; nil where it cannot.
+  package func converted(from own: SQLType, toKeyOf other: SQLType) -> Datum? {
+    // Only the length of `character` shows in a key.
+    let target = other.kind == .char ? other : SQLType(other.kind)
+    if own.kind == other.kind, own.kind != .char || own.modifier == other.modifier { return self }
+    func cast(_ value: Datum, _ from: SQLType, _ to: SQLType) -> Datum? {
+      try? Expression.cast(.constant(value, from), to: to, isExplicit: false)
+        .evaluate(row: [], EvaluationContext(statementTime: 0, transactionTime: 0))
     }
-    switch kind {
-    case .int2: return Int16(exactly: integer).map { .int2($0) }
-    case .int4: return Int32(exactly: integer).map { .int4($0) }
-    case .int8: return .int8(integer)
-    default: return self
-    }
+    // A cast may round or cut: then the way back leads elsewhere.
+    guard let value = cast(self, own, target), let back = cast(value, target, own) else { return nil }
+    return Datum.compare(back, self) == 0 ? value : nil
   }
 }

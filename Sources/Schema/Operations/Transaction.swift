@@ -171,6 +171,14 @@ package protocol Transaction: AnyObject, Sendable {
   /// the last. None of them changes a primary key, and no two a common row.
   func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult]
 
+  /// A mutation of one relation's rows alone: neither indexes nor foreign keys follow it, and its rows take no memory here.
+  func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
+
+  /// Locks and yields the rows as they are committed now, whatever the snapshot is.
+  func readNewest(
+    _ read: TableRead, locking: RowLocking, deadline: Deadline?
+  ) async throws(SQLError) -> any RowBatches
+
   /// Inserts rows into a table that the transaction has made or emptied, and that nobody else can see: they take no memory
   /// until the commit, however many they are. The transaction cannot go back to a mark before them any more.
   /// - Returns: nil, and nothing was done, where that is not so.
@@ -182,6 +190,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// Judges now what was left of constraints that are not deferred any more.
   /// - Throws: 23503 for a key that is missing.
   func checkConstraints(deadline: Deadline?) async throws(SQLError)
+
+  /// Judges now what writes to these tables have left to deferred constraints.
+  /// - Throws: 23503 or 23505 where a constraint does not hold yet.
+  func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError)
 
   /// Where `rollback(to:)` can go back to: before everything that comes after this call.
   func mark() -> SavepointMark

@@ -12,6 +12,7 @@ extension ClusterTests {
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
         "sessions",
         "names_and_rows",
+        "column_types", "partitions", "sequences", "constraints",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")

@@ -241,7 +241,7 @@ final class MemoryDataPlane: DataPlane {
     try await mutate(mutation, deadline: deadline)
   }
 
-  func nextValues(of id: TableID, count: Int) async throws(SQLError) -> [Int64] {
+  func nextValues(of id: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64] {
     try state.withLock { (state) throws(SQLError) in
       guard let object = state.catalog.tables[id], let sequence = object.sequence else {
         throw SQLError(.undefinedTable, "no sequence")
@@ -258,7 +258,7 @@ final class MemoryDataPlane: DataPlane {
     }
   }
 
-  func position(of id: TableID) async throws(SQLError) -> SequencePosition {
+  func position(of id: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition {
     state.withLock { $0.sequences[id] ?? .before($0.catalog.tables[id]?.sequence?.start ?? 1) }
   }
 

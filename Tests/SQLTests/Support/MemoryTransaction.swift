@@ -288,6 +288,12 @@ final class MemoryTransaction: Transaction, RequestCarrier {
     try await checkConstraints(all: false, deadline: deadline)
   }
 
+  func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError) {
+    let catalog = plane.catalog
+    let taken = state.withLock { $0.deferred.take(writesTo: tables, in: catalog, by: UInt32($0.marks.count)) }
+    if !taken.isEmpty { try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken) }
+  }
+
   private func checkConstraints(all: Bool, deadline: Deadline?) async throws(SQLError) {
     let catalog = plane.catalog
     let taken = state.withLock { $0.deferred.take(all: all, in: catalog, by: UInt32($0.marks.count)) }

@@ -1,0 +1,142 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// One `ALTER COLUMN … TYPE`, bound to the table as it was when the statement began: every `USING` sees the old row.
+struct ColumnConversion {
+  let position: Int
+  let name: String
+  let type: SQLType
+  let domain: ColumnDomain?
+  let collation: UInt32?
+  /// The new value, over the old row.
+  var value: Expression
+  /// Whether the stored values have to be written again.
+  let rewrites: Bool
+  /// Whether the column gets other keys in an index, or other operators in an expression.
+  let isFarReaching: Bool
+  /// Whether each new value equals the old one, so that constraints hold as before.
+  let keepsValues: Bool
+
+  init(
+    of position: Int, in table: TableDescriptor, to syntax: TypeNameSyntax, collation: String?,
+    using: ExpressionSyntax?, _ context: BindingContext
+  ) throws(SQLError) {
+    let old = table.columns[position]
+    guard using == nil || !old.isGenerated else {
+      throw SQLError(
+        SQLState(code: "42611"), "cannot specify USING when altering type of generated column",
+        detail: "Column \"\(old.name)\" is a generated column.")
+    }
+    try context.catalog.requireOutsidePartitionKeys(position, of: table, to: "alter")
+    if syntax.names.count == 1, TypeCatalog.isSerial(syntax.names[0]) {
+      throw SQLError(.undefinedObject, "type \"\(syntax.names[0])\" does not exist", at: syntax.location)
+    }
+    let type = try context.type(syntax)
+    try TableBuilder.requireStorable(type, in: old.name, at: syntax.location)
+    (self.position, name, self.type, domain) = (position, old.name, type, context.domain(syntax))
+    self.collation = try CollationNames.oid(of: collation, for: type, at: syntax.location)
+    var binder = try ExpressionBinder(over: table, clause: "transform expressions", context)
+    let own = Expression.column(position, old.type)
+    let source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
+    guard binder.parameters.slots.isEmpty else {
+      throw .unsupported(
+        "a function of the session in USING", hint: "Change the type first, and UPDATE the column afterwards.",
+        at: using?.location)
+    }
+    guard source.type.kind == .unknown || FunctionCatalog.canCoerce(source.type.kind, to: type.kind, .assignment) else {
+      let shown = TypeCatalog.format(SQLType(type.kind))
+      guard using == nil else {
+        throw SQLError(
+          .datatypeMismatch,
+          "result of USING clause for column \"\(old.name)\" cannot be cast automatically to type \(shown)",
+          hint: "You might need to add an explicit cast.")
+      }
+      throw SQLError(
+        .datatypeMismatch, "column \"\(old.name)\" cannot be cast automatically to type \(shown)",
+        hint: "You might need to specify \"USING \(Deparser.quoted(old.name))::\(TypeCatalog.format(type))\".")
+    }
+    let isItself = source.isSame(as: own) || source.isCast(of: own, to: type)
+    value = try binder.coerce(source, to: type, .assignment, at: using?.location)
+    rewrites = !isItself || !old.type.isHeldAlike(as: type)
+    isFarReaching = rewrites || old.type.kind != type.kind
+    keepsValues = !rewrites || isItself && TypeKind.integers.isSuperset(of: [old.type.kind, type.kind])
+  }
+
+  /// The column as it will be.
+  func applied(to old: ColumnDescriptor, _ context: BindingContext) throws(SQLError) -> ColumnDescriptor {
+    var column = old
+    (column.type, column.domain, column.collation, column.missingValue) = (type, domain, collation, nil)
+    column.defaultValue = try converted(old.defaultValue, context)
+    if let missing = old.missingValue, !rewrites {
+      var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+      column.missingValue = try binder.coerce(.constant(missing, old.type), to: type, .assignment, at: nil)
+        .evaluate(row: [], EvaluationContext(statementTime: 0, transactionTime: 0))
+    }
+    return column
+  }
+
+  /// A default or a generation expression, for the new type. `USING` does not apply to it.
+  func converted(_ old: DefaultValue?, _ context: BindingContext) throws(SQLError) -> DefaultValue? {
+    func requireCast(from kind: TypeKind, of what: String) throws(SQLError) {
+      if FunctionCatalog.canCoerce(kind, to: type.kind, .assignment) { return }
+      let shown = TypeCatalog.format(SQLType(type.kind))
+      throw SQLError(
+        .datatypeMismatch, "\(what) for column \"\(name)\" cannot be cast automatically to type \(shown)")
+    }
+    func assigned(_ value: Expression, _ what: String) throws(SQLError) -> Expression {
+      let given = value.withoutRecord.beforeAssignment
+      try requireCast(from: given.type.kind, of: what)
+      var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+      return try binder.coerce(given, to: type, .assignment, at: nil).recording(value.recordedFunctions)
+    }
+    switch old {
+    case .expression(let value, let sql): return .expression(try assigned(value, "default"), sql: sql)
+    case .generated(let value, let sql): return .generated(try assigned(value, "generation expression"), sql: sql)
+    case .nextValue: try requireCast(from: .int8, of: "default")
+    case .identity: try SequenceBuilder.requireIdentityType(type, domain: domain, at: nil)
+    case .rowID, nil: break
+    }
+    return old
+  }
+}
+
+extension SQLType {
+  /// Whether every value of this type is stored as the same bytes as it is in the other.
+  fileprivate func isHeldAlike(as other: SQLType) -> Bool {
+    let texts: Set<TypeKind> = [.text, .varchar]
+    switch (kind, other.kind) {
+    case let (a, b) where texts.isSuperset(of: [a, b]):
+      guard case .length(let new) = other.modifier else { return true }
+      if case .length(let old) = modifier { return old <= new }
+      return false
+    case (.int2, .int4), (.int2, .int8), (.int4, .int8): return true
+    case let (a, b) where a != b: return false
+    case (.numeric, _):
+      switch (modifier, other.modifier) {
+      case (_, .none): return true
+      case (.precisionScale(let precision, let scale), .precisionScale(let newPrecision, let newScale)):
+        return scale == newScale && precision <= newPrecision
+      default: return false
+      }
+    default:
+      if case .fraction(let new) = other.modifier {
+        if case .fraction(let old) = modifier { return old <= new }
+        return new == 6
+      }
+      return modifier == other.modifier || (other.modifier == .none && kind != .char)
+    }
+  }
+}
+
+extension Expression {
+  /// Whether it is another expression, perhaps cast to a type.
+  fileprivate func isCast(of other: Expression, to type: SQLType) -> Bool {
+    guard case .cast(let operand, let target, _) = self, target.kind == type.kind else { return false }
+    return target.modifier == .none && (operand.isSame(as: other) || operand.isCast(of: other, to: type))
+  }
+}

@@ -1,0 +1,210 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// `ALTER TABLE`: finds the relation, and executes the clauses in PostgreSQL's order.
+extension Definer {
+  func alterTable(_ relation: RelationSyntax, _ given: [AlterationSyntax], ifExists: Bool) async throws(SQLError) {
+    try session.requireWritable("ALTER TABLE")
+    let table: TableDescriptor
+    do throws(SQLError) {
+      table = try alteredTable(relation, given)
+    } catch {
+      guard ifExists, error.state == .undefinedTable else { throw error.located(in: sourceText) }
+      return try await skip("relation \"\(relation.name)\" does not exist")
+    }
+    let alterations = table.partitioning == nil ? given : given.map(\.keyedByIndex)
+    for alteration in alterations { try await requireFit(alteration, for: table, isOnly: relation.isOnly) }
+    let changes = try schemaChanges("ALTER TABLE", isOneStep: isOneStep(alterations))
+    try await requireNoPendingChecks(of: [table.id], for: "ALTER TABLE", changes)
+    if alterations.count == 1, case .addConstraint(let constraint) = alterations[0], case .primaryKey = constraint.kind
+    {
+      return try await addPrimaryKey(relation, constraint, ifExists: ifExists)
+    }
+    var conversions: [ColumnConversion] = []
+    if alterations.contains(where: { $0.pass == .type }) {
+      conversions = try await self.conversions(among: alterations, of: try await changes.lock(table.id))
+    }
+    // USING may read a column that the statement drops.
+    let read = Set(conversions.flatMap(\.value.columnsUsed)).subtracting(conversions.map(\.position))
+    let columns = try changes.table(table.id).columns
+    func pass(_ alteration: AlterationSyntax) -> AlterationSyntax.Pass {
+      guard case .dropColumn(let name, _, _) = alteration, read.contains(where: { columns[$0].name == name }) else {
+        return alteration.pass
+      }
+      return .dropRead
+    }
+    for next in AlterationSyntax.Pass.allCases {
+      if next == .type, !conversions.isEmpty {
+        try await convert(conversions, of: try changes.table(table.id), changes)
+      }
+      for alteration in alterations where pass(alteration) == next {
+        try await alter(try changes.table(table.id), alteration, isOnly: relation.isOnly, changes)
+      }
+    }
+  }
+
+  private func isOneStep(_ alterations: [AlterationSyntax]) -> Bool {
+    // A domain brings a default and rules for the rows that are there.
+    if case .addColumn(let column, _)? = alterations.first, bindingContext().domain(column.type) != nil { return false }
+    return alterations.count == 1 && alterations[0].isOneStep
+  }
+
+  private func alteredTable(
+    _ relation: RelationSyntax, _ alterations: [AlterationSyntax]
+  ) throws(SQLError) -> TableDescriptor {
+    var suitsAnyRelation = true
+    for alteration in alterations {
+      // An owner and a tablespace are all that ALTER TABLE can change of other relations here.
+      switch alteration {
+      case .setTablespace:
+        guard let table = primaryKeyTable(relation) else { continue }
+        throw .unsupported(
+          "a tablespace for a primary key alone",
+          hint: "The rows lie in their key. Use ALTER TABLE \(table.name) SET TABLESPACE.")
+      case .changeOwner, .tune: continue
+      default: suitsAnyRelation = false
+      }
+    }
+    if let object = bindingContext().object(relation), suitsAnyRelation || object.partition != nil { return object }
+    return try StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
+      .table(relation)
+  }
+
+  /// Refuses what would make a partitioned table and its partitions differ.
+  private func requireFit(
+    _ alteration: AlterationSyntax, for table: TableDescriptor, isOnly: Bool
+  ) async throws(SQLError) {
+    if table.partition != nil { return try alteration.requireFit(forPartition: table, of: catalog.shape(of: table)) }
+    guard table.partitioning != nil else { return }
+    let leavesOutPartitions = isOnly && !catalog.partitions(of: table).isEmpty
+    if leavesOutPartitions { try alteration.requireFitForOnly(table) }
+    guard case .addConstraint(let constraint) = alteration else { return }
+    switch constraint.kind {
+    case .foreignKey(let key) where isOnly || constraint.skipsValidation:
+      throw SQLError(
+        .wrongObjectType,
+        "cannot \(isOnly ? "use ONLY for" : "add NOT VALID") foreign key on partitioned table \"\(table.name)\" "
+          + "referencing relation \"\(key.referenced.name)\"")
+    case .unique, .primaryKey, .deferrablePrimaryKey: if leavesOutPartitions { try await noticeWholeIndex(of: table) }
+    default: break
+    }
+  }
+
+  /// pg_dump writes `ONLY` for each index of a partitioned table, and then makes the indexes of the partitions.
+  func noticeWholeIndex(of table: TableDescriptor) async throws(SQLError) {
+    try await notice(
+      SQLError("00000", "the index covers all partitions of \"\(table.name)\", in spite of ONLY"), .notice)
+  }
+
+  // MARK: - Deferred constraints
+
+  /// A deferred check could get lost in a change of its table.
+  /// - Throws: 55006 where the transaction has written to one of the tables, and a deferred constraint does not hold yet.
+  func requireNoPendingChecks(
+    of tables: [TableID], for command: String, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    guard let transaction = changes.transaction else { return }
+    for table in tables.compactMap({ changes.catalog.tables[$0] }) where table.isTable {
+      do throws(SQLError) {
+        try await transaction.checkWrites(to: [table.id], deadline: changes.deadline)
+      } catch  where error.state == .foreignKeyViolation || error.state == .uniqueViolation {
+        throw SQLError(
+          "55006", "cannot \(command) \"\(table.name)\" because it has pending trigger events", detail: error.message)
+      }
+    }
+  }
+
+  /// The same before a constraint goes or gets another name: for both sides, if it is a foreign key.
+  func requireNoPendingChecks(
+    of constraint: String, in table: TableDescriptor, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    guard let key = table.foreignKeys.first(where: { $0.name == constraint }) else { return }
+    try await requireNoPendingChecks(of: [table.id, key.referencedTable], for: "ALTER TABLE", changes)
+  }
+
+  // MARK: - One clause
+
+  private func alter(
+    _ table: TableDescriptor, _ alteration: AlterationSyntax, isOnly: Bool, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    switch alteration {
+    case .addConstraint(let constraint):
+      guard case .usingIndex(let name, let isPrimaryKey) = constraint.kind else {
+        return try await add(constraint, to: table, changes)
+      }
+      do throws(SQLError) {
+        try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, to: table, changes)
+      } catch { throw error.located(in: sourceText) }
+    case .dropConstraint(let name, let isMissingFine, let cascade):
+      // That copies the table.
+      let isKey = table.hasUserKey && table.primaryKey.constraintName == name
+      let changes = try isKey ? schemaChanges("ALTER TABLE", isOneStep: false) : changes
+      guard try await dropConstraint(name, of: table, cascade: cascade, changes) else {
+        let missing = "constraint \"\(name)\" of relation \"\(table.name)\" does not exist"
+        guard isMissingFine else { throw SQLError(.undefinedObject, missing) }
+        try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice)
+        return
+      }
+    case .skipForeignKeys(let skips): try await changes.redefine(table.id) { $0.skipsForeignKeys = skips }
+    case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)
+    case .addColumn(let column, let ifNotExists):
+      if ifNotExists, table.column(named: column.name) != nil {
+        try await notice(
+          SQLError(
+            .duplicateColumn, "column \"\(column.name)\" of relation \"\(table.name)\" already exists, skipping"),
+          .notice)
+        return
+      }
+      try await add(column, to: table, changes)
+    case .dropColumn(let name, let isMissingFine, let cascade):
+      if isMissingFine, table.visibleColumns.allSatisfy({ $0.name != name }) {
+        try await notice(
+          SQLError(
+            SQLState(code: "00000"), "column \"\(name)\" of relation \"\(table.name)\" does not exist, skipping"),
+          .notice)
+        return
+      }
+      try await dropColumn(name, of: table, cascade: cascade, changes)
+    case .setDefault(let name, let value): try await setDefault(value, of: name, in: table, isOnly: isOnly, changes)
+    case .setNotNull(let name, let isNotNull): try await setNotNull(isNotNull, name, of: table, changes)
+    // All of them together have their turn in `convert`.
+    case .setType: break
+    case .addIdentity(let name, let always, let options):
+      try await addIdentity(name, always: always, options, of: table, changes)
+    case .dropIdentity(let name, let isMissingFine):
+      try await dropIdentity(name, ifExists: isMissingFine, of: table, changes)
+    case .setIdentity(let name, let always, let options):
+      try await setIdentity(name, always: always, options, of: table, changes)
+    case .dropExpression(let name, let isMissingFine):
+      try await dropExpression(name, ifExists: isMissingFine, of: table, changes)
+    case .alterConstraint(let name, let deferral): try await alterConstraint(name, deferral, of: table, changes)
+    case .changeOwner(let role): if let role { try requireRole(role) }
+    case .tune: break
+    case .setTablespace(let name): try await setTablespace(of: table, to: try tablespace(named: name), changes)
+    case .attachPartition(let relation, let bound):
+      do throws(SQLError) {
+        try await attach(relation, bound, to: table, isOnly: isOnly)
+      } catch { throw error.located(in: sourceText) }
+    case .detachPartition(let relation): try await detach(relation, from: table)
+    case .split(let split, let rows):
+      do throws(SQLError) {
+        try await self.split(table, split, rows, changes)
+      } catch { throw error.located(in: sourceText) }
+    }
+  }
+}
+
+extension AlterationSyntax {
+  /// The same, with a new primary key as a unique index. The rows of a partitioned table then stay in their tablespaces.
+  fileprivate var keyedByIndex: AlterationSyntax {
+    guard case .addConstraint(var constraint) = self, case .primaryKey(let names, let orders) = constraint.kind,
+      !orders.contains(.hash)
+    else { return self }
+    constraint.kind = .deferrablePrimaryKey(names, .never)
+    return .addConstraint(constraint)
+  }
+}

@@ -1,0 +1,151 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// `ALTER COLUMN … TYPE`. All such clauses of a statement are one change, with at most one pass over the rows.
+extension Definer {
+  func conversions(
+    among alterations: [AlterationSyntax], of table: TableDescriptor
+  ) async throws(SQLError) -> [ColumnConversion] {
+    var conversions: [ColumnConversion] = []
+    for case .setType(let name, let type, let collation, let using) in alterations {
+      let position = try table.requirePosition(of: name)
+      var conversion: ColumnConversion
+      do throws(SQLError) {
+        conversion = try ColumnConversion(
+          of: position, in: table, to: type, collation: collation, using: using, bindingContext())
+      } catch { throw error.located(in: sourceText) }
+      if conversions.contains(where: { $0.position == position && $0.type != table.columns[position].type }) {
+        throw SQLError(.featureNotSupported, "cannot alter type of column \"\(name)\" twice")
+      }
+      conversion.value = try await folded(conversion.value)
+      conversions = conversions.filter { $0.position != position } + [conversion]
+    }
+    return conversions
+  }
+
+  func convert(
+    _ conversions: [ColumnConversion], of table: TableDescriptor, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let change = try TypeChange(conversions, of: table, bindingContext())
+    for key in change.foreignKeys {
+      try await requireNoPendingChecks(of: key.definition.name, in: try changes.table(key.table), changes)
+      try await changes.change(.alterTable(key.table, .dropForeignKey(key.definition.name)))
+    }
+    for index in change.indexes {
+      try await changes.change(.alterTable(table.id, .dropIndex(relation: index.descriptor.relation)))
+    }
+    if change.changesKey {
+      try await copyRows(of: try changes.table(table.id), change, changes)
+    } else {
+      try await convertInPlace(try changes.table(table.id), change, changes)
+    }
+    for conversion in conversions { try await finish(conversion, of: table, changes) }
+    for check in change.checks
+    where check.isValidated && !change.changedValues.isDisjoint(with: check.expression.columnsUsed) {
+      try await requireAll(table.id, check, changes)
+    }
+    for index in change.indexes { try await index.build(on: table.id, self, changes) }
+    for key in change.foreignKeys {
+      try await changes.change(.alterTable(key.table, .addForeignKey(key.definition)))
+      guard key.wasValidated else { continue }
+      if key.hasNewValues {
+        try await validateForeignKey(key.definition.name, of: key.table, changes)
+      } else {
+        try await changes.change(.alterTable(key.table, .validateForeignKey(key.definition.name)))
+      }
+    }
+  }
+
+  /// Writes the new values into hidden columns, which then take the places of the old ones.
+  private func convertInPlace(
+    _ table: TableDescriptor, _ change: TypeChange, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let rewritten = change.conversions.filter(\.rewrites)
+    var added: [ColumnDescriptor] = []
+    for conversion in rewritten {
+      var column = ColumnDescriptor(
+        id: table.nextColumnID + UInt16(added.count), name: "........apus.new.\(added.count)........",
+        type: conversion.type, isNotNull: false, defaultValue: nil, isHidden: true)
+      column.domain = conversion.domain
+      added.append(column)
+    }
+    if !added.isEmpty {
+      try await changes.redefine(table.id) { [added] in $0.columns += added }
+      try await changes.fillColumns(
+        of: table.id, rewritten.enumerated().map { Assignment(column: table.columns.count + $0, value: $1.value) })
+    }
+    // First: the catalog drops a sequence whose column goes away.
+    for (conversion, column) in zip(rewritten, added) {
+      for sequence in changes.catalog.sequences(of: table.id) {
+        guard var owner = sequence.sequenceOwner, owner.column == table.columns[conversion.position].id else {
+          continue
+        }
+        owner.column = column.id
+        try await changes.redefine(sequence.id) { [owner] in $0.kind = .sequence(owner: owner) }
+      }
+    }
+    try await changes.redefine(table.id) { [added] table in
+      table.columns.removeLast(added.count)
+      for (conversion, column) in zip(rewritten, added) { table.renumberColumn(at: conversion.position, to: column.id) }
+      change.apply(to: &table)
+    }
+  }
+
+  /// Copies the table to where the rows have the new types in their keys. It has no indexes meanwhile.
+  private func copyRows(
+    of table: TableDescriptor, _ change: TypeChange, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    if changes.transaction?.hasSnapshot ?? false {
+      throw .unsupported(
+        "another type for the primary key in a transaction whose snapshot may be older than some of the rows",
+        hint: "Change the table in a READ COMMITTED transaction.")
+    }
+    let placed = table.partitioning == nil ? [] : [table] + changes.catalog.partitions(of: table)
+    if placed.contains(where: { $0.tablespace != TablespaceDescriptor.clusterID }) {
+      throw .unsupported(
+        "another type for the primary key of a table with partitions in tablespaces",
+        hint: "Make a new table, and put the rows there.")
+    }
+    var retyped = table
+    change.apply(to: &retyped)
+    for position in change.conversions.map(\.position) where !table.keyPositions.contains(position) {
+      // `finish` looks for NULL, and names the right table.
+      retyped.columns[position].isNotNull = false
+    }
+    try await TableRewrite(
+      changes: changes, table: table, hidden: [],
+      replacement: retyped.emptyCopy(in: table.tablespace, .range(splits: []), changes.catalog), isMove: true,
+      converted: Dictionary(uniqueKeysWithValues: change.conversions.map { ($0.position, $0.value) })
+    ).run()
+    try await changes.redefine(table.id) { change.apply(to: &$0) }
+  }
+
+  /// Checks the values of a converted column, and has its sequence and the defaults of partitions follow it.
+  /// - Parameter old: the table as it was before.
+  private func finish(
+    _ conversion: ColumnConversion, of old: TableDescriptor, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let table = try changes.table(old.id)
+    let column = table.columns[conversion.position]
+    if column.isNotNull, !conversion.keepsValues {
+      try await requireNoNulls(in: conversion.position, of: table.id, changes)
+    }
+    for rule in column.domain?.rules ?? [] { try await requireAll(table, conversion.position, keep: rule, changes) }
+    if case .identity(_, let sequence)? = column.defaultValue {
+      try await alterSequence(sequence, [], type: column.type.kind, changes)
+    }
+    let oldID = old.columns[conversion.position].id
+    for object in changes.catalog.partitions(of: table) {
+      guard let own = object.partition?.ownDefaults.first(where: { $0.column == oldID }) else { continue }
+      let value = try conversion.converted(own.value, bindingContext())
+      try await changes.redefine(object.id) { object in
+        object.partition?.ownDefaults.removeAll { $0.column == oldID }
+        object.partition?.setDefault(value, of: column)
+      }
+    }
+  }
+}

@@ -1,0 +1,140 @@
+import Expressions
+import Keys
+import Mutants
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Statements that take all rows of tables or partitions away: `TRUNCATE`, and a `DROP` that reaches partitions.
+extension Definer {
+  /// Empties tables, which get new storage, and partitions, whose rows are deleted.
+  func truncate(_ relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool) async throws(SQLError) {
+    try session.requireWritable("TRUNCATE TABLE")
+    var (tables, partitions): ([TableID], [TableDescriptor]) = ([], [])
+    for relation in relations {
+      let object: TableDescriptor
+      do throws(SQLError) { object = try truncated(relation) } catch { throw error.located(in: sourceText) }
+      if object.partition != nil {
+        partitions += catalog.leaves(of: object)
+      } else if !tables.contains(object.id) {
+        tables.append(object.id)
+      }
+    }
+    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && partitions.isEmpty)
+    let divided = Set(partitions.compactMap(\.partition?.table)).sorted()
+    for id in divided { try await changes.lock(id) }
+    let catalog = changes.catalog
+    var unvisited = cascade ? (tables + divided)[...] : []
+    while let id = unvisited.popFirst() {
+      for user in catalog.referencing(id) where !tables.contains(user.id) {
+        try await notice(SQLError(SQLState(code: "00000"), "truncate cascades to table \"\(user.name)\""), .notice)
+        tables.append(user.id)
+        unvisited.append(user.id)
+      }
+    }
+    try await requireNoPendingChecks(of: tables + divided, for: "TRUNCATE", changes)
+    for object in partitions {
+      guard let table = object.partition?.table, !tables.contains(table) else { continue }
+      if let user = catalog.referencing(table).first(where: { !tables.contains($0.id) }) {
+        throw .cannotTruncate(object.name, referencedBy: user.name)
+      }
+      try await deleteRows(of: object, changes)
+      try await requireNoNewerRows(in: object, changes)
+    }
+    if !tables.isEmpty { try await changes.change(.truncate(tables)) }
+    if changes.transaction != nil { for id in tables { session.noteFresh(changes.catalog.tables[id]) } }
+    guard restartsIdentity, Rule.restartsIdentity.holds else { return }
+    for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
+      try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
+    }
+  }
+
+  /// The table or partition that `TRUNCATE` names.
+  private func truncated(_ relation: RelationSyntax) throws(SQLError) -> TableDescriptor {
+    let context = bindingContext()
+    if let object = context.object(relation) {
+      guard object.syntaxType == .table else { throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a table") }
+      if relation.isOnly, object.isDivided {
+        throw SQLError(
+          .wrongObjectType, "cannot truncate only a partitioned table",
+          hint: "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.")
+      }
+    }
+    if case .query(let object, _) = try context.relation(relation), object.partition != nil { return object }
+    return try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
+  }
+
+  // MARK: - DROP
+
+  /// Drops objects. Partitions that go with them take their rows along, unless their table goes, too.
+  func drop(_ ids: [TableID], cascade: Bool, by command: String) async throws(SQLError) {
+    func partitions(_ dependents: Dependents) -> [TableDescriptor] {
+      dependents.gone.sorted().compactMap { catalog.tables[$0] }.filter { object in
+        object.partition.map { !dependents.gone.contains($0.table) } ?? false
+      }
+    }
+    let expected = Dependents(of: ids, in: catalog)
+    let divided = Set(partitions(expected).compactMap(\.partition?.table)).sorted()
+    // Readers have to leave an index before it goes: a transaction sees to that.
+    let changes = try schemaChanges(command, isOneStep: divided.isEmpty && expected.indexes.isEmpty)
+    for id in divided { try await changes.lock(id) }
+    let dependents = divided.isEmpty ? expected : Dependents(of: ids, in: catalog)
+    try await requireNoPendingChecks(of: dependents.gone.sorted() + divided, for: command, changes)
+    if cascade { try await noticeDependents(of: ids, catalog) }
+    // Otherwise the catalog refuses.
+    for object in cascade || dependents.names.isEmpty ? partitions(dependents) : [] {
+      try await dropKeys(to: object, besides: dependents.gone, cascade: cascade, changes)
+      // Rows in tablets of the partition's own go with these.
+      if object.tablespace == TablespaceDescriptor.clusterID || !catalog.sharedTablets(toBeLeftBy: object).isEmpty {
+        try await deleteRows(of: object, changes)
+      }
+    }
+    try await changes.change(.dropObjects(ids, cascade: cascade))
+  }
+
+  /// A partition is dropped without a look at its rows, so no foreign key may refer to them.
+  private func dropKeys(
+    to object: TableDescriptor, besides gone: Set<TableID>, cascade: Bool, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    guard let partition = object.partition else { return }
+    for (user, key) in changes.catalog.foreignKeys(to: try changes.table(partition.table), besides: gone) {
+      let shown = "constraint \(key.name) on table \(user.name)"
+      guard cascade else { throw .hasDependents("table \(object.name)", dependents: [shown]) }
+      try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(shown)"), .notice)
+      try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
+    }
+  }
+
+  // MARK: - Rows of a partition
+
+  /// A partition is one range of keys in its table and one in each index. The tablets delete these, so no row comes to this node.
+  private func deleteRows(of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
+    guard let transaction = changes.transaction else {
+      throw SQLError(.internalError, "the rows of a partition are deleted outside of a transaction")
+    }
+    for (relation, range) in changes.catalog.placedRanges(of: object) {
+      transaction.beginStatement()
+      _ = try await transaction.mutateAlone(
+        TableMutation(
+          table: relation, schemaVersion: try changes.table(relation).version,
+          mutation: .delete(.ranges([range]), filter: nil), returning: nil), deadline: changes.deadline)
+    }
+  }
+
+  /// - Throws: 40001 where a partition has rows that the transaction's snapshot does not see.
+  private func requireNoNewerRows(in object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
+    guard let partition = object.partition, let transaction = changes.transaction,
+      transaction.mayMissRows(of: partition.table)
+    else { return }
+    let table = try changes.table(partition.table)
+    let rows = try await transaction.readNewest(
+      TableRead(anyRowOf: table, in: try table.range(of: partition)),
+      locking: RowLocking(strength: .keyShare, policy: .wait), deadline: changes.deadline)
+    guard try await rows.next() != nil else { return }
+    throw SQLError(
+      .serializationFailure, "could not serialize access due to concurrent update",
+      detail: "Partition \"\(object.name)\" has rows that are newer than the transaction's snapshot.",
+      hint: "Run the transaction again.")
+  }
+}

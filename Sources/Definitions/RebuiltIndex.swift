@@ -1,0 +1,40 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// An index that a change of its table drops, and builds again at the end.
+struct RebuiltIndex {
+  let descriptor: IndexDescriptor
+  private let relation: TableDescriptor?
+
+  init(_ descriptor: IndexDescriptor, in catalog: CatalogSnapshot) {
+    self.descriptor = descriptor
+    relation = catalog.tables[descriptor.relation]
+  }
+
+  /// Builds it over the table as it is now.
+  func build(on id: TableID, _ definer: Definer, _ changes: SchemaChanges) async throws(SQLError) {
+    let table = try changes.table(id)
+    _ = try await IndexBuild(definer, changes: changes).run(definition(on: table), on: table, ifNotExists: false)
+    guard let comments = relation?.comments, !comments.isEmpty,
+      let made = try changes.table(id).index(named: descriptor.name)
+    else { return }
+    try await changes.redefine(made.relation) { $0.comments = comments }
+  }
+
+  private func definition(on table: TableDescriptor) -> NewIndex {
+    var keys = descriptor.keys
+    for position in keys.indices {
+      if let column = keys[position].column { keys[position].expression = .column(column, table.columns[column].type) }
+    }
+    let hashColumnCount = relation?.primaryKey.hashColumnCount ?? 0
+    var new = NewIndex(
+      name: descriptor.name, isUnique: descriptor.isUnique, nullsAreEqual: descriptor.nullsAreEqual,
+      isConstraint: descriptor.isConstraint, keys: keys, includes: descriptor.includes,
+      predicate: descriptor.predicate, hashColumnCount: hashColumnCount,
+      sharding: hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: relation?.tablespace)
+    (new.deferral, new.isPrimaryKey) = (descriptor.deferral, descriptor.isPrimaryKey)
+    return new
+  }
+}

@@ -1,0 +1,47 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+extension ExpressionBinder {
+  /// For an expression over the rows of a table.
+  init(over table: TableDescriptor, clause: String, _ context: BindingContext) throws(SQLError) {
+    var context = context
+    context.calledFunctions = CalledFunctions()
+    self.init(
+      context: context, scopes: Scopes([try Scope(table: table, alias: nil, at: nil)]),
+      parameters: ParameterTypes(count: 0, given: []))
+    (self.clause, rowsAreMany) = (clause, true)
+  }
+
+  /// What it has bound, as a descriptor keeps it.
+  func stored(_ expression: Expression) -> Expression { expression.recording(context.calledFunctions?.all ?? []) }
+}
+
+/// The columns that PostgreSQL gives to every table.
+enum SystemColumns {
+  private static let names: Set = ["tableoid", "ctid", "xmin", "xmax", "cmin", "cmax"]
+
+  /// - Throws: 42701 where a column is to get such a name.
+  static func requireOther(than name: String, at location: Int?) throws(SQLError) {
+    guard names.contains(name) else { return }
+    throw SQLError(.duplicateColumn, "column name \"\(name)\" conflicts with a system column name", at: location)
+  }
+
+  /// - Throws: 0A000 where a definition names one of them.
+  static func requireNone(_ name: String, in table: TableDescriptor, at location: Int?) throws(SQLError) {
+    guard names.contains(name), table.column(named: name) == nil else { return }
+    throw .unsupported(
+      "the system column \"\(name)\" in a definition", hint: "Name a column of the table.", at: location)
+  }
+
+  static func requireNone(in syntax: ExpressionSyntax, over table: TableDescriptor) throws(SQLError) {
+    if case .column(let names, let location) = syntax, let name = names.last {
+      try requireNone(name, in: table, at: location)
+    }
+    let operands = if case .call(let call) = syntax { call.arguments } else { syntax.children }
+    for operand in operands { try requireNone(in: operand, over: table) }
+  }
+}

@@ -1,0 +1,92 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Values
+
+extension TableDescriptor {
+  /// - Throws: 42703 where it has no such column.
+  func requirePosition(of name: String) throws(SQLError) -> Int {
+    guard let position = position(ofColumnNamed: name), !columns[position].isHidden else {
+      try SystemColumns.requireNone(name, in: self, at: nil)
+      throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(self.name)\" does not exist")
+    }
+    return position
+  }
+
+  /// Takes a column out of sight, with all that cannot be without it.
+  mutating func dropColumn(at position: Int) {
+    func isFree(_ expression: Expression) -> Bool { !expression.columnsUsed.contains(position) }
+    checks.removeAll { !isFree($0.expression) }
+    let id = id
+    foreignKeys.removeAll {
+      $0.columns.contains(position) || ($0.referencedTable == id && $0.referencedColumns.contains(position))
+    }
+    indexes.removeAll { index in
+      index.includes.contains(position) || !index.keys.allSatisfy { isFree($0.expression) }
+        || !(index.predicate.map { isFree($0.expression) } ?? true)
+    }
+    let column = columns[position]
+    comments[.column(column.id)] = nil
+    columns[position] = .dropped(column, at: position)
+  }
+
+  /// The same column under another id: its values were stored under that one.
+  mutating func renumberColumn(at position: Int, to id: UInt16) {
+    let old = columns[position].id
+    columns[position].id = id
+    if let comment = comments.removeValue(forKey: .column(old)) { comments[.column(id)] = comment }
+    if let number = partIDs.removeValue(forKey: .columnDefault(old)) { partIDs[.columnDefault(id)] = number }
+  }
+
+  /// Has the table's expressions read a column in its new type.
+  mutating func retype(_ position: Int, as type: SQLType) {
+    func retyped(_ expression: Expression) -> Expression {
+      expression.replacing { if case .column(position, _) = $0 { .column(position, type) } else { nil } }
+    }
+    for index in checks.indices { checks[index].expression = retyped(checks[index].expression) }
+    for index in indexes.indices {
+      for key in indexes[index].keys.indices {
+        indexes[index].keys[key].expression = retyped(indexes[index].keys[key].expression)
+      }
+      if let predicate = indexes[index].predicate {
+        indexes[index].predicate?.expression = retyped(predicate.expression)
+      }
+    }
+  }
+
+  /// Brings the SQL of its expressions up to date with the names of its columns.
+  mutating func writeExpressionsAgain() {
+    let deparser = Deparser(columns: columns.map(\.name))
+    for index in checks.indices { checks[index].sql = "CHECK (\(deparser.text(checks[index].expression)))" }
+    for index in indexes.indices {
+      for key in indexes[index].keys.indices {
+        indexes[index].keys[key].sql = deparser.text(indexes[index].keys[key].expression)
+      }
+      if let predicate = indexes[index].predicate {
+        indexes[index].predicate?.sql = deparser.text(predicate.expression)
+      }
+    }
+    for index in columns.indices {
+      if case .generated(let value, _)? = columns[index].defaultValue {
+        columns[index].defaultValue = .generated(value, sql: deparser.text(value.withoutRecord.beforeAssignment))
+      }
+    }
+  }
+}
+
+extension ColumnDescriptor {
+  /// What is left of a column that was dropped, as PostgreSQL calls it.
+  static func dropped(_ column: ColumnDescriptor, at position: Int) -> ColumnDescriptor {
+    ColumnDescriptor(
+      id: column.id, name: "........pg.dropped.\(position + 1)........", type: column.type, isNotNull: false,
+      defaultValue: nil, isHidden: true)
+  }
+}
+
+extension Expression {
+  /// Without the conversion to the type of the column that it is for.
+  var beforeAssignment: Expression {
+    if case .cast(let operand, _, isExplicit: false) = self { operand.beforeAssignment } else { self }
+  }
+}

@@ -1,0 +1,161 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// What follows for a table from all `ALTER COLUMN … TYPE` of one statement.
+struct TypeChange {
+  /// A foreign key from or to the table, which is dropped first and added again at the end.
+  struct Key {
+    var table: TableID
+    var definition: NewForeignKey
+    /// Whether it was validated, and whether its values change.
+    var wasValidated: Bool
+    var hasNewValues: Bool
+  }
+
+  let conversions: [ColumnConversion]
+  /// The table's columns as they will be.
+  private(set) var columns: [ColumnDescriptor]
+  /// The checks that read a converted column, bound for its new type.
+  private(set) var checks: [CheckConstraint] = []
+  private(set) var indexes: [RebuiltIndex] = []
+  private(set) var foreignKeys: [Key] = []
+  /// Whether the rows get other keys, so that they have to be copied.
+  let changesKey: Bool
+  /// Positions of the columns whose conversions reach beyond the column's descriptor.
+  private let reaching: Set<Int>
+  /// Positions of the columns whose values may be other ones afterwards.
+  let changedValues: Set<Int>
+
+  init(_ conversions: [ColumnConversion], of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
+    self.conversions = conversions
+    columns = table.columns
+    reaching = Set(conversions.filter(\.isFarReaching).map(\.position))
+    changedValues = Set(conversions.filter { !$0.keepsValues }.map(\.position))
+    changesKey = !reaching.isDisjoint(with: table.keyPositions)
+    for conversion in conversions {
+      let old = table.columns[conversion.position]
+      guard !old.isHidden else {
+        throw SQLError(.undefinedColumn, "column \"\(conversion.name)\" of relation \"\(table.name)\" does not exist")
+      }
+      try Self.requireUnread(conversion.position, of: table, context.catalog)
+      columns[conversion.position] = try conversion.applied(to: old, context)
+      if table.keyPositions.contains(conversion.position) { try KeyEncoder.requireOrder(of: conversion.type) }
+    }
+    var (changed, context) = (table, context)
+    (changed.columns, context.isStored) = (columns, true)
+    try rebindChecks(of: changed, context)
+    try rebindIndexes(of: changed, context)
+    try collectForeignKeys(of: changed, context.catalog)
+  }
+
+  /// Gives a table the new columns and checks. Each column keeps the id that its values are stored under.
+  func apply(to table: inout TableDescriptor) {
+    for conversion in conversions {
+      let id = table.columns[conversion.position].id
+      table.columns[conversion.position] = columns[conversion.position]
+      table.columns[conversion.position].id = id
+      table.retype(conversion.position, as: conversion.type)
+    }
+    table.checks = table.checks.map { old in checks.first { $0.name == old.name } ?? old }
+  }
+
+  private static func requireUnread(
+    _ position: Int, of table: TableDescriptor, _ catalog: CatalogSnapshot
+  ) throws(SQLError) {
+    let column = table.columns[position]
+    let views = catalog.tables.values.filter { $0.view?.reads(table.id, column: column.id) ?? false }
+    if let view = views.min(by: { $0.id < $1.id }) {
+      throw SQLError(
+        .featureNotSupported, "cannot alter type of a column used by a view or rule",
+        detail: "rule _RETURN on view \(view.name) depends on column \"\(column.name)\"")
+    }
+    for other in table.visibleColumns {
+      if case .generated(let value, _)? = other.defaultValue, value.columnsUsed.contains(position) {
+        throw SQLError(
+          .featureNotSupported, "cannot alter type of a column used by a generated column",
+          detail: "Column \"\(column.name)\" is used by generated column \"\(other.name)\".")
+      }
+    }
+  }
+
+  // MARK: - Expressions
+
+  private func isReached(_ expression: Expression) -> Bool { !reaching.isDisjoint(with: expression.columnsUsed) }
+
+  /// The same SQL may mean other operators and functions for the new types.
+  private func rebound(
+    _ sql: String, over table: TableDescriptor, isCondition: Bool, _ context: BindingContext
+  ) throws(SQLError) -> Expression {
+    var binder = try ExpressionBinder(over: table, clause: "stored expressions", context)
+    do throws(SQLError) {
+      let syntax = try context.syntax(of: sql)
+      return isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
+    } catch {
+      // A place in that SQL is none in the statement.
+      throw SQLError(error.state, error.message, hint: error.hint)
+    }
+  }
+
+  private mutating func rebindChecks(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
+    for var check in table.checks where isReached(check.expression) {
+      check.expression = try rebound(check.condition, over: table, isCondition: true, context)
+        .recording(check.expression.recordedFunctions)
+      check.sql = "CHECK (\(Deparser(columns: table.columns.map(\.name)).text(check.expression)))"
+      checks.append(check)
+    }
+  }
+
+  private mutating func rebindIndexes(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
+    let deparser = Deparser(columns: table.columns.map(\.name))
+    for var index in table.indexes where !reaching.isDisjoint(with: index.columnsUsed(of: table)) {
+      for (place, key) in index.keys.enumerated() where isReached(key.expression) {
+        if let column = key.column {
+          try KeyEncoder.requireOrder(of: columns[column].type)
+          continue
+        }
+        let value = try rebound(key.sql, over: table, isCondition: false, context)
+        try ConstraintBuilder.requireImmutable(value, "index expression", at: nil)
+        try KeyEncoder.requireOrder(of: value.type)
+        index.keys[place].expression = value.recording(key.expression.recordedFunctions)
+        index.keys[place].sql = deparser.text(value)
+      }
+      if let predicate = index.predicate, isReached(predicate.expression) {
+        let condition = try rebound(predicate.sql, over: table, isCondition: true, context)
+        try ConstraintBuilder.requireImmutable(condition, "index predicate", at: nil)
+        index.predicate = IndexPredicate(
+          expression: condition.recording(predicate.expression.recordedFunctions), sql: deparser.text(condition))
+      }
+      indexes.append(RebuiltIndex(index, in: context.catalog))
+    }
+  }
+
+  // MARK: - Foreign keys
+
+  private mutating func collectForeignKeys(of table: TableDescriptor, _ catalog: CatalogSnapshot) throws(SQLError) {
+    let all = table.foreignKeys.map { (table: table, key: $0) } + catalog.foreignKeys(to: table, besides: [table.id])
+    for (user, key) in all {
+      guard let referenced = key.referencedTable == table.id ? table : catalog.tables[key.referencedTable] else {
+        continue
+      }
+      let positions =
+        (user.id == table.id ? key.columns : []) + (referenced.id == table.id ? key.referencedColumns : [])
+      let losesIndex = indexes.contains { $0.descriptor.relation == key.referencedIndex }
+      guard losesIndex || !reaching.isDisjoint(with: positions) else { continue }
+      for (from, to) in zip(key.columns, key.referencedColumns) {
+        try user.columns[from].requireReferable(to: referenced.columns[to], by: key.name, at: nil)
+      }
+      let definition = NewForeignKey(
+        name: key.name, columns: key.columns, referencedTable: referenced.id, referencedColumns: key.referencedColumns,
+        referencedIndex: key.referencedIndex.flatMap { referenced.index(relation: $0)?.name }, onDelete: key.onDelete,
+        onUpdate: key.onUpdate, isMatchFull: key.isMatchFull, deferral: key.deferral)
+      foreignKeys.append(
+        Key(
+          table: user.id, definition: definition, wasValidated: key.isValidated,
+          hasNewValues: !changedValues.isDisjoint(with: positions)))
+    }
+  }
+}

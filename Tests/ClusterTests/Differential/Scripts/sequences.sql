@@ -1,0 +1,45 @@
+-- Changes that leave the counting alone, and changes that are rolled back, leave no gap.
+CREATE TABLE s (id serial, v int)
+INSERT INTO s (v) VALUES (1) RETURNING id
+ALTER SEQUENCE s_id_seq RENAME TO counter
+COMMENT ON SEQUENCE counter IS 'counts'
+ALTER SEQUENCE counter START 7 OWNED BY NONE
+ALTER SEQUENCE counter OWNED BY s.id
+INSERT INTO s (v) VALUES (2) RETURNING id
+BEGIN
+TRUNCATE s RESTART IDENTITY
+INSERT INTO s (v) VALUES (3) RETURNING id
+ROLLBACK
+INSERT INTO s (v) VALUES (4) RETURNING id
+ALTER SEQUENCE counter MAXVALUE 1000
+SELECT nextval('counter')
+-- A transaction counts with its own options, and a rollback restores the position.
+BEGIN
+ALTER SEQUENCE counter INCREMENT -1
+SELECT nextval('counter'), nextval('counter')
+ROLLBACK
+SELECT nextval('counter')
+BEGIN
+ALTER SEQUENCE counter RESTART 50
+SELECT nextval('counter'), nextval('counter')
+SAVEPOINT first
+ALTER SEQUENCE counter RESTART 50
+SELECT nextval('counter')
+ROLLBACK TO first
+SELECT nextval('counter')
+COMMIT
+SELECT nextval('counter')
+SELECT last_value, is_called FROM counter
+DISCARD SEQUENCES
+SELECT lastval() -- fails
+CREATE SEQUENCE restarted RESTART 5
+SELECT nextval('restarted')
+DROP SEQUENCE restarted
+SELECT lastval() -- fails
+CREATE SEQUENCE named SEQUENCE NAME other -- fails
+CREATE TABLE i (id int NOT NULL, t text DEFAULT nextval('counter'))
+ALTER TABLE i ALTER id ADD GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME chosen START 3)
+INSERT INTO i DEFAULT VALUES RETURNING *, currval('chosen')
+ALTER TABLE s DROP id -- fails
+ALTER TABLE s DROP id CASCADE
+INSERT INTO i DEFAULT VALUES RETURNING *
