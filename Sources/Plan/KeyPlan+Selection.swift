@@ -63,10 +63,35 @@ extension KeyPlan {
     guard let bounds = try bounds(in: table, context) else { return nil }
     var ranges: [KeyRange] = []
     for prefix in prefixes {
-      let range = try table.keyRange(prefix: prefix, lower: bounds.lower, upper: bounds.upper)
-      if !range.isEmpty { ranges.append(range) }
+      var own = [try table.keyRange(prefix: prefix, lower: bounds.lower, upper: bounds.upper)]
+      for excluded in try excludedRanges(behind: prefix, in: table, context) where !excluded.isEmpty {
+        let sides = [
+          KeyRange(lower: [], upper: excluded.lower), KeyRange(lower: excluded.upper, upper: KeyRange.everything.upper),
+        ]
+        own = sides.flatMap { own.intersection($0) }
+      }
+      ranges += own.filter { !$0.isEmpty }
     }
     return ranges.isEmpty ? nil : .ranges(Self.sortedUnique(ranges))
+  }
+
+  /// The keys that tie with a row bound in their first columns, and lie on its wrong side in the next one.
+  private func excludedRanges(
+    behind prefix: [Datum], in table: TableDescriptor, _ context: EvaluationContext
+  ) throws(SQLError) -> [KeyRange] {
+    var excluded: [KeyRange] = []
+    for bound in rowBounds {
+      var tied = prefix
+      for expression in bound.values {
+        let type = table.columns[table.primaryKey.columns[tied.count].column].type
+        guard let value = try Self.value(of: expression, for: type, context) else { break }
+        let end = KeyBound(value, isInclusive: false)
+        excluded.append(
+          try table.keyRange(prefix: tied, lower: bound.isLower ? nil : end, upper: bound.isLower ? end : nil))
+        tied.append(value)
+      }
+    }
+    return excluded
   }
 
   /// What is left to be tested of a filter whose parameters are known, for rows within the keys of `selection`: a bound says

@@ -17,6 +17,14 @@ package struct KeyPlan: Sendable {
   package var upper: [Bound]
   /// Whether the candidates cover the whole key.
   package var isPoints: Bool
+  /// What comparisons of rows say of the key columns behind the bounded one.
+  var rowBounds: [RowBound] = []
+
+  /// `(a, b, c) > (x, y, z)` or its opposite, where `a` is the bounded column and the others follow it in the key.
+  struct RowBound: Sendable {
+    var values: [Expression]
+    var isLower: Bool
+  }
 
   package enum Candidates: Sendable {
     /// One of these.

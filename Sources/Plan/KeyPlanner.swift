@@ -27,8 +27,8 @@ package struct KeyPlanner {
     let conjuncts = filter.conjuncts
     var byColumn: [Int: [Condition]] = [:]
     for (index, conjunct) in conjuncts.enumerated() {
-      guard let (column, condition) = keyCondition(conjunct, index) else { continue }
-      byColumn[column, default: []].append(condition)
+      let found = keyCondition(conjunct, index).map { [$0] } ?? impliedConditions(conjunct, index)
+      for (column, condition) in found { byColumn[column, default: []].append(condition) }
     }
 
     var plan = KeyPlan.whole
@@ -53,6 +53,7 @@ package struct KeyPlanner {
       plan.isPoints = true
     } else {
       (plan.lower, plan.upper) = bounds(byColumn[keyColumns[position].column] ?? [])
+      plan.rowBounds = conjuncts.compactMap { rowBound($0, over: keyColumns[position...].map(\.column)) }
     }
     var count = 1
     for case .values(let values) in plan.candidates { count = KeyPlan.product(count, values.count) }
@@ -123,6 +124,50 @@ package struct KeyPlanner {
     }
   }
 
+  /// Bounds that follow from a conjunct which is no comparison itself.
+  private func impliedConditions(_ conjunct: Expression, _ index: Int) -> [(column: Int, Condition)] {
+    if let (column, first) = rowComparison(conjunct).first, first.comparison != .equal {
+      var bound = first
+      bound.comparison = first.comparison.isLowerBound ? .greaterOrEqual : .lessOrEqual
+      bound.conjunct = index
+      return [(column, bound)]
+    }
+    guard let match = PrefixMatch(conjunct), let column = keyColumn(match.operand) else { return [] }
+    let bounds = [(Comparison.greaterOrEqual, Optional(match.prefix)), (.less, match.successor)]
+    return bounds.compactMap { comparison, text in
+      text.flatMap { condition(column, comparison, [.constant(.text($0), .text)], index) }
+    }
+  }
+
+  /// The comparisons of `a > x OR (a = x AND (b > y OR …))`, which is what `(a, b, …) > (x, y, …)` means: one for each key
+  /// column, as far as the conjunct has this form. They all point the same way.
+  private func rowComparison(_ conjunct: Expression) -> [(column: Int, Condition)] {
+    func inequality(_ expression: Expression) -> (column: Int, Condition)? {
+      guard case .call = expression, let found = keyCondition(expression, 0), found.1.comparison != .equal else {
+        return nil
+      }
+      return found
+    }
+    guard case .or(let branches) = conjunct else { return inequality(conjunct).map { [$0] } ?? [] }
+    guard branches.count == 2, let (column, first) = inequality(branches[0]), case .and(let parts) = branches[1],
+      parts.count == 2, case .call = parts[0], let (tied, tie) = keyCondition(parts[0], 0), tied == column,
+      tie.comparison == .equal, tie.values[0].isSame(as: first.values[0]),
+      // With `a >= x` in the first branch, the second one excludes nothing.
+      first.comparison == .less || first.comparison == .greater
+    else { return [] }
+    let rest = rowComparison(parts[1])
+    return [(column, first)] + (rest.first?.1.comparison.isLowerBound == first.comparison.isLowerBound ? rest : [])
+  }
+
+  /// - Parameter columns: the bounded key column, and those behind it.
+  private func rowBound(_ conjunct: Expression, over columns: [Int]) -> KeyPlan.RowBound? {
+    let steps = zip(rowComparison(conjunct), columns).prefix { step, column in
+      step.column == column && Self.hasExactKeys(table.columns[column].type.kind)
+    }.map(\.0.1)
+    guard steps.count > 1 else { return nil }
+    return KeyPlan.RowBound(values: steps.map { $0.values[0] }, isLower: steps[0].comparison.isLowerBound)
+  }
+
   private func condition(
     _ column: Int, _ comparison: Comparison, _ values: [Expression], _ index: Int
   ) -> (Int, Condition)? {
@@ -191,6 +236,8 @@ package enum Comparison: String, Sendable, CaseIterable {
     guard let comparison = Self.byFunction[function] else { return nil }
     self = comparison
   }
+
+  var isLowerBound: Bool { self == .greater || self == .greaterOrEqual }
 
   /// The one that holds with the operands swapped.
   package var commuted: Comparison {

@@ -86,7 +86,7 @@ extension JoinTree {
 extension KeyPlan {
   /// All that it takes values from.
   package var expressions: [Expression] {
-    var all = (lower + upper).map(\.value)
+    var all = (lower + upper).map(\.value) + rowBounds.flatMap(\.values)
     for candidate in candidates {
       switch candidate {
       case .values(let values): all += values

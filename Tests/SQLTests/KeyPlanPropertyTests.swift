@@ -88,6 +88,70 @@ import Testing
     }
   }
 
+  @Test("Row bounds, prefixes, min and max give by key what a full scan gives", arguments: Seed.sample(12))
+  func rangesEqualScan(seed: Seed) async throws {
+    var random = SeededGenerator(seed)
+    let session = try await TestSession()
+    let columns = ["a", "b", "c"].shuffled(using: &random)
+    let key = columns.map { "\($0) \(Bool.random(using: &random) ? "ASC" : "DESC")" }.joined(separator: ", ")
+    let isIndex = Bool.random(using: &random)
+    _ = await session.transcript(
+      "CREATE TABLE t (a int, b bigint, c varchar"
+        + (isIndex ? "); CREATE INDEX ON t (\(key))" : ", PRIMARY KEY (\(key)))"))
+    _ = await session.transcript("CREATE TABLE scan (a int, b bigint, c varchar)")
+    var rows: Set<String> = isIndex ? ["(NULL, 1, 'a')", "(1, NULL, 'a')", "(1, 1, NULL)"] : []
+    for _ in 0..<80 { rows.insert("(\(Self.int(&random)), \(Self.int(&random)), \(Self.text(&random)))") }
+    for table in ["t", "scan"] {
+      let said = await session.transcript("INSERT INTO \(table) VALUES \(rows.sorted().joined(separator: ", "))")
+      #expect(said.contains("INSERT 0 \(rows.count)"))
+    }
+    for _ in 0..<30 {
+      let values = columns.map { $0 == "c" ? Self.text(&random) : Self.oddInt(&random) }
+      let (comparison, other) = (
+        ["<", "<=", ">", ">="].randomElement(using: &random)!, [">", "<"].randomElement(using: &random)!
+      )
+      let condition = [
+        "(\(columns.joined(separator: ", "))) \(comparison) (\(values.joined(separator: ", ")))",
+        "\(columns[0]) = \(values[0]) AND (\(columns[1]), \(columns[2])) \(comparison) (\(values[1]), \(values[2]))",
+        "\(columns[0]) \(comparison) \(values[0]) OR \(columns[0]) = \(values[0]) AND \(columns[1]) \(other) \(values[1])",
+        "c LIKE '\(["a%", "a_", "é%", "\\a%", "%b", "ab"].randomElement(using: &random)!)'",
+      ].randomElement(using: &random)!
+      for query in [
+        "SELECT * FROM # WHERE \(condition) ORDER BY \(key) LIMIT 70",
+        "SELECT min(\(columns[0])), max(\(columns[0])) FROM # WHERE \(condition)",
+        "SELECT max(\(columns[1])) FROM # WHERE \(columns[0]) = \(values[0])",
+      ] {
+        let planned = await session.transcript(query.replacing("#", with: "t"))
+        #expect(planned == (await session.transcript(query.replacing("#", with: "scan"))), "\(seed) \(key): \(query)")
+        #expect(!planned.contains("ERROR"), "\(seed): \(query): \(planned)")
+      }
+    }
+  }
+
+  @Test("Row bounds, prefixes, min and max leave other keys unread")
+  func rangesAreNarrow() async throws {
+    let session = try await TestSession()
+    _ = await session.transcript("CREATE TABLE t (s text, n int, PRIMARY KEY (s, n))")
+    func reads(_ query: String, _ s: String, _ n: Int32) async throws -> Bool {
+      _ = await session.transcript(query)
+      let key = try #require(session.plane.catalog.table(schema: "public", name: "t")).documentKey(keyValues: [
+        .text(s), .int4(n),
+      ])
+      guard case .ranges(let ranges)? = session.plane.state.withLock({ $0.reads.last?.selection }) else { return true }
+      return ranges.contains { $0.contains(key) }
+    }
+    #expect(try await reads("SELECT * FROM t WHERE (s, n) > ('b', 5)", "b", 6))
+    #expect(try await !reads("SELECT * FROM t WHERE (s, n) > ('b', 5)", "b", 4))
+    #expect(try await reads("SELECT * FROM t WHERE s LIKE 'ab%'", "abz", 0))
+    #expect(try await !reads("SELECT * FROM t WHERE s LIKE 'ab%'", "ac", 0))
+    _ = await session.transcript("SELECT max(n) FROM t WHERE s = 'a'")
+    let read = try #require(session.plane.state.withLock { $0.reads.last })
+    guard case .rows(_, let limit) = read.pipeline.output else {
+      return #expect(Bool(false), "max aggregates at the tablet")
+    }
+    #expect(limit == 1 && read.isBackward)
+  }
+
   @Test("What the selected keys say of a row is not tested again for each")
   func boundsAreNotTested() async throws {
     let session = try await TestSession()

@@ -24,6 +24,10 @@ package enum SelectPlanner {
     }
     // Where the gateway puts the rows together, it chooses the way to them when it knows all conditions.
     guard !plan.needsBlock, case .table(let table, _) = plan.source else { return }
+    if let extremes = plan.extremeRows(of: table, in: catalog) {
+      (plan.source, plan.filter) = (extremes, nil)
+      return
+    }
     let query = plan
     let access = AccessPlanner(table: table, catalog: catalog).access(
       for: plan.filter,

@@ -1,0 +1,43 @@
+import Expressions
+import Values
+
+/// A condition that holds only for texts with a constant beginning: `LIKE 'abc%'` and `starts_with(…, 'abc')`.
+/// Text is ordered by its bytes, so these texts are one range of keys.
+struct PrefixMatch {
+  let operand: Expression
+  let prefix: String
+
+  init?(_ condition: Expression) {
+    guard case .call(let function, let operands, _) = condition, operands.count == 2,
+      case .constant(.text(let pattern), _) = operands[1]
+    else { return nil }
+    switch FunctionCatalog.function(function)?.name {
+    case "textlike", "namelike": prefix = Self.literalPrefix(of: pattern)
+    case "starts_with": prefix = pattern
+    default: return nil
+    }
+    if prefix.isEmpty { return nil }
+    operand = operands[0]
+  }
+
+  /// The least text that is greater than all texts with the prefix; nil if there is none.
+  var successor: String? {
+    var scalars = Array(prefix.unicodeScalars)
+    while let last = scalars.popLast() {
+      // UTF-8 keeps the order of code points. Surrogates are none.
+      guard let next = Unicode.Scalar(last.value == 0xD7FF ? 0xE000 : last.value + 1) else { continue }
+      return String(String.UnicodeScalarView(scalars + [next]))
+    }
+    return nil
+  }
+
+  private static func literalPrefix(of pattern: String) -> String {
+    var prefix = String.UnicodeScalarView()
+    var rest = pattern.unicodeScalars.makeIterator()
+    while let scalar = rest.next(), scalar != "%", scalar != "_" {
+      guard let literal = scalar == "\\" ? rest.next() : scalar else { break }
+      prefix.append(literal)
+    }
+    return String(prefix)
+  }
+}
