@@ -5,20 +5,9 @@ package struct JSONRecords {
   package struct Column {
     package var name: String
     package var type: TypeNameSyntax
-    /// That of an array's elements.
-    package var element: TypeNameSyntax?
 
-    package init(_ name: String, _ type: TypeNameSyntax) {
-      (self.name, self.type) = (name, type)
-      guard type.isArray else { return }
-      element = type
-      element?.isArray = false
-    }
-
-    package init(_ name: String, _ type: SQLType) {
-      (self.name, self.type) = (name, Self.written(type))
-      element = type.kind.element.map { Self.written(SQLType($0, type.modifier)) }
-    }
+    package init(_ name: String, _ type: TypeNameSyntax) { (self.name, self.type) = (name, type) }
+    package init(_ name: String, _ type: SQLType) { self.init(name, Self.written(type)) }
 
     private static func written(_ type: SQLType) -> TypeNameSyntax {
       var name = TypeNameSyntax(type)
@@ -65,39 +54,18 @@ package struct JSONRecords {
   private func value(of column: Column) -> ExpressionSyntax {
     let name = ExpressionSyntax.constant(.string(column.name), at: nil)
     let object = ExpressionSyntax.column([Self.object, Self.object], at: nil)
-    let member = ExpressionSyntax.operation("->", [object, name], at: nil)
-    var textType = column.type
-    // An explicit cast would silently cut text that is too long; without the length, the table refuses it on INSERT.
-    if ["varchar", "bpchar"].contains(textType.names.last) { textType.modifiers = [] }
-    let text = ExpressionSyntax.cast(.operation("->>", [object, name], at: nil), textType, at: nil)
-    if let element = column.element {
-      // The query runs for every value, whatever CASE says.
-      let ifArray = choice(member, is: "array", member, otherwise: .constant(.null, at: nil))
-      let elements = SelectSyntax(
-        items: [TargetSyntax(value: .cast(.column(["element"], at: nil), element, at: nil))],
-        from: [
-          .functions(
-            [function("array_elements_text", ifArray)], hasOrdinality: false, alias: "element",
-            columnAliases: ["element"])
-        ])
-      let array = ExpressionSyntax.subquery(SubquerySyntax(kind: .array, query: elements, writing: []))
-      return choice(member, is: "array", array, otherwise: text)
+    var sample = ExpressionSyntax.cast(.constant(.null, at: nil), column.type, at: nil)
+    if (try? TypeCatalog.named(column.type.names.last ?? "")) == nil {
+      // Only the type is wanted, and a domain may refuse NULL. The cast of the result checks its rules.
+      let never = ExpressionSyntax.cast(.constant(.null, at: nil), TypeNameSyntax(catalogName: "bool"), at: nil)
+      sample = .caseWhen(nil, [(condition: never, result: sample, at: nil)], otherwise: nil, at: nil)
     }
-    guard let type = column.type.names.last, type == "json" || type == "jsonb" else { return text }
-    let value = ExpressionSyntax.cast(member, column.type, at: nil)
-    return choice(member, is: "null", .constant(.null, at: nil), otherwise: value)
+    let field = FunctionCallSyntax(name: ["pg_catalog", "apus_json_field"], arguments: [object, name, sample])
+    return .cast(.call(field), column.type, at: nil)
   }
 
   private func function(_ name: String, _ argument: ExpressionSyntax) -> ExpressionSyntax {
     .call(FunctionCallSyntax(name: ["pg_catalog", "\(kind)_\(name)"], arguments: [argument]))
-  }
-
-  private func choice(
-    _ member: ExpressionSyntax, is type: String, _ result: ExpressionSyntax, otherwise: ExpressionSyntax
-  ) -> ExpressionSyntax {
-    let test = ExpressionSyntax.operation(
-      "=", [function("typeof", member), .constant(.string(type), at: nil)], at: nil)
-    return .caseWhen(nil, [(condition: test, result: result, at: nil)], otherwise: otherwise, at: nil)
   }
 }
 

@@ -21,12 +21,14 @@ extension DateTime {
   ) throws(SQLError) -> Int64 {
     guard isFinite(timestamp: instant) else { return instant }
     var result = instant
-    if interval.months != 0 || interval.days != 0 {
-      guard let local = zone.local(fromUTC: instant) else { throw .timestampOutOfRange }
-      let moved = try add(Interval(months: interval.months, days: interval.days, microseconds: 0), to: local)
-      guard let utc = zone.utc(fromLocal: moved) else { throw .timestampOutOfRange }
-      result = utc
+    func move(months: Int32, days: Int32) throws(SQLError) {
+      let moved = try add(
+        Interval(months: months, days: days, microseconds: 0), to: local(fromInstant: result, zone: zone))
+      result = try self.instant(fromLocal: moved, zone: zone)
     }
+    // In two steps: the months may lead to a reading that the clock skips.
+    if interval.months != 0 { try move(months: interval.months, days: 0) }
+    if interval.days != 0 { try move(months: 0, days: interval.days) }
     let (sum, overflow) = result.addingReportingOverflow(interval.microseconds)
     guard !overflow, timestampRange.contains(sum) else { throw .timestampOutOfRange }
     return sum

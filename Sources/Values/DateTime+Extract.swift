@@ -9,25 +9,26 @@ package enum DateTimeUnit: String, CaseIterable, Sendable {
 
   /// Finds a unit by any of the spellings that PostgreSQL takes, in any case.
   package init?(named text: String) {
-    let lowered = text.lowercased()
+    let lowered = text.asciiLowercased
     if let unit = DateTimeUnit(rawValue: lowered) {
       self = unit
       return
     }
-    switch lowered {
-    case "us", "usec", "usecs", "usecond", "useconds", "microsecond", "microsecon": self = .microseconds
-    case "ms", "msec", "msecs", "msecond", "mseconds", "millisecond", "millisecon": self = .milliseconds
+    // PostgreSQL compares the first ten bytes.
+    switch lowered.prefixOfBytes(10) {
+    case "us", "usec", "usecs", "usecond", "useconds", "microsecon": self = .microseconds
+    case "ms", "msec", "msecs", "msecond", "mseconds", "millisecon": self = .milliseconds
     case "s", "sec", "secs", "seconds": self = .second
     case "m", "min", "mins", "minutes": self = .minute
     case "h", "hr", "hrs", "hours": self = .hour
     case "d", "days": self = .day
     case "w", "weeks": self = .week
     case "mon", "mons", "months": self = .month
-    case "qtr", "quarters": self = .quarter
+    case "qtr": self = .quarter
     case "y", "yr", "yrs", "years": self = .year
     case "dec", "decs", "decades": self = .decade
     case "c", "cent", "centuries": self = .century
-    case "mil", "mils", "millennia": self = .millennium
+    case "mil", "mils", "millennia", "millennium": self = .millennium
     case "j", "jd", "julian": self = .julian
     case "timezone_h": self = .timezoneHour
     case "timezone_m": self = .timezoneMinute

@@ -16,6 +16,12 @@ package enum DateTime {
   /// 4714-11-24 BC, and behind 5874897-12-31.
   package static let dateRange: Range<Int> = -2_451_545..<2_145_031_949
 
+  package static let monthNames = [
+    "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
+    "December",
+  ]
+  package static let dayNames = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"]
+
   /// Days since 2000-01-01 of a civil date whose month is 1…12; a day beyond its month runs on.
   package static func days(year: Int, month: Int, day: Int) -> Int {
     // Years begin in March, so that the leap day is a year's last (Hinnant, "chrono-Compatible Low-Level Date Algorithms").
@@ -93,6 +99,9 @@ package struct DateTimeFields: Hashable, Sendable {
     self.init(year: year, month: month, day: day)
     setTime(timestamp - days * DateTime.microsecondsPerDay)
   }
+
+  /// Sets year, month and day from days since 2000-01-01.
+  package mutating func setDate(days: Int) { (year, month, day) = DateTime.civil(days: days) }
 
   /// Sets hour to microsecond from microseconds since midnight.
   mutating func setTime(_ time: Int64) {

@@ -1,193 +1,156 @@
 /// Reads dates, times and timestamps as PostgreSQL does (manual, appendix B.1): words, numbers and punctuation in
-/// nearly any order.
+/// nearly any order. Each token supplies some parts of the value, and no part may come twice.
 struct DateTimeParser {
-  let text: String
-  let typeName: String
+  struct Parts: OptionSet {
+    let rawValue: UInt16
+    static let year = Parts(rawValue: 1 << 0)
+    static let month = Parts(rawValue: 1 << 1)
+    static let day = Parts(rawValue: 1 << 2)
+    static let dayOfYear = Parts(rawValue: 1 << 3)
+    static let hour = Parts(rawValue: 1 << 4)
+    static let minute = Parts(rawValue: 1 << 5)
+    static let second = Parts(rawValue: 1 << 6)
+    static let fraction = Parts(rawValue: 1 << 7)
+    static let zone = Parts(rawValue: 1 << 8)
+    static let daylight = Parts(rawValue: 1 << 9)
+    static let meridiem = Parts(rawValue: 1 << 10)
+    static let era = Parts(rawValue: 1 << 11)
+    static let weekday = Parts(rawValue: 1 << 12)
+    static let constant = Parts(rawValue: 1 << 13)
+    static let date: Parts = [.year, .month, .day]
+    static let time: Parts = [.hour, .minute, .second, .fraction]
+  }
+
+  /// How the year was written.
+  enum YearForm { case full, twoDigits, astronomical }
+
+  private let text: String
+  private let typeName: String
   let settings: FormatSettings
   let now: Int64
+  /// Whether the type needs a time and no date.
+  let isTimeOfDay: Bool
 
-  // What has been found so far.
-  var year: Int?
-  var month: Int?
-  var day: Int?
-  /// Microseconds since midnight.
-  var time: Int64?
+  var found: Parts = []
+  var fields = DateTimeFields(year: 0, month: 0, day: 0)
+  var dayOfYear = 0
+  var yearForm = YearForm.full
+  var hasMonthName = false
   var isBC = false
-  var isTwoDigitYear = false
-  var zone: Zone?
-  var special: Special?
-  var meridiem: Meridiem?
-  var julianDay: Int?
-  var dayOfYear: Int?
+  var isAfternoon = false
+  /// The zone's offset; where `rule` is set, that decides instead.
+  var secondsEast = 0
+  var rule: TimeZoneRule?
+  /// Whether the rule is that of a zone's name, which needs a date.
+  var isZoneName = false
+  var constant: DateTimeKeyword.Constant?
+  /// What the next number is.
+  var label: DateTimeKeyword.Label?
 
-  /// Whether no date is needed.
-  var isTimeOfDay: Bool { typeName == "time" || typeName == "time with time zone" }
-
-  enum Zone { case offset(secondsEast: Int), rule(TimeZoneRule) }
-  enum Special { case now, today, tomorrow, yesterday, epoch, infinity, negativeInfinity }
-  enum Meridiem { case am, pm }
-
-  init(_ text: String, typeName: String, settings: FormatSettings, now: Int64) {
+  /// - Throws: 22007, 22008, 22009, and 22023 for an unknown zone.
+  init(_ text: String, as type: TypeKind, settings: FormatSettings, now: Int64) throws(SQLError) {
     self.text = text
-    self.typeName = typeName
     self.settings = settings
     self.now = now
+    isTimeOfDay = type == .time || type == .timeTZ
+    typeName = type == .time ? "time" : type == .timestamp ? "timestamp" : TypeCatalog.name(type)
+    do throws(DateTimeFault) {
+      try read(try DateTimeToken.split(text))
+      try settleDate()
+      try settleTime()
+      if constant == nil { try settleZone() }
+    } catch {
+      throw error.error(in: text, typeName: typeName)
+    }
   }
 
-  // MARK: Errors
+  // MARK: Results
 
-  func invalid() -> SQLError {
-    SQLError(.invalidDatetimeFormat, "invalid input syntax for type \(typeName): \"\(text)\"")
+  func date() throws(SQLError) -> Int32 {
+    if constant != nil { return DateTime.date(fromTimestamp: try timestamp()) }
+    guard DateTime.dateRange.contains(days) else { throw outOfRange("date") }
+    return Int32(days)
   }
 
-  func fieldOutOfRange(hint: String? = nil) -> SQLError {
-    SQLError(.datetimeFieldOverflow, "date/time field value out of range: \"\(text)\"", hint: hint)
+  var time: Int64 { fields.time }
+
+  func zonedTime() throws(SQLError) -> ZonedTime {
+    guard abs(secondsEast) < ZonedTime.secondsEastLimit else { throw .displacementOutOfRange(text) }
+    return ZonedTime(time: time, secondsEast: Int32(secondsEast))
   }
+
+  func timestamp() throws(SQLError) -> Int64 { try timestamp(secondsEast: 0) }
+  func instant() throws(SQLError) -> Int64 { try timestamp(secondsEast: secondsEast) }
+
+  private func timestamp(secondsEast: Int) throws(SQLError) -> Int64 {
+    switch constant {
+    case .epoch: return -DateTime.unixEpochOffsetDays * DateTime.microsecondsPerDay
+    case .infinity: return .max
+    case .negativeInfinity: return .min
+    case nil:
+      let wide = Int128(localSecond(on: days) - secondsEast) * 1_000_000 + Int128(fields.microsecond)
+      guard let value = Int64(exactly: wide), DateTime.timestampRange.contains(value) else {
+        throw outOfRange("timestamp")
+      }
+      return value
+    }
+  }
+
+  private var days: Int { DateTime.days(year: fields.year, month: fields.month, day: fields.day) }
+
+  private func localSecond(on days: Int) -> Int {
+    ((days * 24 + fields.hour) * 60 + fields.minute) * 60 + fields.second
+  }
+
+  /// The session's clock.
+  var localNow: Int64 { settings.timeZone.local(fromUTC: now) ?? now }
+  var today: Int { Int(DateTime.floorDivide(localNow, DateTime.microsecondsPerDay)) }
 
   private func outOfRange(_ what: String) -> SQLError {
     SQLError(.datetimeFieldOverflow, "\(what) out of range: \"\(text)\"")
   }
 
-  // MARK: Results
+  // MARK: Checks across tokens
 
-  mutating func parseDate() throws(SQLError) -> Int32 {
-    try scan()
-    switch special {
-    case .infinity: return .max
-    case .negativeInfinity: return .min
-    case .epoch: return Int32(-DateTime.unixEpochOffsetDays)
-    case .now, .today, .tomorrow, .yesterday: return try specialDate()
-    case nil: break
-    }
-    let days = try calendarDays()
-    guard DateTime.dateRange.contains(days) else { throw outOfRange("date") }
-    return Int32(days)
-  }
-
-  mutating func parseTime() throws(SQLError) -> Int64 {
-    try scan()
-    switch special {
-    case .now: return DateTime.time(fromTimestamp: try localNow())
-    case nil: break
-    default: throw invalid()
-    }
-    guard let time else { throw invalid() }
-    return time
-  }
-
-  /// A time of day with the zone that it names, or the session's. A rule such as `Europe/Berlin` needs a date.
-  mutating func parseZonedTime() throws(SQLError) -> ZonedTime {
-    let time = try parseTime()
-    let offset: Int
-    switch zone {
-    case .offset(let seconds): offset = seconds
-    case .rule(let rule):
-      guard year != nil || special == .now || rule.isFixed else { throw invalid() }
-      offset = rule.offset(atLocal: try zonedDay() + time)
-    case nil: offset = settings.timeZone.offset(atLocal: try zonedDay() + time)
-    }
-    return ZonedTime(time: time, secondsEast: Int32(truncatingIfNeeded: offset))
-  }
-
-  /// Midnight of the date that was given; that of today without one.
-  private func zonedDay() throws(SQLError) -> Int64 {
-    if year != nil, let days = try? calendarDays() { return Int64(days) * DateTime.microsecondsPerDay }
-    return DateTime.floorDivide(try localNow(), DateTime.microsecondsPerDay) * DateTime.microsecondsPerDay
-  }
-
-  mutating func parseTimestamp() throws(SQLError) -> Int64 {
-    try scan()
-    if let value = try specialTimestamp() { return value }
-    return try localTimestamp()
-  }
-
-  mutating func parseInstant() throws(SQLError) -> Int64 {
-    try scan()
-    if special == .epoch {
-      return -DateTime.unixEpochOffsetDays * DateTime.microsecondsPerDay
-    }
-    if special == .now { return now }
-    var reading = try specialTimestamp()
-    if reading == nil { reading = try localTimestampUnlimited() }
-    guard let local = reading else { throw outOfRange("timestamp") }
-    guard DateTime.isFinite(timestamp: local) else { return local }
-    let offset =
-      switch zone {
-      case .offset(let seconds): seconds
-      case .rule(let rule): rule.offset(atLocal: local)
-      case nil: settings.timeZone.offset(atLocal: local)
+  private mutating func settleDate() throws(DateTimeFault) {
+    if found.contains(.year), yearForm != .astronomical {
+      if yearForm == .twoDigits, !isBC {
+        fields.year += fields.year < 70 ? 2000 : fields.year < 100 ? 1900 : 0
+      } else {
+        guard (1...Int(Int32.max)).contains(fields.year) else { throw .fieldOutOfRange }
+        if isBC { fields.year = 1 - fields.year }
       }
-    let (instant, overflow) = local.subtractingReportingOverflow(Int64(offset) * DateTime.microsecondsPerSecond)
-    guard !overflow, DateTime.timestampRange.contains(instant) else { throw outOfRange("timestamp") }
-    return instant
-  }
-
-  private func localNow() throws(SQLError) -> Int64 {
-    guard let local = settings.timeZone.local(fromUTC: now) else { throw .timestampOutOfRange }
-    return local
-  }
-
-  private func specialDate() throws(SQLError) -> Int32 {
-    let today = DateTime.date(fromTimestamp: try localNow())
-    return switch special {
-    case .tomorrow: try DateTime.add(days: 1, to: today)
-    case .yesterday: try DateTime.add(days: -1, to: today)
-    default: today
+    }
+    if found.contains(.dayOfYear) { fields.setDate(days: DateTime.days(year: fields.year, month: 1, day: dayOfYear)) }
+    if found.contains(.month), !(1...12).contains(fields.month) { throw .monthOrDayOutOfRange }
+    if found.contains(.day), !(1...31).contains(fields.day) { throw .monthOrDayOutOfRange }
+    if found.contains(.date), fields.day > DateTime.daysInMonth(year: fields.year, month: fields.month) {
+      throw .fieldOutOfRange
     }
   }
 
-  private func specialTimestamp() throws(SQLError) -> Int64? {
-    switch special {
-    case nil: return nil
-    case .infinity: return .max
-    case .negativeInfinity: return .min
-    case .epoch: return -DateTime.unixEpochOffsetDays * DateTime.microsecondsPerDay
-    case .now: return try localNow()
-    case .today, .tomorrow, .yesterday:
-      return try DateTime.timestamp(fromDate: specialDate()) + (time ?? 0)
+  private mutating func settleTime() throws(DateTimeFault) {
+    if found.contains(.meridiem) {
+      guard fields.hour <= 12 else { throw .fieldOutOfRange }
+      fields.hour = fields.hour % 12 + (isAfternoon ? 12 : 0)
+    }
+    if isTimeOfDay { try requireTimeOfDay() }
+    guard constant != nil || found.contains(isTimeOfDay ? .time : .date) else { throw .syntax }
+  }
+
+  /// A leap second and 24:00:00 pass.
+  func requireTimeOfDay() throws(DateTimeFault) {
+    guard fields.hour <= 24, fields.minute < 60, fields.second <= 60, time <= DateTime.microsecondsPerDay else {
+      throw .fieldOutOfRange
     }
   }
 
-  private func localTimestamp() throws(SQLError) -> Int64 {
-    guard let value = try localTimestampUnlimited(), DateTime.timestampRange.contains(value) else {
-      throw outOfRange("timestamp")
+  private mutating func settleZone() throws(DateTimeFault) {
+    guard let zone = found.contains(.zone) ? rule : settings.timeZone else { return }
+    guard !found.contains(.daylight) else { throw .syntax }
+    if !found.contains(.date) {
+      guard isZoneName ? zone.isFixed : found.isDisjoint(with: .date) else { throw .syntax }
     }
-    return value
-  }
-
-  /// Nil where it does not even fit the integer.
-  private func localTimestampUnlimited() throws(SQLError) -> Int64? {
-    let days = try calendarDays()
-    let (product, overflow) = Int64(days).multipliedReportingOverflow(by: DateTime.microsecondsPerDay)
-    let (sum, carry) = product.addingReportingOverflow(time ?? 0)
-    return overflow || carry ? nil : sum
-  }
-
-  /// Checks the fields against each other, as PostgreSQL's `ValidateDate`.
-  private func calendarDays() throws(SQLError) -> Int {
-    if let julianDay { return julianDay - DateTime.julianDayOfEpoch }
-    guard var year else { throw invalid() }
-    if isBC {
-      guard year > 0 else { throw fieldOutOfRange() }
-      year = 1 - year
-    } else if isTwoDigitYear {
-      year += year < 70 ? 2000 : year < 100 ? 1900 : 0
-    } else if year <= 0 {
-      throw fieldOutOfRange()
-    }
-    guard year < 10_000_000 else { throw fieldOutOfRange() }
-    if let dayOfYear {
-      guard (1...(DateTime.isLeap(year) ? 366 : 365)).contains(dayOfYear) else { throw fieldOutOfRange() }
-      return DateTime.days(year: year, month: 1, day: 1) + dayOfYear - 1
-    }
-    guard let month, let day else { throw invalid() }
-    guard (1...12).contains(month) else {
-      throw fieldOutOfRange(hint: "Perhaps you need a different \"datestyle\" setting.")
-    }
-    guard (1...31).contains(day) else {
-      throw fieldOutOfRange(hint: "Perhaps you need a different \"datestyle\" setting.")
-    }
-    guard day <= DateTime.daysInMonth(year: year, month: month) else { throw fieldOutOfRange() }
-    return DateTime.days(year: year, month: month, day: day)
+    secondsEast = zone.offset(atLocalSecond: localSecond(on: found.contains(.date) ? days : today))
   }
 }

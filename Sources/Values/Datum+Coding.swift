@@ -212,7 +212,7 @@ extension ByteReader {
     return value
   }
 
-  package mutating func readNumeric() throws(CodingError) -> Numeric {
+  package mutating func readNumeric(limitFactor: Int = 1) throws(CodingError) -> Numeric {
     switch try readByte() {
     case 0:
       let scale = try readByte()
@@ -225,7 +225,8 @@ extension ByteReader {
       let scale = try readVarint()
       let digits = try readArray(minimumSize: 2) { reader throws(CodingError) in try reader.readFixed(UInt16.self) }
       guard let weight = Int(exactly: weight), let scale = Int(exactly: scale),
-        let value = Numeric(isNegative: isNegative, weight: weight, digits: digits, scale: scale)
+        let value = Numeric(
+          isNegative: isNegative, weight: weight, digits: digits, scale: scale, limitFactor: limitFactor)
       else { throw .malformed(what: "numeric") }
       return value
     case 2: return .negativeInfinity

@@ -1,372 +1,244 @@
-extension IntervalText {
+/// The fields that the standard's `INTERVAL '1 2' DAY TO HOUR` names.
+package struct IntervalFields: Hashable, Sendable {
+  /// The unit of a last number without one. Smaller units are cut off.
+  fileprivate let last: DateTimeUnit
+  /// Whether `1:2` means minutes and seconds.
+  fileprivate let beginsWithMinutes: Bool
+
+  package static let all = IntervalFields(from: .year, to: .second)
+
+  package init(from first: DateTimeUnit, to last: DateTimeUnit) {
+    self.last = last
+    beginsWithMinutes = first == .minute && last == .second
+  }
+
   /// Reads PostgreSQL's verbose syntax, the SQL standard's and ISO 8601's.
-  /// - Throws: 22007 for bad syntax, 22015 for what does not fit.
-  static func parse(_ text: String, style: FormatSettings.IntervalStyle) throws(SQLError) -> Interval {
-    let bytes = text.utf8.trimmingSpaces()
-    guard !bytes.isEmpty, bytes.count <= 300 else { throw IntervalSum.invalid(text) }
-    if bytes.first == UInt8(ascii: "P") {
-      var reader = ISOIntervalReader(bytes: bytes, text: text)
-      return try reader.read()
-    }
-    var reader = IntervalReader(bytes: bytes, text: text, isSQLStandard: style == .sqlStandard)
-    return try reader.read()
-  }
-}
-
-/// The fields of an interval as they add up, in wide integers.
-private struct IntervalSum {
-  var months: Int64 = 0
-  var days: Int64 = 0
-  var microseconds: Int64 = 0
-  let text: String
-
-  init(text: String) { self.text = text }
-
-  static func invalid(_ text: String) -> SQLError {
-    SQLError(.invalidDatetimeFormat, "invalid input syntax for type interval: \"\(text)\"")
-  }
-
-  var overflow: SQLError { SQLError(.intervalFieldOverflow, "interval field value out of range: \"\(text)\"") }
-
-  func interval() throws(SQLError) -> Interval {
-    guard let m = Int32(exactly: months), let d = Int32(exactly: days) else { throw .intervalOutOfRange }
-    return Interval(months: m, days: d, microseconds: microseconds)
-  }
-
-  private func checked(_ sum: Int64, _ value: Int64, times factor: Int64) throws(SQLError) -> Int64 {
-    let (product, overflowed) = value.multipliedReportingOverflow(by: factor)
-    let (result, carry) = sum.addingReportingOverflow(product)
-    if overflowed || carry { throw overflow }
-    return result
-  }
-
-  private func whole(_ value: Double) throws(SQLError) -> Int64 {
-    guard let result = Int64(exactly: value.rounded(.toNearestOrEven)) else { throw overflow }
-    return result
-  }
-
-  mutating func addMicroseconds(_ value: Int64, _ fraction: Double, unit: Int64) throws(SQLError) {
-    microseconds = try checked(microseconds, value, times: unit)
-    microseconds = try checked(microseconds, whole(fraction * Double(unit)), times: 1)
-  }
-
-  /// A fraction of days goes to the time.
-  mutating func addDays(_ value: Int64, _ fraction: Double, unit: Int64) throws(SQLError) {
-    days = try checked(days, value, times: unit)
-    guard Int32(exactly: days) != nil else { throw overflow }
-    let scaled = fraction * Double(unit)
-    let full = scaled.rounded(.towardZero)
-    days = try checked(days, whole(full), times: 1)
-    let rest = scaled - full
-    microseconds = try checked(microseconds, whole(rest * Double(DateTime.microsecondsPerDay)), times: 1)
-  }
-
-  /// A fraction of months goes to days (a month as 30), and on to the time.
-  mutating func addMonths(_ value: Int64, _ fraction: Double) throws(SQLError) {
-    months = try checked(months, value, times: 1)
-    try addDays(0, fraction, unit: 30)
-  }
-
-  /// A fraction of years goes to months, rounded.
-  mutating func addYears(_ value: Int64, _ fraction: Double, unit: Int64) throws(SQLError) {
-    months = try checked(months, value, times: unit * 12)
-    months = try checked(months, whole(fraction * Double(unit) * 12), times: 1)
-  }
-
-  mutating func add(_ value: Int64, _ fraction: Double, _ unit: IntervalUnit) throws(SQLError) {
-    switch unit {
-    case .microsecond: try addMicroseconds(value, fraction, unit: 1)
-    case .millisecond: try addMicroseconds(value, fraction, unit: 1000)
-    case .second: try addMicroseconds(value, fraction, unit: DateTime.microsecondsPerSecond)
-    case .minute: try addMicroseconds(value, fraction, unit: DateTime.microsecondsPerMinute)
-    case .hour: try addMicroseconds(value, fraction, unit: DateTime.microsecondsPerHour)
-    case .day: try addDays(value, fraction, unit: 1)
-    case .week: try addDays(value, fraction, unit: 7)
-    case .month: try addMonths(value, fraction)
-    case .year: try addYears(value, fraction, unit: 1)
-    case .decade: try addYears(value, fraction, unit: 10)
-    case .century: try addYears(value, fraction, unit: 100)
-    case .millennium: try addYears(value, fraction, unit: 1000)
-    }
-  }
-
-  mutating func negate() throws(SQLError) {
-    guard months != .min, days != .min, microseconds != .min else { throw overflow }
-    (months, days, microseconds) = (-months, -days, -microseconds)
-  }
-}
-
-private enum IntervalUnit: Hashable {
-  case microsecond, millisecond, second, minute, hour, day, week, month, year, decade, century, millennium
-
-  init?(_ word: String) {
-    switch word {
-    case "us", "usec", "usecs", "usecond", "useconds", "microsecond", "microseconds", "microsecon":
-      self = .microsecond
-    case "ms", "msec", "msecs", "msecond", "mseconds", "millisecond", "milliseconds", "millisecon":
-      self = .millisecond
-    case "s", "sec", "secs", "second", "seconds": self = .second
-    case "m", "min", "mins", "minute", "minutes": self = .minute
-    case "h", "hr", "hrs", "hour", "hours": self = .hour
-    case "d", "day", "days": self = .day
-    case "w", "week", "weeks": self = .week
-    case "mon", "mons", "month", "months": self = .month
-    case "y", "yr", "yrs", "year", "years": self = .year
-    case "dec", "decs", "decade", "decades": self = .decade
-    case "c", "cent", "century", "centuries": self = .century
-    case "mil", "mils", "millennia", "millennium": self = .millennium
-    default: return nil
-    }
-  }
-}
-
-/// A number as `sign whole.fraction`; the fraction has the sign too.
-private struct SignedNumber {
-  var whole: Int64
-  var fraction: Double
-  var isNegative: Bool
-  var hasSign: Bool
-  var hasPoint: Bool
-}
-
-extension ArraySlice<UInt8> {
-  /// Takes `[+-]digits[.digits]`, or nil (and takes nothing it can do without) where no number stands.
-  fileprivate mutating func popNumber() -> SignedNumber? {
-    var rest = self
-    let isNegative = rest.first == UInt8(ascii: "-")
-    let hasSign = isNegative || rest.first == UInt8(ascii: "+")
-    if hasSign { rest.removeFirst() }
-    let digits = rest.prefix(while: \.isASCIIDigit)
-    rest = rest.dropFirst(digits.count)
-    var (fraction, hasPoint, decimals) = (0.0, false, 0)
-    if rest.first == UInt8(ascii: ".") {
-      rest.removeFirst()
-      let tail = rest.prefix(while: \.isASCIIDigit)
-      rest = rest.dropFirst(tail.count)
-      (hasPoint, decimals) = (true, tail.count)
-      fraction = Double("0." + String(decoding: tail, as: UTF8.self) + "0") ?? 0
-    }
-    guard !digits.isEmpty || decimals > 0 else { return nil }
-    guard let magnitude = digits.isEmpty ? 0 : Int64(String(decoding: digits, as: UTF8.self)) else { return nil }
-    self = rest
-    return SignedNumber(
-      whole: isNegative ? -magnitude : magnitude, fraction: isNegative ? -fraction : fraction,
-      isNegative: isNegative, hasSign: hasSign, hasPoint: hasPoint)
-  }
-
-  fileprivate mutating func skipSpaces() {
-    while let byte = first, byte.isASCIISpace { removeFirst() }
-  }
-
-  fileprivate mutating func popWord() -> String {
-    let word = prefix(while: \.isASCIILetter)
-    self = dropFirst(word.count)
-    return String(decoding: word, as: UTF8.self).lowercased()
-  }
-}
-
-/// `1 year 2 mons -3 days 04:05:06`, `@ 1 day ago`, `1-2 3 4:05:06`.
-private struct IntervalReader {
-  private var cursor: ArraySlice<UInt8>
-  private var sum: IntervalSum
-  private let text: String
-  private let isSQLStandard: Bool
-  /// The units given so far: none may come twice.
-  private var units: Set<IntervalUnit> = []
-  private var fieldCount = 0
-
-  init(bytes: [UInt8], text: String, isSQLStandard: Bool) {
-    cursor = bytes[...]
-    sum = IntervalSum(text: text)
-    self.text = text
-    self.isSQLStandard = isSQLStandard
-  }
-
-  private var invalid: SQLError { IntervalSum.invalid(text) }
-
-  mutating func read() throws(SQLError) -> Interval {
-    // The standard's notation has one sign in front for all fields.
-    let leadingSign =
-      isSQLStandard && cursor.first == UInt8(ascii: "-")
-      && !hasFurtherSigns
-    while !cursor.isEmpty {
-      if let byte = cursor.first, byte == UInt8(ascii: "@") || byte == UInt8(ascii: ",") || byte.isASCIISpace {
-        cursor.removeFirst()
-      } else if cursor.first?.isASCIILetter == true {
-        guard try readTrailingWord() else { throw invalid }
+  /// - Throws: 22007 for bad syntax, 22015 and 22008 for what does not fit.
+  package func parse(_ text: String, style: FormatSettings.IntervalStyle) throws(SQLError) -> Interval {
+    var sum = IntervalSum()
+    do throws(DateTimeFault) {
+      if text.utf8.first == UInt8(ascii: "P") {
+        try sum.readISO8601(text)
       } else {
-        try readField(isNegated: leadingSign && fieldCount > 0)
+        try sum.read(try DateTimeToken.split(text), fields: self, isSQLStandard: style == .sqlStandard)
       }
+    } catch .fieldOutOfRange {
+      throw SQLError(.intervalFieldOverflow, "interval field value out of range: \"\(text)\"")
+    } catch {
+      throw error.error(in: text, typeName: "interval")
     }
-    guard fieldCount > 0 else { throw invalid }
-    return try sum.interval()
-  }
-
-  /// Whether a field behind the first has a sign of its own.
-  private var hasFurtherSigns: Bool {
-    let bytes = Array(cursor)
-    return bytes.indices.dropFirst().contains { index in
-      (bytes[index] == UInt8(ascii: "-") || bytes[index] == UInt8(ascii: "+")) && bytes[index - 1].isASCIISpace
-    }
-  }
-
-  /// `ago` behind everything turns all signs.
-  private mutating func readTrailingWord() throws(SQLError) -> Bool {
-    let word = cursor.popWord()
-    if word == "ago", fieldCount > 0 {
-      try sum.negate()
-      cursor.skipSpaces()
-      return cursor.isEmpty
-    }
-    return false
-  }
-
-  private mutating func readField(isNegated: Bool) throws(SQLError) {
-    let before = cursor
-    guard var number = cursor.popNumber() else {
-      // Digits that do not fit an integer are out of range, not bad syntax.
-      throw before.prefix(2).contains(where: \.isASCIIDigit) ? sum.overflow : invalid
-    }
-    if isNegated, !number.hasSign {
-      (number.whole, number.fraction, number.isNegative) = (-number.whole, -number.fraction, true)
-    }
-    fieldCount += 1
-    if cursor.first == UInt8(ascii: ":"), !number.hasPoint {
-      try readClock(number)
-      return
-    }
-    if cursor.first == UInt8(ascii: "-"), !number.hasPoint, cursor.dropFirst().first?.isASCIIDigit == true {
-      try readYearMonth(number)
-      return
-    }
-    cursor.skipSpaces()
-    if cursor.first?.isASCIILetter == true {
-      let word = cursor.popWord()
-      guard let unit = IntervalUnit(word) else { throw invalid }
-      try claim(unit)
-      try sum.add(number.whole, number.fraction, unit)
-    } else {
-      // `3 4:05:06`: days before a clock reading. Elsewhere a bare number can only come last, and means seconds.
-      let unit: IntervalUnit = clockFollows ? .day : .second
-      guard unit == .day || cursor.isEmpty else { throw invalid }
-      try claim(unit)
-      try sum.add(number.whole, number.fraction, unit)
-    }
-  }
-
-  private mutating func claim(_ given: IntervalUnit...) throws(SQLError) {
-    for unit in given where !units.insert(unit).inserted { throw invalid }
-  }
-
-  private var clockFollows: Bool {
-    var rest = cursor
-    guard let number = rest.popNumber(), !number.hasPoint else { return false }
-    return rest.first == UInt8(ascii: ":")
-  }
-
-  /// `hh:mm[:ss[.ffffff]]`, or `mm:ss.ffffff` where a point follows the second number.
-  private mutating func readClock(_ first: SignedNumber) throws(SQLError) {
-    try claim(.hour, .minute, .second)
-    let sign: Int64 = first.isNegative ? -1 : 1
-    cursor.removeFirst()
-    guard let second = cursor.popNumber(), !second.hasSign else { throw invalid }
-    if second.hasPoint {
-      guard second.whole < 60 else { throw sum.overflow }
-      try sum.add(first.whole, 0, .minute)
-      try sum.add(sign * second.whole, Double(sign) * second.fraction, .second)
-      return
-    }
-    guard second.whole < 60 else { throw sum.overflow }
-    try sum.add(first.whole, 0, .hour)
-    try sum.add(sign * second.whole, 0, .minute)
-    guard cursor.first == UInt8(ascii: ":") else { return }
-    cursor.removeFirst()
-    guard let third = cursor.popNumber(), !third.hasSign else { throw invalid }
-    guard third.whole <= 60 else { throw sum.overflow }
-    try sum.add(sign * third.whole, Double(sign) * third.fraction, .second)
-  }
-
-  /// `years-months`.
-  private mutating func readYearMonth(_ years: SignedNumber) throws(SQLError) {
-    cursor.removeFirst()
-    try claim(.year, .month)
-    guard let months = cursor.popNumber(), !months.hasPoint, cursor.first?.isASCIISpace ?? true else { throw invalid }
-    guard months.whole < 12 else { throw sum.overflow }
-    try sum.add(years.whole, 0, .year)
-    try sum.add(years.isNegative ? -months.whole : months.whole, 0, .month)
+    guard let months = Int32(exactly: Int(sum.years) * 12 + Int(sum.months)) else { throw .intervalOutOfRange }
+    let interval = Interval(months: months, days: sum.days, microseconds: sum.microseconds)
+    return last == .second ? interval : try DateTime.truncate(interval, to: last.rawValue)
   }
 }
 
-/// `P1Y2M3DT4H5M6.7S`, `P1W`, and the alternative `P0001-02-03T04:05:06`.
-private struct ISOIntervalReader {
-  private var cursor: ArraySlice<UInt8>
-  private var sum: IntervalSum
-  private let text: String
+/// A number in the text of an interval. Both parts have its sign.
+private struct Quantity {
+  var whole: Int64
+  var fraction = 0.0
+}
 
-  init(bytes: [UInt8], text: String) {
-    cursor = bytes.dropFirst()
-    sum = IntervalSum(text: text)
-    self.text = text
-  }
+/// The fields of an interval as they add up.
+private struct IntervalSum {
+  var years: Int32 = 0
+  var months: Int32 = 0
+  var days: Int32 = 0
+  var microseconds: Int64 = 0
 
-  private var invalid: SQLError { IntervalSum.invalid(text) }
-
-  mutating func read() throws(SQLError) -> Interval {
-    guard !cursor.isEmpty else { throw invalid }
-    var isTime = false
-    while !cursor.isEmpty {
-      if cursor.first == UInt8(ascii: "T") {
-        guard !isTime else { throw invalid }
-        isTime = true
-        cursor.removeFirst()
-        continue
-      }
-      guard let number = cursor.popNumber() else { throw invalid }
-      switch cursor.first {
-      case UInt8(ascii: "-") where !isTime:
-        try readAlternativeDate(number)
-        continue
-      case UInt8(ascii: ":") where isTime:
-        try readAlternativeTime(number)
-        continue
-      default: break
-      }
-      guard let unit = unit(cursor.popFirst(), isTime: isTime) else { throw invalid }
-      try sum.add(number.whole, number.fraction, unit)
+  /// A fraction of years goes to months, rounded; one of months to days, a month as 30, and on to the time.
+  mutating func add(_ quantity: Quantity, _ unit: DateTimeUnit) throws(DateTimeFault) {
+    switch unit {
+    case .microseconds: try addTime(quantity, times: 1)
+    case .milliseconds: try addTime(quantity, times: 1000)
+    case .second: try addTime(quantity, times: DateTime.microsecondsPerSecond)
+    case .minute: try addTime(quantity, times: DateTime.microsecondsPerMinute)
+    case .hour: try addTime(quantity, times: DateTime.microsecondsPerHour)
+    case .day: try addDays(quantity, times: 1)
+    case .week: try addDays(quantity, times: 7)
+    case .month:
+      try months.add(quantity.whole)
+      try addDays(Quantity(whole: 0, fraction: quantity.fraction), times: 30)
+    case .year: try addYears(quantity, times: 1)
+    case .decade: try addYears(quantity, times: 10)
+    case .century: try addYears(quantity, times: 100)
+    case .millennium: try addYears(quantity, times: 1000)
+    default: throw .syntax
     }
-    return try sum.interval()
   }
 
-  private func unit(_ letter: UInt8?, isTime: Bool) -> IntervalUnit? {
+  private mutating func addTime(_ quantity: Quantity, times unit: Int64) throws(DateTimeFault) {
+    try microseconds.add(quantity.whole, times: unit)
+    let scaled = quantity.fraction * Double(unit)
+    // Half a microsecond goes towards zero.
+    let rest = scaled - scaled.rounded(.towardZero)
+    try microseconds.add(Int64(scaled) + (rest > 0.5 ? 1 : rest < -0.5 ? -1 : 0))
+  }
+
+  private mutating func addDays(_ quantity: Quantity, times unit: Int64) throws(DateTimeFault) {
+    try days.add(quantity.whole, times: unit)
+    let scaled = quantity.fraction * Double(unit)
+    try days.add(Int64(scaled))
+    try addTime(Quantity(whole: 0, fraction: scaled - scaled.rounded(.towardZero)), times: DateTime.microsecondsPerDay)
+  }
+
+  private mutating func addYears(_ quantity: Quantity, times unit: Int64) throws(DateTimeFault) {
+    try years.add(quantity.whole, times: unit)
+    try months.add(Int64((quantity.fraction * Double(unit) * 12).rounded(.toNearestOrEven)))
+  }
+}
+
+extension FixedWidthInteger {
+  fileprivate mutating func add(_ count: Int64, times unit: Int64 = 1) throws(DateTimeFault) {
+    guard let product = Self(exactly: Int128(count) * Int128(unit)),
+      case (let sum, false) = addingReportingOverflow(product)
+    else { throw .fieldOutOfRange }
+    self = sum
+  }
+
+  fileprivate mutating func changeSign() throws(DateTimeFault) {
+    guard self != .min else { throw .fieldOutOfRange }
+    self = 0 - self
+  }
+}
+
+// MARK: - `1 year 2 mons -3 days 04:05:06`, `@ 1 day ago`, `1-2 3 4:05:06`
+
+extension IntervalSum {
+  /// Reads from the right, since a unit stands behind its number.
+  mutating func read(_ tokens: [DateTimeToken], fields: IntervalFields, isSQLStandard: Bool) throws(DateTimeFault) {
+    // The standard's notation has one sign in front for all fields.
+    let isAllNegative =
+      isSQLStandard && tokens.first?.isNegative == true && tokens.dropFirst().allSatisfy { $0.sign == nil }
+    var unit: DateTimeUnit? = fields.last
+    var given: Set<DateTimeUnit> = []
+    var isAgo = false
+    for token in tokens.reversed() {
+      let isNegative = token.isNegative || isAllNegative
+      var units: [DateTimeUnit] = []
+      if token.kind == .word {
+        unit = DateTimeUnit(named: token.text)
+        if token.text == "ago" { isAgo = true } else if unit == nil { throw .syntax }
+      } else if token.kind != .compound, token.bytes.contains(UInt8(ascii: ":")) {
+        do {
+          try setClock(try token.clock(beginsWithMinutes: fields.beginsWithMinutes), isNegative: isNegative)
+        } catch {
+          throw token.sign == nil ? error : .syntax
+        }
+        (units, unit) = ([.hour, .minute, .second, .milliseconds, .microseconds], .day)
+      } else {
+        let (quantity, isMonths) = try Self.quantity(token.bytes, isNegative: isNegative)
+        guard let own = isMonths ? .month : unit else { throw .syntax }
+        try add(quantity, own)
+        units = own == .second && quantity.fraction != 0 ? [.second, .milliseconds, .microseconds] : [own]
+        unit = own == .hour ? .day : own
+      }
+      for unit in units where !given.insert(unit).inserted { throw .syntax }
+    }
+    guard !given.isEmpty else { throw .syntax }
+    guard isAgo else { return }
+    try years.changeSign()
+    try months.changeSign()
+    try days.changeSign()
+    try microseconds.changeSign()
+  }
+
+  private mutating func setClock(_ clock: DateTimeFields, isNegative: Bool) throws(DateTimeFault) {
+    microseconds = Int64((clock.minute * 60 + clock.second) * 1_000_000 + clock.microsecond)
+    try microseconds.add(Int64(clock.hour), times: DateTime.microsecondsPerHour)
+    if isNegative { microseconds = -microseconds }
+  }
+
+  /// A decimal number, or `years-months` as months.
+  private static func quantity(
+    _ bytes: ArraySlice<UInt8>, isNegative: Bool
+  ) throws(DateTimeFault) -> (Quantity, isMonths: Bool) {
+    var cursor = TextCursor(bytes)
+    let digits = String(decoding: cursor.take(while: \.isASCIIDigit), as: UTF8.self)
+    guard let whole = Int64((isNegative ? "-0" : "0") + digits) else { throw .fieldOutOfRange }
+    var quantity = Quantity(whole: whole)
+    let isMonths = cursor.take("-")
+    if isMonths {
+      let months = cursor.takeInteger() ?? 0
+      guard (0..<12).contains(months) else { throw .fieldOutOfRange }
+      quantity.whole = Int64(isNegative ? -months : months)
+      try quantity.whole.add(whole, times: 12)
+    } else if let fraction = cursor.takeFraction() {
+      quantity.fraction = isNegative ? -fraction : fraction
+    }
+    guard cursor.isAtEnd else { throw .syntax }
+    return (quantity, isMonths)
+  }
+}
+
+// MARK: - `P1Y2M3DT4H5M6.7S`, `P0001-02-03T04:05:06`, `P00010203T040506`
+
+extension IntervalSum {
+  mutating func readISO8601(_ text: String) throws(DateTimeFault) {
+    var cursor = TextCursor(text)
+    guard cursor.take("P"), !cursor.isAtEnd else { throw .syntax }
+    var (isTime, hasDesignator) = (false, false)
+    while !cursor.isAtEnd {
+      if cursor.take("T") {
+        (isTime, hasDesignator) = (true, false)
+        continue
+      }
+      let width = cursor.rest.drop { $0 == UInt8(ascii: "-") }.prefix(while: \.isASCIIDigit).count
+      let quantity = try cursor.takeQuantity()
+      if let unit = Self.unit(cursor.next, isTime: isTime) {
+        cursor.skip()
+        try add(quantity, unit)
+        hasDesignator = true
+        continue
+      }
+      guard !hasDesignator else { throw .syntax }
+      try readAlternative(quantity, width: width, &cursor, isTime: isTime)
+      guard cursor.isAtEnd || !isTime && cursor.next == "T" else { throw .syntax }
+    }
+  }
+
+  private static func unit(_ letter: Unicode.Scalar?, isTime: Bool) -> DateTimeUnit? {
     switch (letter, isTime) {
-    case (UInt8(ascii: "Y"), false): .year
-    case (UInt8(ascii: "M"), false): .month
-    case (UInt8(ascii: "W"), false): .week
-    case (UInt8(ascii: "D"), false): .day
-    case (UInt8(ascii: "H"), true): .hour
-    case (UInt8(ascii: "M"), true): .minute
-    case (UInt8(ascii: "S"), true): .second
+    case ("Y", false): .year
+    case ("M", false): .month
+    case ("W", false): .week
+    case ("D", false): .day
+    case ("H", true): .hour
+    case ("M", true): .minute
+    case ("S", true): .second
     default: nil
     }
   }
 
-  private mutating func readAlternativeDate(_ years: SignedNumber) throws(SQLError) {
-    try sum.add(years.whole, years.fraction, .year)
-    for unit in [IntervalUnit.month, .day] where cursor.first == UInt8(ascii: "-") {
-      cursor.removeFirst()
-      guard let number = cursor.popNumber() else { throw invalid }
-      try sum.add(number.whole, number.fraction, unit)
+  /// Up to three numbers with marks between them, or run together.
+  private mutating func readAlternative(
+    _ first: Quantity, width: Int, _ cursor: inout TextCursor, isTime: Bool
+  ) throws(DateTimeFault) {
+    let units: [DateTimeUnit] = isTime ? [.hour, .minute, .second] : [.year, .month, .day]
+    let mark: Unicode.Scalar = isTime ? ":" : "-"
+    if width == (isTime ? 6 : 8), cursor.next != mark {
+      let counts = [first.whole / 10_000, first.whole / 100 % 100, first.whole % 100]
+      for (count, unit) in zip(counts, units) { try add(Quantity(whole: count), unit) }
+      return try add(Quantity(whole: 0, fraction: first.fraction), isTime ? .microseconds : .day)
     }
-    guard cursor.isEmpty || cursor.first == UInt8(ascii: "T") else { throw invalid }
+    try add(first, units[0])
+    for unit in units.dropFirst() where cursor.take(mark) { try add(try cursor.takeQuantity(), unit) }
   }
+}
 
-  private mutating func readAlternativeTime(_ hours: SignedNumber) throws(SQLError) {
-    try sum.add(hours.whole, hours.fraction, .hour)
-    for unit in [IntervalUnit.minute, .second] where cursor.first == UInt8(ascii: ":") {
-      cursor.removeFirst()
-      guard let number = cursor.popNumber() else { throw invalid }
-      try sum.add(number.whole, number.fraction, unit)
+extension TextCursor {
+  /// A floating-point number, with an exponent at will.
+  fileprivate mutating func takeQuantity() throws(DateTimeFault) -> Quantity {
+    let start = rest
+    _ = take("-")
+    take(while: \.isASCIIDigit)
+    _ = takeFraction()
+    var exponent = self
+    if exponent.take("e") || exponent.take("E"), !exponent.isAtSpace, exponent.takeInteger() != nil { self = exponent }
+    guard let value = Double(String(decoding: start[..<rest.startIndex], as: UTF8.self)), value.isFinite else {
+      throw .syntax
     }
-    guard cursor.isEmpty else { throw invalid }
+    guard value.magnitude <= 1e15 else { throw .fieldOutOfRange }
+    return Quantity(whole: Int64(value), fraction: value - value.rounded(.towardZero))
   }
 }

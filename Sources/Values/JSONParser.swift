@@ -263,7 +263,7 @@ struct JSONParser {
         position += 1
       default:
         let rest = String(decoding: bytes[position...].prefix(4), as: UTF8.self)
-        throw malformed("Escape sequence \"\\\(rest.first.map(String.init) ?? "")\" is invalid.")
+        throw malformed("Escape sequence \"\\\(rest.unicodeScalars.first.map(String.init) ?? "")\" is invalid.")
       }
     }
     throw invalidToken(from: start)

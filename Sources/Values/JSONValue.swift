@@ -60,7 +60,7 @@ extension JSONValue {
       let next: JSONValue? =
         switch current {
         case .object: current[step]
-        case .array: Int32(step).flatMap { current[Int($0)] }
+        case .array: Int32(pathStep: step).flatMap { current[Int($0)] }
         default: nil
         }
       guard let next else { return nil }
@@ -77,17 +77,14 @@ extension JSONValue {
     default: description
     }
   }
+}
 
-  /// `json_typeof`.
-  package var typeName: String {
-    switch self {
-    case .null: "null"
-    case .bool: "boolean"
-    case .number: "number"
-    case .string: "string"
-    case .array: "array"
-    case .object: "object"
-    }
+extension Int32 {
+  /// The place in an array that a step of a path names. Spaces may stand in front.
+  package init?(pathStep text: String) {
+    var cursor = TextCursor(text)
+    guard let value = cursor.takeInteger(), cursor.isAtEnd else { return nil }
+    self.init(exactly: value)
   }
 }
 
@@ -135,6 +132,18 @@ package enum JSONText {
     try parser.checkDocument()
   }
 
+  /// `json_typeof` of a valid text, by its first byte.
+  package static func typeName(of text: String) -> String {
+    switch text.utf8.first(where: { !$0.isASCIISpace }).map({ Unicode.Scalar($0) }) {
+    case "{": "object"
+    case "[": "array"
+    case "\"": "string"
+    case "t", "f": "boolean"
+    case "n": "null"
+    default: "number"
+    }
+  }
+
   /// A way into a value: to a member of an object, or to an element of an array, from its end where it is negative.
   package enum Step {
     case name(String)
@@ -156,7 +165,7 @@ package enum JSONText {
     for name in path {
       let step: Step
       if current.utf8.first == UInt8(ascii: "[") {
-        guard let index = Int32(name) else { return nil }
+        guard let index = Int32(pathStep: name) else { return nil }
         step = .index(Int(index))
       } else {
         step = .name(name)

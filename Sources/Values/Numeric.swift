@@ -77,13 +77,15 @@ public struct Numeric: Sendable {
   /// Builds a finite number from its stored parts: `Σ digits[i] · 10000^(weight − i)`.
   ///
   /// Nil where a digit is over 9,999, the weight or scale is out of range, or a digit stands behind the scale.
-  package init?(isNegative: Bool, weight: Int, digits: [UInt16], scale: Int) {
-    guard (0...Numeric.scaleMax).contains(scale), digits.allSatisfy({ $0 < 10_000 }),
-      (-Numeric.weightMax - 1...Numeric.weightMax).contains(weight) || digits.isEmpty
+  /// - Parameter limitFactor: widens these ranges, for an intermediate result.
+  package init?(isNegative: Bool, weight: Int, digits: [UInt16], scale: Int, limitFactor: Int = 1) {
+    let weightMax = Numeric.weightMax * limitFactor
+    guard (0...Numeric.scaleMax * limitFactor).contains(scale), digits.allSatisfy({ $0 < 10_000 }),
+      (-weightMax - 1...weightMax).contains(weight) || digits.isEmpty
     else { return nil }
     var value = DecimalDigits(isNegative: isNegative, weight: weight, scale: scale, digits: digits)
     value.normalize()
-    guard value.weight <= Numeric.weightMax, value.fractionDigitsNeeded <= scale else { return nil }
+    guard value.weight <= weightMax, value.fractionDigitsNeeded <= scale else { return nil }
     self.init(uncheckedDigits: value)
   }
 
@@ -96,7 +98,7 @@ public struct Numeric: Sendable {
     }
   }
 
-  static let overflow = SQLError(.numericValueOutOfRange, "value overflows numeric format")
+  package static let overflow = SQLError(.numericValueOutOfRange, "value overflows numeric format")
 }
 
 extension Numeric: ExpressibleByIntegerLiteral {

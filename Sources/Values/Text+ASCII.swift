@@ -20,6 +20,12 @@ extension UInt8 {
 }
 
 extension String {
+  /// Only ASCII letters change. `lowercased()` also turns the Kelvin sign into a `k`.
+  package var asciiLowercased: String { String(decoding: utf8.map(\.asciiLowercased), as: UTF8.self) }
+  var asciiUppercased: String {
+    String(decoding: utf8.map { $0.isASCIILetter ? $0 & ~0x20 : $0 }, as: UTF8.self)
+  }
+
   /// Whether it has a zero byte, which no text of PostgreSQL's has. `contains` looks at each byte on its own.
   package var hasNUL: Bool {
     utf8.withContiguousStorageIfAvailable { bytes in
@@ -30,7 +36,7 @@ extension String {
 
 extension BidirectionalCollection<UInt8> {
   /// Without the white space at both ends.
-  func trimmingSpaces() -> [UInt8] {
+  package func trimmingSpaces() -> [UInt8] {
     var slice = self[...]
     while let first = slice.first, first.isASCIISpace { slice.removeFirst() }
     while let last = slice.last, last.isASCIISpace { slice.removeLast() }

@@ -75,16 +75,11 @@ extension TextFormat {
       return
     }
     let offset = settings.timeZone.offset(atUTC: value)
-    let abbreviation = settings.dateStyle == .iso ? nil : settings.timeZone.abbreviation(atUTC: value)
+    let abbreviation = settings.dateStyle == .iso ? nil : settings.timeZone.period(atUTC: value).abbreviation
     let (local, overflow) = value.addingReportingOverflow(Int64(offset) * DateTime.microsecondsPerSecond)
     writeTimestamp(
       overflow ? value : local, zone: (overflow ? 0 : offset, abbreviation), settings: settings, into: &bytes)
   }
-
-  private static let dayNames = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"]
-  private static let monthNames = [
-    "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",
-  ]
 
   private static func writeTimestamp(
     _ value: Int64, zone: (offset: Int, abbreviation: String?)?, settings: FormatSettings, into bytes: inout [UInt8]
@@ -99,15 +94,15 @@ extension TextFormat {
       bytes.append(UInt8(ascii: " "))
       writeTime(fields, into: &bytes)
     case .postgres:
-      bytes.append(contentsOf: dayNames[DateTime.dayOfWeek(days: Int(days))].utf8)
+      bytes.append(contentsOf: DateTime.dayNames[DateTime.dayOfWeek(days: Int(days))].utf8.prefix(3))
       bytes.append(UInt8(ascii: " "))
-      let month = monthNames[fields.month - 1]
+      let month = DateTime.monthNames[fields.month - 1].utf8.prefix(3)
       if settings.fieldOrder == .dayMonthYear {
         bytes.appendPadded(fields.day, width: 2)
         bytes.append(UInt8(ascii: " "))
-        bytes.append(contentsOf: month.utf8)
+        bytes.append(contentsOf: month)
       } else {
-        bytes.append(contentsOf: month.utf8)
+        bytes.append(contentsOf: month)
         bytes.append(UInt8(ascii: " "))
         bytes.appendPadded(fields.day, width: 2)
       }
@@ -118,10 +113,8 @@ extension TextFormat {
     }
     if let zone {
       if let abbreviation = zone.abbreviation {
-        bytes.append(contentsOf: " \(abbreviation)".utf8)
+        bytes.append(contentsOf: " \(abbreviation.prefixOfBytes(10))".utf8)
       } else {
-        // A blank keeps a bare offset apart from the year in front of it.
-        if settings.dateStyle == .postgres { bytes.append(UInt8(ascii: " ")) }
         writeZoneOffset(zone.offset, into: &bytes)
       }
     }

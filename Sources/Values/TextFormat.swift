@@ -28,7 +28,7 @@ package enum TextFormat {
     case .numeric: return .numeric(try Numeric.parse(text))
     case .text:
       switch type.kind {
-      case .quotedChar: return .text(String(text.unicodeScalars.first.map(String.init) ?? ""))
+      case .quotedChar: return .text(QuotedChar(text).text)
       case .void: return .null
       default: return .text(text)
       }
@@ -37,25 +37,17 @@ package enum TextFormat {
       case .inet, .cidr: return .bytes(try NetworkAddress.parse(text, isNetwork: type.kind == .cidr).held)
       case .macaddr: return .bytes(try HardwareAddress.parse(text, count: 6, typeName: "macaddr"))
       case .macaddr8: return .bytes(try HardwareAddress.parse(text, count: 8, typeName: "macaddr8"))
-      case .timeTZ:
-        var parser = DateTimeParser(text, typeName: "time with time zone", settings: settings, now: now)
-        return .bytes(try parser.parseZonedTime().held)
+      case .timeTZ: return .bytes(try DateTimeParser(text, as: .timeTZ, settings: settings, now: now).zonedTime().held)
       default: return .bytes(try ByteaText.parse(text))
       }
     case .uuid: return .uuid(try parseUUID(text))
-    case .date:
-      var parser = DateTimeParser(text, typeName: "date", settings: settings, now: now)
-      return .date(try parser.parseDate())
-    case .time:
-      var parser = DateTimeParser(text, typeName: "time", settings: settings, now: now)
-      return .time(try parser.parseTime())
+    case .date: return .date(try DateTimeParser(text, as: .date, settings: settings, now: now).date())
+    case .time: return .time(try DateTimeParser(text, as: .time, settings: settings, now: now).time)
     case .timestamp:
-      var parser = DateTimeParser(text, typeName: "timestamp", settings: settings, now: now)
-      return .timestamp(try parser.parseTimestamp())
+      return .timestamp(try DateTimeParser(text, as: .timestamp, settings: settings, now: now).timestamp())
     case .timestampTZ:
-      var parser = DateTimeParser(text, typeName: "timestamp with time zone", settings: settings, now: now)
-      return .timestampTZ(try parser.parseInstant())
-    case .interval: return .interval(try IntervalText.parse(text, style: settings.intervalStyle))
+      return .timestampTZ(try DateTimeParser(text, as: .timestampTZ, settings: settings, now: now).instant())
+    case .interval: return .interval(try IntervalFields.all.parse(text, style: settings.intervalStyle))
     case .json:
       try JSONText.validate(text)
       return .json(text)

@@ -36,7 +36,7 @@ struct JSONTests {
     #expect(value["a"]?[-1]?.textValue == "2.50")
     #expect(value[path: ["a", "1", "b"]]?.textValue == "é")
     #expect(value[path: ["a", "-3"]]?.textValue == "1")
-    #expect(value["n"]?.textValue == nil && value["n"]?.typeName == "null")
+    #expect(value["n"]?.textValue == nil && value["n"]?.description == "null")
     #expect(value["x"] == nil && value["a"]?["b"] == nil && value[path: ["a", "9"]] == nil)
   }
 

@@ -82,18 +82,12 @@ extension Accumulator {
     return result.kind == .json ? .json(text) : .jsonb(try JSONB.canonical(text))
   }
 
-  /// `(N·Σx² − (Σx)²) / (N·(N−1))`, or over `N²` for a population.
   private static func variance(
-    _ count: Int64, _ sum: Numeric, _ squares: Numeric, isSample: Bool, isRoot: Bool
+    _ count: Int64, _ sum: Numeric, _ squares: SumOfSquares, isSample: Bool, isRoot: Bool
   ) throws(SQLError) -> Datum {
     if count == 0 || isSample && count == 1 { return .null }
-    if !sum.isFinite || !squares.isFinite { return .numeric(.nan) }
-    let n = Numeric(count)
-    let numerator = try n.multiplied(by: squares).subtracting(try sum.multiplied(by: sum))
-    // Never negative but by rounding.
-    if numerator.signum <= 0 { return .numeric(.zero) }
-    let divisor = try n.multiplied(by: isSample ? Numeric(count &- 1) : n)
-    let variance = try numerator.divided(by: divisor)
+    let variance = try squares.variance(count: count, sum: sum, isSample: isSample)
+    guard variance.isFinite else { return .numeric(variance) }
     // The root is shown with as many digits as the variance.
     return .numeric(isRoot ? try variance.sqrt(scale: variance.displayScale) : variance)
   }

@@ -19,7 +19,7 @@ enum Accumulator: Sendable {
   /// All values, as they came; of an object each name, then its value.
   case elements([Datum])
   /// Count, sum and sum of squares, exact.
-  case moments(count: Int64, sum: Numeric, squares: Numeric)
+  case moments(count: Int64, sum: Numeric, squares: SumOfSquares)
   /// Count, sum, and sum of squared differences from the mean (Youngs and Cramer).
   case floatMoments(count: Double, sum: Double, squares: Double)
   case pairMoments(PairMoments)
@@ -47,7 +47,8 @@ enum Accumulator: Sendable {
     case .collect, .collectJSON: self = .elements([])
     case .pairs: self = .pairMoments(PairMoments())
     case .variance:
-      self = isFloat ? .floatMoments(count: 0, sum: 0, squares: 0) : .moments(count: 0, sum: .zero, squares: .zero)
+      self =
+        isFloat ? .floatMoments(count: 0, sum: 0, squares: 0) : .moments(count: 0, sum: .zero, squares: SumOfSquares())
     }
   }
 
@@ -97,7 +98,7 @@ enum Accumulator: Sendable {
       let x: Numeric
       if case .numeric(let numeric) = value { x = numeric } else { x = Numeric(try value.integer()) }
       self = .moments(
-        count: count &+ 1, sum: try sum.adding(x), squares: try squares.adding(try x.multiplied(by: x)))
+        count: count &+ 1, sum: try sum.adding(x), squares: squares + SumOfSquares(of: x))
     case .floatMoments(let count, let sum, let squares):
       self = try Accumulator.adding(try value.double(), count, sum, squares)
     case .pairMoments(var moments):
@@ -128,7 +129,7 @@ enum Accumulator: Sendable {
       if let a, let b { self = .text(a + b, firstDelimiter: firstDelimiter) } else if a == nil { self = other }
     case (.elements(let a), .elements(let b)): self = .elements(a + b)
     case (.moments(let m, let a, let aSquares), .moments(let n, let b, let bSquares)):
-      self = .moments(count: m &+ n, sum: try a.adding(b), squares: try aSquares.adding(bSquares))
+      self = .moments(count: m &+ n, sum: try a.adding(b), squares: aSquares + bSquares)
     case (.floatMoments(let m, let a, let aSquares), .floatMoments(let n, let b, let bSquares)):
       if n == 0 { return }
       if m == 0 {

@@ -85,8 +85,12 @@ extension FunctionCatalog {
   package static func resolveFunction(
     _ name: String, _ arguments: [SQLType], hasArrayOfRest: Bool = false
   ) throws(SQLError) -> ResolvedCall {
-    let candidates = functions(named: name).filter { $0.kind != .aggregate }.compactMap {
+    let all = functions(named: name).filter { $0.kind != .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: hasArrayOfRest)
+    }
+    // A variadic function gives way to one that has the same parameters by itself.
+    let candidates = all.filter { candidate in
+      candidate.packedFrom == nil || !all.contains { $0.packedFrom == nil && $0.types == candidate.types }
     }
     let kinds = arguments.map(\.kind)
     if hasArrayOfRest, functions(named: name).contains(where: { $0.variadicType == .any }) {
@@ -95,14 +99,20 @@ extension FunctionCatalog {
     if !kinds.contains(.unknown), let exact = candidates.first(where: { $0.types == kinds }) {
       return try exact.call(arguments, described(name, kinds))
     }
-    if arguments.count == 1, let cast = castCall(name, arguments[0]) { return cast }
+    if arguments.count == 1, let cast = try castCall(name, arguments[0]) { return cast }
     return try resolve(name, arguments, candidates).call(arguments, described(name, kinds))
   }
 
   /// `text(5)`, `date('2024-05-17')`: where no function fits exactly, the name of a type converts the argument, if that takes
   /// no function.
-  private static func castCall(_ name: String, _ argument: SQLType) -> ResolvedCall? {
-    guard let type = try? TypeCatalog.named(name), type.representation != .none, type.kind != .unknown,
+  private static func castCall(_ name: String, _ argument: SQLType) throws(SQLError) -> ResolvedCall? {
+    guard let type = try? TypeCatalog.named(name) else { return nil }
+    if type.representation == .none, TypeCatalog.entry(type.kind).type != "p",
+      argument.kind.isText || argument.kind == .unknown
+    {
+      throw .notImplemented("the type \(name)")
+    }
+    guard type.representation != .none, type.kind != .unknown,
       let cast = cast(from: argument.kind, to: type.kind), cast.method == .relabel || cast.method == .text
     else { return nil }
     return ResolvedCall(
@@ -121,6 +131,7 @@ extension FunctionCatalog {
     guard tables.aggregates[id] != nil else {
       throw .notImplemented("the aggregate \(described(name, arguments.map(\.kind)))")
     }
+    if tables.aggregates[id]?.kind == .collectJSON(isObject: true) { try requireJSONKey(arguments[0]) }
     let (types, result) = try winner.settled(arguments)
     return ResolvedAggregate(aggregate: id, argumentTypes: types, resultType: result)
   }

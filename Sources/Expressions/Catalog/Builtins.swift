@@ -168,6 +168,14 @@ package struct ResolvedAggregate: Sendable {
     let json = Expression.call(FunctionID(3176), [last], .json)
     let isStructured = last.type.kind.element != nil || last.type.kind == .record
     operands.append(isStructured && !isObject ? .cast(json, to: .text, isExplicit: true) : json)
-    return isObject ? [.cast(operands[0], to: .text, isExplicit: true)] + operands.dropFirst() : operands
+    guard isObject else { return operands }
+    if [.text, .varchar, .unknown].contains(operands[0].type.kind) {
+      operands[0] = .cast(operands[0], to: .text, isExplicit: true)
+    } else {
+      // `to_json(key) #>> '{}'`: a time is written as JSON has it, whatever the session's style.
+      let emptyPath = Expression.constant(.array(ArrayValue([], of: .text)), .textArray)
+      operands[0] = .call(FunctionID(3953), [.call(FunctionID(3176), [operands[0]], .json), emptyPath], .text)
+    }
+    return operands
   }
 }

@@ -107,11 +107,10 @@ struct Cast: Sendable {
 
   /// One byte; of a text its first, and none for 0.
   private func toQuotedChar(_ datum: Datum) throws(SQLError) -> Datum {
-    if case .text(let text) = datum { return .text(text.unicodeScalars.first.map { String($0) } ?? "") }
+    if case .text(let text) = datum { return .text(QuotedChar(text).text) }
     let code = try datum.integer()
     guard (-128...127).contains(code) else { throw SQLError(.numericValueOutOfRange, "\"char\" out of range") }
-    guard code >= 0 else { throw SQLError(.featureNotSupported, "a \"char\" beyond ASCII is not supported") }
-    return .text(code == 0 ? "" : String(Unicode.Scalar(UInt8(code))))
+    return .text(QuotedChar(byte: UInt8(truncatingIfNeeded: code)).text)
   }
 
   private var impossible: SQLError {
@@ -145,7 +144,7 @@ struct Cast: Sendable {
 extension Cast {
   private func toNumber(_ datum: Datum) throws(SQLError) -> Datum {
     switch datum {
-    case .text(let text) where from.kind == .quotedChar: return .int4(Int32(text.utf8.first ?? 0))
+    case .text(let text) where from.kind == .quotedChar: return .int4(Int32(Int8(bitPattern: QuotedChar(text).byte)))
     case .int2, .int4, .int8, .oid: return try fromInteger(try datum.integer())
     case .bool(let value) where to.kind == .int4: return .int4(value ? 1 : 0)
     case .float4(let value):

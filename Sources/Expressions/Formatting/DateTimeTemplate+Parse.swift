@@ -1,187 +1,237 @@
 import Values
 
 extension DateTimeTemplate {
-  /// What a text says by the template, before it is checked.
-  private struct Parsed {
-    var year: Int?
-    var month: Int?
-    var day: Int?
-    var dayOfYear: Int?
-    var julian: Int?
-    var hour = 0
-    var minute = 0
-    var second = 0
-    var microsecond = 0
-    var isAfternoon: Bool?
-    var isTwelveHour = false
-    var isBC = false
-    var secondsOfDay: Int?
-    /// Seconds east of UTC.
-    var offset: Int?
-  }
-
-  /// Reads a text as the template says: the point in time on the clock, and the zone's offset if it was given.
+  /// Reads a text as the template says.
   /// - Throws: 22007 for text that does not fit, 22008 for fields out of range, 0A000 for fields that cannot be read.
-  func parse(_ text: String) throws(SQLError) -> (fields: DateTimeFields, offset: Int?) {
-    var rest = text.scalars[...]
-    var parsed = Parsed()
-    for (index, element) in elements.enumerated() {
+  func parse(_ text: String) throws(SQLError) -> TemplateTime {
+    var reader = TemplateReader(cursor: TextCursor(text))
+    for (index, element) in elements.enumerated() where !reader.cursor.isAtEnd {
       switch element {
-      case .literal(let scalar):
-        if isSeparator(scalar) {
-          if let next = rest.first, isSeparator(next) { rest.removeFirst() }
-        } else if !rest.isEmpty {
-          rest.removeFirst()
-        }
-      case .field(let field, _, let isTight, let suffix):
-        while rest.first == " " { rest.removeFirst() }
-        if rest.isEmpty { break }
-        // Digits that run into the next field are cut by the field's width.
-        let isFree = isTight || !nextIsField(behind: index)
-        try read(field, &rest, isFree: isFree, text, into: &parsed)
-        if !suffix.isEmpty { rest = rest.dropFirst(2) }
+      case .item(let item):
+        try reader.read(item, endsByWidth: !item.isTight && item.ordinal == nil && beginsWithDigit(at: index + 1))
+      case .separator, .literal:
+        if index == 0 { reader.skipSpaces() }
+        reader.skip(element)
       }
     }
-    return (try assemble(parsed, text), parsed.offset)
+    return try TemplateTime(reader.values, text: text)
   }
 
-  private func isSeparator(_ scalar: Unicode.Scalar) -> Bool {
-    !ScalarSet.holds(.alnum, scalar)
+  private func beginsWithDigit(at index: Int) -> Bool {
+    switch elements.dropFirst(index).first {
+    case .item(let item): item.field.isNumber
+    case .literal(let bytes): TextCursor(bytes).isAtDigit
+    case .separator, nil: false
+    }
+  }
+}
+
+extension DateTimeTemplate.Field {
+  fileprivate var isNumber: Bool {
+    switch self {
+    case .meridiem, .meridiemPM, .meridiemDotted, .meridiemDottedPM, .era, .eraAD, .eraDotted, .eraDottedAD, .monthName,
+      .monthShort, .romanMonth, .dayName, .dayShort, .zoneName, .zoneHours, .offset, .exact:
+      false
+    default: true
+    }
   }
 
-  private func nextIsField(behind index: Int) -> Bool {
-    guard index + 1 < elements.count, case .field = elements[index + 1] else { return false }
-    return true
+  fileprivate var calendar: TemplateValues.Calendar? {
+    switch self {
+    case .isoYear4, .isoYear3, .isoYear2, .isoYear1, .isoWeek, .isoDay, .isoDayOfYear: .isoWeeks
+    case .yearWithComma, .year4, .year3, .year2, .year1, .month, .monthName, .monthShort, .romanMonth, .day, .dayOfYear,
+      .dayOfWeek, .weekOfYear, .weekOfMonth:
+      .gregorian
+    default: nil
+    }
   }
 
-  private func read(
-    _ field: Field, _ rest: inout ArraySlice<Unicode.Scalar>, isFree: Bool, _ text: String, into parsed: inout Parsed
-  ) throws(SQLError) {
-    func number(_ width: Int) throws(SQLError) -> Int {
-      let limit = isFree ? 9 : width
-      let digits = rest.prefix(limit).prefix { ("0"..."9").contains($0) }
-      guard let value = Int(String(scalars: digits)) else {
+  /// How many digits it has where no separator follows.
+  fileprivate var width: Int {
+    switch self {
+    case .hour24, .hour12, .zoneHours, .zoneMinutes: 2
+    case .isoDayOfYear: 3
+    case .isoDay: 1
+    default: fractionDigits ?? rawValue.utf8.count
+    }
+  }
+}
+
+private struct TemplateReader {
+  typealias Slot = WritableKeyPath<TemplateValues, Int>
+
+  var cursor: TextCursor
+  var values = TemplateValues()
+  var isExact = false
+  /// How many more bytes were skipped since the last field than the template has separators.
+  var surplus = 0
+  /// Whether the last byte that was skipped as a separator is a minus.
+  var followsMinus = false
+
+  mutating func skipSpaces() {
+    guard !isExact, cursor.isAtSpace else { return }
+    surplus += cursor.skipSpaces()
+    followsMinus = false
+  }
+
+  /// Outside of `FX`, a separator takes any separator or none, and a literal takes any code point.
+  mutating func skip(_ element: DateTimeTemplate.Element) {
+    if isExact { return cursor.skipCodePoint() }
+    if case .separator = element {
+      guard cursor.isAtSpace || cursor.isAtPunctuation else { return surplus -= 1 }
+    } else if surplus > 0 {
+      return surplus -= 1
+    }
+    followsMinus = cursor.next == "-"
+    cursor.skipCodePoint()
+  }
+
+  mutating func read(_ item: DateTimeTemplate.Item, endsByWidth: Bool) throws(SQLError) {
+    if item.field == .exact { return isExact = true }
+    skipSpaces()
+    if let calendar = item.field.calendar {
+      guard values.calendar ?? calendar == calendar else {
         throw SQLError(
-          .invalidDatetimeFormat,
-          "invalid value \"\(String(scalars: rest.prefix(width)))\" for \"\(field.rawValue)\"",
-          detail: "Value must be an integer.")
+          .invalidDatetimeFormat, "invalid combination of date conventions",
+          hint: "Do not mix Gregorian and ISO week date conventions in a formatting template.")
       }
-      rest = rest.dropFirst(digits.count)
-      return value
+      values.calendar = calendar
     }
-    func name(_ names: [String], short: Bool) throws(SQLError) -> Int {
-      for (index, name) in names.enumerated() {
-        let wanted = (short ? String(name.prefix(3)) : name).uppercased().scalars
-        if rest.prefix(wanted.count).map(foldUp) == wanted {
-          rest = rest.dropFirst(wanted.count)
-          return index
-        }
-      }
-      throw SQLError(
-        .invalidDatetimeFormat, "invalid value \"\(String(scalars: rest.prefix(9)))\" for \"\(field.rawValue)\"",
-        detail: "The given value did not match any of the allowed values for this field.")
+    if item.field.isNumber {
+      try readNumber(item, endsByWidth: endsByWidth)
+      if item.ordinal != nil { for _ in 0..<2 { cursor.skipCodePoint() } }
+    } else {
+      try readWord(item, endsByWidth: endsByWidth)
     }
-    /// Digits behind a decimal point: `5` is a half.
-    func fraction(_ digits: Int) throws(SQLError) -> Int {
-      let before = rest.count
-      var value = try number(digits)
-      for _ in min(before - rest.count, 6)..<6 { value *= 10 }
-      return min(value, 999_999)
-    }
-    switch field {
-    case .hour24: parsed.hour = try number(2)
+    (surplus, followsMinus) = (0, false)
+    skipSpaces()
+  }
+
+  private mutating func readNumber(_ item: DateTimeTemplate.Item, endsByWidth: Bool) throws(SQLError) {
+    if item.field == .yearWithComma { return try readYearWithComma(item) }
+    let before = cursor.rest.count
+    let value = try integer(item, endsByWidth: endsByWidth)
+    let length = before - cursor.rest.count
+    switch item.field {
     case .hour12, .hour:
-      parsed.hour = try number(2)
-      parsed.isTwelveHour = true
-    case .minute: parsed.minute = try number(2)
-    case .second: parsed.second = try number(2)
-    case .secondsOfDay, .secondsOfDayShort: parsed.secondsOfDay = try number(5)
-    case .millisecond: parsed.microsecond += try fraction(3)
-    case .microsecond: parsed.microsecond += try fraction(6)
-    case .fraction1, .fraction2, .fraction3, .fraction4, .fraction5, .fraction6:
-      parsed.microsecond += try fraction(Int(field.rawValue.suffix(1)) ?? 6)
-    case .meridiem, .meridiemPM:
-      parsed.isAfternoon = try name(["AM", "PM"], short: false) == 1
-      parsed.isTwelveHour = true
-    case .meridiemDotted, .meridiemDottedPM:
-      parsed.isAfternoon = try name(["A.M.", "P.M."], short: false) == 1
-      parsed.isTwelveHour = true
-    case .era, .eraAD: parsed.isBC = try name(["AD", "BC"], short: false) == 1
-    case .eraDotted, .eraDottedAD: parsed.isBC = try name(["A.D.", "B.C."], short: false) == 1
-    case .yearWithComma:
-      let thousands = try number(3)
-      if rest.first == "," { rest.removeFirst() }
-      parsed.year = thousands * 1000 + (try number(3))
-    case .year4: parsed.year = try number(4)
-    case .year3, .year2, .year1:
-      let width = field == .year3 ? 3 : field == .year2 ? 2 : 1
-      let before = rest.count
-      let value = try number(width)
-      // Fewer than four digits mean the year nearest to 2020.
-      let digits = before - rest.count
-      parsed.year =
-        digits >= 4
-        ? value : value < 70 ? value + 2000 : value < 100 ? value + 1900 : value < 520 ? value + 2000 : value + 1000
-    case .monthName: parsed.month = try name(DateTimeTemplate.monthNames, short: false) + 1
-    case .monthShort: parsed.month = try name(DateTimeTemplate.monthNames, short: true) + 1
-    case .month: parsed.month = try number(2)
-    case .dayName: _ = try name(DateTimeTemplate.dayNames, short: false)
-    case .dayShort: _ = try name(DateTimeTemplate.dayNames, short: true)
-    case .dayOfYear: parsed.dayOfYear = try number(3)
-    case .day: parsed.day = try number(2)
-    case .julian: parsed.julian = try number(9)
-    case .dayOfWeek, .quarter: _ = try number(1)
-    case .romanMonth:
-      // Longest first, so that III is not taken for I.
-      let order = DateTimeTemplate.romanMonths.indices.sorted {
-        DateTimeTemplate.romanMonths[$0].utf8.count > DateTimeTemplate.romanMonths[$1].utf8.count
-      }
-      parsed.month = order[try name(order.map { DateTimeTemplate.romanMonths[$0] }, short: false)] + 1
-    case .zoneHours:
-      let isWest = rest.first == "-"
-      if isWest || rest.first == "+" { rest.removeFirst() }
-      let hours = try number(2)
-      parsed.offset = (isWest ? -hours : hours) * 3600
+      values.isTwelveHour = true
+      try set(\.hour, value, item)
+    case .hour24: try set(\.hour, value, item)
+    case .minute: try set(\.minute, value, item)
+    case .second: try set(\.second, value, item)
+    case .secondsOfDay, .secondsOfDayShort: try set(\.secondOfDay, value, item)
+    // These are digits behind a decimal point: `5` is a half.
+    case .millisecond: try set(\.millisecond, value * Int(powersOfTen[max(0, 3 - length)]), item)
+    case .microsecond, .fraction1, .fraction2, .fraction3, .fraction4, .fraction5, .fraction6:
+      if item.field != .microsecond { values.fractionDigits = item.field.width }
+      try set(\.microsecond, value * Int(powersOfTen[max(0, 6 - length)]), item)
+    case .year4, .isoYear4, .year3, .isoYear3, .year2, .isoYear2, .year1, .isoYear1:
+      values.yearDigits = item.field.width
+      try set(\.year, item.field.width < 4 && length < 4 ? Self.yearNearest2020(value) : value, item)
+    case .century: try set(\.century, value, item)
+    case .month: try set(\.month, value, item)
+    case .day: try set(\.day, value, item)
+    case .dayOfYear, .isoDayOfYear: try set(\.dayOfYear, value, item)
+    case .dayOfWeek: try set(\.weekday, value, item)
+    case .isoDay: try set(\.weekday, value >= 7 ? 1 : value + 1, item)
+    case .weekOfYear, .isoWeek: try set(\.week, value, item)
+    case .weekOfMonth: try set(\.weekOfMonth, value, item)
+    case .julian: try set(\.julianDay, value, item)
     case .zoneMinutes:
-      let minutes = try number(2) * 60
-      parsed.offset = (parsed.offset ?? 0) + ((parsed.offset ?? 0) < 0 ? -minutes : minutes)
-    case .zoneName, .offset, .century, .weekOfYear, .weekOfMonth, .isoYear4, .isoYear3, .isoYear2, .isoYear1, .isoWeek,
-      .isoDay, .isoDayOfYear:
-      throw SQLError(
-        .featureNotSupported, "formatting field \"\(field.rawValue)\" is only supported in to_char")
+      values.zoneSign = values.zoneSign ?? 1
+      try set(\.zoneMinutes, value, item)
+    // A quarter does not say which day is meant.
+    default: break
     }
   }
 
-  private func assemble(_ parsed: Parsed, _ text: String) throws(SQLError) -> DateTimeFields {
-    let outOfRange = SQLError(.datetimeFieldOverflow, "date/time field value out of range: \"\(text)\"")
-    var (hour, minute, second) = (parsed.hour, parsed.minute, parsed.second)
-    if let total = parsed.secondsOfDay { (hour, minute, second) = (total / 3600, total / 60 % 60, total % 60) }
-    if parsed.isTwelveHour {
-      guard (1...12).contains(hour) || hour == 0 && parsed.isAfternoon == nil else {
-        throw SQLError(
-          .invalidDatetimeFormat, "hour \"\(hour)\" is invalid for the 12-hour clock",
-          hint: "Use the 24-hour clock, or give an hour between 1 and 12.")
-      }
-      if let isAfternoon = parsed.isAfternoon { hour = hour % 12 + (isAfternoon ? 12 : 0) } else { hour %= 12 }
-    }
-    guard hour < 24 || hour == 24 && minute == 0 && second == 0, minute < 60, second < 61 else { throw outOfRange }
+  private static func yearNearest2020(_ year: Int) -> Int {
+    year + (year < 70 ? 2000 : year < 100 ? 1900 : year < 520 ? 2000 : year < 1000 ? 1000 : 0)
+  }
 
-    guard abs(parsed.offset ?? 0) <= 16 * 3600 else { throw outOfRange }
+  private mutating func readYearWithComma(_ item: DateTimeTemplate.Item) throws(SQLError) {
+    let invalid = SQLError(.invalidDatetimeFormat, "invalid input string for \"Y,YYY\"")
+    guard let thousands = cursor.takeInteger().flatMap(Int32.init(exactly:)), cursor.take(",") else { throw invalid }
+    cursor.skipSpaces()
+    var digits = TextCursor(cursor.rest.prefix(3))
+    guard let years = digits.takeInteger() else { throw invalid }
+    cursor.skip(digits.rest.startIndex - cursor.rest.startIndex)
+    values.yearDigits = 4
+    try set(\.year, Int(thousands) * 1000 + years, item)
+  }
 
-    var year = parsed.year ?? 0
-    if parsed.isBC { year = 1 - year }
-    var (month, day) = (parsed.month ?? 1, parsed.day ?? 1)
-    guard (1...12).contains(month), (-5000...300_000).contains(year) else { throw outOfRange }
-    if let julian = parsed.julian {
-      guard julian < 200_000_000 else { throw outOfRange }
-      (year, month, day) = DateTime.civil(days: julian - DateTime.julianDayOfEpoch)
-    } else if let dayOfYear = parsed.dayOfYear, parsed.month == nil {
-      guard (1...366).contains(dayOfYear) else { throw outOfRange }
-      (year, month, day) = DateTime.civil(days: DateTime.days(year: year, month: 1, day: 1) + dayOfYear - 1)
+  private mutating func readWord(_ item: DateTimeTemplate.Item, endsByWidth: Bool) throws(SQLError) {
+    switch item.field {
+    case .meridiem, .meridiemPM, .meridiemDotted, .meridiemDottedPM:
+      values.isTwelveHour = true
+      try set(\.afternoon, try place(among: item.field.width == 2 ? ["AM", "PM"] : ["A.M.", "P.M."], item), item)
+    case .era, .eraAD, .eraDotted, .eraDottedAD:
+      try set(\.beforeChrist, try place(among: item.field.width == 2 ? ["AD", "BC"] : ["A.D.", "B.C."], item), item)
+    case .monthName: try set(\.month, try place(among: DateTime.monthNames, item) + 1, item)
+    case .monthShort:
+      try set(\.month, try place(among: DateTime.monthNames.map { $0.prefixOfBytes(3) }, item) + 1, item)
+    // Backwards, so that III is not taken for I.
+    case .romanMonth: try set(\.month, 12 - (try place(among: DateTimeTemplate.romanMonths.reversed(), item)), item)
+    case .dayName: try set(\.weekday, try place(among: DateTime.dayNames, item) + 1, item)
+    case .dayShort: try set(\.weekday, try place(among: DateTime.dayNames.map { $0.prefixOfBytes(3) }, item) + 1, item)
+    case .zoneHours:
+      // A separator of the template may have taken the sign.
+      let isWest = cursor.take("-") || !cursor.take("+") && !cursor.take(" ") && surplus > 0 && followsMinus
+      values.zoneSign = isWest ? -1 : 1
+      try set(\.zoneHours, try integer(item, endsByWidth: endsByWidth), item)
+    default:
+      throw SQLError(.featureNotSupported, "formatting field \"\(item.spelling)\" is only supported in to_char")
     }
-    guard (1...DateTime.daysInMonth(year: year, month: month)).contains(day) else { throw outOfRange }
-    return DateTimeFields(
-      year: year, month: month, day: day, hour: hour, minute: minute, second: second,
-      microsecond: min(parsed.microsecond, 999_999))
+  }
+
+  private mutating func set(_ slot: Slot, _ value: Int, _ item: DateTimeTemplate.Item) throws(SQLError) {
+    guard values[keyPath: slot] == 0 || values[keyPath: slot] == value else {
+      throw SQLError(
+        .invalidDatetimeFormat, "conflicting values for \"\(item.spelling)\" field in formatting string",
+        detail: "This value contradicts a previous setting for the same field type.")
+    }
+    values[keyPath: slot] = value
+  }
+
+  private mutating func place(among names: [String], _ item: DateTimeTemplate.Item) throws(SQLError) -> Int {
+    if let place = names.firstIndex(where: { cursor.take(word: $0, ignoringCase: true) }) { return place }
+    throw invalid(
+      cursor.rest.prefix { !TextCursor([$0]).isAtSpace }, item,
+      detail: "The given value did not match any of the allowed values for this field.")
+  }
+
+  /// - Parameter endsByWidth: whether digits of another field follow at once.
+  private mutating func integer(_ item: DateTimeTemplate.Item, endsByWidth: Bool) throws(SQLError) -> Int {
+    cursor.skipSpaces()
+    let width = item.field.width
+    let shown = cursor.rest.prefix(width)
+    let hint = "If your source string is not fixed-width, try using the \"FM\" modifier."
+    if endsByWidth, shown.count < width {
+      throw SQLError(
+        .invalidDatetimeFormat, "source string too short for \"\(item.spelling)\" formatting field",
+        detail: "Field requires \(width) characters, but only \(shown.count) remain.", hint: hint)
+    }
+    var digits = endsByWidth ? TextCursor(shown) : cursor
+    guard let value = digits.takeInteger() else { throw invalid(shown, item, detail: "Value must be an integer.") }
+    let length = digits.rest.startIndex - cursor.rest.startIndex
+    if endsByWidth, length < width {
+      throw invalid(
+        shown, item, detail: "Field requires \(width) characters, but only \(length) could be parsed.", hint: hint)
+    }
+    guard Int32(exactly: value) != nil else {
+      throw SQLError(
+        .datetimeFieldOverflow, "value for \"\(item.spelling)\" in source string is out of range",
+        detail: "Value must be in the range \(Int32.min) to \(Int32.max).")
+    }
+    cursor.skip(length)
+    return value
+  }
+
+  private func invalid(
+    _ shown: ArraySlice<UInt8>, _ item: DateTimeTemplate.Item, detail: String, hint: String? = nil
+  ) -> SQLError {
+    SQLError(
+      .invalidDatetimeFormat, "invalid value \"\(String(decoding: shown, as: UTF8.self))\" for \"\(item.spelling)\"",
+      detail: detail, hint: hint)
   }
 }

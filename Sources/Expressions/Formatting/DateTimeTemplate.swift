@@ -3,7 +3,6 @@ import Values
 /// A template of `to_char`, `to_date` and `to_timestamp` over dates and times (PostgreSQL manual, 9.8, table 9.26).
 struct DateTimeTemplate {
   enum Field: String, CaseIterable {
-    // A field whose name begins another one's stands behind it.
     case hour24 = "HH24"
     case hour12 = "HH12"
     case hour = "HH"
@@ -57,71 +56,74 @@ struct DateTimeTemplate {
     case zoneMinutes = "TZM"
     case zoneName = "TZ"
     case offset = "OF"
+    /// From here on, input has to follow the template exactly.
+    case exact = "FX"
   }
 
-  enum Case: Sendable { case upper, capital, lower }
+  /// A field with its modifiers.
+  struct Item {
+    var field: Field
+    /// As written: its case is that of the names in the output.
+    var spelling: String
+    /// `FM`: no padding.
+    var isTight = false
+    /// `TM`: names in the session's language, which is English, and without padding.
+    var isTranslated = false
+    /// `TH` or `th`.
+    var ordinal: String?
+  }
 
   enum Element {
-    case field(Field, Case, isTight: Bool, suffix: String)
-    case literal(Unicode.Scalar)
+    case item(Item)
+    /// A space or ASCII punctuation outside of quotes.
+    case separator(ArraySlice<UInt8>)
+    /// Any other code point.
+    case literal(ArraySlice<UInt8>)
   }
 
   private(set) var elements: [Element] = []
 
   init(_ text: String) throws(SQLError) {
-    var rest = text.scalars[...]
-    guard rest.count <= 1000 else { throw SQLError(.programLimitExceeded, "format is too long") }
-    var isTight = false
-    while let first = rest.first {
-      if first == "\"" {
-        rest.removeFirst()
-        while let scalar = rest.popFirst(), scalar != "\"" {
-          elements.append(.literal(scalar == "\\" ? rest.popFirst() ?? scalar : scalar))
-        }
-      } else if first == "\\", rest.dropFirst().first == "\"" {
-        elements.append(.literal("\""))
-        rest = rest.dropFirst(2)
-      } else if String(scalars: rest.prefix(2)).uppercased() == "FM" {
-        isTight = true
-        rest = rest.dropFirst(2)
-      } else if String(scalars: rest.prefix(2)).uppercased() == "FX" {
-        rest = rest.dropFirst(2)
-      } else if let (field, name) = DateTimeTemplate.field(at: rest) {
-        rest = rest.dropFirst(name.count)
-        let suffix = String(scalars: rest.prefix(2))
-        let hasSuffix = suffix == "TH" || suffix == "th"
-        if hasSuffix { rest = rest.dropFirst(2) }
-        elements.append(
-          .field(field, DateTimeTemplate.letterCase(name), isTight: isTight, suffix: hasSuffix ? suffix : ""))
-        isTight = false
-      } else {
-        elements.append(.literal(first))
-        rest.removeFirst()
+    var scanner = try TemplateScanner(text)
+    while !scanner.cursor.isAtEnd {
+      let prefix = Self.prefixes.take(from: &scanner.cursor)?.keyword
+      if let (spelling, field) = Self.fields.take(from: &scanner.cursor) {
+        var item = Item(
+          field: field, spelling: spelling, isTight: prefix == .tight, isTranslated: prefix == .translated)
+        item.ordinal = ["TH", "th"].first { scanner.cursor.take(word: $0) }
+        // PostgreSQL reads the suffix for spelled numbers, and gives it no effect.
+        if item.ordinal == nil { _ = scanner.cursor.take(word: "SP") }
+        elements.append(.item(item))
+      } else if let literals = scanner.takeQuoted() {
+        elements += literals.map { .literal($0) }
+      } else if !scanner.cursor.isAtEnd {
+        scanner.skipEscape()
+        let isSeparator = scanner.cursor.isAtSpace || scanner.cursor.isAtPunctuation
+        elements.append(isSeparator ? .separator(scanner.takeCodePoint()) : .literal(scanner.takeCodePoint()))
       }
     }
   }
 
-  private static let names: [(field: Field, name: Scalars)] = Field.allCases.map { ($0, $0.rawValue.scalars) }
+  private enum Prefix { case tight, translated }
+  private static let prefixes = TemplateKeywords<Prefix>([("FM", .tight), ("TM", .translated)])
+  private static let fields = TemplateKeywords<Field>(
+    Field.allCases.map { ($0.rawValue, $0) }
+      + [("Month", .monthName), ("Mon", .monthShort), ("Day", .dayName), ("Dy", .dayShort)])
 
-  private static func field(at rest: ArraySlice<Unicode.Scalar>) -> (Field, Scalars)? {
-    for (field, name) in names {
-      let prefix = rest.prefix(name.count)
-      if zip(prefix, name).allSatisfy({ foldUp($0) == $1 }) && prefix.count == name.count {
-        return (field, Array(prefix))
-      }
-    }
-    return nil
-  }
-
-  private static func letterCase(_ name: Scalars) -> Case {
-    guard let first = name.first, first.properties.isUppercase else { return .lower }
-    return name.count > 1 && name[1].properties.isLowercase ? .capital : .upper
-  }
-
-  static let monthNames = [
-    "January", "February", "March", "April", "May", "June", "July", "August", "September", "October", "November",
-    "December",
-  ]
-  static let dayNames = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"]
   static let romanMonths = ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"]
+}
+
+extension DateTimeTemplate.Field {
+  /// Of `FF1` to `FF6`, `MS` and `US`: how many digits of a second they have.
+  var fractionDigits: Int? {
+    switch self {
+    case .fraction1: 1
+    case .fraction2: 2
+    case .fraction3, .millisecond: 3
+    case .fraction4: 4
+    case .fraction5: 5
+    case .fraction6, .microsecond: 6
+    default: nil
+    }
+  }
 }

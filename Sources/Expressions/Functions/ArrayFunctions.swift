@@ -282,7 +282,7 @@ private func fill(
   }
   func numbers(_ datum: Datum) throws(SQLError) -> [Int32] {
     var numbers: [Int32] = []
-    for element in try datum.array().elements {
+    for element in try datum.flatElements() {
       if element.isNull { throw SQLError("22004", "dimension values cannot be null") }
       numbers.append(Int32(clamping: try element.integer()))
     }

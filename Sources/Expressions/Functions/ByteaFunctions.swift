@@ -143,6 +143,7 @@ private func decodeEscape(_ bytes: [UInt8]) throws(SQLError) -> [UInt8] {
 
 private func overlay(_ bytes: [UInt8], _ new: [UInt8], from start: Int, length: Int) throws(SQLError) -> [UInt8] {
   if start <= 0 { throw .negativeSubstring }
+  guard Int32(exactly: start + length) != nil else { throw IntegerWidth.four.outOfRange }
   let head = try substringRange(count: bytes.count, from: 1, length: start - 1)
   return bytes[head] + new + bytes[min(max(start - 1 + length, 0), bytes.count)...]
 }

@@ -133,11 +133,11 @@ extension Datum {
     }
   }
 
-  /// A date or timestamp as a timestamp; a date beyond a timestamp's range counts as infinite.
+  /// A date or timestamp as a timestamp; a date beyond a timestamp's range lies between that range and infinity.
   func localTimestamp() throws(SQLError) -> Int64 {
     switch self {
     case .timestamp(let value): return value
-    case .date(let days): return (try? DateTime.timestamp(fromDate: days)) ?? (days < 0 ? .min : .max)
+    case .date(let days): return (try? DateTime.timestamp(fromDate: days)) ?? (days < 0 ? .min + 1 : .max - 1)
     default: throw Datum.mismatch("timestamp")
     }
   }
@@ -145,7 +145,8 @@ extension Datum {
   func zonedTimestamp(_ context: EvaluationContext) throws(SQLError) -> Int64 {
     if case .timestampTZ(let value) = self { return value }
     let local = try localTimestamp()
-    return (try? DateTime.instant(fromLocal: local, zone: context.settings.timeZone)) ?? (local < 0 ? .min : .max)
+    return (try? DateTime.instant(fromLocal: local, zone: context.settings.timeZone))
+      ?? (local < 0 ? .min + 1 : .max - 1)
   }
 }
 

@@ -32,7 +32,7 @@ extension FunctionCatalog.Tables {
       .timestampTZ(
         try DateTime.truncate(
           instant: try arguments.argument(1).timestampTZ(), to: try arguments.argument(0).string(),
-          zone: try zone(named: try arguments.argument(2).string())))
+          zone: try TimeZoneRule(argument: try arguments.argument(2).string())))
     }
     binary("interval_trunc") { (a, b) throws(SQLError) -> Datum in
       .interval(try DateTime.truncate(try b.interval(), to: try a.string()))
@@ -133,7 +133,8 @@ extension FunctionCatalog.Tables {
     general("make_timestamptz_at_timezone") { (arguments, _) throws(SQLError) in
       .timestampTZ(
         try DateTime.instant(
-          fromLocal: try makeTimestamp(arguments), zone: try zone(named: try arguments.argument(6).string())))
+          fromLocal: try makeTimestamp(arguments),
+          zone: try TimeZoneRule(offsetOrArgument: try arguments.argument(6).string())))
     }
     general("make_interval") { (arguments, _) throws(SQLError) -> Datum in
       func part(_ index: Int) throws(SQLError) -> Int32 {
@@ -157,13 +158,31 @@ extension FunctionCatalog.Tables {
     }
   }
 
-  /// `AT TIME ZONE`.
+  /// `AT TIME ZONE`, and the lists of zones.
   private mutating func defineZones() {
+    define(
+      "pg_timezone_names",
+      .rows { _, _, context in
+        FunctionRows(
+          TimeZoneRule.zones.map { zone in
+            let period = zone.period(atUTC: context.transactionTime)
+            return [.text(zone.name), .text(period.abbreviation), period.offset, .bool(period.isDaylight)]
+          })
+      })
+    define(
+      "pg_timezone_abbrevs",
+      .rows { _, _, context in
+        FunctionRows(
+          TimeZoneRule.abbreviations.map { zone in
+            let period = zone.period(atUTC: context.transactionTime)
+            return [.text(zone.name), period.offset, .bool(period.isDaylight)]
+          })
+      })
     binary("timestamptz_zone") { (a, b) throws(SQLError) -> Datum in
-      .timestamp(try DateTime.local(fromInstant: try b.timestampTZ(), zone: try zone(named: try a.string())))
+      .timestamp(try DateTime.local(fromInstant: try b.timestampTZ(), zone: try TimeZoneRule(argument: try a.string())))
     }
     binary("timestamp_zone") { (a, b) throws(SQLError) -> Datum in
-      .timestampTZ(try DateTime.instant(fromLocal: try b.timestamp(), zone: try zone(named: try a.string())))
+      .timestampTZ(try DateTime.instant(fromLocal: try b.timestamp(), zone: try TimeZoneRule(argument: try a.string())))
     }
     binary("timestamptz_izone") { (a, b) throws(SQLError) -> Datum in
       .timestamp(try DateTime.local(fromInstant: try b.timestampTZ(), zone: try zone(offset: try a.interval())))
@@ -171,6 +190,12 @@ extension FunctionCatalog.Tables {
     binary("timestamp_izone") { (a, b) throws(SQLError) -> Datum in
       .timestampTZ(try DateTime.instant(fromLocal: try b.timestamp(), zone: try zone(offset: try a.interval())))
     }
+  }
+}
+
+extension ZonePeriod {
+  fileprivate var offset: Datum {
+    .interval(Interval(months: 0, days: 0, microseconds: Int64(secondsEast) * DateTime.microsecondsPerSecond))
   }
 }
 
@@ -209,13 +234,6 @@ private func makeTimestamp(_ arguments: [Datum]) throws(SQLError) -> Int64 {
     minute: try arguments.argument(4).int4(), seconds: try arguments.argument(5).double())
 }
 
-private func zone(named name: String) throws(SQLError) -> TimeZoneRule {
-  guard let zone = TimeZoneRule(named: name) else {
-    throw SQLError(.invalidParameterValue, "time zone \"\(name)\" not recognized")
-  }
-  return zone
-}
-
 private func zone(offset: Interval) throws(SQLError) -> TimeZoneRule {
   let seconds = offset.microseconds / DateTime.microsecondsPerSecond
   guard offset.months == 0, offset.days == 0, abs(seconds) < 86_400 * 7 else {
@@ -236,6 +254,9 @@ private func binStart(of source: Int64, origin: Int64, stride: Interval) throws(
   let width = Int128(stride.days) * Int128(DateTime.microsecondsPerDay) + Int128(stride.microseconds)
   guard width > 0 else { throw SQLError(.datetimeFieldOverflow, "stride must be greater than zero") }
   let difference = Int128(source) - Int128(origin)
+  guard Int64(exactly: width) != nil, Int64(exactly: difference) != nil else {
+    throw SQLError(.datetimeFieldOverflow, "interval out of range")
+  }
   let rest = difference % width
   let start = Int128(source) - (rest < 0 ? rest + width : rest)
   guard let result = Int64(exactly: start), DateTime.timestampRange.contains(result) else {

@@ -41,6 +41,9 @@ extension FunctionCatalog.Tables {
     binary(1296) {
       (a, b) throws(SQLError) -> Datum in .timestamp(try at(try a.time(), on: try b.date()))
     }
+    zoned(1176) { (a, b, zone) throws(SQLError) -> Datum in
+      .timestampTZ(try DateTime.instant(fromLocal: try at(try b.time(), on: try a.date()), zone: zone))
+    }
     binary("date_pl_interval") {
       (a, b) throws(SQLError) -> Datum in
       .timestamp(try DateTime.add(try b.interval(), to: try DateTime.timestamp(fromDate: try a.date())))

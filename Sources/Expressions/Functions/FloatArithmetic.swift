@@ -87,7 +87,10 @@ extension FunctionCatalog.Tables {
     real("dfloor") { $0.rounded(.down) }
     real("dround") { $0.rounded(.toNearestOrEven) }
     real("dtrunc") { $0.rounded(.towardZero) }
-    real("dsign") { $0 > 0 ? 1 : $0 < 0 ? -1 : 0 }
+    unary("dsign") { (a) throws(SQLError) in
+      let value = try a.double()
+      return .float8(value > 0 ? 1 : value < 0 ? -1 : 0)
+    }
     real("dcbrt") { cbrt($0) }
     real("degrees") { $0 / (Double.pi / 180) }
     real("radians") { $0 * (Double.pi / 180) }
@@ -96,7 +99,7 @@ extension FunctionCatalog.Tables {
     real("dsin", domain: isFinite) { sin($0) }
     real("dcos", domain: isFinite) { cos($0) }
     real("dtan", domain: isFinite) { tan($0) }
-    real("dcot", domain: isFinite) { 1 / tan($0) }
+    real("dcot", domain: isFinite, mayBeInfinite: true) { 1 / tan($0) }
     real("dasin", domain: { abs($0) <= 1 }) { asin($0) }
     real("dacos", domain: { abs($0) <= 1 }) { acos($0) }
     real("datan") { atan($0) }

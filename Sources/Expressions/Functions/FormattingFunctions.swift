@@ -18,25 +18,25 @@ extension FunctionCatalog.Tables {
       }
     }
     binary("numeric_to_number") { (a, b) throws(SQLError) -> Datum in
-      .numeric(try NumberTemplate(try b.string()).parse(try a.string()))
+      try b.string().isEmpty ? .null : .numeric(try NumberTemplate(try b.string()).parse(try a.string()))
     }
 
     binary("timestamp_to_char") { (a, b) throws(SQLError) -> Datum in
       let timestamp = try a.timestamp()
       if timestamp == .min || timestamp == .max { return .null }
-      return .text(try DateTimeTemplate(try b.string()).format(ShownTime(timestamp: timestamp)))
+      return try DateTimeTemplate(try b.string()).format(ShownTime(timestamp: timestamp))
     }
     general("timestamptz_to_char") { (arguments, context) throws(SQLError) in
       let instant = try arguments.argument(0).timestampTZ()
       if instant == .min || instant == .max { return .null }
-      let zone = context.settings.timeZone
-      var time = ShownTime(timestamp: try DateTime.local(fromInstant: instant, zone: zone))
-      time.offset = zone.offset(atUTC: instant)
-      time.zoneName = zone.name
-      return .text(try DateTimeTemplate(try arguments.argument(1).string()).format(time))
+      let period = context.settings.timeZone.period(atUTC: instant)
+      // The local reading may lie a little beyond the range of timestamps.
+      var time = ShownTime(timestamp: instant &+ Int64(period.secondsEast) * DateTime.microsecondsPerSecond)
+      (time.offset, time.zoneName) = (period.secondsEast, period.abbreviation)
+      return try DateTimeTemplate(try arguments.argument(1).string()).format(time)
     }
     binary("interval_to_char") { (a, b) throws(SQLError) -> Datum in
-      .text(try DateTimeTemplate(try b.string()).format(ShownTime(try a.interval())))
+      try DateTimeTemplate(try b.string()).format(ShownTime(try a.interval()))
     }
     binary("to_date") { (a, b) throws(SQLError) -> Datum in
       let fields = try DateTimeTemplate(try b.string()).parse(try a.string()).fields
@@ -47,13 +47,11 @@ extension FunctionCatalog.Tables {
       return .date(date)
     }
     general("to_timestamp") { (arguments, context) throws(SQLError) in
-      let text = try arguments.argument(0).string()
-      let (fields, offset) = try DateTimeTemplate(try arguments.argument(1).string()).parse(text)
-      guard let local = fields.timestamp else {
-        throw SQLError(.datetimeFieldOverflow, "timestamp out of range: \"\(text)\"")
-      }
-      let zone = offset.map { TimeZoneRule(secondsEast: $0) } ?? context.settings.timeZone
-      return .timestampTZ(try DateTime.instant(fromLocal: local, zone: zone))
+      let time = try DateTimeTemplate(try arguments.argument(1).string()).parse(try arguments.argument(0).string())
+      guard let local = time.fields.timestamp else { throw SQLError(.datetimeFieldOverflow, "timestamp out of range") }
+      let zone = time.secondsEast.map { TimeZoneRule(secondsEast: $0) } ?? context.settings.timeZone
+      return try Datum.timestampTZ(try DateTime.instant(fromLocal: local, zone: zone))
+        .applyingModifier(of: SQLType(.timestampTZ, .fraction(Int32(time.fractionDigits))), explicitCast: true)
     }
   }
 }

@@ -12,17 +12,16 @@ extension FunctionCatalog.Tables {
       if target.isNull || path.isNull || mayAdd.isNull { return .null }
       let treatment = try arguments.argument(4)
       let change: JSONChange = try mayAdd.boolean() ? .set : .replace
+      if !treatment.isNull, !arguments[2].isNull { return try changed(arguments, change) }
       switch treatment.isNull ? "" : try treatment.string() {
-      case "raise_exception" where arguments[2].isNull:
+      case "raise_exception":
         throw SQLError(
           "22004", "JSON value must not be null",
           detail: "Exception was raised because null_value_treatment is \"raise_exception\".",
           hint: "To avoid, either change the null_value_treatment argument or ensure that an SQL NULL is not passed.")
-      case "return_target" where arguments[2].isNull: return target
-      case "delete_key" where arguments[2].isNull: return try changed([target, path], .delete)
-      case "use_json_null" where arguments[2].isNull: return try changed([target, path, .jsonb("null")], change)
-      case "raise_exception", "return_target", "delete_key", "use_json_null":
-        return try changed(Array(arguments.prefix(3)), change)
+      case "return_target": return target
+      case "delete_key": return try changed([target, path], .delete)
+      case "use_json_null": return try changed([target, path, .jsonb("null")], change)
       default:
         throw SQLError(
           .invalidParameterValue,
@@ -56,18 +55,13 @@ private enum JSONChange {
 private func changed(_ arguments: [Datum], _ change: JSONChange) throws(SQLError) -> Datum {
   let target = try arguments.argument(0)
   let value = try JSONValue.parse(try target.jsonText())
+  let path = try arguments.argument(1).flatElements()
   switch value {
-  case .object, .array: break
+  case .object(let members): if members.isEmpty, !change.adds { return target }
+  case .array(let elements): if elements.isEmpty, !change.adds { return target }
   default:
     throw SQLError(
       .invalidParameterValue, "cannot \(change == .delete ? "delete path" : "set path") in scalar")
-  }
-  var path: [String] = []
-  for (index, step) in try arguments.argument(1).array().elements.enumerated() {
-    guard !step.isNull else {
-      throw SQLError("22004", "path element at position \(index + 1) is null")
-    }
-    path.append(try step.string())
   }
   if path.isEmpty { return target }
   let new = change == .delete ? JSONValue.null : try JSONValue.parse(try arguments.argument(2).jsonText())
@@ -77,9 +71,11 @@ private func changed(_ arguments: [Datum], _ change: JSONChange) throws(SQLError
 extension JSONValue {
   /// - Parameter path: the steps that are left; its first index says how deep this value lies.
   fileprivate func changed(
-    at path: ArraySlice<String>, to new: JSONValue, _ change: JSONChange
+    at path: ArraySlice<Datum>, to new: JSONValue, _ change: JSONChange
   ) throws(SQLError) -> JSONValue {
-    guard let step = path.first else { return self }
+    guard let first = path.first else { return self }
+    if first.isNull { throw SQLError("22004", "path element at position \(path.startIndex + 1) is null") }
+    let step = try first.string()
     let isLast = path.count == 1
     switch self {
     case .object(var members):
@@ -101,7 +97,7 @@ extension JSONValue {
       }
       return .object(members)
     case .array(var elements):
-      guard let given = Int32(step) else {
+      guard let given = Int32(pathStep: step) else {
         throw SQLError(
           .invalidTextRepresentation, "path element at position \(path.startIndex + 1) is not an integer: \"\(step)\"")
       }

@@ -11,6 +11,10 @@ extension FunctionCatalog.Tables {
     typed("row_to_json") { (values, types, context) throws(SQLError) in
       .json(try jsonText(try values.argument(0), types[0], context))
     }
+    typed("array_to_json_pretty", "row_to_json_pretty") { (values, types, context) throws(SQLError) in
+      let separator = try values.argument(1).boolean() ? ",\n " : ","
+      return .json(try jsonText(values[0], types[0], context, separator: separator))
+    }
     typed("to_jsonb") { (values, types, context) throws(SQLError) in
       .jsonb(try JSONB.canonical(try jsonText(try values.argument(0), types[0], context)))
     }
@@ -46,6 +50,12 @@ private func finished(_ text: String, _ type: TypeKind) throws(SQLError) -> Datu
   type == .json ? .json(text) : .jsonb(try JSONB.canonical(text))
 }
 
+/// - Throws: 22023 for a type whose values cannot name the members of an object.
+func requireJSONKey(_ type: SQLType) throws(SQLError) {
+  guard [.array, .record, .json, .jsonb].contains(type.representation) else { return }
+  throw SQLError(.invalidParameterValue, "key value must be scalar, not array, composite, or json")
+}
+
 /// Names and values in turn.
 private func objectText(
   _ values: [Datum], _ types: [SQLType], _ context: EvaluationContext
@@ -62,6 +72,7 @@ private func objectText(
         .invalidParameterValue, "argument \(index + 1) cannot be null",
         hint: "Object keys should be text.")
     }
+    try requireJSONKey(types[index])
     let name = quotedJSON(jsonPlainText(values[index], types[index], context))
     members.append("\(name) : \(try jsonText(values[index + 1], types[index + 1], context))")
   }
@@ -93,19 +104,22 @@ private func objectText(_ names: [Datum], _ values: [Datum]) throws(SQLError) ->
 }
 
 /// A value of any type in JSON: numbers and truth values as such, JSON as it is, times in ISO 8601, all else as text.
-func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext) throws(SQLError) -> String {
+/// - Parameter separator: between the outermost elements or members.
+func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext, separator: String = ",") throws(SQLError)
+  -> String
+{
   switch value {
   case .null: return "null"
   case .bool(let flag): return flag ? "true" : "false"
   case .json(let text), .jsonb(let text): return text
   case .int2, .int4, .int8: return outputText(value, type, context)
-  case .array(let array): return try jsonText(array, context)
+  case .array(let array): return try jsonText(array, context, separator: separator)
   case .record(let record):
     var members: [String] = []
     for (value, field) in zip(record.values, record.fields) {
       members.append("\(quotedJSON(field.name)):\(try jsonText(value, field.type, context))")
     }
-    return "{\(members.joined(separator: ","))}"
+    return "{\(members.joined(separator: separator))}"
   case .float4, .float8, .numeric:
     let text = outputText(value, type, context)
     // NaN and the infinities are no JSON numbers.
@@ -115,7 +129,7 @@ func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext) thr
 }
 
 /// An array of arrays for each dimension after the first.
-private func jsonText(_ array: ArrayValue, _ context: EvaluationContext) throws(SQLError) -> String {
+private func jsonText(_ array: ArrayValue, _ context: EvaluationContext, separator: String) throws(SQLError) -> String {
   var texts: [String] = []
   for element in array.elements { texts.append(try jsonText(element, SQLType(array.elementType), context)) }
   for dimension in array.dimensions.dropFirst().reversed() {
@@ -124,7 +138,7 @@ private func jsonText(_ array: ArrayValue, _ context: EvaluationContext) throws(
       "[\(texts[$0..<$0 + count].joined(separator: ","))]"
     }
   }
-  return "[\(texts.joined(separator: ","))]"
+  return "[\(texts.joined(separator: separator))]"
 }
 
 /// The text inside the quotes.
@@ -135,15 +149,11 @@ private func jsonPlainText(_ value: Datum, _ type: SQLType, _ context: Evaluatio
     var settings = context.settings
     settings.dateStyle = .iso
     let text = TextFormat.text(value, as: type, settings: settings)
-    guard case .date = value else {
-      // `2024-01-02T03:04:05`, and the zone with its minutes.
-      let joined = text.split(separator: " ", maxSplits: 1).joined(separator: "T")
-      guard case .timestampTZ = value, let sign = joined.lastIndex(where: { $0 == "+" || $0 == "-" }),
-        joined.contains("T"), joined[sign...].utf8.count == 3
-      else { return joined }
-      return joined + ":00"
-    }
-    return text
+    var parts = text.split(separator: " ").map(String.init)
+    guard type.kind != .date, parts.count > 1 else { return text }
+    // `2024-01-02T03:04:05`, the zone with its minutes, then the era.
+    if case .timestampTZ = value, parts[1].dropLast(2).last.map("+-".contains) == true { parts[1] += ":00" }
+    return parts[0] + "T" + parts.dropFirst().joined(separator: " ")
   default: return outputText(value, type, context)
   }
 }

@@ -8,6 +8,7 @@ extension FunctionCatalog.Tables {
     defineJSONInspection()
     defineJSONConstruction()
     defineJSONChanges()
+    defineJSONRecords()
   }
 
   /// `->` and `->>`, by name and by index, for both types.
@@ -61,17 +62,8 @@ extension FunctionCatalog.Tables {
       }
       return try canonical(.array(elements(x) + elements(y)))
     }
-    binary("jsonb_delete") {
-      (a, b) throws(SQLError) -> Datum in
-      let name = try b.string()
-      switch try JSONValue.parse(try a.jsonText()) {
-      case .object(let members): return try canonical(.object(members.filter { !equalBytes($0.name, name) }))
-      case .array(let elements):
-        return try canonical(
-          .array(elements.filter { if case .string(let text) = $0 { !equalBytes(text, name) } else { true } }))
-      default: throw SQLError(.invalidParameterValue, "cannot delete from scalar")
-      }
-    }
+    binary("jsonb_delete") { (a, b) throws(SQLError) -> Datum in try removing([b], from: a) }
+    binary("jsonb_delete_array") { (a, b) throws(SQLError) -> Datum in try removing(try b.flatElements(), from: a) }
     binary("jsonb_delete_idx") {
       (a, b) throws(SQLError) -> Datum in
       switch try JSONValue.parse(try a.jsonText()) {
@@ -88,14 +80,12 @@ extension FunctionCatalog.Tables {
 
   private mutating func defineJSONInspection() {
     unary("json_typeof", "jsonb_typeof") { (a) throws(SQLError) -> Datum in
-      .text(try JSONValue.parse(try a.jsonText()).typeName)
+      .text(JSONText.typeName(of: try a.jsonText()))
     }
     unary("json_array_length", "jsonb_array_length") { (a) throws(SQLError) -> Datum in
-      switch try JSONValue.parse(try a.jsonText()) {
-      case .array(let elements): return .int4(Int32(clamping: elements.count))
-      case .object: throw SQLError(.invalidParameterValue, "cannot get array length of a non-array")
-      default: throw SQLError(.invalidParameterValue, "cannot get array length of a scalar")
-      }
+      if let elements = try JSONText.elements(of: try a.jsonText()) { return .int4(Int32(clamping: elements.count)) }
+      let kind = JSONText.typeName(of: try a.jsonText()) == "object" ? "non-array" : "scalar"
+      throw SQLError(.invalidParameterValue, "cannot get array length of a \(kind)")
     }
     unary("json_strip_nulls") { (a) throws(SQLError) -> Datum in
       .json(compactJSON(try JSONValue.parse(try a.jsonText()).withoutNullMembers))
@@ -114,6 +104,28 @@ func datum(_ value: JSONValue, _ type: TypeKind) -> Datum {
 }
 
 func canonical(_ value: JSONValue) throws(SQLError) -> Datum { .jsonb(try JSONB.canonical(value).description) }
+
+extension Datum {
+  /// - Throws: 2202E for an array of several dimensions.
+  func flatElements() throws(SQLError) -> [Datum] {
+    let array = try array()
+    guard array.dimensions.count <= 1 else { throw SQLError(.arraySubscriptError, "wrong number of array subscripts") }
+    return array.elements
+  }
+}
+
+/// Without the members of these names, or the elements that are these texts.
+private func removing(_ names: [Datum], from value: Datum) throws(SQLError) -> Datum {
+  var removed: Set<[UInt8]> = []
+  for name in names where !name.isNull { removed.insert(Array(try name.string().utf8)) }
+  switch try JSONValue.parse(try value.jsonText()) {
+  case .object(let members): return try canonical(.object(members.filter { !removed.contains(Array($0.name.utf8)) }))
+  case .array(let elements):
+    return try canonical(
+      .array(elements.filter { if case .string(let text) = $0 { !removed.contains(Array(text.utf8)) } else { true } }))
+  default: throw SQLError(.invalidParameterValue, "cannot delete from scalar")
+  }
+}
 
 /// The part of a value that a name or a place leads to. `json` keeps it as it is written.
 private func member(of value: Datum, _ key: Datum) throws(SQLError) -> Datum? {

@@ -68,10 +68,12 @@ extension FunctionCatalog.Tables {
     numeric("numeric_trim_scale") { $0.trimmed }
 
     binary("numeric_round") { (a, b) throws(SQLError) -> Datum in
-      .numeric(try a.numeric().rounded(scale: clampedScale(try b.int4())))
+      let rounded = try a.numeric().rounded(scale: try b.int4())
+      guard try rounded.isFinite == a.numeric().isFinite else { throw Numeric.overflow }
+      return .numeric(rounded)
     }
     binary("numeric_trunc") { (a, b) throws(SQLError) -> Datum in
-      .numeric(try a.numeric().truncated(scale: clampedScale(try b.int4())))
+      .numeric(try a.numeric().truncated(scale: try b.int4()))
     }
     unary("numeric_scale") { (a) throws(SQLError) -> Datum in
       let value = try a.numeric()
@@ -95,9 +97,6 @@ extension FunctionCatalog.Tables {
     }
   }
 }
-
-/// PostgreSQL's bounds of the second argument of `round` and `trunc`.
-private func clampedScale(_ scale: Int) -> Int { min(max(scale, -2000), 2000) }
 
 private func greatestCommonDivisor(_ a: Numeric, _ b: Numeric, _ context: EvaluationContext) throws(SQLError) -> Numeric
 {

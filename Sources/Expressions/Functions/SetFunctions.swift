@@ -39,8 +39,8 @@ extension FunctionCatalog.Tables {
           guard !option.isNull else {
             throw SQLError("22004", "null array element not allowed in this context")
           }
-          let parts = try option.string().split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-          return [.text(String(parts[0])), parts.count > 1 ? .text(String(parts[1])) : .null]
+          let parts = try option.string().scalars.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+          return [.text(String(scalars: parts[0])), parts.count > 1 ? .text(String(scalars: parts[1])) : .null]
         })
     }
     rows("pg_get_keywords") { _, _, _ in
@@ -68,7 +68,7 @@ extension FunctionCatalog.Tables {
       let pattern = try Pattern(try values.argument(1).string(), options: options)
       let text = try values.argument(0).string().scalars
       var found: [Datum] = []
-      if flags.contains("g") {
+      if flags.isGlobalFlag {
         try forEachMatch(of: pattern, in: text, from: 0) { found.append(.array(captures($0, pattern, text))) }
       } else if let match = try pattern.firstMatch(in: text) {
         found = [.array(captures(match, pattern, text))]

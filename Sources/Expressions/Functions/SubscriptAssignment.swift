@@ -161,7 +161,7 @@ extension JSONValue {
       }
       return .object(members)
     case .array(var elements):
-      guard let given = Int32(step) else {
+      guard let given = Int32(pathStep: step) else {
         throw SQLError(
           .invalidTextRepresentation, "path element at position \(path.startIndex + 1) is not an integer: \"\(step)\"")
       }
@@ -187,7 +187,7 @@ extension JSONValue {
   private static func made(for new: JSONValue, at path: ArraySlice<String>) throws(SQLError) -> JSONValue {
     guard let step = path.first else { return new }
     let inner = try made(for: new, at: path.dropFirst())
-    guard let place = Int32(step) else { return .object([Member(name: step, value: inner)]) }
+    guard let place = Int32(pathStep: step) else { return .object([Member(name: step, value: inner)]) }
     return .array(try nulls(max(0, Int(place))) + [inner])
   }
 

@@ -141,20 +141,18 @@ private func sizeText(_ bytes: Int64) -> String {
 
 /// `10 kB` and the like in bytes.
 private func size(of text: String) throws(SQLError) -> Int64 {
-  let trimmed = text.drop(while: \.isWhitespace)
-  var number = trimmed.prefix { $0.isNumber || ".+-".contains($0) }
-  let rest = trimmed.dropFirst(number.count)
-  if let exponent = rest.first, exponent.lowercased() == "e" {
-    let digits = rest.dropFirst().prefix { $0.isNumber || "+-".contains($0) }
-    if Int(digits) != nil { number = trimmed.prefix(number.count + 1 + digits.count) }
-  }
-  guard let value = Numeric(String(number)) else {
+  var cursor = TextCursor(text)
+  cursor.skipSpaces()
+  let start = cursor.rest
+  cursor.take { "0123456789.+-".utf8.contains($0) }
+  var exponent = cursor
+  if exponent.take(word: "e", ignoringCase: true), exponent.takeInteger() != nil { cursor = exponent }
+  guard let value = Numeric(String(decoding: start[..<cursor.rest.startIndex], as: UTF8.self)) else {
     throw SQLError(.invalidParameterValue, "invalid size: \"\(text)\"")
   }
-  var unit = trimmed.dropFirst(number.count).drop(while: \.isWhitespace)
-  while unit.last?.isWhitespace ?? false { unit.removeLast() }
+  let unit = String(decoding: cursor.rest.trimmingSpaces(), as: UTF8.self)
   let units = ["bytes": 0, "b": 0, "kb": 10, "mb": 20, "gb": 30, "tb": 40, "pb": 50]
-  guard let shift = unit.isEmpty ? 0 : units[unit.lowercased()] else {
+  guard let shift = unit.isEmpty ? 0 : units[unit.asciiLowercased] else {
     throw SQLError(
       .invalidParameterValue, "invalid size: \"\(text)\"", detail: "Invalid size unit: \"\(unit)\".",
       hint: "Valid units are \"bytes\", \"B\", \"kB\", \"MB\", \"GB\", \"TB\", and \"PB\".")

@@ -46,21 +46,14 @@ func substringRange(count: Int, from start: Int, length: Int?) throws(SQLError) 
   return min(max(start - 1, 0), end)..<end
 }
 
-/// Simple case mapping: one code point to one, as the C library does it.
-private func mapCase(_ text: String, _ mapping: (Unicode.Scalar.Properties) -> String) -> String {
-  String(
-    scalars: text.unicodeScalars.map { scalar in
-      let mapped = mapping(scalar.properties).unicodeScalars
-      return mapped.count == 1 ? mapped.first ?? scalar : scalar
-    })
-}
+// Case is mapped one code point to one, as the C library does it.
 
 func lowercase(_ text: String) -> String {
-  text.utf8.allSatisfy { $0 < 0x80 } ? text.lowercased() : mapCase(text) { $0.lowercaseMapping }
+  text.utf8.allSatisfy { $0 < 0x80 } ? text.lowercased() : String(scalars: text.unicodeScalars.map(foldDown))
 }
 
 func uppercase(_ text: String) -> String {
-  text.utf8.allSatisfy { $0 < 0x80 } ? text.uppercased() : mapCase(text) { $0.uppercaseMapping }
+  text.utf8.allSatisfy { $0 < 0x80 } ? text.uppercased() : String(scalars: text.unicodeScalars.map(foldUp))
 }
 
 private func replace(_ text: Scalars, _ from: Scalars, with to: Scalars) throws(SQLError) -> String {
@@ -101,6 +94,7 @@ private func pad(_ text: Scalars, to length: Int, with fill: Scalars, left: Bool
 
 private func overlay(_ text: Scalars, _ new: Scalars, from start: Int, length: Int) throws(SQLError) -> String {
   if start <= 0 { throw .negativeSubstring }
+  guard Int32(exactly: start + length) != nil else { throw IntegerWidth.four.outOfRange }
   let head = try substringRange(count: text.count, from: 1, length: start - 1)
   let tail = min(max(start - 1 + length, 0), text.count)
   return String(scalars: text[head] + new + text[tail...])
@@ -140,7 +134,7 @@ extension FunctionCatalog.Tables {
       return String(
         scalars: value.unicodeScalars.flatMap { scalar -> Scalars in
           let mapped = isInside ? lowercase(String(scalar)) : uppercase(String(scalar))
-          isInside = scalar.properties.isAlphabetic || scalar.properties.numericType != nil
+          isInside = ScalarSet.holds(.alnum, scalar)
           return mapped.scalars
         })
     }

@@ -65,14 +65,16 @@ extension FunctionCatalog.Tables {
 
   private mutating func defineRegularExpressionFunctions() {
     binary("textregexsubstr") { (a, b) throws(SQLError) -> Datum in
-      let (pattern, text) = (try Pattern(try b.string()), try a.string().scalars)
-      guard let match = try pattern.firstMatch(in: text) else { return .null }
-      let range = pattern.captureCount > 0 ? match.group(1) : match.range
-      return range.map { .text(String(scalars: text[$0])) } ?? .null
+      try substring(of: try a.string(), matching: try b.string())
+    }
+    // `substring(text SIMILAR pattern ESCAPE escape)`.
+    general(2074) { (arguments, _) throws(SQLError) -> Datum in
+      let pattern = try similarPattern(try arguments.argument(1).string(), escape: try arguments.argument(2).string())
+      return try substring(of: try arguments[0].string(), matching: pattern)
     }
     general("textregexreplace_noopt", "textregexreplace") { (arguments, _) throws(SQLError) -> Datum in
       let flags = arguments.count > 3 ? try arguments[3].string() : ""
-      return .text(try replaceMatches(arguments, flags: flags, which: flags.contains("g") ? 0 : 1))
+      return .text(try replaceMatches(arguments, flags: flags, which: flags.isGlobalFlag ? 0 : 1))
     }
     general(
       "textregexreplace_extended_no_n", "textregexreplace_extended_no_flags", "textregexreplace_extended"
@@ -119,6 +121,18 @@ extension FunctionCatalog.Tables {
   }
 }
 
+/// What the first group matches, or the whole pattern if it has none.
+private func substring(of text: String, matching pattern: String) throws(SQLError) -> Datum {
+  let (pattern, text) = (try Pattern(pattern), text.scalars)
+  let range = try pattern.firstMatch(in: text)?.group(min(pattern.captureCount, 1))
+  return range.map { .text(String(scalars: text[$0])) } ?? .null
+}
+
+extension String {
+  /// Whether these flags ask for all matches.
+  var isGlobalFlag: Bool { utf8.contains(UInt8(ascii: "g")) }
+}
+
 extension SQLError {
   fileprivate static func invalidParameter(_ name: String, _ value: Int) -> SQLError {
     SQLError(.invalidParameterValue, "invalid value for parameter \"\(name)\": \(value)")
@@ -146,7 +160,8 @@ private func wantedMatch(
   var (position, steps) = (start - 1, 0)
   while position <= text.count, let match = try pattern.firstMatch(in: text, from: position, steps: &steps) {
     left -= 1
-    if left == 0 { return number == 0 ? match.range : number > pattern.captureCount ? nil : match.group(number) }
+    // The whole match is the first group of a pattern without any.
+    if left == 0 { return match.group(number == 1 && pattern.captureCount == 0 ? 0 : number) }
     position = match.range.isEmpty ? match.range.upperBound + 1 : match.range.upperBound
   }
   return nil
@@ -156,7 +171,7 @@ func searchPattern(_ arguments: [Datum], flags index: Int, function: String) thr
   var options = Pattern.Options()
   if arguments.count > index {
     let flags = try arguments[index].string()
-    if flags.contains("g") {
+    if flags.isGlobalFlag {
       throw SQLError(.invalidParameterValue, "\(function)() does not support the \"global\" option")
     }
     try options.read(flags)

@@ -38,7 +38,8 @@ private enum Degrees {
   private static func firstCosine(_ x: Double) -> Double { x <= 60 ? smallCosine(x) : smallSine(90 - x) }
 
   static func sine(_ angle: Double) -> Double {
-    var (x, sign) = (abs(fmod(angle, 360)), angle < 0 ? -1.0 : 1.0)
+    let turn = fmod(angle, 360)
+    var (x, sign) = (abs(turn), turn.sign == .minus ? -1.0 : 1.0)
     if x > 180 { (x, sign) = (360 - x, -sign) }
     return sign * firstSine(x > 90 ? 180 - x : x)
   }

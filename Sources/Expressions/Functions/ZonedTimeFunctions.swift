@@ -32,10 +32,7 @@ extension FunctionCatalog.Tables {
     binary("datetimetz_timestamptz") { (a, b) throws(SQLError) in try instant(of: try b.zonedTime(), on: try a.date()) }
     binary(1298) { (a, b) throws(SQLError) in try instant(of: try a.zonedTime(), on: try b.date()) }
     general("timetz_zone") { (arguments, context) throws(SQLError) in
-      let name = try arguments.argument(0).string()
-      guard let zone = TimeZoneRule(named: name) else {
-        throw SQLError(.invalidParameterValue, "time zone \"\(name)\" not recognized")
-      }
+      let zone = try TimeZoneRule(argument: try arguments.argument(0).string())
       let offset = zone.offset(atUTC: context.transactionTime)
       return .bytes(try arguments.argument(1).zonedTime().moved(toSecondsEast: offset).held)
     }

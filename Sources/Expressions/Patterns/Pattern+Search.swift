@@ -2,37 +2,21 @@ import Values
 
 /// Where a pattern matched: the positions of the whole and of each group, in code points.
 struct PatternMatch: Sendable {
-  /// Start and end of each group, the whole first; −1 for a group that took no part.
-  var positions: [Int]
+  var range: Range<Int>
+  /// By their numbers, from 1; nil for a group that took no part.
+  var groups: [Range<Int>?]
 
-  var range: Range<Int> { positions[0]..<positions[1] }
-
-  func group(_ index: Int) -> Range<Int>? {
-    guard 2 * index + 1 < positions.count, positions[2 * index] >= 0, positions[2 * index + 1] >= 0 else { return nil }
-    return positions[2 * index]..<positions[2 * index + 1]
-  }
+  /// Group 0 is the whole.
+  func group(_ number: Int) -> Range<Int>? { number == 0 ? range : number < groups.count ? groups[number] : nil }
 }
 
 extension Pattern {
-  private struct Thread {
-    var instruction: Int
-    var positions: [Int]
-  }
-
-  /// The states of one position in the text, each once, the preferred first.
-  private struct States {
-    var threads: [Thread] = []
-    /// For each instruction the step at which it was last added.
-    var marks: [Int]
-
-    init(count: Int) { marks = Array(repeating: -1, count: count) }
-  }
-
   /// Whether it matches anywhere.
   /// - Throws: 2201B where the search takes too long.
   func matches(_ text: Scalars) throws(SQLError) -> Bool {
-    var steps = 0
-    return try search(text, from: 0, capturing: false, steps: &steps) != nil
+    if root.hasReferences { return try firstMatch(in: text) != nil }
+    var search = PatternSearch(self, text, steps: 0)
+    return try search.leftmost(from: 0, takesAny: true) != nil
   }
 
   func firstMatch(in text: Scalars) throws(SQLError) -> PatternMatch? {
@@ -43,110 +27,192 @@ extension Pattern {
   /// The first match at or behind a position.
   /// - Parameter steps: taken so far by the searches of one call, which have one limit together.
   func firstMatch(in text: Scalars, from start: Int, steps: inout Int) throws(SQLError) -> PatternMatch? {
-    try search(text, from: start, capturing: true, steps: &steps)
+    var search = PatternSearch(self, text, steps: steps)
+    defer { steps = search.steps }
+    var start = start
+    while start <= text.count, let range = try search.leftmost(from: start, takesAny: false) {
+      start = range.lowerBound
+      var ends = root.hasReferences ? try search.ends(of: root, in: start..<text.count) : [range.upperBound]
+      while let end = ends.popLast() {
+        if try search.divide(start..<end, among: root) {
+          return PatternMatch(range: start..<end, groups: search.groups)
+        }
+      }
+      start += 1
+    }
+    return nil
+  }
+}
+
+/// Runs the instructions of a pattern, or of a part of it, over one text.
+struct PatternSearch {
+  private struct Thread {
+    var instruction: Int
+    /// Where its match began.
+    var start: Int
   }
 
-  private func search(
-    _ text: Scalars, from start: Int, capturing: Bool, steps: inout Int
-  ) throws(SQLError) -> PatternMatch? {
-    if hasReferences { return try backtrack(text, from: start, steps: &steps) }
-    let slots = capturing ? 2 * (captureCount + 1) : 1
-    var best: PatternMatch?
-    var (now, next) = (States(count: program.count), States(count: program.count))
-    steps += program.count
-    let beginsAtStart = beginsAtStart
+  /// The states of one position in the text, each once, the earliest start first.
+  private struct States {
+    var threads: [Thread] = []
+    /// The earliest start of a thread that has reached the end of the instructions.
+    var matchStart: Int?
+    var generation = 0
+  }
+
+  let pattern: Pattern
+  let text: Scalars
+  private(set) var steps: Int
+  var groups: [Range<Int>?]
+  /// For each instruction, the generation of the states that it was last added to.
+  private var marks: [Int]
+  private var generationCount = 0
+  /// Instructions still to be followed: a chain of splits may be as long as the program.
+  private var pending: [Int] = []
+
+  init(_ pattern: Pattern, _ text: Scalars, steps: Int) {
+    (self.pattern, self.text, self.steps) = (pattern, text, steps + pattern.program.count)
+    groups = Array(repeating: nil, count: pattern.captureCount + 1)
+    marks = Array(repeating: 0, count: pattern.program.count)
+  }
+
+  mutating func spend(_ count: Int) throws(SQLError) {
+    steps += count
+    guard steps <= Pattern.stepsMax else { throw .patternTooComplex }
+  }
+
+  /// The leftmost match of the instructions, of the length that the pattern prefers.
+  /// - Parameter takesAny: whether the first one found will do.
+  mutating func leftmost(from start: Int, takesAny: Bool) throws(SQLError) -> Range<Int>? {
+    let (end, isAnchored) = (pattern.program.count, beginsAtStart)
+    var (now, spare) = (States(), States())
+    renew(&now)
+    var best: Range<Int>?
     for position in start...text.count {
-      if beginsAtStart, position > 0, now.threads.isEmpty { break }
-      if best == nil, position == 0 || !beginsAtStart {
-        var positions = Array(repeating: -1, count: slots)
-        positions[0] = position
-        add(0, positions, position, text, to: &now, capturing: capturing, steps: &steps)
+      if best == nil { try add(Thread(instruction: 0, start: position), at: position, until: end, to: &now) }
+      if let first = now.matchStart {
+        best = first..<position
+        if takesAny { break }
+        // Only an earlier start can do better, or a longer match where that is preferred.
+        let latest = pattern.root.preference == .shortest ? first - 1 : first
+        now.threads.removeAll { $0.start > latest }
       }
-      if best != nil && now.threads.isEmpty { break }
-      for thread in now.threads {
-        steps += 1
-        // A match that begins later than the best one is of no interest.
-        if let best, thread.positions[0] > best.positions[0] || isLazy && thread.positions[0] == best.positions[0] {
-          continue
-        }
-        if case .accept = program[thread.instruction] {
-          if !capturing { return PatternMatch(positions: [thread.positions[0], position]) }
-          var positions = thread.positions
-          positions[1] = position
-          // The threads of one position come preferred first; a later position means a longer match.
-          if best.map({ positions[0] < $0.positions[0] || positions[1] > $0.positions[1] }) ?? true {
-            best = PatternMatch(positions: positions)
-          }
-        } else if position < text.count, accepts(program[thread.instruction], text[position]) {
-          add(
-            thread.instruction + 1, thread.positions, position + 1, text, to: &next, capturing: capturing, steps: &steps
-          )
-        }
-      }
-      guard steps <= Pattern.stepsMax else { throw .invalidPattern("regular expression is too complex") }
-      swap(&now, &next)
-      next.threads.removeAll(keepingCapacity: true)
+      if position == text.count || now.threads.isEmpty && (best != nil || isAnchored) { break }
+      try step(&now, &spare, over: text[position], to: position + 1, until: end)
     }
     return best
   }
 
-  /// Adds a state and all that are reached from it without reading, in order of preference.
-  private func add(
-    _ instruction: Int, _ positions: [Int], _ position: Int, _ text: Scalars, to states: inout States, capturing: Bool,
-    steps: inout Int
-  ) {
-    // A stack of our own: a chain of splits may be as long as the program.
-    var stack = [(instruction, positions)]
-    while let (instruction, positions) = stack.popLast() {
-      steps += 1
-      if states.marks[instruction] == position { continue }
-      states.marks[instruction] = position
-      switch program[instruction] {
-      case .jump(let target): stack.append((target, positions))
-      case .split(let first, let second):
-        stack.append((second, positions))
-        stack.append((first, positions))
-      case .save(let slot):
-        var saved = positions
-        if capturing { saved[slot] = position }
-        stack.append((instruction + 1, saved))
-      case .assertion(let assertion):
-        if holds(assertion, at: position, text) { stack.append((instruction + 1, positions)) }
-      case .scalar, .any, .set, .accept, .reference:
-        states.threads.append(Thread(instruction: instruction, positions: positions))
+  /// Where a match of a part can end that begins at the start of a range. The one that the part prefers comes last.
+  mutating func ends(of part: PatternPart, in range: Range<Int>) throws(SQLError) -> [Int] {
+    var ends: [Int] = []
+    try run(part.code, from: range.lowerBound, to: range.upperBound) {
+      ends.append($0)
+      return false
+    }
+    return part.preference == .shortest ? ends.reversed() : ends
+  }
+
+  /// Whether instructions match all of a range.
+  mutating func matches(_ code: Range<Int>, _ range: Range<Int>) throws(SQLError) -> Bool {
+    try run(code, from: range.lowerBound, to: range.upperBound) { $0 == range.upperBound }
+  }
+
+  /// Reports each end of a match that begins at `start`, until one is accepted. Runs backwards if the limit lies before.
+  @discardableResult private mutating func run(
+    _ code: Range<Int>, from start: Int, to limit: Int, accepts: (Int) -> Bool
+  ) throws(SQLError) -> Bool {
+    var (now, spare) = (States(), States())
+    renew(&now)
+    var position = start
+    try add(Thread(instruction: code.lowerBound, start: start), at: start, until: code.upperBound, to: &now)
+    while now.matchStart == nil || !accepts(position) {
+      if position == limit || now.threads.isEmpty { return false }
+      let next = limit < start ? position - 1 : position + 1
+      try step(&now, &spare, over: text[min(position, next)], to: next, until: code.upperBound)
+      position = next
+    }
+    return true
+  }
+
+  private mutating func renew(_ states: inout States) {
+    generationCount += 1
+    states.threads.removeAll(keepingCapacity: true)
+    (states.matchStart, states.generation) = (nil, generationCount)
+  }
+
+  private mutating func step(
+    _ now: inout States, _ spare: inout States, over scalar: Unicode.Scalar, to position: Int, until end: Int
+  ) throws(SQLError) {
+    try spend(now.threads.count)
+    renew(&spare)
+    for thread in now.threads where accepts(pattern.program[thread.instruction], scalar) {
+      try add(Thread(instruction: thread.instruction + 1, start: thread.start), at: position, until: end, to: &spare)
+    }
+    swap(&now, &spare)
+  }
+
+  /// Adds a state and all that are reached from it without reading.
+  private mutating func add(_ thread: Thread, at position: Int, until end: Int, to states: inout States)
+    throws(SQLError)
+  {
+    // A lookaround comes here again, and uses the stack above this height.
+    let height = pending.count
+    pending.append(thread.instruction)
+    while pending.count > height, let instruction = pending.popLast() {
+      try spend(1)
+      if instruction == end {
+        states.matchStart = states.matchStart ?? thread.start
+        continue
+      }
+      if marks[instruction] == states.generation { continue }
+      marks[instruction] = states.generation
+      switch pattern.program[instruction] {
+      case .jump(let target): pending.append(target)
+      case .split(let target):
+        pending.append(target)
+        pending.append(instruction + 1)
+      case .assertion(let assertion): if holds(assertion, at: position) { pending.append(instruction + 1) }
+      case .lookaround(let end, let isBehind, let isNegated):
+        let isFound = try run(instruction + 1..<end, from: position, to: isBehind ? 0 : text.count) { _ in true }
+        if isFound != isNegated { pending.append(end) }
+      case .scalar, .any, .set: states.threads.append(Thread(instruction: instruction, start: thread.start))
       }
     }
   }
 
-  func accepts(_ instruction: Instruction, _ scalar: Unicode.Scalar) -> Bool {
+  func isSame(_ a: Unicode.Scalar, _ b: Unicode.Scalar) -> Bool {
+    a == b || pattern.options.ignoresCase && foldDown(a) == foldDown(b)
+  }
+
+  private func accepts(_ instruction: Pattern.Instruction, _ scalar: Unicode.Scalar) -> Bool {
     switch instruction {
-    case .scalar(let wanted):
-      scalar == wanted || options.ignoresCase && (foldDown(scalar) == foldDown(wanted))
-    case .any: !(options.newlineStopsAny && scalar == "\n")
+    case .scalar(let wanted): isSame(scalar, wanted)
+    case .any: !(pattern.options.newlineStopsAny && scalar == "\n")
     case .set(let set):
-      set.contains(scalar, ignoresCase: options.ignoresCase)
-        && !(options.newlineStopsAny && set.isNegated && scalar == "\n")
-    case .assertion, .save, .split, .jump, .accept, .reference: false
+      set.contains(scalar, ignoresCase: pattern.options.ignoresCase)
+        && !(pattern.options.newlineStopsAny && set.isNegated && scalar == "\n")
+    case .assertion, .lookaround, .split, .jump: false
     }
   }
 
   /// Whether a match can only begin where the text does.
   private var beginsAtStart: Bool {
-    switch program.first {
+    switch pattern.program.first {
     case .assertion(.textStart): true
-    case .assertion(.start): !options.newlineIsAnchor
+    case .assertion(.start): !pattern.options.newlineIsAnchor
     default: false
     }
   }
 
-  func holds(_ assertion: PatternNode.Assertion, at position: Int, _ text: Scalars) -> Bool {
+  private func holds(_ assertion: PatternNode.Assertion, at position: Int) -> Bool {
     var before: Bool { position > 0 && ScalarSet.holds(.word, text[position - 1]) }
     var after: Bool { position < text.count && ScalarSet.holds(.word, text[position]) }
     switch assertion {
     case .textStart: return position == 0
     case .textEnd: return position == text.count
-    case .start: return position == 0 || options.newlineIsAnchor && text[position - 1] == "\n"
-    case .end: return position == text.count || options.newlineIsAnchor && text[position] == "\n"
+    case .start: return position == 0 || pattern.options.newlineIsAnchor && text[position - 1] == "\n"
+    case .end: return position == text.count || pattern.options.newlineIsAnchor && text[position] == "\n"
     case .wordStart: return !before && after
     case .wordEnd: return before && !after
     case .boundary: return before != after

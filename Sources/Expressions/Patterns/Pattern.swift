@@ -1,45 +1,58 @@
 import Values
 
-/// A regular expression made ready to run, by stepping all the states that it may be in at once (Thompson, "Regular
-/// Expression Search Algorithm", 1968; captures after Pike). The cost of a search is bounded by text length times
-/// pattern size, whatever the pattern: there is no backtracking, but for patterns with back-references.
+/// A regular expression made ready to run. A search steps all the states that it may be in at once (Thompson, "Regular
+/// Expression Search Algorithm", 1968), so finding a match costs text length times pattern size, whatever the pattern.
 ///
-/// Of several matches the leftmost counts, and of those the longest; the shortest if the pattern's first quantifier is
-/// a lazy one (PostgreSQL manual, 9.7.3.5, of which this is the simple half).
+/// Of several matches the leftmost counts, and of those the longest or the shortest, as the pattern prefers. What the
+/// groups have matched is settled afterwards, part by part (`PatternPart`).
 struct Pattern: Sendable {
   enum Instruction: Sendable {
     case scalar(Unicode.Scalar)
     case any
     case set(ScalarSet)
     case assertion(PatternNode.Assertion)
-    case save(Int)
-    case reference(Int)
-    case split(Int, Int)
+    /// Its own instructions follow, up to `end`; backwards if it looks behind.
+    case lookaround(end: Int, isBehind: Bool, isNegated: Bool)
+    /// Goes on both with the next instruction and at the target.
+    case split(Int)
     case jump(Int)
-    case accept
   }
 
   struct Options: Sendable {
+    enum Syntax: Sendable { case advanced, extended, basic, literal }
+
     var ignoresCase = false
     /// Whether `.` and negated sets leave newlines out, and `^` and `$` match at them.
     var newlineStopsAny = false
     var newlineIsAnchor = false
+    /// Whether white space and `#` comments in the pattern are skipped.
+    var isExpanded = false
+    var syntax = Syntax.advanced
 
-    /// Reads option letters; `g` is for the caller.
+    /// Reads the flags of a function; `g` is for the caller.
     /// - Throws: 22023 for an unknown letter.
     mutating func read(_ letters: String) throws(SQLError) {
-      for letter in letters.unicodeScalars {
-        switch letter {
-        case "i": ignoresCase = true
-        case "c": ignoresCase = false
-        case "n", "m": (newlineStopsAny, newlineIsAnchor) = (true, true)
-        case "p": newlineStopsAny = true
-        case "w": newlineIsAnchor = true
-        case "s": (newlineStopsAny, newlineIsAnchor) = (false, false)
-        case "t", "e", "g": break
-        default: throw SQLError(.invalidParameterValue, "invalid regular expression option: \"\(letter)\"")
-        }
+      // As a flag, PostgreSQL takes `e` for `b`.
+      for letter in letters.unicodeScalars where letter != "g" && !set(letter == "e" ? "b" : letter) {
+        throw SQLError(.invalidParameterValue, "invalid regular expression option: \"\(letter)\"")
       }
+    }
+
+    /// False for an unknown letter.
+    mutating func set(_ letter: Unicode.Scalar) -> Bool {
+      switch letter {
+      case "i", "c": ignoresCase = letter == "i"
+      case "n", "m": (newlineStopsAny, newlineIsAnchor) = (true, true)
+      case "p": (newlineStopsAny, newlineIsAnchor) = (true, false)
+      case "w": (newlineStopsAny, newlineIsAnchor) = (false, true)
+      case "s": (newlineStopsAny, newlineIsAnchor) = (false, false)
+      case "x", "t": isExpanded = letter == "x"
+      case "b": syntax = .basic
+      case "e": syntax = .extended
+      case "q": syntax = .literal
+      default: return false
+      }
+      return true
     }
   }
 
@@ -48,96 +61,17 @@ struct Pattern: Sendable {
   static let stepsMax = 50_000_000
 
   let program: [Instruction]
+  let root: PatternPart
   let captureCount: Int
   let options: Options
-  let isLazy: Bool
-  let hasReferences: Bool
 
-  /// - Throws: 2201B for bad syntax or a pattern that is too big, 0A000 for lookaround.
+  /// - Throws: 2201B for bad syntax or a pattern that is too big.
   init(_ text: String, options: Options = Options()) throws(SQLError) {
-    var parser = PatternParser(text.scalars)
-    let node = try parser.parse()
-    var options = options
-    try options.read(parser.embeddedOptions)
-    self.options = options
+    var parser = PatternParser(text.scalars, options: options)
+    var compiler = PatternCompiler()
+    root = try compiler.emit(try parser.parse())
+    program = compiler.program
     captureCount = parser.captureCount
-    isLazy = node.firstQuantifierIsLazy ?? false
-    var builder = Builder()
-    try builder.emit(node)
-    program = builder.program + [.accept]
-    hasReferences = program.contains { if case .reference = $0 { true } else { false } }
-  }
-
-  private struct Builder {
-    var program: [Instruction] = []
-    /// Nodes met, those repeated counted again: an empty one adds no instruction, however often it is repeated.
-    private var visits = 0
-
-    mutating func append(_ instruction: Instruction) throws(SQLError) {
-      guard program.count < Pattern.programMax else { throw .invalidPattern("regular expression is too complex") }
-      program.append(instruction)
-    }
-
-    mutating func emit(_ node: PatternNode) throws(SQLError) {
-      visits += 1
-      guard visits <= 4 * Pattern.programMax else { throw .invalidPattern("regular expression is too complex") }
-      switch node {
-      case .empty: break
-      case .scalar(let scalar): try append(.scalar(scalar))
-      case .any: try append(.any)
-      case .set(let set): try append(.set(set))
-      case .assertion(let assertion): try append(.assertion(assertion))
-      case .reference(let group): try append(.reference(group))
-      case .sequence(let nodes): for node in nodes { try emit(node) }
-      case .group(let node, let capture):
-        if let capture { try append(.save(2 * capture)) }
-        try emit(node)
-        if let capture { try append(.save(2 * capture + 1)) }
-      case .choice(let branches):
-        var jumps: [Int] = []
-        for (index, branch) in branches.enumerated() {
-          let split = program.count
-          let isLast = index == branches.count - 1
-          if !isLast { try append(.jump(0)) }
-          try emit(branch)
-          if isLast { break }
-          jumps.append(program.count)
-          try append(.jump(0))
-          program[split] = .split(split + 1, program.count)
-        }
-        for jump in jumps { program[jump] = .jump(program.count) }
-      case .repeated(let node, let min, let max, let isGreedy):
-        for _ in 0..<min { try emit(node) }
-        guard let max else {
-          let split = program.count
-          try append(.jump(0))
-          try emit(node)
-          try append(.jump(split))
-          program[split] = isGreedy ? .split(split + 1, program.count) : .split(program.count, split + 1)
-          return
-        }
-        var splits: [Int] = []
-        for _ in 0..<max - min {
-          splits.append(program.count)
-          try append(.jump(0))
-          try emit(node)
-        }
-        for split in splits {
-          program[split] = isGreedy ? .split(split + 1, program.count) : .split(program.count, split + 1)
-        }
-      }
-    }
-  }
-}
-
-extension PatternNode {
-  /// Of the first quantifier in the text; nil without one.
-  fileprivate var firstQuantifierIsLazy: Bool? {
-    switch self {
-    case .repeated(_, _, _, let isGreedy): !isGreedy
-    case .sequence(let nodes), .choice(let nodes): nodes.lazy.compactMap(\.firstQuantifierIsLazy).first
-    case .group(let node, _): node.firstQuantifierIsLazy
-    case .empty, .scalar, .any, .set, .assertion, .reference: nil
-    }
+    self.options = parser.options
   }
 }

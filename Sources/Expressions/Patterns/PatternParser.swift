@@ -1,263 +1,209 @@
 import Values
 
-/// Reads a regular expression.
+/// Reads a regular expression, in any of the syntaxes of PostgreSQL's manual, 9.7.3.
 struct PatternParser {
-  private let text: Scalars
-  private var index = 0
-  private var depth = 0
+  var rest: ArraySlice<Unicode.Scalar>
+  /// With what a prefix such as `(?i)` says.
+  private(set) var options: Pattern.Options
   private(set) var captureCount = 0
-  /// Set by an option prefix such as `(?i)`.
-  private(set) var embeddedOptions = ""
+  /// The groups that have been closed, by their numbers.
+  private var groups: [Int: PatternNode] = [:]
+  private var depth = 0
+  private var isInLookaround = false
 
   static let depthMax = 200
   static let repeatMax = 255
 
-  init(_ text: Scalars) { self.text = text }
+  init(_ text: Scalars, options: Pattern.Options) {
+    rest = text[...]
+    self.options = options
+  }
+
+  var isAdvanced: Bool { options.syntax == .advanced }
+  private var isBasic: Bool { options.syntax == .basic }
+  var isAtDigit: Bool { rest.first.map { ScalarSet.holds(.digit, $0) && $0.isASCII } ?? false }
+
+  mutating func take(_ word: String) -> Bool {
+    guard rest.starts(with: word.unicodeScalars) else { return false }
+    rest = rest.dropFirst(word.unicodeScalars.count)
+    return true
+  }
 
   mutating func parse() throws(SQLError) -> PatternNode {
-    if text.starts(with: "***:".unicodeScalars) { index = 4 }
-    if text[index...].starts(with: "(?".unicodeScalars),
-      let end = text[index...].firstIndex(of: ")"),
-      text[(index + 2)..<end].allSatisfy({ "bceimnpqstwx".unicodeScalars.contains($0) }), end > index + 2
-    {
-      embeddedOptions = String(scalars: text[(index + 2)..<end])
-      index = end + 1
-    }
+    try parsePrefixes()
+    if options.syntax == .literal { return .sequence(rest.map { .scalar($0) }) }
     let node = try parseChoice()
-    if index < text.count { throw .invalidPattern("parentheses () not balanced") }
+    guard rest.isEmpty else { throw .unbalancedParentheses }
     return node
   }
 
-  private var current: Unicode.Scalar? { index < text.count ? text[index] : nil }
+  private mutating func parsePrefixes() throws(SQLError) {
+    if options.syntax == .literal {
+      guard options.isExpanded || options.newlineStopsAny || options.newlineIsAnchor else { return }
+      throw .invalidPattern("invalid argument to regex function")
+    }
+    if take("***=") { return options.syntax = .literal }
+    if take("***:") { options.syntax = .advanced }
+    guard isAdvanced, rest.dropFirst(2).first.map({ ScalarSet.holds(.alpha, $0) }) == true, take("(?") else { return }
+    while let letter = rest.first, options.set(letter) { rest.removeFirst() }
+    guard take(")") else { throw .invalidPattern("invalid embedded option") }
+  }
+
+  /// Skips what has no meaning between two tokens.
+  private mutating func skipComments() {
+    while let scalar = rest.first {
+      if options.isExpanded, ScalarSet.holds(.space, scalar) {
+        rest.removeFirst()
+      } else if options.isExpanded, scalar == "#" {
+        rest = rest.drop { $0 != "\n" }
+      } else if scalar == "(", isAdvanced, take("(?#") {
+        rest = rest.drop { $0 != ")" }.dropFirst()
+      } else {
+        return
+      }
+    }
+  }
 
   private mutating func parseChoice() throws(SQLError) -> PatternNode {
     depth += 1
-    guard depth < PatternParser.depthMax else { throw .invalidPattern("regular expression is too complex") }
+    guard depth < PatternParser.depthMax else { throw .patternTooComplex }
     defer { depth -= 1 }
     var branches = [try parseSequence()]
-    while current == "|" {
-      index += 1
-      branches.append(try parseSequence())
-    }
+    while take("|") { branches.append(try parseSequence()) }
     return branches.count == 1 ? branches[0] : .choice(branches)
+  }
+
+  private var isAtEndOfSequence: Bool {
+    if isBasic { return rest.isEmpty || rest.starts(with: "\\)".unicodeScalars) }
+    // In the extended syntax, a parenthesis that closes nothing is a character.
+    return rest.isEmpty || rest.first == "|" || rest.first == ")" && (isAdvanced || depth > 1)
   }
 
   private mutating func parseSequence() throws(SQLError) -> PatternNode {
     var nodes: [PatternNode] = []
-    while let scalar = current, scalar != "|", scalar != ")" { nodes.append(try parseQuantified()) }
-    return nodes.isEmpty ? .empty : nodes.count == 1 ? nodes[0] : .sequence(nodes)
+    skipComments()
+    while !isAtEndOfSequence {
+      guard nodes.count < 4 * Pattern.programMax else { throw .patternTooComplex }
+      let atom = isBasic ? try parseBasicAtom(behind: nodes) : try parseAtom()
+      skipComments()
+      switch atom {
+      case .assertion, .lookaround: nodes.append(atom)
+      default: nodes.append(try parseQuantifier(of: atom))
+      }
+      skipComments()
+    }
+    return nodes.count == 1 ? nodes[0] : .sequence(nodes)
   }
 
-  private mutating func parseQuantified() throws(SQLError) -> PatternNode {
-    let atom = try parseAtom()
-    let (min, max): (Int, Int?)
-    switch current {
-    case "*": (min, max) = (0, nil)
-    case "+": (min, max) = (1, nil)
-    case "?": (min, max) = (0, 1)
-    case "{":
-      guard index + 1 < text.count, ("0"..."9").contains(text[index + 1]) else { return atom }
-      index += 1
-      (min, max) = try parseBounds()
-    default: return atom
-    }
-    index += 1
-    var isGreedy = true
-    if current == "?" {
-      isGreedy = false
-      index += 1
-    }
-    if let next = current, next == "*" || next == "+" || next == "?" {
-      throw .invalidPattern("quantifier operand invalid")
-    }
-    if case .assertion = atom { throw .invalidPattern("quantifier operand invalid") }
-    return .repeated(atom, min: min, max: max, isGreedy: isGreedy)
+  // MARK: Quantifiers
+
+  private mutating func parseQuantifier(of atom: PatternNode) throws(SQLError) -> PatternNode {
+    guard let (min, max, isRange) = try parseCounts() else { return atom }
+    let isLazy = isAdvanced && take("?")
+    return .repeated(atom, min: min, max: max, isRange ? isLazy ? .shortest : .longest : nil)
   }
 
-  /// Stands before the digits; leaves the closing brace as the current character.
-  private mutating func parseBounds() throws(SQLError) -> (Int, Int?) {
-    let min = try parseCount()
-    var max: Int? = min
-    if current == "," {
-      index += 1
-      max = current == "}" ? nil : try parseCount()
+  /// Nil where no quantifier stands.
+  private mutating func parseCounts() throws(SQLError) -> (min: Int, max: Int?, isRange: Bool)? {
+    if take("*") { return (0, nil, true) }
+    if !isBasic, take("+") { return (1, nil, true) }
+    if !isBasic, take("?") { return (0, 1, true) }
+    let before = rest
+    guard take(isBasic ? "\\{" : "{") else { return nil }
+    if options.isExpanded { skipComments() }
+    guard isBasic || isAtDigit else {
+      rest = before
+      return nil
     }
-    guard current == "}", max.map({ $0 >= min }) ?? true else { throw .invalidPattern("invalid repetition count(s)") }
-    return (min, max)
+    let min = try parseCount() ?? 0
+    let isRange = take(",")
+    let max = isRange ? try parseCount() : min
+    guard !rest.isEmpty else { throw .invalidPattern("braces {} not balanced") }
+    guard take(isBasic ? "\\}" : "}"), min <= max ?? min else { throw .invalidCounts }
+    return (min, max, isRange)
   }
 
-  private mutating func parseCount() throws(SQLError) -> Int {
+  private mutating func parseCount() throws(SQLError) -> Int? {
     var value: Int?
-    while let scalar = current, ("0"..."9").contains(scalar) {
-      value = (value ?? 0) * 10 + Int(scalar.value - 48)
-      index += 1
-      if value ?? 0 > PatternParser.repeatMax { break }
+    while true {
+      if options.isExpanded { skipComments() }
+      guard isAtDigit else { return value }
+      value = (value ?? 0) * 10 + Int(rest.removeFirst().value - 48)
+      guard value ?? 0 <= PatternParser.repeatMax else { throw .invalidCounts }
     }
-    guard let value, value <= PatternParser.repeatMax else { throw .invalidPattern("invalid repetition count(s)") }
-    return value
   }
+
+  // MARK: Atoms
 
   private mutating func parseAtom() throws(SQLError) -> PatternNode {
-    guard let scalar = current else { return .empty }
-    index += 1
-    switch scalar {
+    guard try parseCounts() == nil else { throw .invalidOperand }
+    switch rest.removeFirst() {
     case ".": return .any
     case "^": return .assertion(.start)
     case "$": return .assertion(.end)
-    case "*", "+", "?": throw .invalidPattern("quantifier operand invalid")
-    case "{" where index < text.count && ("0"..."9").contains(text[index]):
-      throw .invalidPattern("quantifier operand invalid")
-    case "[": return .set(try parseBracket())
+    case "[": return try parseBracket()
     case "(": return try parseGroup()
     case "\\": return try parseEscape()
-    default: return .scalar(scalar)
+    case let scalar: return .scalar(scalar)
+    }
+  }
+
+  /// `^`, `$` and `*` have their meaning only where it makes sense.
+  private mutating func parseBasicAtom(behind nodes: [PatternNode]) throws(SQLError) -> PatternNode {
+    if take("\\(") { return try parseGroup() }
+    if take("\\<") { return .assertion(.wordStart) }
+    if take("\\>") { return .assertion(.wordEnd) }
+    if take("\\{") { throw .invalidOperand }
+    switch rest.removeFirst() {
+    case ".": return .any
+    case "[": return try parseBracket()
+    case "^" where nodes.isEmpty: return .assertion(.start)
+    case "$":
+      skipComments()
+      return isAtEndOfSequence ? .assertion(.end) : .scalar("$")
+    case "*":
+      guard case .assertion(.start) = nodes.last ?? .assertion(.start) else { throw .invalidOperand }
+      return .scalar("*")
+    case "\\" where isAtDigit && rest.first != "0": return try reference(to: Int(rest.removeFirst().value - 48))
+    case "\\": return try parseEscape()
+    case let scalar: return .scalar(scalar)
     }
   }
 
   private mutating func parseGroup() throws(SQLError) -> PatternNode {
-    var capture: Int?
-    if current == "?" {
-      guard index + 1 < text.count, text[index + 1] == ":" else {
-        throw SQLError(.featureNotSupported, "lookaround in regular expressions is not supported")
+    if isAdvanced {
+      for (mark, isBehind, isNegated) in [
+        ("?=", false, false), ("?!", false, true), ("?<=", true, false), ("?<!", true, true),
+      ]
+      where take(mark) {
+        let wasInLookaround = isInLookaround
+        isInLookaround = true
+        defer { isInLookaround = wasInLookaround }
+        return .lookaround(try parseInsideOfGroup(), isBehind: isBehind, isNegated: isNegated)
       }
-      index += 2
-    } else {
-      captureCount += 1
-      capture = captureCount
+      if take("?:") || isInLookaround { return .group(try parseInsideOfGroup(), capture: nil) }
     }
+    captureCount += 1
+    let number = captureCount
+    let node = try parseInsideOfGroup()
+    groups[number] = node
+    return .group(node, capture: number)
+  }
+
+  private mutating func parseInsideOfGroup() throws(SQLError) -> PatternNode {
     let node = try parseChoice()
-    guard current == ")" else { throw .invalidPattern("parentheses () not balanced") }
-    index += 1
-    return .group(node, capture: capture)
+    guard take(isBasic ? "\\)" : ")") else { throw .unbalancedParentheses }
+    return node
   }
 
-  private mutating func parseEscape() throws(SQLError) -> PatternNode {
-    guard let scalar = current else { throw .invalidPattern("invalid escape \\ sequence") }
-    index += 1
-    if let set = PatternParser.classEscape(scalar) { return .set(set) }
-    switch scalar {
-    case "A": return .assertion(.textStart)
-    case "Z": return .assertion(.textEnd)
-    case "m", "<": return .assertion(.wordStart)
-    case "M", ">": return .assertion(.wordEnd)
-    case "y": return .assertion(.boundary)
-    case "Y": return .assertion(.notBoundary)
-    case "1"..."9":
-      var group = Int(scalar.value - 48)
-      // More digits belong to it as long as there are so many groups.
-      while let next = current, ("0"..."9").contains(next), group * 10 + Int(next.value - 48) <= captureCount {
-        group = group * 10 + Int(next.value - 48)
-        index += 1
-      }
-      guard group <= captureCount else { throw .invalidPattern("invalid backreference number") }
-      return .reference(group)
-    default: return .scalar(try characterEscape(scalar))
-    }
+  func reference(to number: Int) throws(SQLError) -> PatternNode {
+    guard !isInLookaround, let node = groups[number] else { throw .invalidPattern("invalid backreference number") }
+    return .reference(number, node)
   }
+}
 
-  private static func classEscape(_ scalar: Unicode.Scalar) -> ScalarSet? {
-    switch scalar {
-    case "d": ScalarSet(classes: [(.digit, false)])
-    case "D": ScalarSet(classes: [(.digit, false)], isNegated: true)
-    case "s": ScalarSet(classes: [(.space, false)])
-    case "S": ScalarSet(classes: [(.space, false)], isNegated: true)
-    case "w": ScalarSet(classes: [(.word, false)])
-    case "W": ScalarSet(classes: [(.word, false)], isNegated: true)
-    default: nil
-    }
-  }
-
-  private mutating func characterEscape(_ scalar: Unicode.Scalar) throws(SQLError) -> Unicode.Scalar {
-    switch scalar {
-    case "n": return "\n"
-    case "t": return "\t"
-    case "r": return "\r"
-    case "f": return "\u{c}"
-    case "v": return "\u{b}"
-    case "a": return "\u{7}"
-    case "b": return "\u{8}"
-    case "e": return "\u{1b}"
-    case "B": return "\\"
-    case "0": return "\0"
-    case "x": return try hexEscape(digits: 1...8)
-    case "u": return try hexEscape(digits: 4...4)
-    case "U": return try hexEscape(digits: 8...8)
-    default:
-      if ScalarSet.holds(.alnum, scalar) { throw .invalidPattern("invalid escape \\ sequence") }
-      return scalar
-    }
-  }
-
-  private mutating func hexEscape(digits: ClosedRange<Int>) throws(SQLError) -> Unicode.Scalar {
-    var (value, count) = (UInt32(0), 0)
-    while count < digits.upperBound, let scalar = current, let digit = Character(scalar).hexDigitValue {
-      value = value &* 16 &+ UInt32(digit)
-      count += 1
-      index += 1
-    }
-    guard count >= digits.lowerBound, let scalar = Unicode.Scalar(value) else {
-      throw .invalidPattern("invalid escape \\ sequence")
-    }
-    return scalar
-  }
-
-  private mutating func parseBracket() throws(SQLError) -> ScalarSet {
-    var set = ScalarSet()
-    if current == "^" {
-      set.isNegated = true
-      index += 1
-    }
-    var isFirst = true
-    while let scalar = current, isFirst || scalar != "]" {
-      isFirst = false
-      index += 1
-      if scalar == "[", current == ":" {
-        set.classes.append((try parseClassName(), false))
-        continue
-      }
-      if scalar == "\\", let next = current, let escape = PatternParser.classEscape(next) {
-        index += 1
-        set.classes += escape.classes.map { ($0.0, escape.isNegated) }
-        continue
-      }
-      let low = try bracketScalar(scalar)
-      if current == "-", index + 1 < text.count, text[index + 1] != "]" {
-        index += 1
-        let next = text[index]
-        index += 1
-        let high = try bracketScalar(next)
-        guard low.value <= high.value else { throw .invalidPattern("invalid character range") }
-        set.ranges.append(low.value...high.value)
-      } else {
-        set.ranges.append(low.value...low.value)
-      }
-    }
-    guard current == "]" else { throw .invalidPattern("brackets [] not balanced") }
-    index += 1
-    return set
-  }
-
-  private mutating func bracketScalar(_ scalar: Unicode.Scalar) throws(SQLError) -> Unicode.Scalar {
-    guard scalar == "\\" else { return scalar }
-    guard let next = current else { throw .invalidPattern("invalid escape \\ sequence") }
-    index += 1
-    return try characterEscape(next)
-  }
-
-  /// Stands at the colon of `[:alpha:]`.
-  private mutating func parseClassName() throws(SQLError) -> ScalarSet.Class {
-    let names: [String: ScalarSet.Class] = [
-      "alpha": .alpha, "digit": .digit, "alnum": .alnum, "upper": .upper, "lower": .lower, "space": .space,
-      "punct": .punct, "blank": .blank, "cntrl": .cntrl, "graph": .graph, "print": .print, "xdigit": .xdigit,
-      "word": .word,
-    ]
-    index += 1
-    let start = index
-    while let scalar = current, scalar != ":" { index += 1 }
-    guard index + 1 < text.count, text[index + 1] == "]", let set = names[String(scalars: text[start..<index])] else {
-      throw .invalidPattern("invalid character class")
-    }
-    index += 2
-    return set
-  }
+extension SQLError {
+  fileprivate static let unbalancedParentheses = invalidPattern("parentheses () not balanced")
+  fileprivate static let invalidCounts = invalidPattern("invalid repetition count(s)")
+  fileprivate static let invalidOperand = invalidPattern("quantifier operand invalid")
 }

@@ -1,27 +1,30 @@
 import Mutants
 import Values
 
-/// A regular expression as read: PostgreSQL's "advanced" syntax (manual, 9.7.3) without lookaround.
+/// A regular expression as read (PostgreSQL manual, 9.7.3).
 indirect enum PatternNode: Sendable {
-  case empty
   case scalar(Unicode.Scalar)
   case any
   case set(ScalarSet)
   case sequence([PatternNode])
   case choice([PatternNode])
   case group(PatternNode, capture: Int?)
-  case repeated(PatternNode, min: Int, max: Int?, isGreedy: Bool)
+  /// `{m}` has no preference of its own.
+  case repeated(PatternNode, min: Int, max: Int?, Preference?)
   case assertion(Assertion)
-  /// What a group matched, once more.
-  case reference(Int)
+  case lookaround(PatternNode, isBehind: Bool, isNegated: Bool)
+  /// What a group matched, once more; with the group's pattern.
+  case reference(Int, PatternNode)
 
   enum Assertion: Sendable { case start, end, textStart, textEnd, wordStart, wordEnd, boundary, notBoundary }
+  /// Which of several matches that begin at one place counts (9.7.3.5).
+  enum Preference: Sendable { case longest, shortest }
 }
 
 /// A bracket expression or class escape.
 struct ScalarSet: Sendable {
   enum Class: Sendable {
-    case alpha, digit, alnum, upper, lower, space, punct, blank, cntrl, graph, print, xdigit, word
+    case alpha, digit, alnum, upper, lower, space, punct, blank, cntrl, graph, print, xdigit, word, ascii
   }
 
   var ranges: [ClosedRange<UInt32>] = []
@@ -49,6 +52,7 @@ struct ScalarSet: Sendable {
     case .upper: return properties.isUppercase
     case .lower: return properties.isLowercase
     case .space: return properties.isWhitespace && !["\u{85}", "\u{a0}", "\u{2007}", "\u{202f}"].contains(scalar)
+    case .ascii: return scalar.isASCII
     case .blank: return scalar == " " || scalar == "\t"
     case .cntrl: return properties.generalCategory == .control
     case .graph: return scalar.value > 0x20 && properties.generalCategory != .control && !properties.isWhitespace
@@ -64,8 +68,9 @@ struct ScalarSet: Sendable {
 }
 
 func foldDown(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
-  let mapped = scalar.properties.lowercaseMapping.unicodeScalars
-  return mapped.count == 1 ? mapped.first ?? scalar : scalar
+  if scalar.isASCII { return ("A"..."Z").contains(scalar) ? Unicode.Scalar(UInt8(scalar.value) + 32) : scalar }
+  // Only the dotted capital I has a longer mapping: an i and a dot.
+  return scalar.properties.lowercaseMapping.unicodeScalars.first ?? scalar
 }
 
 func foldUp(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
@@ -74,6 +79,8 @@ func foldUp(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
 }
 
 extension SQLError {
+  static let patternTooComplex = invalidPattern("regular expression is too complex")
+
   static func invalidPattern(_ reason: String) -> SQLError {
     SQLError("2201B", "invalid regular expression: \(reason)")
   }

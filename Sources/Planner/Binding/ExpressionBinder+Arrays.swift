@@ -39,6 +39,7 @@ extension ExpressionBinder {
 
   /// Arrays of arrays are of the same type, with a dimension more.
   private func arrayType(of element: SQLType, at location: Int?) throws(SQLError) -> TypeKind {
+    if element.kind.isVector { throw .unsupported("an array of \(TypeCatalog.format(element))", at: location) }
     if element.kind.element != nil { return element.kind }
     guard let array = element.kind.array else {
       throw SQLError(
@@ -90,7 +91,7 @@ extension ExpressionBinder {
     _ operand: ExpressionSyntax, _ subscripts: [SubscriptSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
     let value = try bindUnsettled(operand)
-    if value.type.kind == .jsonb { return try members(of: value, operand, subscripts, at: location) }
+    if value.type.kind == .jsonb { return try jsonPart(of: value, at: subscripts) }
     if value.type.kind == .name, subscripts.count == 1, !subscripts[0].isSlice, let index = subscripts[0].upper {
       return try byte(of: value, at: index)
     }
@@ -100,6 +101,7 @@ extension ExpressionBinder {
         "cannot subscript type \(TypeCatalog.format(SQLType(value.type.kind))) because it does not support subscripting",
         at: location)
     }
+    guard subscripts.count <= ArrayValue.dimensionCountMax else { throw ArrayValue.tooManyDimensions(subscripts.count) }
     if !subscripts.contains(where: \.isSlice) {
       var arguments = [value]
       for part in subscripts { arguments.append(try bound(part.upper)) }
@@ -131,18 +133,5 @@ extension ExpressionBinder {
       throw SQLError(.datatypeMismatch, "array subscript must have type integer", at: syntax.location)
     }
     return try coerce(bound, to: .int4, .assignment, at: syntax.location)
-  }
-
-  private mutating func members(
-    of value: Expression, _ operand: ExpressionSyntax, _ subscripts: [SubscriptSyntax], at location: Int?
-  ) throws(SQLError) -> Expression {
-    var value = value
-    for part in subscripts {
-      guard !part.isSlice, let key = part.upper else {
-        throw SQLError(.datatypeMismatch, "jsonb subscript does not support slices", at: location)
-      }
-      value = try operation("->", left: value, right: try bindUnsettled(key), operands: [operand, key], at: location)
-    }
-    return value
   }
 }

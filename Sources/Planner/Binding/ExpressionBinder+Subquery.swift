@@ -39,6 +39,7 @@ extension ExpressionBinder {
       }
       kind = .array
       let element = query.columns[0].type
+      if element.kind.isVector { throw .unsupported("an array of \(TypeCatalog.format(element))", at: syntax.location) }
       guard let array = element.kind.element == nil ? element.kind.array : element.kind else {
         throw SQLError(
           .undefinedObject, "could not find array type for data type \(TypeCatalog.format(element))",

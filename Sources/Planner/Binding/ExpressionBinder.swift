@@ -291,7 +291,7 @@ package struct ExpressionBinder {
   private mutating func cast(
     _ operand: ExpressionSyntax, to type: TypeNameSyntax, at location: Int?
   ) throws(SQLError) -> Expression {
-    if let literal = try intervalLiteral(operand, type) { return literal }
+    if let literal = try intervalWithFields(operand, type) { return literal }
     if let domain = StandardDomain(type) {
       return try checked(try coerce(try bindUnsettled(operand), to: domain.type, .explicit, at: location), as: domain)
     }

@@ -3,8 +3,8 @@ import Plan
 import Schema
 import Values
 
-/// Relations that a session can read and that have no rows anywhere: what it has open, and the state of a sequence. Each is a
-/// view over a function that the session answers when a statement begins.
+/// Relations that a session can read and that have no rows anywhere: what it has open, the state of a sequence, and the time
+/// zones. Each is a view over a function; the session answers those about itself when a statement begins.
 enum SessionViews {
   private static let queries = [
     "pg_cursors": """
@@ -15,6 +15,8 @@ enum SessionViews {
     SELECT * FROM json_to_recordset(\(SessionFact.preparedStatements.rawValue)()) AS p (name text, statement text,
       prepare_time timestamptz, parameter_types regtype[], from_sql boolean, generic_plans bigint, custom_plans bigint)
     """,
+    "pg_timezone_names": "SELECT * FROM pg_catalog.pg_timezone_names()",
+    "pg_timezone_abbrevs": "SELECT * FROM pg_catalog.pg_timezone_abbrevs()",
   ]
 
   static func view(schema: String, name: String) -> (TableDescriptor, ViewDefinition)? {

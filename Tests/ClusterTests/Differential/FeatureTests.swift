@@ -10,6 +10,7 @@ extension ClusterTests {
       "get PostgreSQL's answers",
       arguments: [
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
+        "values",
         "sessions",
         "names_and_rows",
         "column_types", "partitions", "sequences", "constraints",
