@@ -147,8 +147,8 @@ let package = Package(
     .target(
       name: "Executor",
       dependencies: [
-        "Batches", "Coding", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema", "SessionState",
-        "Values",
+        "Batches", "COpenSSL", "Coding", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+        "SessionState", "Values",
       ],
       swiftSettings: strict),
     .target(

@@ -1,5 +1,4 @@
 import Keys
-import PlacementRules
 import Schema
 import Values
 
@@ -70,15 +69,17 @@ extension CatalogPlanner {
         .objectNotInPrerequisiteState, "node \(id.rawValue) is in use", hint: "apus node decommission empties it first."
       )
     }
-    let left = catalog.tablets.values.filter { tablet in tablet.replicas.contains { $0.node == id } }
+    let drain = drain(of: id)
+    let left = drain.tablets.filter { !drain.isLost($0) || catalog.holdsRows($0) }
     guard left.isEmpty else {
       throw SQLError(
         .objectNotInPrerequisiteState,
         "node \(id.rawValue) still has \(left.count == 1 ? "1 replica" : "\(left.count) replicas")",
-        detail: left.sorted { $0.id < $1.id }.lazy.compactMap { self.obstacle(to: id, leaving: $0) }.first)
+        detail: drain.reasons(hasVote: false).joined(separator: " "))
     }
     plan.removals = [.node(id)]
     plan.puts = [.nodeNumber(NodeNumber(id: id, rpcAddress: node.rpcAddress, state: .gone))]
+    remove(lost: drain.tablets, in: &plan)
     return plan
   }
 
@@ -91,23 +92,6 @@ extension CatalogPlanner {
     tablet.replicas.insert(tablet.replicas.remove(at: position), at: 0)
     plan.puts = [.tablet(tablet)]
     return plan
-  }
-
-  /// Why a tablet's replica cannot go from a node to another one; nil where it can.
-  private func obstacle(to id: NodeID, leaving tablet: TabletDescriptor) -> String? {
-    guard let tablespace = catalog.tablespace(of: tablet),
-      let rule = try? catalog.rule(of: tablespace, replicationFactor: replicationFactor)
-    else { return nil }
-    var choice = VoterChoice(rule: rule, nodes: catalog.placementNodes)
-    for position in choice.nodes.indices {
-      let node = choice.nodes[position].id
-      choice.nodes[position].state =
-        node == id || catalog.nodes[node]?.isLeaving == true ? .leaving : liveNodes.contains(node) ? .live : .silent
-    }
-    let replicas = TabletReplicas(voters: Set(tablet.members))
-    guard choice.voters(replacing: replicas) == nil else { return nil }
-    let name = catalog.tablespaces[tablespace]?.name ?? TablespaceDescriptor.clusterName
-    return "No other node may have them. Tablespace \"\(name)\": \(choice.obstacle(replacing: replicas))."
   }
 }
 

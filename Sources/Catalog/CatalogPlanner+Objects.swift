@@ -68,7 +68,9 @@ extension CatalogPlanner {
   /// Keeps what ANALYZE found. A table that is gone meanwhile, or that a transaction alone sees, needs it from nobody.
   func describe(_ id: TableID, _ statistics: TableStatistics) -> Plan {
     var plan = Plan()
-    if catalog.tables[id]?.storage == statistics.storage { plan.puts.append(.statistics(id, statistics)) }
+    guard let table = catalog.tables[id], table.storage == statistics.storage else { return plan }
+    // It may have got its rule since it was sampled.
+    plan.puts.append(.statistics(id, catalog.isConfined(table) ? statistics.withoutValues : statistics))
     return plan
   }
 

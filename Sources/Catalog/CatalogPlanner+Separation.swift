@@ -36,7 +36,17 @@ extension CatalogPlanner {
       (keyless.lower, keyless.upper) = ([], [])
       return .tablet(keyless)
     }
+    forgetForbiddenValues(in: &plan)
+    releaseDrainedNodes(in: &plan)
     return completed(plan, counters: counters)
+  }
+
+  /// Takes out what tables have left in the catalog, and in shared tablets, before they got a rule that forbids it there.
+  private func forgetForbiddenValues(in plan: inout Plan) {
+    for table in catalog.tablesWithExposedStatistics {
+      if let known = catalog.statistics[table.id] { plan.puts.append(.statistics(table.id, known.withoutValues)) }
+    }
+    plan.removals += catalog.misplacedRetired.map { .retired($0.relation.storage) }
   }
 
   /// The shared tablets of tablespaces that have no rows left in any of them. They would keep their nodes from leaving.

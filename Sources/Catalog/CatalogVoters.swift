@@ -6,15 +6,14 @@ import Tablet
 /// Who votes in the catalog's own group: pure. Every node has a replica of the catalog, which goes by the node's number, so
 /// nothing has to be copied first: a node that stays away, or is to leave, gives its vote to one that has the catalog already.
 package struct CatalogVoters: Sendable {
-  /// The catalog survives the loss of one of three voters.
-  package static let votersMax = 3
-
   /// The nodes of the cluster.
   package var nodes: [PlacementNode]
   /// New nodes that are there, and will be among the others when they have the catalog.
   package var newcomers: [NodeID]
   /// Nodes that have left for good.
   package var gone: Set<NodeID>
+  /// Of all tablespaces: the catalog has to survive what they do.
+  package var rules: [PlacementRule]
 
   package enum Step: Hashable, Sendable {
     /// Nothing to do, or no other node could take a vote.
@@ -24,7 +23,8 @@ package struct CatalogVoters: Sendable {
     case change(MembershipRequest.Change)
   }
 
-  package init(nodes: [PlacementNode], newcomers: [NodeID] = [], gone: Set<NodeID>) {
+  package init(nodes: [PlacementNode], newcomers: [NodeID] = [], gone: Set<NodeID>, rules: [PlacementRule] = []) {
+    self.rules = rules
     self.nodes = nodes
     self.newcomers = newcomers
     self.gone = gone
@@ -47,20 +47,22 @@ package struct CatalogVoters: Sendable {
   private func vote(_ members: Membership) -> Step {
     let leaving = Set(nodes.filter { $0.state == .leaving }.map { Self.replica(of: $0.id) }).union(
       gone.map(Self.replica))
-    let odd = { (count: Int) in count % 2 == 0 ? count - 1 : count }
-    let count = min(Self.votersMax, max(members.voters.count, odd(nodes.count)))
     func mayVote(_ node: PlacementNode) -> Bool {
       let replica = Self.replica(of: node.id)
       return members.voters.contains(replica) || members.caughtUp.contains(replica)
     }
-    let current = TabletReplicas(voters: Set(members.voters.map(ReplicaDescriptor.node)))
-    let choice = VoterChoice(rule: PlacementRule(replicaCount: count), nodes: nodes.filter(mayVote))
-    guard let voters = choice.voters(replacing: current) else {
-      // One that is live and copies may do soon.
-      let isInNeed = !members.voters.isDisjoint(with: leaving) || members.voters.count != count
-      return isInNeed && nodes.contains { $0.state == .live && !mayVote($0) } ? .wait : .rest
+    let current = Set(members.voters.map(ReplicaDescriptor.node))
+    let placement = CatalogPlacement(rules: rules, nodes: nodes)
+    let voters = placement.voters(replacing: current, among: mayVote)
+    // Others than now only where one has to go, where the rules need more or fewer, or where they fail together less easily.
+    if let voters, Set(voters) != current {
+      // A change to voters that have no majority would stop the catalog.
+      let liveCount = nodes.count { $0.state == .live && voters.contains($0.id) }
+      return 2 * liveCount > voters.count ? .change(.vote(voters.map(Self.replica).sorted())) : .rest
     }
-    // Others than now only where one has to go, or where they fail together less easily.
-    return Set(voters.map(Self.replica)) == members.voters ? .rest : .change(.vote(voters.map(Self.replica).sorted()))
+    // One that is live and copies may do soon, or be at a better place.
+    let isInNeed =
+      !members.voters.isDisjoint(with: leaving) || placement.voters(replacing: current).map(Set.init) != current
+    return isInNeed && nodes.contains { $0.state == .live && !mayVote($0) } ? .wait : .rest
   }
 }

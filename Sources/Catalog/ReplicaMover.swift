@@ -94,11 +94,8 @@ package actor ReplicaMover {
       atRest = nil
       return false
     }
-    let states = nodeStates()
-    let live = liveNodes()
-    let newcomers = catalog.current.drawn.nodes.values.filter { $0.state == .awaited && live.contains($0.id) }
-    let situation = Situation(
-      catalogVersion: catalog.current.version, states: states, newcomers: newcomers.map(\.id).sorted())
+    let situation = situation()
+    let states = situation.states
     if situation == atRest { return false }
     var outcomes = [await tendCatalog(situation)]
     let restless = catalog.current.tablets.keys.sorted().filter { choice(for: $0, states) != nil }
@@ -107,6 +104,24 @@ package actor ReplicaMover {
     atRest = outcomes.allSatisfy { $0 == .rest } ? situation : nil
     return outcomes.contains(.changed)
   }
+
+  private func situation() -> Situation {
+    let live = liveNodes()
+    let newcomers = catalog.current.drawn.nodes.values.filter { $0.state == .awaited && live.contains($0.id) }
+    return Situation(
+      catalogVersion: catalog.current.version, states: nodeStates(), newcomers: newcomers.map(\.id).sorted())
+  }
+
+  /// Returns when the catalog has the voters that the rules need, as far as the nodes allow that within a moment. A table that
+  /// was acknowledged before would not survive what its rule says.
+  package func awaitCatalogVoters() async {
+    let end = clock.monotonicNanoseconds() + Self.votersPatience
+    while clock.monotonicNanoseconds() < end, await service.isServing(), await tendCatalog(situation()) != .rest {
+      await loop.sleep(nanoseconds: 10_000_000)
+    }
+  }
+
+  private static let votersPatience: UInt64 = 1_000_000_000
 
   private func placementNodes(of catalog: CatalogSnapshot) -> [PlacementNode] {
     if let held, held.version == catalog.version { return held.nodes }
@@ -136,7 +151,10 @@ package actor ReplicaMover {
       PlacementNode(id: $0.id, place: $0.place, state: situation.states[$0.id] ?? .silent)
     }
     let gone = catalog.drawn.nodes.values.filter { $0.state == .gone }.map(\.id)
-    switch CatalogVoters(nodes: nodes, newcomers: situation.newcomers, gone: Set(gone)).next(members) {
+    let rules = Set(catalog.tablespaces.keys).union([TablespaceDescriptor.clusterID]).compactMap {
+      try? catalog.rule(of: $0, replicationFactor: replicationFactor)
+    }
+    switch CatalogVoters(nodes: nodes, newcomers: situation.newcomers, gone: Set(gone), rules: rules).next(members) {
     case .rest: return .rest
     case .wait: return .waiting
     case .change(let change):

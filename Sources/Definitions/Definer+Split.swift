@@ -54,9 +54,12 @@ extension Definer {
     let rows =
       try await table.isHashSharded
       ? TabletBounds.hash(table.storage, tabletCount: Self.sampleSize).map(\.lower) : sample(of: table, changes)
-    guard let keys = EvenCuts(rows: rows, parts: parts).keys(forTablets: tabletCount) else {
+    let choice = table.isHashSharded ? nil : BoundChoice(for: table, in: changes.catalog)
+    guard let keys = EvenCuts(rows: rows, parts: parts, choice: choice).keys(forTablets: tabletCount) else {
       throw SQLError(
         .objectNotInPrerequisiteState, "table \"\(table.name)\" has too few rows for \(tabletCount) tablets",
+        detail: choice?.isStrict == true
+          ? "All nodes know where tablets begin, so the rule of its tablespace allows no whole value there." : nil,
         hint: "Say where it is to be split: SPLIT AT VALUES.")
     }
     return keys

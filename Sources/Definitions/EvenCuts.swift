@@ -1,4 +1,5 @@
 import Keys
+import Schema
 
 /// Where a table is to be cut so that it has so many tablets, each with about as many rows. The cuts that it has stay.
 struct EvenCuts {
@@ -6,8 +7,10 @@ struct EvenCuts {
   let rows: [[UInt8]]
   /// What each tablet has now, in order.
   let parts: [KeyRange]
+  /// Nil where `rows` are hashes, which tell nothing.
+  let choice: BoundChoice?
 
-  /// - Returns: the new cuts; nil where there are too few rows.
+  /// - Returns: the new cuts; nil where there are too few rows that may be parted.
   func keys(forTablets count: Int) -> [[UInt8]]? {
     var shares = parts.map { part in (rows: rows.filter { part.contains($0) }, count: 1) }
     for _ in 0..<max(0, count - parts.count) {
@@ -18,8 +21,13 @@ struct EvenCuts {
       guard let position = fullest else { return nil }
       shares[position].count += 1
     }
-    return shares.flatMap { share in
-      (1..<share.count).map { share.rows[share.rows.count * $0 / share.count] }
+    let cuts = shares.flatMap { share in
+      (1..<share.count).map { number -> [UInt8]? in
+        let position = share.rows.count * number / share.count
+        guard let choice else { return share.rows[position] }
+        return choice.bound(at: position, of: share.rows, share: share.rows.count / share.count)
+      }
     }
+    return cuts.contains(nil) ? nil : cuts.compactMap(\.self)
   }
 }

@@ -206,7 +206,7 @@ struct IndexBuild {
       while let rows = try await batches.next() {
         for row in rows {
           guard let entry = try maker.entry(for: row) else { continue }
-          var key: [UInt8] = []
+          var key = relation.storage.keyPrefix
           try relation.primaryKey.append(
             Array(entry.prefix(new.keys.count)), columns: relation.columns, to: &key)
           keys.append(key)
@@ -215,11 +215,14 @@ struct IndexBuild {
     }
     guard keys.count >= Self.sampledRowsMin else { return [] }
     keys.sort(by: KeyRange.isLess)
+    let choice = BoundChoice(for: relation, in: changes.catalog)
     var splits: [[UInt8]] = []
     for part in 1..<parts.count {
-      let split = keys[keys.count * part / parts.count]
-      if split != splits.last ?? keys[0] { splits.append(split) }
+      guard let split = choice.bound(at: keys.count * part / parts.count, of: keys, share: keys.count / parts.count),
+        KeyRange.isLess(splits.last ?? keys[0], split)
+      else { continue }
+      splits.append(split)
     }
-    return splits
+    return splits.map { Array($0.dropFirst(PrimaryKey.storageIDSize)) }
   }
 }

@@ -10,8 +10,11 @@ import Values
 package struct TableAnalysis: Sendable {
   package let dataPlane: any DataPlane
   package let deadline: Deadline?
+  /// The node that runs it.
+  let node: NodeID
 
-  package init(dataPlane: any DataPlane, deadline: Deadline?) {
+  package init(dataPlane: any DataPlane, deadline: Deadline?, node: NodeID) {
+    self.node = node
     self.dataPlane = dataPlane
     self.deadline = deadline
   }
@@ -22,6 +25,41 @@ package struct TableAnalysis: Sendable {
   /// Does nothing for a table that was dropped, or that only a transaction sees.
   package func run(_ id: TableID) async throws(SQLError) {
     guard let table = dataPlane.catalog.tables[id], table.isTable else { return }
+    let statistics = try await sample(table)
+    let isConfined = dataPlane.catalog.isConfined(table)
+    _ = try await dataPlane.change(
+      .describe(table.id, isConfined ? statistics.withoutValues : statistics), deadline: deadline)
+    if isConfined { keepValues(of: statistics, for: id) }
+  }
+
+  /// Samples the confined tables of which this node may hold the rows and has no values yet, and forgets those of the others.
+  package func completeConfinedTables() async throws(SQLError) {
+    for id in dataPlane.catalog.statistics.keys.sorted() {
+      let catalog = dataPlane.catalog
+      guard let table = catalog.tables[id], let known = catalog.statistics[id], known.storage == table.storage,
+        known.columns.values.contains(where: \.withholdsValues)
+      else { continue }
+      if !mayHold(table, catalog) {
+        known.local.columns = nil
+      } else if known.local.columns == nil {
+        keepValues(of: try await sample(table), for: id)
+      }
+    }
+  }
+
+  private func mayHold(_ table: TableDescriptor, _ catalog: CatalogSnapshot) -> Bool {
+    !catalog.forbiddenNodes(of: table).contains(node)
+  }
+
+  private func keepValues(of statistics: TableStatistics, for id: TableID) {
+    let catalog = dataPlane.catalog
+    guard let table = catalog.tables[id], mayHold(table, catalog), let known = catalog.statistics[id],
+      known.storage == statistics.storage
+    else { return }
+    known.local.columns = statistics.columns
+  }
+
+  private func sample(_ table: TableDescriptor) async throws(SQLError) -> TableStatistics {
     let positions = table.columns.indices.filter { table.columns[$0].isAnalyzed }
     let projection = positions.map { Expression.column($0, table.columns[$0].type) }
     let rows = try await dataPlane.read(
@@ -39,7 +77,7 @@ package struct TableAnalysis: Sendable {
         kept.map { $0[place] }, of: table.columns[position].type, rowCount: rowCount,
         isUnique: table.isUnique(position))
     }
-    _ = try await dataPlane.change(.describe(table.id, statistics), deadline: deadline)
+    return statistics
   }
 }
 

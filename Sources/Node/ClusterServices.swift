@@ -15,17 +15,22 @@ final class ClusterServices: Sendable {
   let node: NodeID
   let router: Router
   let service: CatalogService
+  let mover: ReplicaMover
   let replica: CatalogReplica
   let catalog: CatalogBox
   let tablets: TabletDirectory
   let transport: Transport
   let live: LiveNodes
   let members: ClusterMembers
+  let replicationFactor: Int
 
   init(
-    node: NodeID, router: Router, service: CatalogService, replica: CatalogReplica, catalog: CatalogBox,
-    tablets: TabletDirectory, transport: Transport, live: LiveNodes, members: ClusterMembers
+    node: NodeID, router: Router, service: CatalogService, mover: ReplicaMover, replica: CatalogReplica,
+    catalog: CatalogBox, tablets: TabletDirectory, transport: Transport, live: LiveNodes, members: ClusterMembers,
+    replicationFactor: Int
   ) {
+    self.mover = mover
+    self.replicationFactor = replicationFactor
     self.node = node
     self.router = router
     self.service = service
@@ -79,7 +84,14 @@ final class ClusterServices: Sendable {
         clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)
       if let obstacle = status.obstacle(to: version) { return .failed(obstacle) }
     }
-    return await service.change(request)
+    let before = catalog.current
+    let answer = await service.change(request)
+    // The first tablet of a cluster, or another rule: from here on the catalog has to survive what that does.
+    let after = catalog.current
+    if before.tablets.isEmpty != after.tablets.isEmpty || before.tablespaces != after.tablespaces {
+      await mover.awaitCatalogVoters()
+    }
+    return answer
   }
 
   private func ownStatus() async -> OwnStatus {
@@ -165,17 +177,25 @@ final class ClusterServices: Sendable {
     // Of a node that does not answer, the catalog says what it should have; its copy of the catalog included.
     var assigned: [NodeID: Int] = [:]
     for replica in snapshot.tablets.values.flatMap(\.replicas) { assigned[replica.node, default: 1] += 1 }
+    let catalogVoters = await self.tablets.host(of: .catalog).voters(of: .catalog)
     let nodes = snapshot.nodes.values.sorted { $0.id < $1.id }.map { descriptor in
       let answer = answers[descriptor.id]
       // A connection that stands says nothing of when its node was heard last.
       let silent =
         peers[descriptor.id].map { $0.isConnected && Rule.timesSilence.holds ? 0 : now &- $0.sinceNanoseconds } ?? 0
-      return NodeStatus(
+      var status = NodeStatus(
         node: descriptor, isLive: answer != nil, silentMicroseconds: answer == nil ? silent / 1000 : 0,
         leaderCount: leaders.values.count { $0.node == descriptor.id },
         replicaCount: answer?.replicas.count ?? assigned[descriptor.id] ?? 1,
         catalogVersion: answer?.catalogVersion ?? 0, damagedCount: answer?.damagedCount ?? 0,
         load: answer?.load ?? NodeLoad())
+      status.votesOnCatalog = catalogVoters.contains(descriptor.id)
+      if descriptor.isLeaving {
+        let drain = NodeDrain(
+          of: descriptor.id, in: snapshot, liveNodes: liveNodes, replicationFactor: replicationFactor)
+        status.drainWaitsFor = drain.reasons(hasVote: status.votesOnCatalog)
+      }
+      return status
     }
     let current = snapshot.tablets.values.filter { snapshot.isCurrent($0) }
     let tablets = current.sorted { $0.id < $1.id }.map { descriptor in

@@ -248,8 +248,9 @@ package final class NodeCore: Sendable {
       return nil
     }
     let services = ClusterServices(
-      node: configuration.node, router: router, service: catalogService, replica: replica, catalog: catalog,
-      tablets: tablets, transport: transport, live: live, members: members)
+      node: configuration.node, router: router, service: catalogService, mover: mover, replica: replica,
+      catalog: catalog, tablets: tablets, transport: transport, live: live, members: members,
+      replicationFactor: configuration.replicationFactor)
     balancer = LoadBalancer(
       service: catalogService, windowNanoseconds: configuration.tablets.windowNanoseconds, logger: logger
     ) { await services.clusterStatus() }
@@ -367,7 +368,7 @@ package final class NodeCore: Sendable {
   private func openCatalog(mayBeLost: Bool) async throws {
     let found = recovery.groups[TabletID.catalog.rawValue]
     let founders = folder.founders?.keys.sorted() ?? []
-    let learners = founders.dropFirst(CatalogVoters.votersMax).map(CatalogVoters.replica)
+    let learners = founders.dropFirst(CatalogPlacement.votersMin).map(CatalogVoters.replica)
     while !stopped.withLock({ $0 }) {
       do {
         return try await tablets.host(of: .catalog).open(

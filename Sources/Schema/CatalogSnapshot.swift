@@ -24,8 +24,7 @@ package final class CatalogSnapshot: Sendable {
   package let isBalancing: Bool
   /// Which formats the nodes may write and send.
   package let clusterVersion: UInt32
-  /// Voters of the tablet that has the fewest.
-  package let fewestVoters: Int
+  private let knownFewestVoters = Mutex<Int?>(nil)
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
   private let references = Mutex<References?>(nil)
 
@@ -77,17 +76,15 @@ package final class CatalogSnapshot: Sendable {
     self.tablets = tablets
     self.nodes = nodes
     map = TabletMap(tablets.values)
-    fewestVoters =
-      tablets.values.map { tablet in
-        // After a change of the rule fewer may vote before the catalog says which.
-        let relation = tablet.table.flatMap { tables[$0] }
-        let isPartitioned = (relation?.indexedTable.flatMap { tables[$0] } ?? relation)?.partitioning != nil
-        let rule =
-          isPartitioned
-          ? tablespaces.values.map(\.rule).min { $0.replicaCount < $1.replicaCount }
-          : tablespaces[relation?.tablespace ?? tablet.home ?? TablespaceDescriptor.clusterID]?.rule
-        return min(tablet.replicas.count(where: \.isVoter), rule?.replicaCount ?? .max)
-      }.min() ?? 1
+  }
+
+  /// Voters of the tablet that has the fewest, among those that a new snapshot can read.
+  package var fewestVoters: Int {
+    knownFewestVoters.withLock { known in
+      let count = known ?? countFewestVoters()
+      known = count
+      return count
+    }
   }
 
   private func withReferences<T>(_ body: (References) -> T) -> T where T: Sendable {

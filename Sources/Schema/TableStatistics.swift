@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Synchronization
 import Values
 
 /// What ANALYZE found in a table's rows. It helps to choose a plan, and never decides about a result.
@@ -9,11 +10,38 @@ package struct TableStatistics: Sendable {
   package var rowCount: Double
   /// By `ColumnDescriptor.id`.
   package var columns: [UInt16: ColumnStatistics]
+  /// Where the catalog has no values of a confined table, a node that may hold its rows keeps its own sample of them here.
+  package let local = LocalStatistics()
 
   package init(storage: StorageID, rowCount: Double, columns: [UInt16: ColumnStatistics]) {
     self.storage = storage
     self.rowCount = rowCount
     self.columns = columns
+  }
+}
+
+extension TableStatistics {
+  package var hasValues: Bool { columns.values.contains { !$0.common.isEmpty || !$0.bounds.isEmpty } }
+
+  /// Counts and widths alone.
+  package var withoutValues: TableStatistics {
+    TableStatistics(
+      storage: storage, rowCount: rowCount,
+      columns: columns.mapValues { column in
+        var column = column
+        (column.common, column.bounds) = ([], [])
+        return column
+      })
+  }
+}
+
+/// Statistics with values that are only in the memory of one node. They go with the catalog's record that they complete.
+package final class LocalStatistics: Sendable {
+  private let state = Mutex<[UInt16: ColumnStatistics]?>(nil)
+
+  package var columns: [UInt16: ColumnStatistics]? {
+    get { state.withLock { $0 } }
+    set { state.withLock { $0 = newValue } }
   }
 }
 
@@ -30,6 +58,9 @@ package struct ColumnStatistics: Sendable {
   package var common: [CommonValue]
   /// They cut the values that are not in `common` into parts of equal size: the least value, the cuts, the greatest.
   package var bounds: [Datum]
+
+  /// Whether the column has values, and none of them is listed: its table is confined.
+  package var withholdsValues: Bool { common.isEmpty && bounds.isEmpty && distinctCount > 0 }
 
   package struct CommonValue: Sendable {
     package var value: Datum
@@ -56,7 +87,9 @@ package struct ColumnStatistics: Sendable {
 extension CatalogSnapshot {
   /// The statistics of a table's rows as they lie now; nil where it was not analyzed.
   package func statistics(of table: TableDescriptor) -> TableStatistics? {
-    statistics[table.id].flatMap { $0.storage == table.storage ? $0 : nil }
+    guard var found = statistics[table.id], found.storage == table.storage else { return nil }
+    if let columns = found.local.columns { found.columns = columns }
+    return found
   }
 }
 

@@ -150,10 +150,11 @@ extension ClusterDocument {
     placement.rules.sorted { $0.key < $1.key }.map { name, rule in
       let tablets = placement.tablets.filter { $0.tablespace == name }
       let voters = tablets.map { tablet in placement.nodes.filter { tablet.replicas.voters.contains($0.id) } }
+      let catalog = placement.nodes.filter { status.catalogVoters.contains($0.id) }
       func survived(_ domains: ([PlacementNode]) -> [FailureDomain]) -> [String] {
-        FailureDomain.allCases.filter { domain in !voters.isEmpty && voters.allSatisfy { domains($0).contains(domain) }
-        }
-        .map(\.rawValue)
+        let groups = (voters + (catalog.isEmpty ? [] : [catalog])).map(domains)
+        return FailureDomain.allCases.filter { domain in !voters.isEmpty && groups.allSatisfy { $0.contains(domain) } }
+          .map(\.rawValue)
       }
       let silent = Set(status.nodes.filter { !$0.live }.map { NodeID($0.id) })
       return Tablespace(
@@ -182,6 +183,10 @@ extension ClusterDocument {
     }
     for node in status.nodes where !node.live {
       alarms.append(Alarm(level: .warning, text: "node \(node.id) does not answer"))
+    }
+    for node in status.nodes {
+      guard let reasons = node.drainWaitsFor, !reasons.isEmpty else { continue }
+      alarms.append(Alarm(level: .warning, text: "node \(node.id) cannot leave yet. \(reasons.joined(separator: " "))"))
     }
     for table in status.tables where !table.tabletsToLeave.isEmpty {
       let text = "\(table.qualifiedName) is not in \(table.tablespace) yet: a shared tablet has to be split first"

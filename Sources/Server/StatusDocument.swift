@@ -25,6 +25,10 @@ package struct StatusDocument: Codable, Sendable {
     package var busyPercent: Int
     /// Idle time of its machine: 100 for each idle core.
     package var idlePercent: Int
+    /// Every statement needs a majority of the nodes that vote on the catalog.
+    package var votesOnCatalog: Bool?
+    /// Of a drained node: what keeps it from leaving, in sentences.
+    package var drainWaitsFor: [String]?
   }
 
   /// A rule for where replicas are. The cluster's own is listed only if it has one.
@@ -87,6 +91,22 @@ package struct StatusDocument: Codable, Sendable {
     package var tablet: UInt64
   }
 
+  /// A value of a confined relation that the catalog has, and with it every node.
+  package struct ExposedValue: Codable, Sendable {
+    package enum Source: String, Codable, Sendable {
+      case statistics
+      /// The bound of a tablet that the cluster has split by itself.
+      case automaticSplit
+      /// One that a statement has named, or has had sampled.
+      case requestedSplit
+    }
+    package var relation: String
+    package var source: Source
+    package var tablet: UInt64?
+    /// The nodes that the relation's rule forbids.
+    package var nodes: [UInt32]
+  }
+
   /// Who answered.
   package var node: UInt32
   package var catalogVersion: UInt64
@@ -101,6 +121,7 @@ package struct StatusDocument: Codable, Sendable {
   package var tables: [Table]
   package var tablets: [Tablet]
   package var formerRows: [FormerRows]
+  package var exposedValues: [ExposedValue]?
 
   package init(cluster: ClusterStatus, catalog: CatalogSnapshot, node: NodeID, replicationFactor: Int) {
     self.node = node.rawValue
@@ -114,8 +135,11 @@ package struct StatusDocument: Codable, Sendable {
         leaving: status.node.isLeaving,
         silentSeconds: Double(status.silentMicroseconds) / 1e6, leaders: status.leaderCount,
         replicas: status.replicaCount, damaged: status.damagedCount, catalogVersion: status.catalogVersion,
-        busyPercent: status.load.busyPercent, idlePercent: status.load.idlePercent)
+        busyPercent: status.load.busyPercent, idlePercent: status.load.idlePercent,
+        votesOnCatalog: status.votesOnCatalog,
+        drainWaitsFor: status.node.isLeaving ? status.drainWaitsFor : nil)
     }
+    exposedValues = ExposedValue.all(in: catalog)
     tablespaces = catalog.tablespaces.values.sorted { $0.id < $1.id }.map { tablespace in
       Tablespace(name: tablespace.name, options: tablespace.options.map { .init(name: $0.name, value: $0.value) })
     }
@@ -137,7 +161,7 @@ package struct StatusDocument: Codable, Sendable {
       guard let table = catalog.tables[retired.relation.id],
         let tablet = catalog.tablet(of: retired.relation.wholeRange.lower), tablet.table == nil
       else { return nil }
-      return FormerRows(table: "\(table.schema).\(table.name)", tablet: tablet.id.rawValue)
+      return FormerRows(table: Table.qualifiedName(table.schema, table.name), tablet: tablet.id.rawValue)
     }.sorted { ($0.table, $0.tablet) < ($1.table, $1.tablet) }
     tablets = cluster.tablets.map { status in
       Tablet(

@@ -13,6 +13,8 @@ package final class ChangedRows: Sendable {
     var total = RowChanges()
   }
   private let tables = Mutex<[TableID: Table]>([:])
+  /// By database: the version of the catalog for which this node last sampled confined tables, and whether it still does.
+  private let completions = Mutex<[String: (version: UInt64, isRunning: Bool)]>([:])
 
   /// A table is analyzed again when more rows have changed than this, and than a tenth of those that it has.
   private static let rowsMin = 250
@@ -52,6 +54,17 @@ package final class ChangedRows: Sendable {
       return false
     }
   }
+
+  /// - Returns: whether the caller is to sample the confined tables of a database; it calls `endCompleting` afterwards.
+  package func beginCompleting(_ database: String, at version: UInt64) -> Bool {
+    completions.withLock { completions in
+      if let last = completions[database], last.isRunning || last.version >= version { return false }
+      completions[database] = (version, true)
+      return true
+    }
+  }
+
+  package func endCompleting(_ database: String) { completions.withLock { $0[database]?.isRunning = false } }
 
   /// All changes since the node started, and how many came after the last analysis.
   package func counts(of table: TableID) -> (total: RowChanges, recent: Int) {

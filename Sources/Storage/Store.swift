@@ -113,6 +113,8 @@ package protocol Store: AnyObject, Sendable {
   func compact() throws(StorageError)
   /// Rewrites the committed documents in `[lower, upper)`, with what lies in the same files. Deletions may stay. Blocks.
   func compact(lower: [UInt8], upper: [UInt8]) throws(StorageError)
+  /// Rewrites the files that have intents, deleted ones included. Blocks.
+  func compactIntents() throws(StorageError)
 
   /// Refuses further calls and lets go of the files, without a flush. If cursors are alive, the last of them takes the
   /// files with it; they throw `closed` at their next move.
@@ -122,6 +124,7 @@ package protocol Store: AnyObject, Sendable {
 extension Store {
   package func giveBack(_ cursor: consuming Cursor) {}
   package func dropSpareCursor() {}
+  package func compactIntents() throws(StorageError) { try compact() }
 
   /// Reads everything once. Blocks, for long.
   /// - Throws: `corrupt` where bytes on the disk are not what was written.

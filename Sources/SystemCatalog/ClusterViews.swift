@@ -13,6 +13,7 @@ enum ClusterViews {
       ("node", .int8), ("cloud", .text), ("region", .text), ("zone", .text), ("sql_address", .text),
       ("rpc_address", .text), ("http_address", .text), ("is_live", .boolean), ("silent_seconds", .float8),
       ("leaders", .int8), ("replicas", .int8), ("catalog_version", .int8), ("is_leaving", .boolean),
+      ("votes_on_catalog", .boolean), ("drain_waits_for", .text),
     ]
   ) { input in
     await input.dataPlane.clusterStatus().nodes.map { status in
@@ -22,6 +23,8 @@ enum ClusterViews {
         .text(node.sqlAddress), .text(node.rpcAddress), .text(node.httpAddress), .bool(status.isLive),
         .float8(Double(status.silentMicroseconds) / 1e6), .int8(Int64(status.leaderCount)),
         .int8(Int64(status.replicaCount)), .int8(Int64(clamping: status.catalogVersion)), .bool(node.isLeaving),
+        .bool(status.votesOnCatalog),
+        status.drainWaitsFor.isEmpty ? .null : .text(status.drainWaitsFor.joined(separator: " ")),
       ]
     }
   }

@@ -28,9 +28,11 @@ enum TablespaceViews {
     schema: "sys", name: "tablespaces", oid: 15_004,
     columns: [
       ("tablespace_name", .text), ("relations", .int8), ("tablets", .int8), ("places", .text), ("survives", .text),
+      ("stops_without", .text),
     ]
   ) { input in
     let catalog = input.catalog
+    let catalogVoters = await input.dataPlane.clusterStatus().nodes.filter(\.votesOnCatalog).map(\.node.place)
     let all = Set(catalog.tables.values.flatMap { catalog.parts(of: $0) }.map(\.tablet))
     return names(in: catalog).map { id, name in
       let relations = catalog.tables.values.filter { ($0.isStored || $0.partition != nil) && $0.tablespace == id }
@@ -38,14 +40,14 @@ enum TablespaceViews {
       let voters = tablets.map { tablet in
         tablet.replicas.filter(\.isVoter).compactMap { catalog.nodes[$0.node]?.place }
       }
-      let survived = FailureDomain.allCases.filter { domain in
-        voters.allSatisfy { Survival.domains(survivedBy: $0).contains(domain) }
-      }
+      let survived = Survival.domains(survivedBy: voters, catalog: catalogVoters)
+      let fatal = Set((voters + [catalogVoters]).flatMap(Survival.fatalDomains)).sorted()
       let places = Set(voters.joined().map(\.description)).sorted()
       return [
         .text(name), .int8(Int64(relations.count)), .int8(Int64(voters.count)),
         .text(places.joined(separator: ", ")),
         voters.isEmpty ? .null : .text(survived.map(\.rawValue).joined(separator: ", ")),
+        voters.isEmpty ? .null : .text(fatal.joined(separator: ", ")),
       ]
     }
   }

@@ -41,6 +41,12 @@ package struct KeySample: Sendable {
     return candidates.filter { $0.share >= 0.25 }.max { $0.share < $1.share }?.key
   }
 
+  /// A bound at or before the key of a row that divides the transactions about as evenly as that key does.
+  func bound(before row: [UInt8], by choice: BoundChoice) -> [UInt8]? {
+    let shareMin = max(0.2, Self.smallerShare(of: spans[...], at: row) - 0.05)
+    return choice.bound(before: row) { Self.smallerShare(of: spans[...], at: $0) >= shareMin }
+  }
+
   /// The part of the spans on the side of a key that has fewer; 0 where too many cross it.
   private static func smallerShare(of spans: ArraySlice<KeyRange>, at key: [UInt8]) -> Double {
     let before = spans.count { !KeyRange.isLess(key, $0.upper) }

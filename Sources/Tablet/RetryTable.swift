@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Schema
 
 /// Which requests this tablet has carried out lately, and with what result, so that a retry does not apply twice.
 ///
@@ -58,6 +59,24 @@ package struct RetryTable: Sendable {
     guard time.microseconds > Self.clientLifetimeMicroseconds else { return }
     let limit = HybridTime(microseconds: time.microseconds - Self.clientLifetimeMicroseconds)
     clients = clients.filter { $0.value.lastTime >= limit }
+  }
+
+  /// The requests whose results have values of rows.
+  package var answersWithRows: [RequestID] {
+    clients.flatMap { id, client in
+      client.results.compactMap { sequence, bytes -> RequestID? in
+        var reader = ByteReader(bytes)
+        guard let result = try? reader.readMutationResult(), reader.isAtEnd else { return nil }
+        return result.returned.isEmpty && result.changes.isEmpty ? nil : RequestID(client: id, sequence: sequence)
+      }
+    }
+  }
+
+  /// Keeps that these requests have run, with an empty result: a retry does not apply twice, and does not learn its outcome.
+  package mutating func eraseRows(of requests: [RequestID]) {
+    for id in requests where clients[id.client]?.results[id.sequence] != nil {
+      clients[id.client]?.results[id.sequence] = []
+    }
   }
 
   package var entryCount: Int { clients.values.reduce(0) { $0 + $1.results.count } }

@@ -1,17 +1,20 @@
 import Keys
+import Schema
 import Storage
 
 /// Where a tablet is best cut in two: between tables or indexes, if that leaves a fair part on each side, or else in the middle.
 package struct SplitPoint: Sendable {
   private let store: any Store
   private let bounds: KeyRange
+  private let catalog: CatalogSnapshot
 
-  package init(store: any Store, bounds: KeyRange) {
+  package init(store: any Store, bounds: KeyRange, catalog: CatalogSnapshot = .empty) {
+    self.catalog = catalog
     self.store = store
     self.bounds = bounds
   }
 
-  /// - Returns: nil where it has less than so many bytes, or nearly all of them in one row.
+  /// - Returns: nil where it has less than so many bytes, or nearly all of them in rows that have to stay together.
   package func key(ifAtLeast bytesMin: Int) throws(StorageError) -> [UInt8]? {
     let total = size(before: bounds.upper)
     guard total > 0, total >= bytesMin, let middle = try middle(of: total) else { return nil }
@@ -24,7 +27,23 @@ package struct SplitPoint: Sendable {
       }
       if let best = starts.min(by: { abs(share(before: $0) - 0.5) < abs(share(before: $1) - 0.5) }) { return best }
     }
-    return (0.1...0.9).contains(share(before: middle)) ? middle : nil
+    let half = share(before: middle)
+    guard (0.1...0.9).contains(half) else { return nil }
+    let dropped = catalog.retired.values.lazy.map(\.relation).first { $0.wholeRange.contains(middle) }
+    guard let relation = catalog.relation(of: middle) ?? dropped else {
+      // These rows are about to be collected, and no rule is known for them.
+      return catalog.hasConfiningRule ? nil : middle
+    }
+    let choice = BoundChoice(for: relation, in: catalog)
+    for shareMin in [half - 0.05, 0.1] {
+      if let bound = choice.bound(before: middle, isFair: { share(before: $0) >= shareMin }) { return bound }
+    }
+    // Most rows before the middle have the same first value.
+    guard let end = choice.end(ofFirstValueOf: middle),
+      let next = try store.firstDocument(in: KeyRange(lower: end, upper: bounds.upper)), share(before: next) <= 0.9
+    else { return nil }
+    guard relation.wholeRange.contains(next) else { return relation.wholeRange.upper }
+    return choice.bound(before: next) { KeyRange.isLess(middle, $0) }
   }
 
   private func size(before key: [UInt8]) -> Int {

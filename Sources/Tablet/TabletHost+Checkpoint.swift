@@ -42,6 +42,7 @@ extension TabletHost {
 
   private func streamCheckpoint(_ key: CheckpointKey, node: NodeID, rebuild: RebuildTerms?) async {
     var sent = false
+    await awaitErasure(of: key.tablet)
     do {
       guard let replica = replicas[key.tablet], let store = replica.store, let outgoing = checkpoints[key] else {
         throw CheckpointError(description: "the replica is gone")

@@ -85,7 +85,7 @@ extension TabletHost {
   }
 
   /// Runs a rewrite of a replica's store on the compactor's thread, unless the node has another one under way.
-  private func compact(_ replica: TabletReplica, _ rewrite: @escaping @Sendable (any Store) throws -> Void) -> Bool {
+  func compact(_ replica: TabletReplica, _ rewrite: @escaping @Sendable (any Store) throws -> Void) -> Bool {
     let compactor = environment.compactor
     guard let store = replica.store, !replica.isCompacting, compactor.begin() else { return false }
     compacting = replica

@@ -79,21 +79,25 @@ extension TabletHost {
   /// Flushes everything, so that the next start has little to replay.
   package func flushAll() async {
     for id in replicas.keys.sorted() {
-      guard let replica = replicas[id], let store = replica.store, !replica.isFlushing else { continue }
-      guard let mark = try? replica.saveMeta() else { continue }
-      replica.isFlushing = true
-      let result: Result<Void, any Error>
-      let (time, reachedTime) = (replica.appliedTime, environment.reachedTime)
-      do {
-        try await work(on: flusher) {
-          try store.flush()
-          try reachedTime.save(time)
-        }
-        result = .success(())
-      } catch {
-        result = .failure(error)
-      }
-      flushEnded(id, mark, result)
+      if let replica = replicas[id] { _ = await flushAndWait(replica) }
     }
+  }
+
+  /// - Returns: whether all that the replica has applied is on the disk; not where another flush is under way.
+  func flushAndWait(_ replica: TabletReplica) async -> Bool {
+    guard let store = replica.store, !replica.isFlushing, let mark = try? replica.saveMeta() else { return false }
+    replica.isFlushing = true
+    let (time, reachedTime) = (replica.appliedTime, environment.reachedTime)
+    do {
+      try await work(on: flusher) {
+        try store.flush()
+        try reachedTime.save(time)
+      }
+    } catch {
+      if replicas[replica.id] === replica { flushEnded(replica.id, mark, .failure(error)) }
+      return false
+    }
+    if replicas[replica.id] === replica { flushEnded(replica.id, mark, .success(())) }
+    return true
   }
 }

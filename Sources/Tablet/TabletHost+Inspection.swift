@@ -80,13 +80,18 @@ extension TabletHost {
     return count
   }
 
-  /// Reads before it are refused.
-  package func historyCutoff(of tablet: TabletID) -> HybridTime { replicas[tablet]?.historyCutoff ?? .zero }
+  /// Reads before it are refused. The catalog keeps no history for readers.
+  package func historyCutoff(of tablet: TabletID) -> HybridTime {
+    replicas[tablet].map { tablet == .catalog ? $0.appliedTime : $0.historyCutoff } ?? .zero
+  }
 
-  /// The requests that a replica remembers, as its meta record would hold them.
+  /// The requests that a replica remembers, as its meta record would hold them. Rows are left out: each replica erases
+  /// those in its own time.
   package func rememberedRequests(of tablet: TabletID) -> [UInt8] {
     var writer = ByteWriter()
-    replicas[tablet]?.retries.write(to: &writer)
+    guard var retries = replicas[tablet]?.retries else { return [] }
+    retries.eraseRows(of: retries.answersWithRows)
+    retries.write(to: &writer)
     return writer.bytes
   }
 }

@@ -38,9 +38,12 @@ extension TabletHost {
       tablet.isOverloaded = load.meter.overloadedWindows >= 2
       tablet.isRegional = !replica.origins.mainRegion(in: catalog).isEmpty
       tablet.mainOrigin = replica.origins.mainNode
-      if let key = load.samples[replica.id]?.splitKey, let end = catalog.tablets[replica.id]?.upper {
-        // The bound of a scan may lie between the versions of one row.
-        tablet.splitKey = try? replica.store?.firstDocument(in: KeyRange(lower: key, upper: end))
+      // The bound of a scan may lie between the versions of one row.
+      if let sample = load.samples[replica.id], let key = sample.splitKey, let end = catalog.tablets[replica.id]?.upper,
+        let row = try? replica.store?.firstDocument(in: KeyRange(lower: key, upper: end)),
+        let relation = catalog.relation(of: row)
+      {
+        tablet.splitKey = sample.bound(before: row, by: BoundChoice(for: relation, in: catalog))
       }
       load.tablets[replica.id] = tablet
     }

@@ -4,6 +4,9 @@ import Schema
 import Values
 
 extension TabletHost {
+  /// The nodes whose replicas vote, as this node's replica has it in its log.
+  package func voters(of tablet: TabletID) -> [NodeID] { replicas[tablet]?.raft.configuration.voters.map(\.node) ?? [] }
+
   /// Answers with the members of a tablet that this node's replica leads, after a change of them if one is asked for.
   package func membership(_ request: MembershipRequest) -> TabletAnswer<Membership> {
     guard let replica = replicas[request.tablet] else { return absent(request.tablet) }

@@ -219,7 +219,7 @@ extension TabletHost {
     guard let tablet = environment.catalog.current.tablets[id], let bytesMin = splitBytes(of: tablet),
       let store = replicas[id]?.store, let services = environment.peers.services
     else { return }
-    let point = SplitPoint(store: store, bounds: tablet.bounds)
+    let point = SplitPoint(store: store, bounds: tablet.bounds, catalog: environment.catalog.current)
     let best = try? await workOnReader {
       // However little there is, an operator wants it cut.
       if tablet.split != nil { try store.flush() }

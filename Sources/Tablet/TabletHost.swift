@@ -65,6 +65,7 @@ package actor TabletHost {
   var takingOver: Set<TabletID> = []
   var isSeekingMerge = false
   var load = HostLoad()
+  var erasure = HostErasure()
 
   package init(environment: TabletEnvironment, name: String) {
     self.environment = environment
@@ -120,6 +121,7 @@ package actor TabletHost {
       ticksToFlush = environment.settings.flushTicks
       flushWhatIsDue()
       compactWhatIsDue()
+      eraseWhatIsDue()
     }
     ticksToDrop -= 1
     if ticksToDrop <= 0 {

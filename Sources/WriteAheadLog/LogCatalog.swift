@@ -44,6 +44,8 @@ struct LogCatalog: Sendable {
   /// While the log is read back: unreadable records were passed since the last full restatement, so that a group not
   /// seen before may have lost some too.
   private(set) var mayMissGroups = false
+  /// Segments up to this number are to go as soon as they can.
+  var lastToErase: UInt64 = 0
 
   // MARK: Records
 

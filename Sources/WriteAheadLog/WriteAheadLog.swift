@@ -328,6 +328,19 @@ package final class WriteAheadLog: Sendable {
     return true
   }
 
+  /// Has the worker begin a new segment, unless the current one is later than `number`. Without room for it, nothing happens.
+  func endSegment(through number: UInt64) {
+    worker.submit(on: loop) { [self] in
+      try writer.withLock { writer in
+        guard writer.segment <= number, queue.withLock({ $0.state == .open && $0.limit == nil }) else { return }
+        _ = try startSegment(&writer)
+      }
+      reclaim()
+    } completion: { [self] result in
+      if case .failure(let error) = result { fail(error) }
+    }
+  }
+
   /// Makes the file of a segment that starts with what `statements` say, durable together with its name.
   static func createSegment(
     number: UInt64, sequence: UInt64, statements: [(group: UInt64, statement: Restatement)], logID: UInt64,

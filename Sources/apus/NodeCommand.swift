@@ -39,7 +39,8 @@ struct NodeCommand: ParsableCommand {
       try server.run(
         """
         SELECT node, cloud, region, zone, CASE WHEN is_live THEN 'live' ELSE 'silent for ' || silent_seconds::int || ' s' END
-          || CASE WHEN is_leaving THEN ', drained' ELSE '' END AS state, leaders, replicas, sql_address
+          || CASE WHEN is_leaving THEN ', drained' ELSE '' END AS state, leaders, replicas, sql_address,
+          drain_waits_for
         FROM sys.nodes ORDER BY node
         """)
     }
@@ -63,21 +64,19 @@ struct NodeCommand: ParsableCommand {
         return "node \(node) gives up its replicas"
       }
       if noWait { return }
-      var (since, before, isExplained) = (ContinuousClock.now, "", false)
+      var explained = ""
       while true {
+        var reasons = ""
         let left = try progress.insist { () throws(PostgresError) in
-          let row = try server.ask("SELECT replicas - 1 FROM sys.nodes WHERE node = \(node)")
+          let row = try server.ask("SELECT replicas - 1, drain_waits_for FROM sys.nodes WHERE node = \(node)")
           let count = row.first.flatMap { $0 }.flatMap { Int($0) } ?? 0
+          reasons = row.last.flatMap { $0 } ?? ""
           return count <= 0
             ? "node \(node) is empty" : "node \(node): \(count) \(count == 1 ? "replica" : "replicas") left"
         }
+        if reasons != explained, !reasons.isEmpty { progress.explain(reasons) }
+        explained = reasons
         if left.hasSuffix("empty") { return }
-        if left != before { (since, before, isExplained) = (.now, left, false) }
-        if !isExplained, since.duration(to: .now) > .seconds(10) {
-          progress.explain("nothing has moved for 10 s: the rules of the tablespaces may allow no other node. Add one?")
-          progress.explain("tablets that were just merged do not move: they go after two minutes")
-          isExplained = true
-        }
         Thread.sleep(forTimeInterval: 0.5)
       }
     }

@@ -103,20 +103,30 @@ struct PlacementCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Hold what is on every node's disk against the rules.",
       discussion: """
-        Asks each node for the stores, checkpoints, log segments and spill files in its data folder. The exit status is 1 \
-        where a node has data that its rule forbids there, lacks a replica, or does not answer.
+        Asks each node for the stores, checkpoints, log segments and spill files in its data folder, and looks for values of \
+        rows in the catalog. Where nodes are erasing files, it waits for them for up to 30 s. The exit status is 1 where a \
+        node has data that its rule forbids there, lacks a replica, or does not answer.
         """)
     @OptionGroup var server: Server
 
     func run() async throws {
+      let end = ContinuousClock.now + .seconds(30)
+      var (status, audit) = try await look()
+      while audit.isErasing, ContinuousClock.now < end {
+        try await Task.sleep(for: .milliseconds(250))
+        (status, audit) = try await look()
+      }
+      print(PlacementText(status).text(of: audit), terminator: "")
+      if !audit.isGood { throw ExitCode.failure }
+    }
+
+    private func look() async throws -> (StatusDocument, PlacementAudit) {
       let status = try await server.status()
       var folders: [FolderDocument] = []
       for node in status.nodes {
         if let folder: FolderDocument = await NodePage.find("folder", of: node.http) { folders.append(folder) }
       }
-      let audit = PlacementAudit(status, folders: folders)
-      print(PlacementText(status).text(of: audit), terminator: "")
-      if !audit.isGood { throw ExitCode.failure }
+      return (status, PlacementAudit(status, folders: folders))
     }
   }
 

@@ -41,7 +41,17 @@ struct PlacementText {
         })
     }
     for table in plan.absentTables { text += "\(table.position): there is no table \(table.name) yet\n" }
-    return text + obstacles(plan)
+    return text + catalog(plan) + obstacles(plan)
+  }
+
+  private func catalog(_ plan: PlacementPlan) -> String {
+    let (now, afterwards) = (
+      list(plan.catalogVoters.now.map(\.rawValue)), list(plan.catalogVoters.afterwards.map(\.rawValue))
+    )
+    if plan.catalogVoters.now.isEmpty { return "" }
+    let needs = plan.catalogNeeds.map { " The loss of \($0) stops all tables, wherever they lie." }
+    return
+      "\nEvery statement needs a majority of the catalog's voters: nodes \(now)\(now == afterwards ? "" : " → \(afterwards)").\(needs.joined())\n"
   }
 
   private func obstacles(_ plan: PlacementPlan) -> String {

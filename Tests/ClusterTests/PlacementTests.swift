@@ -48,6 +48,45 @@ extension ClusterTests {
     try connection.execute("DROP TABLESPACE zone_x")
   }
 
+  @Test("What `placement show` writes brings tables of any name back to their tablespaces")
+  func placementOfOddNames() throws {
+    let cluster = try SharedCluster.running()
+    let connection = try PostgresConnection(.init(port: cluster.sqlPort))
+    func quoted(_ name: String) -> String {
+      "U&\"" + name.unicodeScalars.map { String(format: "\\+%06X", $0.value) }.joined() + "\""
+    }
+    let space = quoted("s'\u{301}\"\u{301}\r\n\u{85} #")
+    let schemas = ["odd", "odd.x", "\"odd"].map(quoted)
+    let names = ["\"\u{301}; --", "a\r\nb\\", "\u{7f}\u{2028}\u{feff}", "x.t", "t", "<<", "e\u{301}"]
+    let tables = names.map { "\(schemas[0]).\(quoted($0))" } + schemas.dropFirst().map { "\($0).t" }
+    // It differs from one of the others only in its bytes, and stays where it is.
+    let twin = "\(schemas[0]).\(quoted("\u{e9}"))"
+    func create(_ tablespace: String) throws {
+      for schema in schemas { try connection.execute("CREATE SCHEMA \(schema)") }
+      try connection.execute("CREATE TABLE \(twin) (k int)")
+      for table in tables { try connection.execute("CREATE TABLE \(table) (k int) TABLESPACE \(tablespace)") }
+    }
+    func drop() throws {
+      try connection.execute("DROP SCHEMA \(schemas.joined(separator: ", ")) CASCADE")
+      try connection.execute("DROP TABLESPACE \(space)")
+    }
+    try connection.execute("CREATE TABLESPACE \(space) WITH (survive = 'zone')")
+    try create(space)
+    let shown = try cluster.apus("placement", "show").text
+    try drop()
+
+    try create("pg_default")
+    let file = FileManager.default.temporaryDirectory.appendingPathComponent("apus-placement-\(UUID().uuidString).yaml")
+    defer { try? FileManager.default.removeItem(at: file) }
+    try Data(shown.utf8).write(to: file)
+    let applied = try cluster.apus("placement", "apply", "--no-wait", file.path)
+    #expect(applied.status == 0, "\(applied.text)")
+    #expect(Array(try cluster.apus("placement", "show").text.utf8) == Array(shown.utf8))
+    let count = try connection.execute("SELECT relations FROM sys.tablespaces WHERE tablespace_name LIKE 's''%'")
+    #expect(count.rows == [["\(tables.count)"]])
+    try drop()
+  }
+
   @Test("The cluster's page shows what its JSON says, and takes nothing from elsewhere")
   func clusterPage() throws {
     let cluster = try SharedCluster.running()

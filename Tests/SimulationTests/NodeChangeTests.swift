@@ -180,6 +180,78 @@ struct NodeChangeTests {
     #expect(try Self.isWhole(cluster))
   }
 
+  private static func rule(inZone zone: Int) -> String {
+    let block = #"{"cloud": "sim", "region": "r", "zone": "z\#(zone)", "min_num_replicas": 1}"#
+    return #"(replica_placement = '{"num_replicas": 1, "placement_blocks": [\#(block)]}')"#
+  }
+
+  @Test(
+    "The catalog survives what a rule of five replicas does, and has three voters again without it",
+    arguments: [1, 3, 5])
+  func fiveVoters(seed: UInt64) throws {
+    let (cluster, watch) = try Self.make(seed: seed, size: 5)
+    try Self.run(
+      [
+        #"CREATE TABLESPACE five WITH (replica_placement = '{"num_replicas": 5}')"#,
+        "CREATE TABLE u (k int PRIMARY KEY) TABLESPACE five", "INSERT INTO u VALUES (1)",
+      ], on: cluster)
+    for node in [1, 2] { cluster.crash(node) }
+    #expect(
+      try Self.run(["CREATE VIEW v AS SELECT k FROM u", "SELECT * FROM v"], on: cluster).count == 1, "SEED=\(seed)")
+    for node in [1, 2] { try cluster.start(node) }
+    try watch.settle()
+    try Self.run(["DROP TABLE u CASCADE", "DROP TABLESPACE five"], on: cluster)
+    try Self.reach("three voters", cluster) { try Self.catalogVoters(cluster).count == 3 }
+  }
+
+  @Test(
+    "A node whose only data was a dropped table slows no snapshot, and can leave",
+    arguments: ["", "SPLIT AT VALUES ((5))"], [false, true])
+  func onlyDroppedData(split: String, isDead: Bool) throws {
+    let (cluster, watch) = try Self.make(seed: 1, size: 4)
+    try Self.run(
+      [
+        "CREATE TABLESPACE s WITH \(Self.rule(inZone: 4))", "CREATE TABLE u (k int PRIMARY KEY) TABLESPACE s \(split)",
+        "INSERT INTO u VALUES (1), (9)",
+      ], on: cluster)
+    if isDead { cluster.crash(4) }
+    try Self.run(["DROP TABLE u"], on: cluster)
+    try Self.reach("all tablets of t have leaders", cluster) { try Self.isWhole(cluster) }
+    let before = cluster.world.nowNanoseconds
+    try Self.run(["SELECT count(*) FROM t a JOIN t b ON a.k = b.v"], on: cluster)
+    #expect(cluster.world.nowNanoseconds - before < 200_000_000)
+
+    cluster.decommission(4)
+    try cluster.awaitChanges(limitNanoseconds: 30_000_000_000)
+    try watch.settle()
+    #expect(try cluster.members == [1, 2, 3] && Self.isWhole(cluster))
+    try Self.run(
+      [
+        "ALTER TABLESPACE s SET \(Self.rule(inZone: 3))", "CREATE TABLE u (k int) TABLESPACE s",
+        "INSERT INTO u VALUES (1)",
+      ],
+      on: cluster)
+  }
+
+  @Test("The status of a drained node names what holds it up")
+  func drainStatus() throws {
+    let (cluster, _) = try Self.make(seed: 1, size: 4)
+    try Self.run(
+      [
+        "CREATE TABLESPACE s WITH \(Self.rule(inZone: 4))", "CREATE TABLE u (k int) TABLESPACE s",
+        "SELECT apus_drain_node(4)",
+      ], on: cluster)
+    func waitsFor() throws -> String? {
+      let rows = try Self.run(["SELECT drain_waits_for FROM sys.nodes WHERE node = 4"], on: cluster)
+      if case .text(let text) = rows[0][0] { return text }
+      return nil
+    }
+    let reason = "No other node may have them. Tablespace \"s\": sim.r.z4 must have 1 replica and has no node."
+    try Self.reach("the rule alone is in the way", cluster) { try waitsFor() == reason }
+    try Self.run(["DROP TABLE u"], on: cluster)
+    try Self.reach("nothing is in the way", cluster) { try waitsFor() == nil }
+  }
+
   @Test("Workloads stay correct while nodes join and burn down")
   func workloads() async throws {
     let faults = FaultPlan(

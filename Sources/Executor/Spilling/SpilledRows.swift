@@ -6,6 +6,7 @@ import Values
 final class SpilledRows: RowCursor {
   private let space: SpillSpace
   private let path: String
+  private let cipher = SpillCipher()
   private var file: (any AppendFile)?
   private var writer = ByteWriter()
   private var rowsWaiting = 0
@@ -37,7 +38,7 @@ final class SpilledRows: RowCursor {
   }
 
   private func writePiece() async throws(SQLError) {
-    let bytes = writer.bytes
+    let bytes = try cipher.apply(to: writer.bytes, at: byteCount)
     writer = ByteWriter(reservingCapacity: bytes.count)
     try space.reserve(bytes.count)
     pieces.append(
@@ -54,7 +55,7 @@ final class SpilledRows: RowCursor {
     if rowsWaiting > 0 { try await writePiece() }
     file?.close()
     file = nil
-    let all = SpilledFile(space, path, pieces, rowCount: rowCount)
+    let all = SpilledFile(space, path, cipher, pieces, rowCount: rowCount)
     written = all
     return all
   }
@@ -81,10 +82,12 @@ package final class SpilledFile: Sendable {
 
   private let space: SpillSpace
   private let path: String
+  private let cipher: SpillCipher
   package let pieces: [Piece]
   package let rowCount: Int
 
-  fileprivate init(_ space: SpillSpace, _ path: String, _ pieces: [Piece], rowCount: Int) {
+  fileprivate init(_ space: SpillSpace, _ path: String, _ cipher: SpillCipher, _ pieces: [Piece], rowCount: Int) {
+    self.cipher = cipher
     self.space = space
     self.path = path
     self.pieces = pieces
@@ -94,7 +97,8 @@ package final class SpilledFile: Sendable {
   deinit { if let last = pieces.last { space.remove(path, byteCount: last.offset + last.byteCount) } }
 
   package func rows(of piece: Piece) async throws(SQLError) -> [Row] {
-    let bytes = try await space.read(path, offset: piece.offset, count: piece.byteCount)
+    let stored = try await space.read(path, offset: piece.offset, count: piece.byteCount)
+    let bytes = try cipher.apply(to: stored, at: piece.offset)
     do throws(CodingError) {
       var reader = ByteReader(bytes)
       var rows: [Row] = []

@@ -85,6 +85,8 @@ struct AccessPlanner {
     let estimator = RowEstimator(
       catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true }))
     let selectivity = estimator.selectivity(over: .table(table, .whole))
+    // As for a table that was never analyzed.
+    if conditions?.contains(where: selectivity.lacksValues) == true { return false }
     return selectivity.fraction(of: Expression.conjunction(conditions ?? [])) * (Cost.lookup + Cost.row) > Cost.scanned
   }
 

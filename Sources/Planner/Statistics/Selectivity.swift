@@ -61,7 +61,20 @@ struct Selectivity {
     }
   }
 
-  private func independent(_ conditions: [Expression]) -> Double { conditions.reduce(1) { $0 * part($1) } }
+  private func independent(_ conditions: [Expression]) -> Double {
+    // The two ends of a range, as PostgreSQL's `DEFAULT_RANGE_INEQ_SEL`.
+    if conditions.count(where: { lacksValues(for: $0) && guess($0) == Self.inequality }) > 1 { return Self.equality }
+    return conditions.reduce(1) { $0 * part($1) }
+  }
+
+  /// Whether a condition can only be guessed at, since the statistics of a confined table have no values here.
+  func lacksValues(for condition: Expression) -> Bool {
+    switch condition {
+    case .inList, .isNull: false
+    case .call(let function, _, _) where Comparison(function) == .equal: false
+    default: condition.columnsUsed.contains { columns[$0]?.withholdsValues == true }
+    }
+  }
 
   /// Longer lists are not looked at value by value.
   private static let listedMax = 64
@@ -94,6 +107,10 @@ struct Selectivity {
     guard used.count == 1, let place = used.first, let column = columns[place], !condition.isVolatile,
       !condition.containsOpenValue(context)
     else { return nil }
+    if column.withholdsValues {
+      if case .isNull(.column) = condition { return column.nullFraction }
+      return nil
+    }
     let compiled = CompiledExpression(condition.mapColumns { _ in 0 })
     func holds(_ value: Datum) -> Bool? { try? compiled.isTrue([value], context) }
     var part = 0.0

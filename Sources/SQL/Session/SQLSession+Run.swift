@@ -132,6 +132,7 @@ extension SQLSession {
   func begin(_ statement: CachedStatement, parameters: [Datum]) throws(SQLError) -> Execution {
     try requireNotFailed(statement)
     beginImplicitTransaction()
+    completeStatistics()
     try takeReadTime(of: statement)
     // Names mean what they meant then, so that a table can be read that was dropped since.
     if readTime != nil, case .select = statement.statement.syntax { try beginData() }

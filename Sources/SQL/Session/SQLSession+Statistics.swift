@@ -7,7 +7,8 @@ import Values
 extension SQLSession {
   /// ANALYZE of tables, one after the other. It computes on a thread for queries.
   func analyze(_ tables: [TableDescriptor]) async throws(SQLError) {
-    let analysis = TableAnalysis(dataPlane: dataPlane, deadline: statementDeadline())
+    let analysis = TableAnalysis(
+      dataPlane: dataPlane, deadline: statementDeadline(), node: ProcessID.node(of: facts.processID))
     try await queryLoop.compute { () throws(SQLError) in
       for table in tables { try await analysis.run(table.id) }
     }
@@ -20,16 +21,31 @@ extension SQLSession {
       counts.rows += changes
       guard registry.rowsChanged.add(changes, to: table, in: catalog), limits.analyzesByItself else { continue }
       let (dataPlane, loop, changed) = (self.dataPlane, queryLoop, registry.rowsChanged)
+      let node = ProcessID.node(of: facts.processID)
       loop.spawn {
         // A load often comes in several transactions.
         await loop.sleep(nanoseconds: Self.analysisDelayNanoseconds)
         repeat {
           changed.begin(table)
           // Where it fails, the next change tries again.
-          try? await TableAnalysis(dataPlane: dataPlane, deadline: nil).run(table)
+          try? await TableAnalysis(dataPlane: dataPlane, deadline: nil, node: node).run(table)
           await loop.sleep(nanoseconds: Self.analysisPauseNanoseconds)
         } while changed.end(table, in: dataPlane.catalog)
       }
+    }
+  }
+
+  /// Has this node sample the values that the catalog does not have, once for each version of the catalog.
+  func completeStatistics() {
+    let catalog = dataPlane.catalog
+    guard !catalog.tablespaces.isEmpty, limits.analyzesByItself,
+      registry.rowsChanged.beginCompleting(facts.database, at: catalog.version)
+    else { return }
+    let analysis = TableAnalysis(dataPlane: dataPlane, deadline: nil, node: ProcessID.node(of: facts.processID))
+    queryLoop.spawn { [changed = registry.rowsChanged, database = facts.database] in
+      // Where it fails, the next version tries again.
+      try? await analysis.completeConfinedTables()
+      changed.endCompleting(database)
     }
   }
 

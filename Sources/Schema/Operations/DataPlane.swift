@@ -172,6 +172,10 @@ package struct NodeStatus: Sendable {
   /// Replicas that lost data and wait to be rebuilt; not among those that it holds.
   package var damagedCount: Int
   package var load: NodeLoad
+  /// The node that asks works these two out from its own catalog; they do not travel.
+  package var votesOnCatalog = false
+  /// Of a drained node: what keeps it from leaving (`NodeDrain`).
+  package var drainWaitsFor: [String] = []
   package init(
     node: NodeDescriptor, isLive: Bool, silentMicroseconds: UInt64, leaderCount: Int, replicaCount: Int,
     catalogVersion: UInt64, damagedCount: Int = 0, load: NodeLoad = NodeLoad()

@@ -34,6 +34,10 @@ package struct FolderDocument: Codable, Sendable {
   /// Tablets whose stores still have rows of those that they were split from.
   package var untrimmed: [UInt64]
   package var spillFiles: [SpillFile]
+  /// Tablets, the catalog among them, whose files may still have values of confined relations that do not belong there.
+  package var toErase: [UInt64]?
+  /// The same of the write-ahead log.
+  package var erasesLog: Bool?
 }
 
 extension FolderDocument {
@@ -51,8 +55,12 @@ extension FolderDocument {
           continuation.resume(returning: (stores, spillSpace?.listFiles() ?? []))
         }
       } as ([UInt64: [Store]], [(name: String, byteCount: UInt64, tablets: [TabletID])])
-    var untrimmed: [UInt64] = []
-    for host in node.tablets.hosts { untrimmed += await host.tabletsWithForeignRows.map(\.rawValue) }
+    var (untrimmed, toErase, erasesLog): ([UInt64], [UInt64], Bool) = ([], [], false)
+    for host in node.tablets.hosts {
+      untrimmed += await host.tabletsWithForeignRows.map(\.rawValue)
+      toErase += await host.tabletsToErase.map(\.rawValue)
+      if await host.mustEraseLog { erasesLog = true }
+    }
     for (id, found) in stores { tablets[id, default: Tablet(id: 0, stores: [], logSegments: 0)].stores = found }
     return FolderDocument(
       node: configuration.node.rawValue, cloud: configuration.cloud, region: configuration.region,
@@ -60,7 +68,8 @@ extension FolderDocument {
       tablets: tablets.sorted { $0.key < $1.key }.map { id, tablet in
         Tablet(id: id, stores: tablet.stores, logSegments: tablet.logSegments)
       }, untrimmed: untrimmed.sorted(),
-      spillFiles: spillFiles.map { SpillFile(name: $0.name, bytes: $0.byteCount, tablets: $0.tablets.map(\.rawValue)) })
+      spillFiles: spillFiles.map { SpillFile(name: $0.name, bytes: $0.byteCount, tablets: $0.tablets.map(\.rawValue)) },
+      toErase: toErase.sorted(), erasesLog: erasesLog)
   }
 
   /// By tablet. What vanishes meanwhile is left out.

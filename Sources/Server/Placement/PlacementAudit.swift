@@ -11,6 +11,10 @@ package struct PlacementAudit: Sendable {
       case missing
       /// Its replica went elsewhere, or its table was dropped.
       case leftOver = "left over"
+      /// Files may have values that a rule forbids on the node. The node is about to erase them.
+      case notErased = "not erased"
+      /// A statement has put a value into the catalog, which every node has.
+      case inCatalog = "in the catalog"
       case notAudited = "not audited"
     }
 
@@ -27,7 +31,10 @@ package struct PlacementAudit: Sendable {
   package var findings: [Finding] = []
 
   /// Whether every node was asked, and has just what it should. What is left over goes by itself.
-  package var isGood: Bool { findings.allSatisfy { $0.kind == .leftOver } }
+  package var isGood: Bool { findings.allSatisfy { $0.kind == .leftOver || $0.kind == .inCatalog } }
+
+  /// Whether the nodes are at work on some of the findings, which takes seconds.
+  package var isErasing: Bool { findings.contains { $0.kind == .notErased } }
 
   /// - Parameter folders: those of the nodes that answered.
   package init(_ status: StatusDocument, folders: [FolderDocument]) {
@@ -68,6 +75,7 @@ package struct PlacementAudit: Sendable {
               kind: .leftOver, node: node.id, tablet: held.id, text: Self.rest(held, "has its replicas elsewhere")))
         }
       }
+      auditValues(in: folder, status)
       auditOtherRows(in: folder, status) { tablespace in
         placement.rules[tablespace].map { !$0.admits(place) && !$0.admits(place, asReader: true) } ?? false
       }
@@ -86,6 +94,30 @@ package struct PlacementAudit: Sendable {
         guard !folder.tablets.contains(where: { $0.id == tablet.id && !$0.stores.isEmpty }) else { continue }
         findings.append(
           Finding(kind: .missing, node: node.id, tablet: tablet.id, text: "the node has no data of this replica"))
+      }
+    }
+  }
+
+  /// Values that are on a node beside any row.
+  private mutating func auditValues(in folder: FolderDocument, _ status: StatusDocument) {
+    func find(_ kind: Finding.Kind, _ tablet: UInt64?, _ text: String) {
+      findings.append(Finding(kind: kind, node: folder.node, tablet: tablet, text: text))
+    }
+    for id in folder.toErase ?? [] {
+      if TabletID(id) == .catalog {
+        find(.notErased, nil, "earlier versions of the catalog may have statistics of tables that have a rule")
+      } else {
+        find(.notErased, id, "its files may have values of relations that it shared a tablet with")
+      }
+    }
+    if folder.erasesLog == true { find(.notErased, nil, "the log may have values of rows that are not here any more") }
+    for value in status.exposedValues ?? [] where value.nodes.contains(folder.node) {
+      let bound =
+        "it begins at a value of \(value.relation), which the catalog has; merging it with the tablet before removes that"
+      switch value.source {
+      case .statistics: find(.notErased, nil, "the catalog has statistics with values of \(value.relation)")
+      case .automaticSplit: find(.forbidden, value.tablet, bound)
+      case .requestedSplit: find(.inCatalog, value.tablet, bound)
       }
     }
   }

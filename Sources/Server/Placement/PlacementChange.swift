@@ -32,8 +32,13 @@ package enum PlacementChange: Sendable, Equatable {
   }
 
   private static func list(_ options: [TablespaceOption]) -> String {
-    options.map { "\($0.name) = '\($0.value.replacing("'", with: "''"))'" }.joined(separator: ", ")
+    options.map { "\($0.name) = \(quoted($0.value, by: UInt8(ascii: "'")))" }.joined(separator: ", ")
   }
 
-  private static func identifier(_ name: String) -> String { "\"\(name.replacing("\"", with: "\"\""))\"" }
+  static func identifier(_ name: String) -> String { quoted(name, by: UInt8(ascii: "\"")) }
+
+  /// Byte by byte: a quote before a combining mark is a quote, too.
+  private static func quoted(_ text: String, by quote: UInt8) -> String {
+    String(decoding: [quote] + text.utf8.flatMap { $0 == quote ? [$0, $0] : [$0] } + [quote], as: UTF8.self)
+  }
 }

@@ -33,7 +33,8 @@ package struct PlacementExplanation: Sendable {
     self.rule = rule.words
     obstacle = plan?.obstacles[table.tablespace]
     let relations = [table] + status.tables.filter { $0.indexOf == table.id }
-    survives = placement.survivedDomains(Set(relations.flatMap(\.tabletIDs).map { TabletID($0) }))
+    survives = placement.survivedDomains(
+      Set(relations.flatMap(\.tabletIDs).map { TabletID($0) }), catalog: status.catalogVoters)
     replicas = []
     for relation in relations {
       for tablet in status.tablets where relation.tabletIDs.contains(tablet.id) {

@@ -1,6 +1,5 @@
 import PlacementRules
 import Schema
-import Values
 
 extension PlacementFile {
   /// The file's text. Reading it gives the same rules.
@@ -21,7 +20,9 @@ extension PlacementFile {
   private static func rule(_ tablespace: Tablespace, indentation: String) -> String {
     var lines: [String] = []
     for option in tablespace.options where !option.name.hasSuffix("replica_placement") {
-      let names = option.value.split(separator: ",").map { scalar(String($0.drop { $0 == " " })) }
+      let names = option.value.utf8.split(separator: UInt8(ascii: ",")).map { name in
+        scalar(String(decoding: name.drop { $0 == 0x20 }.reversed().drop { $0 == 0x20 }.reversed(), as: UTF8.self))
+      }
       lines.append("\(option.name): " + (names.count == 1 ? names[0] : "[\(names.joined(separator: ", "))]"))
     }
     if lines.isEmpty { lines = replicas(tablespace.rule.replicaCount, tablespace.rule.blocks) }
@@ -56,6 +57,17 @@ extension PlacementFile {
       text.first?.isLetter == true && text.utf8.allSatisfy { $0 < 0x80 }
       && text.allSatisfy { $0.isLetter || $0.isNumber || "_-.".contains($0) }
     let hasOtherMeaning = ["null", "true", "false", "yes", "no", "on", "off", "y", "n"].contains(text.lowercased())
-    return isName && !hasOtherMeaning ? text : "\(JSONValue.string(text))"
+    return isName && !hasOtherMeaning ? text : "\"\(text.unicodeScalars.map(escaped).joined())\""
+  }
+
+  /// YAML refuses control characters, and folds what it takes for the end of a line.
+  private static func escaped(_ scalar: Unicode.Scalar) -> String {
+    switch scalar.value {
+    case 0x22, 0x5c: return "\\\(scalar)"
+    case 0..<0x20, 0x7f...0x9f, 0x2028, 0x2029, 0xfeff, 0xfffe, 0xffff:
+      let digits = String(scalar.value, radix: 16)
+      return "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
+    default: return String(scalar)
+    }
   }
 }

@@ -58,7 +58,9 @@ package struct PlacementFile: Sendable {
     tables = []
     for (key, name, value) in try reader.entries(top["tables"]) {
       let tablespace = value.scalar?.string ?? ""
-      guard tablespace == TablespaceDescriptor.clusterName || tablespaces.contains(where: { $0.name == tablespace })
+      guard
+        tablespace == TablespaceDescriptor.clusterName
+          || tablespaces.contains(where: { $0.name.isSame(as: tablespace) })
       else { throw reader.error(value, "there is no tablespace \"\(tablespace)\" in this file") }
       tables.append(Table(name: name, tablespace: tablespace, position: reader.place(of: key)))
     }
@@ -70,6 +72,10 @@ extension PlacementFile {
   /// - Throws: where its nodes cannot keep a rule.
   package func survival(on topology: Topology) throws(ConfigurationError) -> [String] {
     let nodes = topology.places.enumerated().map { PlacementNode(id: NodeID(UInt32($0 + 1)), place: $1) }
+    let standard = PlacementRule.anywhere(replicationFactor: CatalogPlacement.votersMin, nodeCount: nodes.count)
+    let catalog =
+      CatalogPlacement(rules: tablespaces.map(\.rule) + [standard], nodes: nodes).voters(replacing: []) ?? []
+    func places(_ voters: [NodeID]) -> [Place] { nodes.filter { voters.contains($0.id) }.map(\.place) }
     var lines: [String] = []
     for tablespace in tablespaces {
       let choice = VoterChoice(rule: tablespace.rule, nodes: nodes)
@@ -77,7 +83,7 @@ extension PlacementFile {
         let obstacle = choice.impossibility ?? choice.obstacle()
         throw ConfigurationError("\(tablespace.position): the rule cannot be kept: \(obstacle)")
       }
-      let survived = Survival.domains(survivedBy: nodes.filter { voters.contains($0.id) }.map(\.place))
+      let survived = Survival.domains(survivedBy: [places(voters)], catalog: places(catalog))
       let names = survived.isEmpty ? "nothing" : "any one " + survived.map(\.rawValue).joined(separator: ", ")
       lines.append("\(tablespace.name): \(tablespace.rule.words) → survives the loss of \(names)")
     }

@@ -34,6 +34,11 @@ package struct PlacementPlan: Sendable {
   /// Why replicas do not move although their rule wants it, by tablespace.
   package var obstacles: [String: String] = [:]
 
+  /// The nodes that vote on the catalog, now and afterwards.
+  package var catalogVoters: (now: [NodeID], afterwards: [NodeID]) = ([], [])
+  /// The zones, regions and clouds whose loss stops the catalog afterwards, and with it the tables that lie elsewhere.
+  package var catalogNeeds: [String] = []
+
   /// - Parameter file: nil for what happens anyway.
   /// - Throws: where the cluster's nodes cannot keep a rule of the file, with its place in the file.
   package init(_ file: PlacementFile?, for status: StatusDocument) throws(ConfigurationError) {
@@ -46,7 +51,7 @@ package struct PlacementPlan: Sendable {
         absentTables.append(wanted)
         continue
       }
-      guard table.tablespace != wanted.tablespace else { continue }
+      guard !table.tablespace.isSame(as: wanted.tablespace) else { continue }
       changes.append(.move(schema: table.schema, table: table.name, to: wanted.tablespace))
       let made = after.move(table, to: wanted.tablespace, status)
       if !made.isEmpty { separated[table.qualifiedName] = made }
@@ -57,6 +62,10 @@ package struct PlacementPlan: Sendable {
       separated[table.qualifiedName] = after.move(table, to: table.tablespace, status)
     }
     let blocked = after.settle()
+    let voters = status.catalogVoters
+    let placement = CatalogPlacement(rules: Array(after.rules.values), nodes: after.nodes)
+    catalogVoters = (voters, voters.isEmpty ? [] : placement.voters(replacing: Set(voters))?.sorted() ?? voters)
+    catalogNeeds = PlacementRules.Survival.fatalDomains(of: catalogVoters.afterwards.compactMap(after.place(of:)))
     let newest = before.tablets.map(\.id).max() ?? .catalog
     moves = after.moves(since: before).filter { $0.tablet <= newest }
     for tablet in after.tablets {
@@ -75,7 +84,9 @@ package struct PlacementPlan: Sendable {
       let stays =
         separated[table.qualifiedName] == nil ? relations : relations.filter { $0.tablespace != table.tablespace }
       let new = Set(stays.flatMap(\.tabletIDs).map { TabletID($0) }).union(separated[table.qualifiedName] ?? [])
-      let (now, later) = (before.survivedDomains(old), after.survivedDomains(new))
+      let (now, later) = (
+        before.survivedDomains(old, catalog: voters), after.survivedDomains(new, catalog: catalogVoters.afterwards)
+      )
       tables.append(
         Survival(
           table: table.qualifiedName,
@@ -99,7 +110,7 @@ package struct PlacementPlan: Sendable {
         throw ConfigurationError("\(wanted.position): the rule of \(name) cannot be kept: \(obstacle)")
       }
       after.rules[wanted.name] = wanted.rule
-      let old = known.first { $0.name == wanted.name }
+      let old = known.first { $0.name.isSame(as: wanted.name) }
       if old?.rule == wanted.rule { continue }
       rules[wanted.name] = wanted.rule.words
       changes.append(
@@ -136,11 +147,9 @@ extension ClusterPlacement {
     return made
   }
 
-  /// The kinds of domains of which any one may fail, and all of the tablets still have a majority.
-  func survivedDomains(_ ids: Set<TabletID>) -> [FailureDomain] {
+  /// The kinds of domains of which any one may fail, and all of the tablets and the catalog still have a majority.
+  func survivedDomains(_ ids: Set<TabletID>, catalog: [NodeID]) -> [FailureDomain] {
     let voters = tablets.filter { ids.contains($0.id) }.map { $0.replicas.voters.compactMap(place(of:)) }
-    return FailureDomain.allCases.filter { domain in
-      !voters.isEmpty && voters.allSatisfy { Survival.domains(survivedBy: $0).contains(domain) }
-    }
+    return Survival.domains(survivedBy: voters, catalog: catalog.compactMap(place(of:)))
   }
 }

@@ -52,8 +52,14 @@ extension StatusDocument {
 
   /// A table or index by its name; its schema may be left out where it is `public`.
   package func relation(named name: String) -> Table? {
-    tables.first { $0.qualifiedName == name } ?? tables.first { $0.schema == "public" && $0.name == name }
+    tables.first { $0.qualifiedName.isSame(as: name) } ?? tables.first {
+      $0.schema == "public" && $0.name.isSame(as: name)
+    }
+      ?? tables.first { "\($0.schema).\($0.name)".isSame(as: name) }
   }
+
+  /// The nodes that vote on the catalog.
+  var catalogVoters: [NodeID] { nodes.filter { $0.votesOnCatalog == true }.map { NodeID($0.id) } }
 
   /// A table's indexes that follow it when it moves.
   func indexesBeside(_ table: Table) -> [Table] {
@@ -65,5 +71,32 @@ extension StatusDocument {
 }
 
 extension StatusDocument.Table {
-  package var qualifiedName: String { "\(schema).\(name)" }
+  package var qualifiedName: String { Self.qualifiedName(schema, name) }
+
+  /// The first dot ends the schema. So a schema with a dot in its name stands in quotes, as in SQL.
+  static func qualifiedName(_ schema: String, _ name: String) -> String {
+    let isPlain = !schema.utf8.contains(UInt8(ascii: ".")) && schema.utf8.first != UInt8(ascii: "\"")
+    return "\(isPlain ? schema : PlacementChange.identifier(schema)).\(name)"
+  }
+}
+
+extension StatusDocument.ExposedValue {
+  static func all(in catalog: CatalogSnapshot) -> [Self] {
+    func value(of relation: TableDescriptor, _ source: Source, _ tablet: TabletID?) -> Self {
+      Self(
+        relation: StatusDocument.Table.qualifiedName(relation.schema, relation.name), source: source,
+        tablet: tablet?.rawValue, nodes: catalog.forbiddenNodes(of: relation).map(\.rawValue))
+    }
+    let bounds = catalog.exposedBounds.compactMap { part in
+      catalog.relation(of: part.range.lower).map {
+        value(of: $0, part.tablet.hasAutomaticStart ? .automaticSplit : .requestedSplit, part.tablet.id)
+      }
+    }
+    return catalog.tablesWithExposedStatistics.map { value(of: $0, .statistics, nil) } + bounds
+  }
+}
+
+extension String {
+  /// Names are equal if their bytes are. `==` takes a letter with a combining mark for the composed one.
+  func isSame(as other: String) -> Bool { utf8.elementsEqual(other.utf8) }
 }

@@ -126,6 +126,8 @@ import CRocksDB
     unsafe rocksdb_options_set_stats_dump_period_sec(base, 0)
     unsafe rocksdb_options_set_stats_persist_period_sec(base, 0)
     unsafe rocksdb_options_set_avoid_unnecessary_blocking_io(base, 1)
+    // The manifest has the first and last key of each file. Written anew with each change, it forgets those of files that are gone.
+    unsafe rocksdb_options_set_max_manifest_file_size(base, 1)
 
     let table = unsafe rocksdb_block_based_options_create()!
     defer { unsafe rocksdb_block_based_options_destroy(table) }

@@ -142,7 +142,8 @@ final class RocksDBStore: Store {
 
   func approximateSize(lower: [UInt8], upper: [UInt8]) -> Int {
     guard let database = state.withLock(\.database) else { return 0 }
-    return unsafe withStoredKeys(lower, upper) { lower, lowerCount, upper, upperCount in
+    return unsafe withStoredKeys(ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper)) {
+      lower, lowerCount, upper, upperCount in
       var (lower, upper): (UnsafePointer<CChar>?, UnsafePointer<CChar>?) = unsafe (lower, upper)
       var (lowerCount, upperCount) = (lowerCount, upperCount)
       var size: UInt64 = 0
@@ -153,12 +154,11 @@ final class RocksDBStore: Store {
     }
   }
 
-  /// Calls `body` with where two keys of committed documents lie, as the engine has them.
+  /// Calls `body` with where two keys lie that are as the engine has them.
   private func withStoredKeys<T>(
     _ lower: [UInt8], _ upper: [UInt8], _ body: (UnsafePointer<CChar>, Int, UnsafePointer<CChar>, Int) -> T
   ) -> T {
-    let (lower, upper) = (ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper))
-    return unsafe lower.withUnsafeBytes { lower in
+    unsafe lower.withUnsafeBytes { lower in
       unsafe upper.withUnsafeBytes { upper in
         // Neither is empty: each begins with its family.
         unsafe body(
@@ -204,7 +204,13 @@ final class RocksDBStore: Store {
 
   func compact() throws(StorageError) { try compact(within: nil) }
 
-  func compact(lower: [UInt8], upper: [UInt8]) throws(StorageError) { try compact(within: (lower, upper)) }
+  func compact(lower: [UInt8], upper: [UInt8]) throws(StorageError) {
+    try compact(within: (ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper)))
+  }
+
+  func compactIntents() throws(StorageError) {
+    try compact(within: (ColumnFamily.intents.stored([]), [ColumnFamily.intents.rawValue + 1]))
+  }
 
   private func compact(within range: (lower: [UInt8], upper: [UInt8])?) throws(StorageError) {
     try flush()

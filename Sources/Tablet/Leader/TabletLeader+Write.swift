@@ -430,6 +430,8 @@ extension TabletLeader {
   }
 
   private func storedAnswer(_ bytes: [UInt8]) -> TabletAnswer<MutateAnswer> {
+    // Its rows were erased.
+    if bytes.isEmpty { return .outcomeUnknown }
     var reader = ByteReader(bytes)
     do {
       return .done(MutateAnswer(result: try reader.readMutationResult()))

@@ -1,0 +1,61 @@
+import Keys
+import PlacementRules
+
+// A relation is *confined* if its rule names places. The catalog is on every node, also on those that join later, so it holds no
+// values of such a relation's rows.
+
+extension PlacementRule {
+  /// Whether there can be a place at which it allows no replica.
+  package var confines: Bool { !blocks.isEmpty && readers?.blocks.isEmpty != true }
+
+  /// Whether it allows no replica of either kind at a place.
+  package func forbids(_ place: Place) -> Bool { !admits(place) && !admits(place, asReader: true) }
+}
+
+extension CatalogSnapshot {
+  package var hasConfiningRule: Bool { tablespaces.values.contains(where: \.rule.confines) }
+
+  /// The rules that a relation's rows follow: its own, or those of its partitions.
+  private func rules(of relation: TableDescriptor) -> [PlacementRule] {
+    if tablespaces.isEmpty { return [] }
+    let holders = isPartitioned(relation) ? partitions(of: relation) : [relation]
+    return holders.filter { $0.partition?.partitioning == nil }.compactMap { tablespaces[$0.tablespace]?.rule }
+  }
+
+  package func isConfined(_ relation: TableDescriptor) -> Bool { rules(of: relation).contains(where: \.confines) }
+
+  /// The nodes that may not hold some of a relation's rows, in order.
+  package func forbiddenNodes(of relation: TableDescriptor) -> [NodeID] {
+    let rules = rules(of: relation)
+    return nodes.values.filter { node in rules.contains { $0.forbids(node.place) } }.map(\.id).sorted()
+  }
+
+  /// Confined tables whose statistics have values. They were analyzed before they got their rule.
+  package var tablesWithExposedStatistics: [TableDescriptor] {
+    guard hasConfiningRule else { return [] }
+    return statistics.filter(\.value.hasValues).keys.sorted().compactMap { tables[$0] }.filter(isConfined)
+  }
+
+  /// Tablets of confined relations whose lower bound has a whole value (`BoundChoice`), in order.
+  package var exposedBounds: [RelationPart] {
+    guard hasConfiningRule else { return [] }
+    return tables.values.filter { $0.isStored && isConfined($0) }.flatMap { relation in
+      let choice = BoundChoice(for: relation, in: self)
+      return parts(of: relation).dropFirst().filter { choice.hasWholeValue($0.range.lower) }
+    }.sorted { $0.tablet.id < $1.tablet.id }
+  }
+
+  /// What tables and their indexes had before they were emptied or rewritten, on nodes that their rule forbids by now.
+  package var misplacedRetired: [RetiredRelation] {
+    guard hasConfiningRule else { return [] }
+    return retired.values.filter { old in
+      guard let owner = tables[old.relation.id] ?? old.relation.indexedTable.flatMap({ tables[$0] }),
+        owner.tablespace != old.relation.storage.home, !isPartitioned(owner),
+        let rule = tablespaces[owner.tablespace]?.rule
+      else { return false }
+      // Tablets of its own go by themselves.
+      let shared = tablets(in: old.relation.wholeRange).filter { $0.table == nil }
+      return shared.flatMap(\.replicas).compactMap { nodes[$0.node]?.place }.contains(where: rule.forbids)
+    }.sorted { $0.relation.storage < $1.relation.storage }
+  }
+}

@@ -1,0 +1,73 @@
+import Keys
+
+/// Says when the files of a tablet may have values of confined rows that do not belong there.
+///
+/// Each tablet has a *goal*: a number that changes when there is something new to erase, and is 0 while there is nothing. A store
+/// records the goal that it was last erased for. So a crash forgets nothing, and a copy of a store brings its state along.
+package struct ErasureGoals: Sendable {
+  package let catalog: CatalogSnapshot
+  private var ofCatalog: UInt64 = 0
+  /// By tablespace: the relations and partitions that have left its shared tablets, where either rule confines.
+  private var departed: [TableID: [TableID]] = [:]
+  /// The tablets that relations took along when they left shared ones.
+  private var separated: Set<TabletID> = []
+  /// Confined tables that had their rows in another storage before.
+  private var rewritten: [TableDescriptor] = []
+
+  package init(_ catalog: CatalogSnapshot) {
+    self.catalog = catalog
+    guard catalog.hasConfiningRule else { return }
+    let objects = catalog.tables.values.sorted { $0.id < $1.id }
+    for object in objects { noteDeparture(of: object) }
+    let unforgotten = Set(catalog.misplacedRetired.map(\.relation.id))
+    rewritten = objects.filter {
+      $0.isTable && $0.readableFrom > .zero && catalog.isConfined($0) && !unforgotten.contains($0.id)
+    }
+    // The catalog's leader takes these values out first.
+    guard catalog.tablesWithExposedStatistics.isEmpty else { return }
+    // A table that was made in its tablespace had values only before that had its rule.
+    let analyzed = objects.filter {
+      catalog.statistics[$0.id] != nil && ($0.tablespace != $0.storage.home || $0.partitioning != nil)
+        && catalog.isConfined($0)
+    }
+    let confining = catalog.tablespaces.values.filter(\.rule.confines).map(\.id).sorted()
+    ofCatalog = Self.goal(
+      (confining + (analyzed + rewritten).map(\.id)).map { UInt64($0.rawValue) }
+        + catalog.exposedBounds.map(\.tablet.id.rawValue))
+  }
+
+  private mutating func noteDeparture(of object: TableDescriptor) {
+    for (_, range) in catalog.placedRanges(of: object) {
+      let home = StorageID(startOf: range.lower).home
+      // The first tablet of a relation that began with tablets of its own comes from no split.
+      guard let first = catalog.tablet(of: range.lower), first.table != nil,
+        first.parent != nil || first.hasAutomaticStart
+      else { continue }
+      separated.formUnion(catalog.tablets(in: range).map(\.id))
+      if [home, object.tablespace].contains(where: { catalog.tablespaces[$0]?.rule.confines == true }) {
+        departed[home, default: []].append(object.id)
+      }
+    }
+  }
+
+  package func goal(of id: TabletID) -> UInt64 {
+    if id == .catalog { return ofCatalog }
+    guard let tablet = catalog.tablets[id], catalog.hasConfiningRule else { return 0 }
+    if tablet.bounds.isEmpty {
+      // One that is about to take over others has no keys either.
+      return catalog.isCurrent(tablet) ? 0 : Self.withoutKeys
+    }
+    let home = StorageID(startOf: tablet.lower).home
+    guard tablet.table == nil else { return separated.contains(id) && departed[home] != nil ? Self.ofOneRelation : 0 }
+    let gone = (departed[home] ?? []) + rewritten.filter { $0.storage.home != home }.map(\.id)
+    return Self.goal(gone.map { UInt64($0.rawValue) })
+  }
+
+  /// Such tablets get no foreign values later, so they are erased once.
+  private static let (ofOneRelation, withoutKeys): (UInt64, UInt64) = (1, 2)
+
+  /// FNV-1a over the numbers, above the goals that have names.
+  private static func goal(_ numbers: [UInt64]) -> UInt64 {
+    numbers.isEmpty ? 0 : numbers.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ $1) &* 0x100_0000_01b3 } | 1 << 63
+  }
+}

@@ -1,0 +1,124 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+/// Plants values in tables that may lie on node 3 alone, and searches all files of the other nodes for them.
+@Suite("No value of a row is stored where its rule forbids it", .serialized)
+struct ConfinementTests {
+  private let cluster: LocalCluster
+  private static let rowCount = 600
+
+  init() throws {
+    var cluster = try SharedCluster.scratch("confined", sqlPort: 25_000 + Int(getpid()) % 900)
+    cluster.environment["APUS_TRANSACTION_MIB"] = "1"
+    self.cluster = cluster
+  }
+
+  private static func rule(zones: String...) -> String {
+    let blocks = zones.map { #"{"cloud": "local", "region": "local", "zone": "\#($0)", "min_num_replicas": 1}"# }
+    return
+      #"(replica_placement = '{"num_replicas": \#(zones.count), "placement_blocks": [\#(blocks.joined(separator: ","))]}')"#
+  }
+
+  /// Digests do not compress, so they show in the files of stores.
+  private static func fill(_ table: String) -> String {
+    """
+    INSERT INTO \(table) SELECT md5('\(table)' || g), md5('\(table)' || -g), repeat('x', 2000)
+    FROM generate_series(1, \(rowCount)) g
+    """
+  }
+
+  private static func create(_ table: String, _ rest: String = "") -> String {
+    "CREATE TABLE \(table) (k text PRIMARY KEY, v text, pad text) \(rest)"
+  }
+
+  private func run(on node: Int, _ statements: String...) throws {
+    let connection = try PostgresConnection(cluster.targets[node - 1])
+    for statement in statements { try connection.execute(statement, timeout: .seconds(90)) }
+  }
+
+  /// The files of some nodes that have a value of a table.
+  private func files(with table: String, on nodes: Int...) throws -> [String] {
+    let values = try PostgresConnection(cluster.targets[0])
+      .execute("SELECT md5('\(table)' || g) FROM generate_series(-\(Self.rowCount), \(Self.rowCount)) g").rows
+    let list = cluster.directory.appendingPathComponent("planted")
+    try Data(values.compactMap { $0[0] }.joined(separator: "\n").utf8).write(to: list)
+    let folders = nodes.map { cluster.directory.appendingPathComponent("node\($0)").path }
+    let arguments = ["LC_ALL=C", "grep", "-rlsaF", "--exclude=reserve*", "-f", list.path] + folders
+    return try Program.run("/usr/bin/env", arguments).text.split(separator: "\n").map(String.init)
+  }
+
+  private func awaitGoodAudit() throws {
+    try Wait.until("the audit passes", seconds: 120) { try cluster.apus("placement", "audit").status == 0 }
+  }
+
+  @Test("Not by statistics, bounds, errors or spill files, nor from before the rule")
+  func planted() throws {
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    try run(on: 1, "CREATE TABLESPACE only_c WITH \(Self.rule(zones: "c"))")
+    try confinedFromTheStart()
+    try confinedLater()
+    try boundOfAStatement()
+  }
+
+  private func confinedFromTheStart() throws {
+    try run(
+      on: 1, Self.create("born", "TABLESPACE only_c"), Self.fill("born"), "ANALYZE born",
+      "ALTER TABLE born SPLIT INTO 2 TABLETS", "CREATE INDEX born_v ON born (v)")
+    let client = try PostgresConnection(cluster.targets[0])
+    try client.execute("SELECT apus_split_tablet(min(tablet_id)) FROM sys.tablets WHERE table_name = 'born'")
+    let counts = try client.execute("SELECT tablets FROM sys.tables WHERE table_name LIKE 'born%' ORDER BY table_name")
+    #expect(counts.rows == [["3"], ["2"]])
+    #expect(throws: PostgresError.self) { try client.execute("INSERT INTO born SELECT * FROM born") }
+    #expect(throws: PostgresError.self) { try client.execute("SELECT v::int FROM born") }
+
+    // Node 3 may hold the rows, so it plans with their values. The others have the counts.
+    let stats =
+      "SELECT n_distinct, histogram_bounds IS NOT NULL FROM pg_stats WHERE tablename = 'born' AND attname = 'v'"
+    let allowed = try PostgresConnection(cluster.targets[2])
+    try Wait.until("node 3 has its sample") { try allowed.execute(stats).rows == [["-1", "t"]] }
+    #expect(try client.execute(stats).rows == [["-1", "f"]])
+    for connection in [client, allowed] {
+      let plan = try connection.execute("EXPLAIN SELECT * FROM born WHERE v BETWEEN 'a0' AND 'a1'").rows
+      #expect(plan.contains { $0[0]?.contains("born_v") == true }, "\(plan)")
+    }
+
+    try client.execute("BEGIN; SET LOCAL work_mem = '256kB'")
+    try client.execute("DECLARE sorted CURSOR FOR SELECT k, v, pad FROM born ORDER BY v || k; FETCH 1 FROM sorted")
+    let spills = cluster.directory.appendingPathComponent("node1/spill").path
+    #expect(try !FileManager.default.contentsOfDirectory(atPath: spills).isEmpty)
+    #expect(try files(with: "born", on: 1, 2) == [])
+    #expect(try client.execute("FETCH ALL FROM sorted").rows.count == Self.rowCount - 1)
+    try client.execute("COMMIT")
+    #expect(try !files(with: "born", on: 3).isEmpty)
+  }
+
+  private func confinedLater() throws {
+    try run(
+      on: 1, "CREATE TABLESPACE wide WITH (survive = 'zone')", Self.create("stays"), Self.fill("stays"),
+      Self.create("moved"), "CREATE INDEX ON moved (v)", "BEGIN", Self.fill("moved"), "COMMIT", "TRUNCATE moved",
+      Self.fill("moved"), Self.create("tightened", "TABLESPACE wide"), Self.fill("tightened"),
+      "ALTER TABLE tightened SPLIT INTO 2 TABLETS", "ANALYZE moved, tightened")
+    // Its answer is remembered.
+    try run(on: 2, "UPDATE moved SET pad = '' WHERE k = md5('moved1') RETURNING k, v")
+    // What is in the files of stores has to go as well as what is in the log.
+    try cluster.node(2, "stop")
+    try cluster.node(2, "start")
+    for table in ["moved", "tightened"] { #expect(try !files(with: table, on: 1, 2).isEmpty) }
+
+    try run(on: 1, "ALTER TABLE moved SET TABLESPACE only_c", "ALTER TABLESPACE wide SET \(Self.rule(zones: "c"))")
+    try awaitGoodAudit()
+    for table in ["moved", "tightened"] { #expect(try files(with: table, on: 1, 2) == [], "\(table)") }
+    let counts = try PostgresConnection(cluster.targets[1]).execute(
+      "SELECT (SELECT count(v) FROM moved), (SELECT count(v) FROM tightened), (SELECT count(v) FROM stays)")
+    #expect(counts.rows == [["600", "600", "600"]])
+  }
+
+  private func boundOfAStatement() throws {
+    try run(on: 1, Self.create("named", "TABLESPACE only_c SPLIT AT VALUES (('a name'))"))
+    let audit = try cluster.apus("placement", "audit")
+    #expect(audit.status == 0 && audit.text.contains("begins at a value of public.named"), "\(audit.text)")
+  }
+}
