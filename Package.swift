@@ -122,7 +122,7 @@ let package = Package(
     .target(
       name: "Catalog",
       dependencies: [
-        "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Storage", "WriteAheadLog", "Schema",
+        "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Storage", "WriteAheadLog", "Schema",
         "MVCC", "Tablet", "Transport", nio, logging,
       ],
       swiftSettings: strict),

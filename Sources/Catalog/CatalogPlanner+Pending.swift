@@ -20,6 +20,8 @@ extension CatalogPlanner {
       view.catalog = catalog.view(of: owner.transaction)
       view.isForTransaction = true
     }
+    let conflicts = ChangeConflicts(of: change, by: owner?.transaction, in: catalog, view: view.catalog)
+    if let conflict = conflicts.beforePlanning { return try conflict.decision() }
     let plan: Plan
     do throws(SQLError) {
       plan = try view.plan(change)
@@ -29,8 +31,10 @@ extension CatalogPlanner {
       throw error
     }
     if let blocker = blocker(of: plan, besides: owner?.transaction) { return .blocked(blocker) }
-    guard let owner, !plan.isEmpty else { return .plan(plan) }
-    return .plan(pending(plan, of: owner))
+    if let conflict = conflicts.of(plan) { return try conflict.decision() }
+    if let owner, !plan.isEmpty { return .plan(pending(plan, of: owner)) }
+    try check(plan)
+    return .plan(plan)
   }
 
   // MARK: Who is in the way
@@ -51,22 +55,13 @@ extension CatalogPlanner {
     return blocker(ofNames: names, besides: owner)
   }
 
-  /// Another transaction that drops or renames the schema of what the plan makes, or puts something into one that it drops.
+  /// Another transaction that drops or renames the schema of what the plan makes.
   private func blocker(ofSchemasIn plan: Plan, besides owner: TransactionID?) -> CatalogChangeOutcome.Blocker? {
     for case .table(let object) in plan.puts {
       guard let schema = catalog.schema(named: object.schema), let pending = catalog.pending[schema.id],
         pending.owner != owner, pending.newest?.name != schema.name
       else { continue }
       return .init(transaction: pending.owner, table: schema.id)
-    }
-    let dropped = plan.removals.compactMap { key in
-      if case .table(let id) = key, let object = catalog.tables[id], object.isSchema { object.name } else { nil }
-    }
-    if dropped.isEmpty { return nil }
-    for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner != owner {
-      if let made = pending.newest, dropped.contains(made.schema) {
-        return .init(transaction: pending.owner, table: id)
-      }
     }
     return nil
   }
@@ -90,6 +85,7 @@ extension CatalogPlanner {
     switch change {
     case .createTable(let table, _):
       blocker(ofNames: [table.name, TableName(schema: "", name: table.name.schema)], besides: owner)
+    case .made(let change, _): blocker(ofNamesIn: change, besides: owner)
     case .dropTables(let names, _, _): blocker(ofNames: Set(names), besides: owner)
     case .createIndex(let index, let id, _):
       blocker(
@@ -181,7 +177,8 @@ extension CatalogPlanner {
         let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
         // Nor do they have the values of a column that was written anew, under another id.
         let hasNewValues = zip(catalog.tables[id]?.columns ?? [], table.columns).contains { $0.id != $1.id }
-        if hasNewKey || hasNewValues || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
+        let fillsColumn = catalog.tables[id].map(pending.addsFilledColumn) ?? false
+        if hasNewKey || hasNewValues || fillsColumn || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
         if dropsPartition(of: table, by: owner) { refuseEarlierSnapshots(of: &table) }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
@@ -247,6 +244,20 @@ extension CatalogPlanner {
   private static func set(_ state: IndexState, _ relations: [TableID], of table: inout TableDescriptor) {
     for position in table.indexes.indices where relations.contains(table.indexes[position].relation) {
       table.indexes[position].state = state
+    }
+  }
+}
+
+extension PendingTable {
+  /// Whether a column is added whose values are written row by row, or that needs the table to be empty. Older versions of
+  /// the rows would show NULL in it.
+  fileprivate func addsFilledColumn(to base: TableDescriptor) -> Bool {
+    let tables = [base] + states.compactMap(\.table)
+    return zip(tables, tables.dropFirst()).contains { before, after in
+      after.columns.dropFirst(before.columns.count).contains { column in
+        guard let value = column.missingValue else { return column.isNotNull || column.insertedDefault != nil }
+        return value.isNull && column.isNotNull
+      }
     }
   }
 }

@@ -82,6 +82,7 @@ package struct CatalogPlanner: Sendable {
     case .dropObjects(let ids, let cascade): plan = try drop(ids, cascade: cascade)
     case .restartSequence(let id, let position): plan = try restart(id, at: position)
     case .describe(let id, let statistics): plan = describe(id, statistics)
+    case .made(let change, _): return try self.plan(change)
     case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])
     case .upgrade(let version): plan = upgrade(to: version)
     }
@@ -381,6 +382,7 @@ package struct CatalogPlanner: Sendable {
     rewritten.version = max(table.version, replacement.version) + 1
     rewritten.partIDs = table.partIDs
     rewritten.comments = table.comments
+    rewritten.skipsForeignKeys = table.skipsForeignKeys
     // Its rows are all newer than earlier snapshots.
     if !isForTransaction { rewritten.readableFrom = time }
     plan.puts.append(.table(rewritten))

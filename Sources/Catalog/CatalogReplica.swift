@@ -22,20 +22,24 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var statistics: [TableID: TableStatistics] = [:]
     var isBalancing = true
     var clusterVersion = ClusterVersion.initial
+    var revisions = Revisions()
     var waiters: [(version: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
   }
 
   private let state = Mutex(State())
   private let box: CatalogBox
+  private let clock: HybridClock
   private let fatal: @Sendable (String) -> Void
   /// Called on the catalog tablet's loop after the snapshot was replaced.
   private let changed: @Sendable (CatalogSnapshot) -> Void
 
   /// - Parameter fatal: ends the node, for a catalog that cannot be read.
   package init(
-    box: CatalogBox, fatal: @escaping @Sendable (String) -> Void, changed: @escaping @Sendable (CatalogSnapshot) -> Void
+    box: CatalogBox, clock: HybridClock, fatal: @escaping @Sendable (String) -> Void,
+    changed: @escaping @Sendable (CatalogSnapshot) -> Void
   ) {
     self.box = box
+    self.clock = clock
     self.fatal = fatal
     self.changed = changed
   }
@@ -48,6 +52,12 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     state.withLock { state in
       for batch in batches {
         for document in batch { apply(document.documentKey, document.packedRow, to: &state) }
+        // The version is among the last documents of a batch.
+        for document in batch {
+          guard case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey) else { continue }
+          let revision = Revisions.Revision(version: state.version, time: clock.latest())
+          state.revisions.note(revision, of: id, isRemoval: state.tables[id] == nil)
+        }
       }
     }
     publish(ifNewerThan: before)
@@ -61,14 +71,21 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       var cursor = try store.cursor(
         .regular, lower: CatalogRecord.lower, upper: CatalogRecord.upper, pointPrefix: nil)
       var last: [UInt8] = []
+      var written: [(id: TableID, time: HybridTime)] = []
       while cursor.isValid {
         // Newest first: later versions of the same document are history.
-        if let (document, _, _) = VersionedKey.split(cursor.key), document != last {
+        if let (document, time, _) = VersionedKey.split(cursor.key), document != last {
           last = document
           let value = cursor.value
           apply(document, value.first == VersionTag.row ? Array(value.dropFirst()) : nil, to: &state)
+          if case .table(let id)? = CatalogRecord.Key(decoding: document) { written.append((id, time)) }
         }
         try cursor.next()
+      }
+      // Any object may have been dropped lately: a compaction leaves no trace of it.
+      for (id, time) in written + [(TableID(0), .zero)] {
+        let revision = Revisions.Revision(version: state.version, time: time)
+        state.revisions.note(revision, of: id, isRemoval: state.tables[id] == nil)
       }
     }
     publish(ifNewerThan: 0)
@@ -122,7 +139,8 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         drawn: DrawnIDs(
           table: state.counters.table, storage: state.counters.storage, tablet: state.counters.tablet,
           nodes: state.nodeNumbers),
-        statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion)
+        statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion,
+        revisions: state.revisions)
       let version = state.version
       let ready = state.waiters.filter { $0.version <= version }.map(\.continuation)
       state.waiters.removeAll { $0.version <= version }

@@ -14,6 +14,7 @@ package actor TabletAssignments {
   private let node: NodeID
   private let place: Place
   private let directory: TabletDirectory
+  private let trash: Trash
   private let logger: Logger
   /// What the log gave back at start, until the tablet is opened.
   private var recovered: [UInt64: RecoveredGroup]
@@ -40,6 +41,7 @@ package actor TabletAssignments {
     self.place = place
     self.hasAllGroups = hasAllGroups
     self.directory = directory
+    trash = Trash(place: place, directory: directory)
     recovered = recovery.groups
     self.logger = logger
     loop = directory.hosts[0].loop
@@ -78,8 +80,10 @@ package actor TabletAssignments {
   /// - Parameter isCurrent: whether this very catalog is known to be current.
   private func reconcile(with catalog: CatalogSnapshot, isCurrent: Bool) async {
     func own(_ tablet: TabletDescriptor?) -> ReplicaDescriptor? { tablet?.replicas.first { $0.node == node } }
+    await trash.follow(catalog)
     for id in open.keys.sorted() where own(catalog.tablets[id])?.replica != own(open[id])?.replica {
       open[id] = nil
+      await trash.keepIfDropped(id)
       await directory.host(of: id).remove(id)
       await discardForks(of: id, in: catalog)
     }

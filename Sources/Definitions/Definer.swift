@@ -15,6 +15,7 @@ package struct Definer {
   /// The text that positions in errors refer to.
   let sourceText: String
   package let executor: Executor
+  let basis = CatalogBasis()
 
   package init(session: any DefiningSession, statement: ParsedScript.Statement, sourceText: String, executor: Executor)
   {
@@ -32,8 +33,9 @@ package struct Definer {
 
   package func bindingContext() -> BindingContext { session.bindingContext() }
 
+  /// One attempt of `define`.
   /// - Returns: the command's tag.
-  package func define(
+  func attempt(
     _ syntax: StatementSyntax
   ) async throws(SQLError) -> String {
     switch syntax {
@@ -148,7 +150,7 @@ package struct Definer {
     return SchemaChanges(
       dataPlane: dataPlane, loop: session.loop, transaction: try session.transaction(isOneStep: isOneStep),
       isFinal: session.hasNoSavepoint, options: executor.transactionOptions, limits: executor.limits,
-      deadline: executor.deadline, activity: session.activity)
+      deadline: executor.deadline, activity: session.activity, basis: basis)
   }
 
   package func notice(_ notice: SQLError, _ severity: NoticeSeverity) async throws(SQLError) {

@@ -17,6 +17,8 @@ package protocol DefiningSession {
   /// With the changes of the session's transaction.
   var catalog: CatalogSnapshot { get }
   var hasNoSavepoint: Bool { get }
+  /// The session's transaction, if the data plane knows of it yet.
+  var openTransaction: (any Transaction)? { get }
 
   /// Microseconds since 2000-01-01 UTC.
   func now() -> Int64

@@ -15,6 +15,8 @@ struct RebuiltIndex {
 
   /// Builds it over the table as it is now.
   func build(on id: TableID, _ definer: Definer, _ changes: SchemaChanges) async throws(SQLError) {
+    // Another statement was dropping it, or was building it and fails.
+    guard descriptor.state == .ready else { return }
     let table = try changes.table(id)
     _ = try await IndexBuild(definer, changes: changes).run(definition(on: table), on: table, ifNotExists: false)
     guard let comments = relation?.comments, !comments.isEmpty,

@@ -21,23 +21,32 @@ package struct SchemaChanges: Sendable {
   package let deadline: Deadline?
   /// Shows whom others see wait.
   package let activity: SessionActivity
+  let basis: CatalogBasis
 
   /// The same as part of a transaction that ends with the statement.
   func within(_ transaction: any Transaction) -> SchemaChanges {
     SchemaChanges(
       dataPlane: dataPlane, loop: loop, transaction: transaction, isFinal: true, options: options, limits: limits,
-      deadline: deadline, activity: activity)
+      deadline: deadline, activity: activity, basis: basis)
   }
 
   package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
 
   @discardableResult
   package func change(_ change: CatalogChange) async throws(SQLError) -> CatalogChangeResult {
+    try await self.change(change, madeFrom: basis.version)
+  }
+
+  private func change(_ change: CatalogChange, madeFrom version: UInt64?) async throws(SQLError) -> CatalogChangeResult
+  {
     activity.changes(change.changedTable)
     defer { activity.changes(nil) }
-    if let transaction { return try await transaction.change(change, deadline: deadline) }
-    try await dataPlane.awaitUsers(of: change, options: options, deadline: deadline)
-    return try await dataPlane.change(change, deadline: deadline)
+    let made = version.map { CatalogChange.made(change, from: $0) } ?? change
+    if let transaction { return try await transaction.change(made, deadline: deadline) }
+    try await dataPlane.awaitUsers(of: made, options: options, deadline: deadline)
+    let result = try await dataPlane.change(made, deadline: deadline)
+    basis.version = nil
+    return result
   }
 
   /// Gives an object another descriptor, made from the newest one.
@@ -45,14 +54,17 @@ package struct SchemaChanges: Sendable {
     _ id: TableID, _ body: (inout TableDescriptor) throws(SQLError) -> Void
   ) async throws(SQLError) {
     while true {
-      guard var object = catalog.tables[id] else {
+      let read = catalog
+      guard var object = read.tables[id] else {
         throw SQLError(.undefinedTable, "the object was dropped by another statement")
       }
       let version = object.version
       try body(&object)
       do throws(SQLError) {
-        try await change(.redefine(object))
+        _ = try await change(.redefine(object), madeFrom: basis.version ?? read.version)
         return
+      } catch  where error.isStaleChange && basis.version == nil {
+        try await dataPlane.awaitCatalog(after: read.version, on: loop)
       } catch {
         // Another statement was first: this one comes after it.
         guard error.state == .objectNotInPrerequisiteState, catalog.tables[id]?.version != version else { throw error }

@@ -22,6 +22,8 @@ package enum Rule: String, CaseIterable, Sendable {
   case keepsAnsweredStatements
   /// A leader whose hand-over failed says so in the log before it serves again (I-HANDOVER).
   case voidsFailedHandOvers
+  /// A statement runs again whose change of the catalog was made from an object that has changed since.
+  case refusesStaleChanges
 
   // MARK: Answers are right
 

@@ -201,7 +201,7 @@ package final class NodeCore: Sendable {
       directory: tablets, recovery: recovery,
       hasAllGroups: { loop.spawn { await log.hasAllGroups() } }, logger: logger)
     self.assignments = assignments
-    let replica = CatalogReplica(box: catalog, fatal: fatal) { snapshot in
+    let replica = CatalogReplica(box: catalog, clock: clock, fatal: fatal) { snapshot in
       guard snapshot.clusterVersion <= configuration.versions.upperBound else {
         return fatal(
           "the cluster is at version \(snapshot.clusterVersion), which this release does not know: start a later one")

@@ -19,6 +19,8 @@ package final class CatalogSnapshot: Sendable {
   /// No later snapshot knows more than this catalog.
   package let lastRetired: HybridTime
   package let drawn: DrawnIDs
+  /// Of this node's replica: they need not be equal on all nodes.
+  package let revisions: Revisions
   package let map: TabletMap
   /// Whether replicas and leaders move for balance. Rules are kept, and replicas repaired, in any case.
   package let isBalancing: Bool
@@ -57,8 +59,9 @@ package final class CatalogSnapshot: Sendable {
     nodes: [NodeID: NodeDescriptor], tablespaces: [TableID: TablespaceDescriptor] = [:],
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
     drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true,
-    clusterVersion: UInt32 = ClusterVersion.initial
+    clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions()
   ) {
+    self.revisions = revisions
     self.isBalancing = isBalancing
     self.clusterVersion = clusterVersion
     self.statistics = statistics

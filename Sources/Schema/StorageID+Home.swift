@@ -29,7 +29,9 @@ extension StorageID {
 
 extension TabletDescriptor {
   /// The tablespace whose relations share it; nil for a tablet of one relation.
-  package var home: TableID? { table == nil ? StorageID(startOf: lower).home : nil }
+  package var home: TableID? { table == nil ? homeOfKeys : nil }
+  /// The tablespace in whose part of the key space it lies.
+  package var homeOfKeys: TableID { StorageID(startOf: lower).home }
 }
 
 extension CatalogSnapshot {

@@ -39,6 +39,7 @@ package struct DatabaseName: Hashable, Sendable {
       return .dropTables(names.map(outer), ifExists: ifExists, cascade: cascade)
     case .createObject(let object): return .createObject(outer(object))
     case .redefine(let object): return .redefine(outer(object))
+    case .made(let change, let version): return .made(outer(change), from: version)
     // All others name objects by their ids.
     default: return change
     }
@@ -64,7 +65,7 @@ package struct DatabaseName: Hashable, Sendable {
     return CatalogSnapshot(
       version: catalog.version, tables: tables, tablets: catalog.tablets, nodes: catalog.nodes,
       tablespaces: catalog.tablespaces, pending: catalog.pending, retired: catalog.retired, drawn: catalog.drawn,
-      statistics: catalog.statistics)
+      statistics: catalog.statistics, revisions: catalog.revisions)
   }
 
   /// An error in which names are as the database's users know them.

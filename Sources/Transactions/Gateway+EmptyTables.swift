@@ -6,12 +6,13 @@ import Values
 
 /// An index of an empty table takes one write to the catalog ("An index of an empty table" on the page of `Catalog`).
 extension Gateway {
-  /// - Returns: nil, with nothing done, where the table has rows or is in use. Otherwise also whether its tablets have the
+  /// - Returns: nil, with nothing done, for another change, and where the table has rows or is in use. Otherwise also whether its tablets have the
   ///   table's new version already.
   /// - Throws: what the change throws; 57P03 where a tablet does not answer.
-  func create(
-    _ index: NewIndex, onEmpty id: TableID, ifNotExists: Bool, deadline: Deadline?
+  func createIndex(
+    onEmptyTable change: CatalogChange, deadline: Deadline?
   ) async throws(SQLError) -> (outcome: CatalogChangeOutcome, isFenced: Bool)? {
+    guard case .createIndex(let index, let id, let ifNotExists) = change.unwrapped else { return nil }
     let catalog = catalog
     guard let table = catalog.tables[id], !table.isFrozen, catalog.pending[id] == nil,
       catalog.relation(schema: table.schema, name: index.name) == nil,
@@ -21,8 +22,9 @@ extension Gateway {
       var index = index
       index.emptyTable = try await fence(empty: table, in: catalog, deadline: deadline)
       try await router.pass(.publishIndex)
-      let outcome = try await perform(
-        .createIndex(index, on: id, ifNotExists: ifNotExists), for: nil, deadline: deadline)
+      var proven = CatalogChange.createIndex(index, on: id, ifNotExists: ifNotExists)
+      if case .made(_, let version) = change { proven = .made(proven, from: version) }
+      let outcome = try await perform(proven, for: nil, deadline: deadline)
       await liftFence(of: table)
       return (outcome, index.emptyTable != nil && outcome.version == catalog.version + 1)
     } catch {

@@ -8,9 +8,7 @@ import Values
 extension Gateway {
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
     let outcome: CatalogChangeOutcome
-    if case .createIndex(let index, let table, let ifNotExists) = change,
-      let made = try await create(index, onEmpty: table, ifNotExists: ifNotExists, deadline: deadline)
-    {
+    if let made = try await createIndex(onEmptyTable: change, deadline: deadline) {
       if made.isFenced { return made.outcome.result }
       outcome = made.outcome
     } else {
@@ -74,6 +72,7 @@ extension Gateway {
   /// The tables whose rows are to be written otherwise from now on.
   static func tablesWritten(under change: CatalogChange, in catalog: CatalogSnapshot) -> Set<TableID> {
     switch change {
+    case .made(let change, _): tablesWritten(under: change, in: catalog)
     case .createIndex(_, let table, _): [table]
     case .alterTable(_, .setTablespace): []
     case .alterTable(let table, let alteration):

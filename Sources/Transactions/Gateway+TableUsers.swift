@@ -13,7 +13,14 @@ extension Gateway {
   package func awaitUsers(
     of change: CatalogChange, options: TransactionOptions, deadline: Deadline?
   ) async throws(SQLError) {
-    guard let question = question(before: change, by: nil) else { return }
+    let question = question(before: change, by: nil)
+    // The catalog's leader would have it wait for these, too, but knows no `lock_timeout`.
+    for id in question?.tables ?? [change.changedTable].compactMap({ $0 }) where catalog.holder(of: id) != nil {
+      try await wait(for: nil, on: id, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline) {
+        self.catalog.holder(of: id).map { [$0] } ?? []
+      }
+    }
+    guard let question else { return }
     // For the search for deadlocks, and for those who ask who waits.
     let transaction = beginTransaction(options)
     do throws(SQLError) {
@@ -60,7 +67,7 @@ extension Gateway {
   private func question(before change: CatalogChange, by transaction: GatewayTransaction?) -> TableUsersRequest? {
     let catalog = catalog
     var request = TableUsersRequest(tables: [], claimant: TransactionID(start: .zero, client: 0, gateway: router.node))
-    switch change {
+    switch change.unwrapped {
     case .createIndex(_, let table, _):
       request.tables = [table]
       request.isOfWriters = true

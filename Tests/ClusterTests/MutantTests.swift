@@ -31,6 +31,7 @@ struct MutantTests {
     case .finishesCheckpoints: .test("CheckpointCrashTests")
     case .keepsAnsweredStatements: .test("InterruptTests")
     case .voidsFailedHandOvers: .test("ReplicaStoryTests/failedHandOver")
+    case .refusesStaleChanges: .simulation("alter")
     case .readsAwaitDecisions: .simulation("bank")
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")

@@ -82,6 +82,7 @@ private struct SessionOfDefinition: DefiningSession {
   var activity: SessionActivity { session.activity }
   var catalog: CatalogSnapshot { session.assumeIsolated { $0.catalog } }
   var hasNoSavepoint: Bool { session.assumeIsolated { $0.hasNoSavepoint } }
+  var openTransaction: (any Transaction)? { session.assumeIsolated { $0.transaction?.data } }
 
   func now() -> Int64 { session.assumeIsolated { $0.now() } }
   func bindingContext() -> BindingContext { session.assumeIsolated { $0.bindingContext() } }

@@ -5,6 +5,10 @@ extension ByteWriter {
   package mutating func write(_ change: CatalogChange) {
     write(OperationsFormat.version)
     switch change {
+    case .made(let change, let version):
+      write(UInt8(40))
+      writeVarint(version)
+      write(change.unwrapped)
     case .createTable(let table, let ifNotExists):
       write(UInt8(1))
       write(table)
@@ -162,7 +166,15 @@ extension ByteWriter {
 extension ByteReader {
   package mutating func readCatalogChange() throws(CodingError) -> CatalogChange {
     try readFormat(OperationsFormat.version, of: "catalog change")
-    switch try readByte() {
+    let kind = try readByte()
+    guard kind == 40 else { return try readCatalogChange(kind) }
+    let version = try readVarint()
+    try readFormat(OperationsFormat.version, of: "catalog change")
+    return .made(try readCatalogChange(try readByte()), from: version)
+  }
+
+  private mutating func readCatalogChange(_ kind: UInt8) throws(CodingError) -> CatalogChange {
+    switch kind {
     case 1: return .createTable(try readNewTable(), ifNotExists: try readBool())
     case 2:
       return .dropTables(try readTableNames(), ifExists: try readBool(), cascade: try readBool())

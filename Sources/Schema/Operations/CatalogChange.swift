@@ -51,6 +51,12 @@ package enum CatalogChange: Sendable {
   case upgrade(to: UInt32)
   /// What ANALYZE found in a table's rows. It changes nothing for statements that run.
   case describe(TableID, TableStatistics)
+  /// A change that a statement made from a version of the catalog. Refused (`SQLError.staleChange`) where an object that it
+  /// depends on has changed since.
+  indirect case made(CatalogChange, from: UInt64)
+
+  /// The change itself, whatever it was made from.
+  package var unwrapped: CatalogChange { if case .made(let change, _) = self { change.unwrapped } else { self } }
 
   /// The table that others may be writing to when this comes, if it is one.
   package var changedTable: TableID? {
@@ -59,6 +65,7 @@ package enum CatalogChange: Sendable {
       .createIndex(_, let table, _), .alterTable(let table, _), .restartSequence(let table, _):
       table
     case .redefine(let table): table.id
+    case .made(let change, _): change.changedTable
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade:
@@ -213,6 +220,13 @@ extension DefaultValue {
 }
 
 extension SQLError {
+  /// Nothing was changed. The statement has to read the catalog again.
+  package static var staleChange: SQLError {
+    SQLError(.serializationFailure, "another statement has changed an object that this one depends on")
+  }
+
+  package var isStaleChange: Bool { state == .serializationFailure && message == Self.staleChange.message }
+
   package static func cannotTruncate(_ table: String, referencedBy user: String) -> SQLError {
     SQLError(
       .featureNotSupported, "cannot truncate a table referenced in a foreign key constraint",

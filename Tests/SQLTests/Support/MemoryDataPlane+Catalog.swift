@@ -17,7 +17,8 @@ extension MemoryDataPlane {
 
   /// The placement service's own planner decides; here its documents are the catalog at once.
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
-    try state.withLock { (state) throws(SQLError) in
+    let change = change.unwrapped
+    return try state.withLock { (state) throws(SQLError) in
       let plan = try state.plan(change)
       // No leader has to make the new tablet first.
       if case .splitTablet(let id, _) = change, let tablet = state.catalog.tablets[id], let split = tablet.split {

@@ -1,0 +1,89 @@
+import Keys
+import PlacementRules
+import Runtime
+import Schema
+import Tablet
+
+/// Decides which stores of dropped tablets this node keeps for a while (`TabletHost.keepInTrash`). The placement rules come
+/// first: no row stays on a node that its rule forbids.
+actor Trash {
+  nonisolated let loop: any Loop
+  nonisolated var unownedExecutor: UnownedSerialExecutor { loop.asUnownedSerialExecutor() }
+
+  private static let sweepInterval: UInt64 = 1_000_000_000
+
+  private let place: Place
+  private let directory: TabletDirectory
+  private var catalog: CatalogSnapshot?
+  /// The tablets that the catalog before this one had.
+  private var earlierTablets: [TabletID: TabletDescriptor] = [:]
+  /// A rule that admitted this node does so no longer. The rows of dropped tables follow it, too.
+  private var hasLostRule = false
+  /// True at first: an earlier process may have left stores.
+  private var mayHaveStores = true
+  private var isSweeping = false
+
+  init(place: Place, directory: TabletDirectory) {
+    self.place = place
+    self.directory = directory
+    loop = directory.hosts[0].loop
+  }
+
+  func follow(_ newer: CatalogSnapshot) {
+    if let older = catalog, mayHaveStores || isSweeping {
+      let before = forbidding(in: older)
+      let lost = forbidding(in: newer).subtracting(before)
+      if lost.contains(where: older.hasTablespace) { hasLostRule = true }
+    }
+    earlierTablets = catalog?.tablets ?? [:]
+    catalog = newer
+    sweepSoon()
+  }
+
+  /// Called before this node's replica of a tablet is removed.
+  func keepIfDropped(_ id: TabletID) async {
+    // A tablet that has moved or was merged has its rows elsewhere.
+    guard let catalog, catalog.tablets[id] == nil, let tablet = earlierTablets[id], !tablet.isMerged else { return }
+    let home = tablet.homeOfKeys
+    if forbiddenHomes(in: catalog).contains(home) { return }
+    await directory.host(of: id).keepInTrash(id, home: home)
+    mayHaveStores = true
+    sweepSoon()
+  }
+
+  private func sweepSoon() {
+    guard mayHaveStores, !isSweeping else { return }
+    isSweeping = true
+    loop.schedule(after: Self.sweepInterval) { [weak self] in
+      guard let self else { return }
+      self.loop.spawn { await self.sweep() }
+    }
+  }
+
+  private func sweep() async {
+    let (forbidden, keepsAny) = (catalog.map(forbiddenHomes) ?? [], !hasLostRule)
+    mayHaveStores = false
+    hasLostRule = false
+    if await directory.hosts[0].sweepTrash(keeping: { keepsAny && !forbidden.contains($0) }) { mayHaveStores = true }
+    isSweeping = false
+    sweepSoon()
+  }
+
+  /// The tablespaces whose rules keep rows away from this node.
+  private func forbidding(in catalog: CatalogSnapshot) -> Set<TableID> {
+    Set(
+      catalog.tablespaces.values.filter {
+        !$0.rule.admits(place, asReader: false) && !$0.rule.admits(place, asReader: true)
+      }.map(\.id))
+  }
+
+  /// The parts of the key space with a relation that must not be here. Until it is compacted, any store of such a part may
+  /// have rows of that relation from before a split.
+  private func forbiddenHomes(in catalog: CatalogSnapshot) -> Set<TableID> {
+    let tablespaces = forbidding(in: catalog)
+    if tablespaces.isEmpty { return [] }
+    return Set(
+      catalog.tables.values.lazy.filter { tablespaces.contains($0.tablespace) && ($0.isStored || $0.partition != nil) }
+        .map(\.storage.home))
+  }
+}

@@ -1,0 +1,92 @@
+import Expressions
+import Keys
+import Values
+
+/// What one object of the catalog needs of another one.
+package struct Reference: Hashable, Sendable {
+  package enum Need: Hashable, Sendable {
+    case object
+    /// By `ColumnDescriptor.id`.
+    case column(UInt16)
+    /// The table lists this relation among its indexes.
+    case index(TableID)
+    /// The columns at these positions are the table's primary key.
+    case primaryKey([Int])
+    /// A column keeps a copy of the domain's rules and default.
+    case rules
+  }
+
+  package var target: TableID
+  package var need: Need
+
+  init(_ target: TableID, _ need: Need = .object) {
+    self.target = target
+    self.need = need
+  }
+
+  /// - Parameter object: a state of the target; nil where it is gone.
+  package func resolves(to object: TableDescriptor?) -> Bool {
+    guard let object else { return false }
+    return switch need {
+    case .object, .rules: true
+    // A partition has the columns of its table, and a sequence has the same ones always.
+    case .column(let id):
+      object.column(id: id).map { !$0.isDropped } ?? (object.partition != nil || object.sequence != nil)
+    case .index(let relation): object.index(relation: relation) != nil
+    case .primaryKey(let columns): object.userKeyPositions.allSatisfy(columns.contains)
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  /// All that an object needs, but for its schema and its tablespace.
+  package func references(of object: TableDescriptor) -> [Reference] {
+    var all = object.indexes.map { Reference($0.relation) }
+    if let table = object.indexedTable { all.append(Reference(table, .index(object.id))) }
+    if let owner = object.sequenceOwner { all.append(Reference(owner.table, .column(owner.column))) }
+    if let partition = object.partition {
+      all += [partition.table, partition.parent].compactMap { $0.map { Reference($0) } }
+    }
+    if let base = object.domain?.base { all.append(Reference(base.id)) }
+    all += object.function?.typesOfUsers.sorted().map { Reference($0) } ?? []
+    for dependency in object.view?.dependencies ?? [] {
+      all.append(Reference(dependency.relation))
+      all += dependency.columns.map { Reference(dependency.relation, .column($0)) }
+    }
+    guard object.isTable else { return all }
+    let functions = object.checks.flatMap(\.expression.recordedFunctions) + object.indexes.flatMap(\.recordedFunctions)
+    all += functions.map { Reference($0) }
+    for key in object.foreignKeys {
+      all.append(
+        Reference(key.referencedTable, key.referencedIndex.map { .index($0) } ?? .primaryKey(key.referencedColumns)))
+    }
+    for column in object.columns where !column.isHidden {
+      if let type = column.type.kind.ownEnumeration { all.append(Reference(TableID(type))) }
+      switch column.defaultValue {
+      case .nextValue(let sequence), .identity(_, let sequence): all.append(Reference(sequence))
+      case .expression(let value, _), .generated(let value, _): all += value.recordedFunctions.map { Reference($0) }
+      case .rowID, nil: break
+      }
+      var domain = column.domain?.id
+      while let id = domain {
+        all.append(Reference(id, .rules))
+        domain = tables[id]?.domain?.base?.id
+      }
+    }
+    return all
+  }
+}
+
+extension TableDescriptor {
+  /// Whether each reference to this state of an object holds for a later state, too. That spares the search for its users.
+  package func keepsReferences(in later: TableDescriptor?) -> Bool {
+    guard let later, domain == nil, keyPositions == later.keyPositions else { return false }
+    return indexes.allSatisfy { later.index(relation: $0.relation) != nil }
+      && columns.allSatisfy { $0.isDropped || later.column(id: $0.id)?.isDropped == false }
+  }
+}
+
+extension ColumnDescriptor {
+  /// The other hidden columns, a row's id and its partition, have a default.
+  fileprivate var isDropped: Bool { isHidden && defaultValue == nil }
+}

@@ -1,0 +1,43 @@
+import Keys
+
+/// When the record of each object was last written. Every change of an object raises its revision, also one that keeps the
+/// descriptor's `version` because writers need not know of it.
+///
+/// Each replica derives it from the entries that it applies, so no change can leave it out. A replica that reads its store
+/// anew takes the catalog's version for all objects: a revision may be too new, and is never too old.
+package struct Revisions: Sendable {
+  package struct Revision: Sendable {
+    /// Of the catalog.
+    package var version: UInt64
+    /// Not before the change was committed.
+    package var time: HybridTime
+
+    package init(version: UInt64, time: HybridTime) {
+      self.version = version
+      self.time = time
+    }
+  }
+
+  package private(set) var objects: [TableID: Revision] = [:]
+  /// The latest time of any revision.
+  package private(set) var latest = HybridTime.zero
+  /// The version of the catalog that last removed an object. It stands for all objects that are gone.
+  fileprivate var lastRemoval: UInt64 = 0
+
+  package init() {}
+
+  package mutating func note(_ revision: Revision, of object: TableID, isRemoval: Bool) {
+    objects[object] = isRemoval ? nil : revision
+    if isRemoval { lastRemoval = revision.version }
+    latest = max(latest, revision.time)
+  }
+}
+
+extension CatalogSnapshot {
+  /// Whether an object may have been made, changed or dropped after a version of the catalog.
+  package func hasChanged(_ object: TableID, since version: UInt64) -> Bool {
+    if let revision = revisions.objects[object] { return revision.version > version }
+    // 0 stands for a sequence that is yet to be made.
+    return tables[object] == nil && object != TableID(0) && revisions.lastRemoval > version
+  }
+}
