@@ -31,6 +31,8 @@ extension SQLSession {
   private func copyOut(
     _ copy: CopySyntax, _ options: CopyOptions, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> Int {
+    // Names mean what they meant at that time.
+    if readTime != nil { try beginData() }
     let (plan, parameterCount) = try outputPlan(copy)
     for column in plan.columns where column.type.kind == .void {
       throw .unsupported("COPY of a column of type void")
@@ -39,7 +41,7 @@ extension SQLSession {
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
     var executor = execution.executor.with(parameters: Row(repeating: .null, count: parameterCount))
-    executor.transaction = try dataTransaction(for: plan.rowAccess, writes: false)
+    executor.transaction = try dataTransaction(for: plan.rowAccess, writes: false, query: plan)
     executor.transaction?.beginStatement()
     let cursor = QueryThreadCursor(plan, executor, on: queryLoop)
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)

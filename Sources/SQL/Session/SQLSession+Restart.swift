@@ -1,4 +1,5 @@
 import Executor
+import Plan
 import Schema
 import SessionState
 import Values
@@ -24,7 +25,8 @@ extension SQLSession {
     var restarts = 0
     try await keepOpenRows(from: execution.plan)
     while true {
-      let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes)
+      let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
+      let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()

@@ -1,17 +1,53 @@
 import Keys
+import Plan
+import Planner
 import Schema
 
 /// Queries that may miss what is newest, so that the nearest replica can answer them (`apus.read_staleness`).
 extension SQLSession {
   /// The time as of which a statement reads; nil where it has to see what is newest. What is written must not depend on old
   /// rows, so this is for read-only transactions, and for queries outside of blocks.
-  func staleTime(writes: Bool) -> HybridTime? {
+  func staleTime(writes: Bool, query: SelectPlan?) -> HybridTime? {
     guard !writes, readTime == nil, transaction?.wantsNewest == false, settings.isReadOnly || isAlone else {
       return nil
     }
     let milliseconds = settings.stalenessMilliseconds
     guard milliseconds > 0 else { return nil }
     let now = clock.wallMicroseconds()
-    return HybridTime(microseconds: now - min(now, UInt64(milliseconds) * 1000))
+    let oldest = HybridTime(microseconds: now - min(now, UInt64(milliseconds) * 1000))
+    return lastDefinition(after: oldest, for: isAlone ? query : nil) ?? oldest
+  }
+
+  /// When a definition that a query may use has last changed. Older rows under the newer definition would be a state that
+  /// never was: a new column without its values, or a name with the rows of another table.
+  /// - Parameter query: nil where any relation may be read.
+  private func lastDefinition(after time: HybridTime, for query: SelectPlan?) -> HybridTime? {
+    let catalog = dataPlane.catalog
+    guard catalog.revisions.latest > time else { return nil }
+    let read = query.map { Set($0.tableIDs) }
+    var last: HybridTime?
+    for (id, revision) in catalog.revisions.objects where revision.time > last ?? time {
+      guard let object = catalog.tables[id], !object.isTemporary || object.schema == temporarySchema else { continue }
+      let hasRows = object.isStored || object.partition != nil
+      // A plan does not say which views and functions it has come from.
+      let isUsed =
+        hasRows
+        ? read?.contains(object.indexedTable ?? object.partition?.table ?? id) ?? true
+        : object.view != nil || object.function != nil
+      if isUsed { last = revision.time }
+    }
+    return last
+  }
+}
+
+extension SelectPlan {
+  fileprivate var tableIDs: [TableID] {
+    let own: [TableID] =
+      switch source {
+      case .table(let table, _): [table.id]
+      case .index(let path), .indexOnly(let path, _): [path.table.id]
+      case .nothing, .view, .functions, .values, .subquery, .joined, .setOperation, .common: []
+      }
+    return own + inner.flatMap(\.tableIDs)
   }
 }

@@ -139,8 +139,9 @@ extension SQLSession {
   // MARK: - What the data plane is told
 
   /// The data plane's transaction that a statement runs in; nil where it can be one of its own.
+  /// - Parameter query: all that the statement reads, if that is known.
   func dataTransaction(
-    for access: StatementPlan.RowAccess, writes: Bool
+    for access: StatementPlan.RowAccess, writes: Bool, query: SelectPlan? = nil
   ) throws(SQLError) -> (any Transaction)? {
     if let data = transaction?.data, data.changesSchema { return data }
     let isolation = settings.currentCharacteristics.level.isolation
@@ -148,7 +149,7 @@ extension SQLSession {
     if access == .none, transaction?.phase != .block || isolation == .readCommitted { return nil }
     if let data = transaction?.data { return data }
     let isSingle = access < .search || (access == .search && isolation == .readCommitted)
-    let staleTime = staleTime(writes: writes)
+    let staleTime = staleTime(writes: writes, query: query)
     if transaction?.phase == .implicit, mayCommitByItself, isSingle, readTime == nil, staleTime == nil,
       settings.lockTimeoutMilliseconds == 0 || !writes
     {

@@ -1,0 +1,69 @@
+import Node
+import Runtime
+import Simulation
+import Testing
+import Values
+
+@Suite("Reads of the past, just after a schema change")
+struct PastDefinitionTests {
+  private let cluster = SimulatedCluster(seed: 4)
+
+  init() throws {
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    let setup = """
+      CREATE TABLE t (k int PRIMARY KEY, v int); CREATE TABLE p (k int) PARTITION BY RANGE (k); CREATE TABLE p1 (k int);
+      CREATE TABLE fresh (k int); CREATE VIEW w AS SELECT k FROM t; INSERT INTO t VALUES (1, 1); INSERT INTO p1 VALUES (1)
+      """
+    #expect(try run(setup) == "")
+    cluster.world.advance(nanoseconds: 6_000_000_000)
+  }
+
+  /// - Returns: the first column of the rows, or the code of the error.
+  private func run(_ sql: String, stale: Bool = false) throws -> String {
+    try cluster.run(on: stale ? 2 : 1) { core in
+      do throws(SQLError) {
+        let session = try await core.openSession(timeout: "30s")
+        if stale { _ = try await session.run("SET apus.read_staleness = '4s'") }
+        return try await session.run(sql).map { if case .text(let text) = $0[0] { text } else { "null" } }.joined()
+      } catch { return error.state.code }
+    }
+  }
+
+  @Test(
+    "show a state that there was, where they may be stale",
+    arguments: [
+      ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT (x IS NULL)::text FROM t", "false"],
+      ["ALTER TABLE t ADD x serial", "BEGIN READ ONLY; SELECT ''; SELECT x::text FROM t; COMMIT", "1"],
+      ["ALTER TABLE t ALTER v TYPE text", "SELECT v FROM t", "1"],
+      ["ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)", "SELECT count(*)::text FROM p1", "1"],
+      [
+        "INSERT INTO fresh VALUES (2); ALTER TABLE t RENAME TO old; ALTER TABLE fresh RENAME TO t",
+        "SELECT k::text FROM t", "2",
+      ],
+      ["INSERT INTO fresh VALUES (2); CREATE OR REPLACE VIEW w AS TABLE fresh", "SELECT k::text FROM w", "2"],
+      // The change of another table leaves a query as stale as it may be.
+      ["UPDATE t SET v = 2; ALTER TABLE fresh ADD x serial", "SELECT v::text FROM t", "1"],
+    ])
+  func stale(story: [String]) throws {
+    #expect(try run(story[0]) == "")
+    #expect(try run(story[1], stale: true) == story[2])
+  }
+
+  @Test(
+    "show the state of their time or are refused, where they name a time",
+    arguments: [
+      ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT x::text FROM t", "40001"],
+      ["ALTER TABLE t ADD x int GENERATED ALWAYS AS (v + 1) STORED", "SELECT x::text FROM t", "40001"],
+      ["ALTER TABLE t ADD x serial", "SELECT x::text FROM t", "40001"],
+      ["DELETE FROM t; ALTER TABLE t ADD x int NOT NULL", "SELECT x::text FROM t", "40001"],
+      ["ALTER TABLE t ALTER v TYPE text", "SELECT v FROM t", "40001"],
+      ["UPDATE t SET v = 2; ALTER TABLE t ADD x int DEFAULT 7, ADD y int", "SELECT v::text FROM t", "1"],
+      ["ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)", "SELECT count(*)::text FROM p1", "1"],
+      ["ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)", "SELECT count(*)::text FROM p", "0"],
+    ])
+  func asOf(story: [String]) throws {
+    #expect(try run(story[0]) == "")
+    #expect(try run("\(story[1]) AS OF SYSTEM TIME '-4s'") == story[2])
+  }
+}
