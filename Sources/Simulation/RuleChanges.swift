@@ -6,7 +6,7 @@ import Values
 
 /// Operators change where data is to lie. A request is lost where no node can carry it out now.
 extension SimulatedCluster {
-  private static let tablespace = "elsewhere"
+  static let tablespace = "elsewhere"
 
   /// Confines the cluster's own tablespace, or a second one, to the zones of three nodes; or puts a table, an index or a partition
   /// from one of the two into the other. Some rules prefer leaders, and some leave one replica's zone open.

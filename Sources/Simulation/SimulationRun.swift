@@ -150,6 +150,7 @@ package struct SimulationRun {
 
   private static func check(_ cluster: SimulatedCluster, _ watch: ClusterWatch, _ workload: any Workload) throws {
     try watch.settle()
+    try watch.awaitRemovalOfUnusedTablets()
     // A write that was still under way when the clients gave up may come in while the stores are compared.
     var problem: (any Error)?
     for _ in 0..<5 {
@@ -164,6 +165,7 @@ package struct SimulationRun {
       }
     }
     if let problem { throw problem }
+    try patiently(cluster) { try workload.readAtEnd(of: cluster) }
     if let verdict = try workload.verdict(read: { try rows(of: $0, cluster) }) { throw cluster.failed(verdict) }
   }
 
@@ -176,16 +178,20 @@ package struct SimulationRun {
       guard core.catalog.current.relation(schema: "public", name: table) != nil else { return nil }
       return try await PairTable(table, at: core).readAll()
     }
-    // Clocks that were all set back leave some nodes ahead of those that were started since: until these have caught up,
-    // a read of several tablets may be refused.
+    return try patiently(cluster) { try cluster.run(on: cluster.members[0], read) }
+  }
+
+  /// Clocks that were all set back leave some nodes ahead of those that were started since: until these have caught up,
+  /// a read of several tablets may be refused.
+  private static func patiently<T>(_ cluster: SimulatedCluster, _ read: () throws -> T) throws -> T {
     for _ in 0..<5 {
       do {
-        return try cluster.run(on: cluster.members[0], read)
+        return try read()
       } catch let error as SQLError where Self.mayPass.contains(error.state) {
         cluster.world.advance(nanoseconds: 2_000_000_000)
       }
     }
-    return try cluster.run(on: cluster.members[0], read)
+    return try read()
   }
 }
 

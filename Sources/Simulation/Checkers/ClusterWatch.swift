@@ -1,3 +1,4 @@
+import Catalog
 import Keys
 import Node
 import Runtime
@@ -127,6 +128,18 @@ package final class ClusterWatch {
       try look()
     }
     throw cluster.failed("the cluster does not settle: \(reason) (L-CONVERGE)")
+  }
+
+  /// Waits until the catalog has no problem at all: the tablets of dropped tables are gone, too.
+  func awaitRemovalOfUnusedTablets() throws {
+    let end = cluster.world.nowNanoseconds + 120_000_000_000
+    while let catalog = cluster.registry.core(of: cluster.members[0])?.catalog.current,
+      let problem = catalog.problems(in: .whole(catalog)).first
+    {
+      guard cluster.world.nowNanoseconds < end else { throw cluster.failed("the catalog keeps \(problem) (I-WHOLE)") }
+      cluster.world.advance(nanoseconds: 500_000_000)
+      try settle()
+    }
   }
 
   private typealias Views = [Int: [TabletID: TabletHost.ReplicaView]]

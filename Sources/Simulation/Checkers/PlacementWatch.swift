@@ -1,3 +1,4 @@
+import Catalog
 import Keys
 import Schema
 import Synchronization
@@ -39,8 +40,14 @@ package final class PlacementWatch: Sendable {
         }
         state.named[tablet.id, default: []].formUnion(tablet.replicas.map(\.replica))
       }
-      return Self.gapOrOverlap(among: tablets.filter(catalog.isCurrent), in: catalog)
+      return Self.gapOrOverlap(among: tablets.filter(catalog.isCurrent), in: catalog) ?? Self.damage(in: catalog)
     }
+  }
+
+  /// The tablets of a dropped table stay for a moment.
+  private static func damage(in catalog: CatalogSnapshot) -> String? {
+    let problem = catalog.problems(in: .whole(catalog)).first { if case .unusedTablet = $0 { false } else { true } }
+    return problem.map { "\($0.error(in: catalog, before: catalog).message) (I-WHOLE)" }
   }
 
   /// Each key of a relation lies in exactly one of its own tablets, or, where it has none, in exactly one shared tablet. The map

@@ -13,12 +13,18 @@ package protocol Workload: AnyObject, Sendable {
   var clientCount: Int { get }
   /// One client's life; returns when it has done its share.
   func run(_ client: SimulatedClient) async
+  /// Called before each `verdict`, for a workload that needs more than the rows of tables of pairs.
+  func readAtEnd(of cluster: SimulatedCluster) throws
   /// Called once all clients are done and the cluster has healed and settled. `read` gives a table's rows, in any order,
   /// or nil where there is no such table.
   /// - Returns: what is wrong, if anything is.
   func verdict(read: (String) throws -> [Row]?) throws -> String?
   /// Operations so far, and those of them whose outcome was never heard.
   var tally: (operations: Int, unknown: Int) { get }
+}
+
+extension Workload {
+  package func readAtEnd(of cluster: SimulatedCluster) throws {}
 }
 
 /// The workloads by name.
@@ -42,12 +48,15 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case range
   case `guard`
   case shape
+  case alter
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
   var judgesRealTime: Bool {
     switch self {
-    case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape: true
+    case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
+      .alter:
+      true
     case .register, .count, .definition, .bank, .index, .whole, .schema, .range: false
     }
   }
@@ -74,6 +83,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .range: RangeWorkload(scale: scale)
     case .guard: GuardWorkload(scale: scale)
     case .shape: ShapeWorkload(scale: scale)
+    case .alter: AlterWorkload(scale: scale)
     }
   }
 }
