@@ -8,38 +8,53 @@ extension ClusterTests {
   /// the same as with PostgreSQL, where the schedule is made.
   @Test("300 random schedules of several sessions go as with PostgreSQL")
   func interleavings() throws {
+    let levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
+    try Self.compare(RandomSteps.self, named: "interleaving", at: levels + levels, count: 50)
+  }
+
+  /// The same with schema changes, and with the definitions that are left.
+  @Test("120 random schedules of schema changes and writes go as with PostgreSQL")
+  func schemaInterleavings() throws {
+    let levels = Array(repeating: "READ COMMITTED", count: 6)
+    try Self.compare(RandomSchemaSteps.self, named: "schema_interleaving", at: levels, count: 20)
+  }
+
+  /// - Parameter levels: of the series, each of which has `count` schedules.
+  private static func compare<Steps: StepSource>(
+    _ steps: Steps.Type, named prefix: String, at levels: [String], count: Int
+  ) throws {
     let (nodes, reference) = (try SharedCluster.running().targets, [try ReferenceServer.running()])
     let first = ProcessInfo.processInfo.environment["SEED"].flatMap { UInt64($0) } ?? 1
-    let levels = ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
-    let series = try (levels + levels).enumerated().map { number, level in
-      let name = "interleaving_\(number)"
+    let series = try levels.enumerated().map { number, level in
+      let name = "\(prefix)_\(number)"
       let own = try nodes.inDatabase(name)
-      for statement in RandomSteps.setup { try PostgresConnection(own[0]).execute(statement) }
+      for statement in Steps.setup { try PostgresConnection(own[0]).execute(statement) }
       return (level, Seed(first + UInt64(number)), own, try reference.inDatabase(name))
     }
     // Schedules mostly wait, so the series run side by side.
-    for case let difference? in try onThreads(series, { try Self.compare(at: $0, seed: $1, nodes: $2, reference: $3) })
-    {
-      Issue.record("\(difference)")
+    let differences = try onThreads(series) {
+      try compare(steps, count: count, at: $0, seed: $1, nodes: $2, reference: $3)
     }
+    for case let difference? in differences { Issue.record("\(difference)") }
   }
 
   /// - Returns: the first difference that is not meant.
-  private static func compare(
-    at level: String, seed: Seed, nodes: [PostgresConnection.Target], reference: [PostgresConnection.Target]
+  private static func compare<Steps: StepSource>(
+    _: Steps.Type, count: Int, at level: String, seed: Seed, nodes: [PostgresConnection.Target],
+    reference: [PostgresConnection.Target]
   ) throws -> String? {
     var equalCount = 0
     var random = seed
-    for number in 1...50 {
-      var draw = RandomSteps(at: level, &random)
-      let made = try Schedule(after: RandomSteps.setup, at: level, on: reference, expected: nil, watchSeconds: 0.1)
+    for number in 1...count {
+      var draw = Steps(at: level, &random)
+      let made = try Schedule(after: Steps.setup, at: level, on: reference, expected: nil, watchSeconds: 0.1)
       defer { made.end() }
       var steps: [IsolationScript.Step] = []
       while let step = draw.next(isWaiting: made.isWaiting, &random) {
         steps.append(step)
         try made.take(step)
       }
-      let played = try Schedule(after: RandomSteps.setup, at: level, on: nodes, expected: made.transcript)
+      let played = try Schedule(after: Steps.setup, at: level, on: nodes, expected: made.transcript)
       defer { played.end() }
       // Behind a difference the two have nothing in common.
       for step in steps where comparable(made.transcript).starts(with: comparable(played.transcript)) {
@@ -48,7 +63,7 @@ extension ClusterTests {
       let (ours, theirs) = (comparable(played.transcript), comparable(made.transcript))
       if ours == theirs {
         equalCount += 1
-      } else if !mayDiffer(ours, theirs, isSerializable: level == "SERIALIZABLE") {
+      } else if !isMeant(ours, theirs, by: Steps.self, at: level) {
         return """
           \(seed), schedule \(number) at \(level)
           PostgreSQL: \(theirs.joined(separator: "\n"))
@@ -56,7 +71,8 @@ extension ClusterTests {
           """
       }
     }
-    return equalCount >= 35 ? nil : "\(seed): only \(equalCount) of 50 schedules at \(level) are equal to their end"
+    return equalCount * 100 >= count * Steps.equalPercentMin
+      ? nil : "\(seed): only \(equalCount) of \(count) schedules at \(level) are equal to their end"
   }
 
   /// Of errors the code counts.
@@ -67,30 +83,32 @@ extension ClusterTests {
     }
   }
 
-  /// - Which statement of a deadlock is its victim is not said.
-  /// - A statement that waits for one of its rows has locked others than PostgreSQL's, which takes one after the other.
-  /// - An INSERT of a key that is taken says so at once, or waits for the transaction that holds the row: which of the two
-  ///   depends on how the row is held, and differs.
-  /// - At `SERIALIZABLE` another statement, or another transaction, may get the 40001. And a statement locks the keys that it
-  ///   names and does not change.
-  private static func mayDiffer(_ ours: [String], _ theirs: [String], isSerializable: Bool) -> Bool {
+  /// Which statement of a deadlock is its victim is not said.
+  private static func isMeant(_ ours: [String], _ theirs: [String], by steps: (some StepSource).Type, at level: String)
+    -> Bool
+  {
     if (ours + theirs).contains(where: { $0.contains("40P01") }) { return true }
     guard let place = zip(ours, theirs).enumerated().first(where: { $1.0 != $1.1 })?.offset else { return false }
-    var step = ""
-    var waiting: Set<Substring> = []
-    for line in theirs[..<place] {
-      if !line.hasPrefix("  ") { step = line }
-      if line == "  waits" { waiting.insert(step.prefix(1)) }
-      if line.hasPrefix("  "), line.dropFirst(3).hasPrefix(": ") { waiting.remove(line.dropFirst(2).prefix(1)) }
-    }
-    let meetsLock = ours[place] == "  waits" || ours[place].hasSuffix("55P03") || step.hasSuffix("SKIP LOCKED")
-    if isSerializable, meetsLock || (ours[place] + theirs[place]).contains("40001") { return true }
-    return !waiting.isEmpty || step.contains(": INSERT") && [ours[place], theirs[place]].contains("  waits")
+    return steps.mayDiffer(ours, theirs, at: place, level: level)
   }
 }
 
-/// Draws the next step of a session that does not wait.
-private struct RandomSteps {
+/// Draws the steps of one schedule.
+protocol StepSource: SendableMetatype {
+  /// Statements before each schedule.
+  static var setup: [String] { get }
+  /// Of the schedules, so many must have no difference at all.
+  static var equalPercentMin: Int { get }
+  init(at level: String, _ random: inout Seed)
+  /// - Returns: a step of a session that does not wait; nil at the end, where each of those is out of its block.
+  mutating func next(isWaiting: (String) -> Bool, _ random: inout Seed) -> IsolationScript.Step?
+  /// Whether the first difference of two transcripts is meant.
+  static func mayDiffer(_ ours: [String], _ theirs: [String], at place: Int, level: String) -> Bool
+}
+
+/// Draws statements on rows.
+private struct RandomSteps: StepSource {
+  static let equalPercentMin = 70
   static let setup = [
     "CREATE TABLE IF NOT EXISTS parents (id int PRIMARY KEY, u int UNIQUE, v int)",
     "CREATE TABLE IF NOT EXISTS children (id int PRIMARY KEY, p int REFERENCES parents)",
@@ -111,7 +129,6 @@ private struct RandomSteps {
       uniqueKeysWithValues: ["a", "b", "c"].prefix(Bool.random(using: &random) ? 2 : 3).map { ($0, false) })
   }
 
-  /// - Returns: nil at the end, where every session that does not wait is out of its block.
   mutating func next(isWaiting: (String) -> Bool, _ random: inout Seed) -> IsolationScript.Step? {
     let free = inBlock.keys.sorted().filter { !isWaiting($0) }
     left -= 1
@@ -168,5 +185,23 @@ private struct RandomSteps {
       "INSERT INTO children VALUES (\(number(1...6)), \(key))", "DELETE FROM children WHERE id = \(key)",
     ]
     return statements[number(0...(statements.count - 1))]
+  }
+
+  /// - A statement that waits for one of its rows has locked others than PostgreSQL's, which takes one after the other.
+  /// - An INSERT of a key that is taken says so at once, or waits for the transaction that holds the row: which of the two
+  ///   depends on how the row is held, and differs.
+  /// - At `SERIALIZABLE` another statement, or another transaction, may get the 40001. And a statement locks the keys that it
+  ///   names and does not change.
+  static func mayDiffer(_ ours: [String], _ theirs: [String], at place: Int, level: String) -> Bool {
+    var step = ""
+    var waiting: Set<Substring> = []
+    for line in theirs[..<place] {
+      if !line.hasPrefix("  ") { step = line }
+      if line == "  waits" { waiting.insert(step.prefix(1)) }
+      if line.hasPrefix("  "), line.dropFirst(3).hasPrefix(": ") { waiting.remove(line.dropFirst(2).prefix(1)) }
+    }
+    let meetsLock = ours[place] == "  waits" || ours[place].hasSuffix("55P03") || step.hasSuffix("SKIP LOCKED")
+    if level == "SERIALIZABLE", meetsLock || (ours[place] + theirs[place]).contains("40001") { return true }
+    return !waiting.isEmpty || step.contains(": INSERT") && [ours[place], theirs[place]].contains("  waits")
   }
 }
