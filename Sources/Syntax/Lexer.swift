@@ -30,6 +30,11 @@ package struct Lexer {
     self.position = position
   }
 
+  package static func tokens(of bytes: [UInt8]) -> [Token] {
+    var lexer = Lexer(bytes)
+    return Array(AnyIterator { lexer.next() })
+  }
+
   package mutating func next() -> Token? {
     skipBlanks()
     guard position < bytes.count else { return nil }
@@ -127,10 +132,27 @@ package struct Lexer {
         position += 2
       } else {
         position += 1
-        return
+        guard backslashEscapes, let next = continuation() else { return }
+        position = next + 1
       }
     }
     position = min(position, bytes.count)
+  }
+
+  /// The quote at which a string goes on behind a line break. There `E'…'` still has its escapes (manual, 4.1.2.1).
+  private func continuation() -> Int? {
+    var (ahead, hasBreak, isComment) = (0, false, false)
+    while position + ahead < bytes.count {
+      switch byte(ahead) {
+      case 10, 13: (hasBreak, isComment) = (true, false)
+      case _ where isComment: break
+      case 9, 12, 32: break
+      case UInt8(ascii: "-") where byte(ahead + 1) == UInt8(ascii: "-"): isComment = true
+      case let other: return hasBreak && other == UInt8(ascii: "'") ? position + ahead : nil
+      }
+      ahead += 1
+    }
+    return nil
   }
 
   private mutating func scanWord() -> Token.Kind {
@@ -205,8 +227,22 @@ package struct Lexer {
 }
 
 extension [UInt8] {
+  /// The text with others in the place of some of its tokens.
+  /// - Parameter replacement: for the token at an index; nil keeps it.
+  package func replacingTokens(_ tokens: [Token], _ replacement: (Int) -> String?) -> String {
+    var (result, copied): ([UInt8], Int) = ([], 0)
+    for (index, token) in tokens.enumerated() {
+      guard let text = replacement(index) else { continue }
+      result += self[copied..<token.start]
+      result += text.utf8
+      copied = token.end
+    }
+    result += self[copied...]
+    return String(decoding: result, as: UTF8.self)
+  }
+
   /// Whether the token is this key word (given in lower case), in any case.
-  func isWord(_ token: Token, _ word: StaticString) -> Bool {
+  package func isWord(_ token: Token, _ word: StaticString) -> Bool {
     guard token.kind == .word, token.end - token.start == word.utf8CodeUnitCount else { return false }
     return word.withUTF8Buffer { wanted in
       for offset in 0..<wanted.count where self[token.start + offset] | 0x20 != wanted[offset] { return false }

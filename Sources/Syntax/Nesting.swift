@@ -1,118 +1,94 @@
 import Mutants
 import Values
 
-/// Bounds how deep the C parser's tree can get, before it builds it.
+/// How deep a syntax tree may be, and how large the C parser's output may get.
 ///
-/// Bison keeps its own stack on the heap, but libpg_query writes the tree out by recursion, and it has no check of its
-/// own. On a 512 KiB stack a chain of 4,000 operators or 1,000 nested sub-selects is still written (measured); deeper
-/// ones overflow. What makes a tree deeper by a level is a bracket, or a token that takes what stands to its left as an
-/// operand; commas, AND, OR and the branches of CASE begin anew, as the grammar flattens those.
+/// Depth is not estimated from tokens: `CParser` has a stack for any tree, `ParseTree` needs none, and `TreeReader` counts levels.
 package struct Nesting {
-  /// Levels of brackets and chained operators together.
-  static let tokenDepthMax = Rule.chainsMayBeLong.holds ? 1_000 : 250
   /// Levels of the typed tree, which our own recursion walks. A level takes up to 9 KiB of stack (measured), and `RealRuntime`
   /// gives threads 32 MiB.
-  static let treeDepthMax = 1_000
+  static let treeDepthMax = Rule.chainsMayBeLong.holds ? 1_000 : 250
   /// What a query inside of another counts for: binding and planning it takes more of the stack.
   static let levelsOfQuery = 4
-
-  private struct Frame {
-    var base: Int
-    var chain: Int
-    var isCase: Bool
-  }
-
-  private var open: [Frame] = []
-  /// Levels that stay until the innermost bracket closes, and the chain of operators since the last comma, AND or OR.
-  private var (base, chain) = (0, 0)
-
+  /// The grammar's own stack holds no more.
+  private static let bracketDepthMax = 10_000
   /// The most tokens of a text: the C parser takes hundreds of bytes for each.
   static let tokenCountMax = 1_000_000
   /// The longest operator. PostgreSQL's limit too, but its scanner looks at a longer run of operator characters once for
   /// each of them.
   static let operatorBytesMax = 63
 
-  /// The tokens and comments of a text that is not too deep; a text that is is given up as soon as that shows.
-  static func tokens(of bytes: [UInt8]) throws(SQLError) -> (tokens: [Token], comments: [Range<Int>]) {
+  /// What one pair of brackets holds.
+  private struct Level {
+    /// How often the C parser writes out its beginning.
+    var base = 1
+    /// How often it writes out the current token. The right side of `SET (a, b) = …` comes once for each column.
+    var copies = 1
+    var itemCount = 1
+    /// Whether `SET` came before in these brackets.
+    var isAssigning = false
+    /// Whether the brackets may be the left side of an assignment.
+    var areTargets = false
+  }
+
+  private var outer: [Level] = []
+  private var level = Level()
+  private var expectsTarget = false
+  /// Of the list of targets that the last token has closed.
+  private var targetCount = 1
+  /// Of the C parser's output.
+  private var (tokenCount, byteCount) = (0, 0)
+
+  /// The tokens and comments of a text that is not too large.
+  /// - Returns: also an upper bound of the tokens that the C parser sees.
+  static func tokens(
+    of bytes: [UInt8]
+  ) throws(SQLError) -> (tokens: [Token], comments: [Range<Int>], count: Int) {
     var nesting = Nesting()
     var lexer = Lexer(bytes)
     var tokens: [Token] = []
     while let token = lexer.next() {
       try nesting.add(token, in: bytes)
       tokens.append(token)
-      guard tokens.count <= tokenCountMax else {
-        throw SQLError(
-          .programLimitExceeded, "statement has more than \(tokenCountMax) words",
-          hint: "Split it into several statements, or load data with COPY.")
-      }
     }
-    return (tokens, lexer.comments)
+    return (tokens, lexer.comments, nesting.tokenCount)
   }
 
   private mutating func add(_ token: Token, in bytes: [UInt8]) throws(SQLError) {
+    let (length, mayBeTargets) = (token.end - token.start, expectsTarget)
+    if targetCount > 1, bytes[token.start] == UInt8(ascii: "=") { level.copies = level.base * targetCount }
+    (expectsTarget, targetCount) = (false, 1)
+    // A run such as `+-+-` may be one operator or many (PostgreSQL manual, 4.1.3).
+    tokenCount += level.copies * (token.kind == .operation ? length : 1)
+    byteCount += level.copies * length
+    guard tokenCount <= Self.tokenCountMax, byteCount <= 4 * SQLParser.textBytesMax else {
+      throw SQLError(
+        .programLimitExceeded, "statement has more than \(Self.tokenCountMax) words",
+        hint: "Split it into several statements, or load data with COPY.")
+    }
     switch token.kind {
     case .mark(UInt8(ascii: "(")), .mark(UInt8(ascii: "[")):
-      open.append(Frame(base: base, chain: chain, isCase: false))
-      (base, chain) = (base + chain + 1, 0)
+      guard outer.count < Self.bracketDepthMax else { throw Self.tooDeep }
+      outer.append(level)
+      level = Level(base: level.copies, copies: level.copies, areTargets: mayBeTargets)
     case .mark(UInt8(ascii: ")")), .mark(UInt8(ascii: "]")):
-      while let frame = open.popLast() {
-        (base, chain) = (frame.base, frame.chain)
-        if !frame.isCase { break }
-      }
-    case .mark(UInt8(ascii: ",")): chain = 0
-    case .mark(UInt8(ascii: ";")):
-      open.removeAll(keepingCapacity: true)
-      (base, chain) = (0, 0)
+      if level.areTargets { targetCount = level.itemCount }
+      level = outer.popLast() ?? Level()
+    case .mark(UInt8(ascii: ",")):
+      level.itemCount += 1
+      (level.copies, expectsTarget) = (level.base, level.isAssigning)
+    case .mark(UInt8(ascii: ";")): (outer, level) = ([], Level())
     case .operation:
-      guard token.end - token.start <= Self.operatorBytesMax else {
-        throw SQLError(.syntaxError, "operator too long", at: token.start)
-      }
-      // A run such as `+-+-` may be one operator or many; without a sign it is one (PostgreSQL manual, 4.1.3).
-      let hasSign = bytes[token.start..<token.end].contains { $0 == UInt8(ascii: "+") || $0 == UInt8(ascii: "-") }
-      chain += hasSign ? token.end - token.start : 1
-    case .word:
-      switch Self.effect(of: token, in: bytes) {
-      case .none: break
-      case .restarts: chain = 0
-      case .extends: chain += 1
-      case .deepens: base += 1
-      case .opensCase:
-        open.append(Frame(base: base, chain: chain, isCase: true))
-        (base, chain) = (base + chain + 1, 0)
-      case .closesCase:
-        // `end` may also be a column label.
-        if let frame = open.last, frame.isCase {
-          (base, chain) = (frame.base, frame.chain)
-          open.removeLast()
-        }
-      }
+      guard length <= Self.operatorBytesMax else { throw SQLError(.syntaxError, "operator too long", at: token.start) }
+    case .word where bytes.isWord(token, "set"): (level.isAssigning, expectsTarget) = (true, true)
+    case .word where bytes.isWord(token, "where"): level.copies = level.base
     default: break
     }
-    if base + chain > Self.tokenDepthMax { throw Self.tooDeep }
   }
 
   package static var tooDeep: SQLError {
     SQLError(
       .statementTooComplex, "stack depth limit exceeded",
       hint: "The statement nests expressions too deeply; write it with fewer levels of brackets and operators.")
-  }
-
-  private enum Effect { case none, restarts, extends, deepens, opensCase, closesCase }
-
-  private static func effect(of token: Token, in bytes: [UInt8]) -> Effect {
-    func isAny(_ words: StaticString...) -> Bool { words.contains { bytes.isWord(token, $0) } }
-    return switch token.end - token.start {
-    case 2: isAny("or") ? .restarts : isAny("is", "in", "at") ? .extends : .none
-    case 3: isAny("and") ? .restarts : isAny("end") ? .closesCase : isAny("not", "any", "all") ? .extends : .none
-    case 4:
-      isAny("when", "then", "else")
-        ? .restarts : isAny("case") ? .opensCase : isAny("join") ? .deepens : isAny("like", "some") ? .extends : .none
-    case 5: isAny("union") ? .deepens : isAny("ilike") ? .extends : .none
-    case 6: isAny("select", "except", "values") ? .deepens : isAny("isnull", "escape") ? .extends : .none
-    case 7: isAny("collate", "between", "similar", "notnull") ? .extends : .none
-    case 8: isAny("operator", "overlaps") ? .extends : .none
-    case 9: isAny("intersect") ? .deepens : .none
-    default: .none
-    }
   }
 }

@@ -2,7 +2,8 @@
 ///
 /// The tree comes from the C parser in this process, so its form is trusted; its depth is not: a flat layout needs no
 /// recursion to build. Each object, array, string and number is one entry; `next` leads past it with all that it holds.
-struct ParseTree {
+/// An entry remembers whether it was read, so that no clause is ignored (`ParseNode.unreadClause`).
+final class ParseTree {
   enum Kind: UInt8 { case object, array, string, number, literal }
 
   struct Entry {
@@ -15,21 +16,37 @@ struct ParseTree {
     var nameEnd: Int32
     var next: Int32
     var hasEscapes: Bool
+    var isRead = false
   }
 
-  private(set) var bytes: [UInt8]
-  private(set) var entries: [Entry] = []
+  let bytes: [UInt8]
+  fileprivate(set) var entries: [Entry] = []
+  /// The values of integer nodes that the JSON leaves out, by entry (`ParseTree+Integers.swift`).
+  private(set) var omittedIntegers: [Int: Int] = [:]
+  private var databases: [String] = []
 
   var root: ParseNode { ParseNode(tree: self, index: 0) }
 
-  /// - Parameter bytes: JSON as libpg_query writes it: no white space outside of strings.
-  init?(json bytes: [UInt8]) {
+  /// - Parameters:
+  ///   - bytes: JSON as libpg_query writes it: no white space outside of strings.
+  ///   - source: the text that it has parsed.
+  init?(json bytes: [UInt8], of source: [UInt8]) {
     self.bytes = bytes
     entries.reserveCapacity(bytes.count / 12)
-    guard lay() else { return nil }
+    var empty: [EmptyNode] = []
+    guard lay(noting: &empty) else { return nil }
+    for node in empty { omittedIntegers[node.index] = omittedInteger(node, in: source) }
   }
 
-  private mutating func lay() -> Bool {
+  func note(database: String) { databases.append(database) }
+
+  /// Those that were noted since the last call.
+  func takeDatabases() -> [String] {
+    defer { databases = [] }
+    return databases
+  }
+
+  private func lay(noting empty: inout [EmptyNode]) -> Bool {
     var open: [Int] = []
     var position = 0
     var name: (start: Int, end: Int) = (0, 0)
@@ -43,6 +60,9 @@ struct ParseTree {
       case UInt8(ascii: "}"), UInt8(ascii: "]"):
         guard let opened = open.popLast() else { return false }
         entries[opened].next = Int32(entries.count)
+        if opened == entries.count - 1, open.count > 1 {
+          empty.append(EmptyNode(index: opened, parent: open[open.count - 1], grandparent: open[open.count - 2]))
+        }
         position += 1
         if open.isEmpty { return true }
       case UInt8(ascii: ","), UInt8(ascii: ":"):
@@ -82,7 +102,7 @@ struct ParseTree {
     byte == UInt8(ascii: ",") || byte == UInt8(ascii: "}") || byte == UInt8(ascii: "]")
   }
 
-  private mutating func append(
+  private func append(
     _ kind: Kind, _ start: Int, _ end: Int, _ name: (start: Int, end: Int), hasEscapes: Bool = false
   ) {
     entries.append(
@@ -129,8 +149,24 @@ package struct ParseNode {
 
   private var entry: ParseTree.Entry { tree.entries[index] }
 
+  private func read(_ index: Int) -> ParseNode {
+    tree.entries[index].isRead = true
+    return ParseNode(tree: tree, index: index)
+  }
+
+  /// Counts all that it holds as read: it has no effect here, or its statement is refused.
+  func skip() {
+    for part in index..<Int(entry.next) { tree.entries[part].isRead = true }
+  }
+
+  /// The value of an `Integer` node; nil where the parser does not give it.
+  var integer: Int? { self["ival"]?.int ?? tree.omittedIntegers[index] }
+
   /// The member with this name of an object.
-  package subscript(_ name: StaticString) -> ParseNode? {
+  package subscript(_ name: StaticString) -> ParseNode? { peek(name).map { read($0.index) } }
+
+  /// The same, without counting it as read.
+  func peek(_ name: StaticString) -> ParseNode? {
     guard entry.kind == .object else { return nil }
     var member = index + 1
     let end = Int(entry.next)
@@ -151,7 +187,7 @@ package struct ParseNode {
     var element = index + 1
     let end = Int(entry.next)
     while element < end {
-      result.append(ParseNode(tree: tree, index: element))
+      result.append(read(element))
       element = Int(tree.entries[element].next)
     }
     return result
@@ -162,7 +198,7 @@ package struct ParseNode {
     guard entry.kind == .object, Int(entry.next) > index + 1 else { return ("", self) }
     let member = tree.entries[index + 1]
     let name = tree.bytes[Int(member.nameStart)..<Int(member.nameEnd)]
-    return (String(decoding: name, as: UTF8.self), ParseNode(tree: tree, index: index + 1))
+    return (String(decoding: name, as: UTF8.self), read(index + 1))
   }
 
   package func string(_ name: StaticString) -> String? { self[name]?.string }
@@ -189,6 +225,7 @@ package struct ParseNode {
       // With its size, since where an object ends is not written.
       writing += Array(":\(Int(part.next) - index):".utf8)
       writing += tree.bytes[Int(part.start)..<Int(part.end)]
+      if let value = tree.omittedIntegers[index] { writing += String(value).utf8 }
     }
     return writing
   }
@@ -198,7 +235,7 @@ package struct ParseNode {
 }
 
 extension ParseTree {
-  fileprivate func isName(_ entry: Entry, _ name: StaticString) -> Bool {
+  func isName(_ entry: Entry, _ name: StaticString) -> Bool {
     let count = Int(entry.nameEnd - entry.nameStart)
     guard count == name.utf8CodeUnitCount else { return false }
     return name.withUTF8Buffer { wanted in

@@ -34,6 +34,8 @@ package struct CreateFunctionSyntax: Sendable {
   package var returnsSet: Bool
   package var language = ""
   package var body: String
+  /// Whether the body is SQL of the statement itself (`BEGIN ATOMIC`, `RETURN`), and no string.
+  package var isStandardBody = false
   package var isStrict = false
   package var volatility = Volatility.volatile
   package var replaces: Bool

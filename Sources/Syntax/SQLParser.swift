@@ -1,4 +1,3 @@
-import CPGQuery
 import Values
 
 /// The statements of one text, and what is needed to point into it.
@@ -11,6 +10,8 @@ package struct ParsedScript: Sendable {
     package var parameterCount: Int
     /// `AS OF SYSTEM TIME`, as it was written.
     package var readTime: String?
+    /// The databases that names of relations begin with, as in `shop.public.orders`.
+    package var databases: [String] = []
 
     package init(syntax: StatementSyntax, text: String, parameterCount: Int, readTime: String? = nil) {
       self.syntax = syntax
@@ -49,7 +50,7 @@ package enum SQLParser {
     if bytes.contains(0) {
       throw SQLError(.characterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00")
     }
-    let (tokens, comments) = try Nesting.tokens(of: bytes)
+    let (tokens, comments, tokenCount) = try Nesting.tokens(of: bytes)
     // PostgreSQL's scanner takes quadratic time for runs of comments; it need not see them.
     var uncommented = bytes
     for comment in comments { for index in comment { uncommented[index] = UInt8(ascii: " ") } }
@@ -61,7 +62,7 @@ package enum SQLParser {
     var tablespaceRewriter = TablespaceRewriter(timeRewriter.bytes, tokens: tokens)
     try tablespaceRewriter.rewrite()
 
-    let tree = try parseTree(tablespaceRewriter.bytes)
+    let tree = try CParser.tree(of: tablespaceRewriter.bytes, tokenCount: tokenCount)
     var script = ParsedScript(statements: [])
     let statements = tree.root.list("stmts")
     guard statements.count <= statementCountMax else {
@@ -75,6 +76,7 @@ package enum SQLParser {
       reader.createsTablespace = tablespaceRewriter.creations.contains { (start..<end).contains($0) }
       guard let node = statement["stmt"] else { continue }
       var syntax = try reader.statement(node)
+      if let clause = node.unreadClause { syntax = .unsupported(clause, hint: "Leave it out.") }
       if case .createTable(var create) = syntax, case .values(let range, _)? = create.split {
         create.splitRows = try splitRows(range, of: uncommented)
         syntax = .createTable(create)
@@ -90,10 +92,11 @@ package enum SQLParser {
         syntax = .alterTable(type, relation, [alteration], ifExists: ifExists)
       }
       let own = String(decoding: bytes[start..<end].drop(while: isBlank), as: UTF8.self)
-      script.statements.append(
-        ParsedScript.Statement(
-          syntax: syntax, text: own, parameterCount: reader.parameterCount,
-          readTime: try timeRewriter.readTime(of: syntax, in: start..<end)))
+      var parsed = ParsedScript.Statement(
+        syntax: syntax, text: own, parameterCount: reader.parameterCount,
+        readTime: try timeRewriter.readTime(of: syntax, in: start..<end))
+      parsed.databases = tree.takeDatabases()
+      script.statements.append(parsed)
     }
     return script
   }
@@ -107,7 +110,7 @@ package enum SQLParser {
     padded.replaceSubrange(range, with: bytes[range])
     let word = Array("VALUES".utf8)
     padded.replaceSubrange(range.lowerBound - word.count..<range.lowerBound, with: word)
-    let tree = try parseTree(padded)
+    let tree = try CParser.tree(of: padded, tokenCount: min(range.count, Nesting.tokenCountMax))
     var reader = TreeReader(source: padded, sharding: ShardingSyntax(), statementStart: 0, statementEnd: bytes.count)
     guard let node = tree.root.list("stmts").first?["stmt"], case .select(let select) = try reader.statement(node)
     else { throw SQLError(.syntaxError, "SPLIT AT VALUES needs rows of constants", position: range.lowerBound + 1) }
@@ -115,46 +118,6 @@ package enum SQLParser {
   }
 
   private static func isBlank(_ byte: UInt8) -> Bool { byte == 32 || (9...13).contains(byte) }
-
-  private static func parseTree(_ bytes: [UInt8]) throws(SQLError) -> ParseTree {
-    var terminated = bytes.map { CChar(bitPattern: $0) }
-    terminated.append(0)
-    let result = terminated.withUnsafeBufferPointer { pg_query_parse($0.baseAddress) }
-    defer { pg_query_free_parse_result(result) }
-    if let failure = result.error {
-      throw error(failure.pointee, in: bytes)
-    }
-    guard let json = result.parse_tree else { throw SQLError(.internalError, "the parser gave no tree") }
-    var tree: [UInt8] = []
-    let count = unterminatedCount(json)
-    tree.reserveCapacity(count)
-    json.withMemoryRebound(to: UInt8.self, capacity: count) {
-      tree.append(contentsOf: UnsafeBufferPointer(start: $0, count: count))
-    }
-    guard let parsed = ParseTree(json: tree) else {
-      throw SQLError(.internalError, "the parser's tree could not be read")
-    }
-    return parsed
-  }
-
-  private static func unterminatedCount(_ text: UnsafePointer<CChar>) -> Int {
-    var count = 0
-    while text[count] != 0 { count += 1 }
-    return count
-  }
-
-  private static func error(_ failure: PgQueryError, in bytes: [UInt8]) -> SQLError {
-    let message = failure.message.map { String(cString: $0) } ?? "syntax error"
-    let state: SQLState =
-      message.hasPrefix("memory exhausted")
-      ? .programLimitExceeded
-      : message.contains("invalid Unicode") || message.contains("invalid byte")
-        ? .characterNotInRepertoire
-        : .syntaxError
-    // The C parser counts characters from 1; our positions are bytes until they leave the front.
-    let position = failure.cursorpos > 0 ? bytes.offset(ofCharacter: Int(failure.cursorpos)) + 1 : nil
-    return SQLError(state, message, position: position)
-  }
 }
 
 extension SQLError {
@@ -184,17 +147,5 @@ extension String {
       if byte & 0xc0 != 0x80 { position += 1 }
     }
     return position
-  }
-}
-
-extension [UInt8] {
-  /// Where a character of UTF-8 begins, counted from 1.
-  fileprivate func offset(ofCharacter position: Int) -> Int {
-    var seen = 0
-    for (index, byte) in enumerated() where byte & 0xc0 != 0x80 {
-      seen += 1
-      if seen == position { return index }
-    }
-    return count
   }
 }

@@ -116,6 +116,8 @@ package struct RenameSyntax: Sendable {
   package var part: String?
   package var name: String
   package var ifExists: Bool
+  /// The kind of object that the statement begins with.
+  package var altered: ObjectTypeSyntax
 }
 
 /// `COMMENT ON … IS …`.
@@ -324,6 +326,8 @@ package struct JoinSyntax: Sendable {
   package var alias: String?
   package var columnAliases: [String]
   package var location: Int?
+  /// Tells it from the other joins of its text: the parser gives a join no location.
+  package var number: Int
 }
 
 package indirect enum FromSyntax: Sendable {

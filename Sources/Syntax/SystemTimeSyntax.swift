@@ -76,8 +76,8 @@ struct SystemTimeRewriter {
     let literal = text(index)
     switch tokens[index].kind {
     case .number: return (sign + literal, index + 1)
-    case .string where literal.hasPrefix("'") && literal.hasSuffix("'") && literal.utf8.count >= 2:
-      return (sign + literal.dropFirst().dropLast().replacing("''", with: "'"), index + 1)
+    case .string where literal.utf8.first == UInt8(ascii: "'") && literal.utf8.dropFirst().last == UInt8(ascii: "'"):
+      return (sign + SQLText.unquoted(literal.utf8), index + 1)
     default:
       throw SQLError(.syntaxError, "syntax error at or near \"\(literal)\"", position: tokens[index].start + 1)
     }

@@ -111,6 +111,8 @@ extension TreeReader {
   package func drop(_ body: ParseNode) -> StatementSyntax {
     let relations = body.list("objects").map { relation(named: names(of: $0)) }
     let (ifExists, cascade) = (body.bool("missing_ok"), isCascade(body))
+    // Dropping an index keeps no reader waiting in any case.
+    body["concurrent"]?.skip()
     switch objectType(body.string("removeType")) {
     case .table: return .dropTables(relations, ifExists: ifExists, cascade: cascade)
     case .index: return .dropIndexes(relations, ifExists: ifExists, cascade: cascade)
@@ -145,7 +147,9 @@ extension TreeReader {
     return .rename(
       RenameSyntax(
         type: type, relation: object, part: [.schema, .type, .domain].contains(type) ? nil : subject,
-        name: body.string("newname") ?? "", ifExists: body.bool("missing_ok")))
+        name: body.string("newname") ?? "", ifExists: body.bool("missing_ok"),
+        altered: type == .column
+          ? objectType(body.string("relationType")) ?? .table : type == .constraint ? .table : type))
   }
 
   private func comment(_ body: ParseNode) -> StatementSyntax {
@@ -173,11 +177,20 @@ extension TreeReader {
     return action
   }
 
+  /// The INTO of a query, which stands in the first branch of a set operation.
+  static func into(of query: ParseNode) -> ParseNode? {
+    var first = query
+    while let left = first["larg"] { first = left }
+    return first["intoClause"]
+  }
+
   /// Also `SELECT … INTO`.
   package mutating func createTableAs(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
-    let isSelect = body["intoClause"] != nil
-    let into = body["into"] ?? body["intoClause"]
+    let isSelect = body["into"] == nil
+    let into = body["into"] ?? Self.into(of: body)
     let relation = try newRelation(into?["rel"], "table")
+    skipStorageOptions(into?.list("options") ?? [])
+    if let method = into?.string("accessMethod"), method != "heap" { throw .unsupported("the access method \(method)") }
     guard let query = isSelect ? body : body["query"]?["SelectStmt"] else {
       return .unsupported("CREATE TABLE AS EXECUTE", hint: "Write the query out.")
     }
@@ -205,6 +218,7 @@ extension TreeReader {
         let form = (command.string("subtype") ?? "").dropFirst("AT_".count)
         return .unsupported("this form of ALTER TABLE (\(form))", hint: nil)
       }
+      if case .tune = alteration { command.skip() }
       alterations.append(alteration)
     }
     return .alterTable(type, relation(body["relation"]), alterations, ifExists: body.bool("missing_ok"))
@@ -239,6 +253,7 @@ extension TreeReader {
         using: try optional(node["raw_default"]))
     case "AT_AddIdentity":
       guard let node = definition?["Constraint"] else { return nil }
+      node["contype"]?.skip()
       return .addIdentity(
         column: name, always: node.string("generated_when") == "a", options(node.list("options")))
     case "AT_DropIdentity": return .dropIdentity(column: name, ifExists: isMissingFine)
@@ -252,6 +267,7 @@ extension TreeReader {
     case "AT_DropExpression": return .dropExpression(column: name, ifExists: isMissingFine)
     case "AT_AlterConstraint":
       guard let node = definition?["Constraint"] else { return nil }
+      node["contype"]?.skip()
       return .alterConstraint(node.string("conname") ?? "", deferral(of: node))
     case "AT_ChangeOwner": return .changeOwner(role(command["newowner"]))
     case "AT_SetTableSpace": return .setTablespace(name)

@@ -4,6 +4,7 @@ import Values
 extension TreeReader {
   mutating func readGroups(_ body: ParseNode, into select: inout SelectSyntax) throws(SQLError) {
     let items = body.list("groupClause")
+    select.isGroupDistinct = body.bool("groupDistinct")
     guard items.contains(where: { $0["GroupingSet"] != nil }) else {
       select.groupBy = try expressions(items)
       return
@@ -16,7 +17,6 @@ extension TreeReader {
       }
       sets = sets.flatMap { set in own.map { set + $0.filter { !set.contains($0) } } }
     }
-    select.isGroupDistinct = body.bool("groupDistinct")
     select.groupingSets = sets
   }
 
@@ -27,6 +27,8 @@ extension TreeReader {
     _ node: ParseNode, _ all: inout [ExpressionSyntax]
   ) throws(SQLError) -> [[Int]] {
     guard let body = node["GroupingSet"] else { return [try groupingUnit(node, &all)] }
+    try enter()
+    defer { leave() }
     let content = body.list("content")
     var units: [[Int]] = []
     switch body.string("kind") {

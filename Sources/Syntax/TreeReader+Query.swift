@@ -12,20 +12,28 @@ extension TreeReader {
       select.unsupportedClause = what
       select.unsupportedLocation = location
     }
-    if body["intoClause"] != nil, !mayHaveInto { refuse("SELECT INTO in this place") }
+    if body["intoClause"] != nil, !mayHaveInto {
+      throw SQLError(.syntaxError, "SELECT ... INTO is not allowed here", at: body["intoClause"]?["rel"]?.location)
+    }
     select.hasTies = body.string("limitOption") == "LIMIT_OPTION_WITH_TIES"
     if select.hasTies, body["lockingClause"] != nil { refuse("FETCH … WITH TIES of locked rows") }
-    if select.unsupportedClause != nil { return select }
+    if select.unsupportedClause != nil {
+      body.skip()
+      return select
+    }
 
     if let clause = body["withClause"] { select.with = try with(clause) }
-    select.setOperation = try setOperation(body)
+    select.setOperation = try setOperation(body, mayHaveInto: mayHaveInto)
     for row in body.list("valuesLists") { select.values.append(try expressions(row["List"]?.list("items") ?? [])) }
     select.items = try targets(body.list("targetList"))
     for item in body.list("fromClause") { select.from.append(try fromItem(item)) }
     select.filter = try optional(body["whereClause"])
     try readGroups(body, into: &select)
     select.having = try optional(body["havingClause"])
-    for item in body.list("windowClause") {
+    let windows = body.list("windowClause")
+    // Each may build on the one before it.
+    guard windows.count <= 2 * Nesting.treeDepthMax else { throw Nesting.tooDeep }
+    for item in windows {
       guard let window = item["WindowDef"] else { continue }
       let name = window.string("name") ?? ""
       if select.windows.contains(where: { $0.name == name }) {
@@ -46,7 +54,7 @@ extension TreeReader {
 
   /// The queries that a set operation puts together. A chain of the same one, which the grammar nests on the left, is
   /// one operation over all of its parts, however long it is.
-  private mutating func setOperation(_ body: ParseNode) throws(SQLError) -> SetOperationSyntax? {
+  private mutating func setOperation(_ body: ParseNode, mayHaveInto: Bool) throws(SQLError) -> SetOperationSyntax? {
     func kind(_ node: ParseNode) -> SetOperationSyntax.Kind? {
       switch node.string("op") {
       case "SETOP_UNION": .union
@@ -71,7 +79,7 @@ extension TreeReader {
       node = left
     }
     var branches: [SelectSyntax] = []
-    for part in parts.reversed() { branches.append(try select(part)) }
+    for part in parts.reversed() { branches.append(try select(part, mayHaveInto: mayHaveInto && branches.isEmpty)) }
     return SetOperationSyntax(kind: own, isAll: isAll, branches: branches)
   }
 
@@ -136,7 +144,8 @@ extension TreeReader {
       guard let test = try optional(body["testexpr"]) else { return .unsupported("this subquery", at: at) }
       // IN comes without an operator.
       kind = .quantified(
-        body.names("operName").last ?? "=", test: test, isAll: body.string("subLinkType") == "ALL_SUBLINK")
+        try operatorName(body.names("operName"), at: at) ?? "=", test: test,
+        isAll: body.string("subLinkType") == "ALL_SUBLINK")
     default: return .unsupported("this subquery", at: at)
     }
     return .subquery(SubquerySyntax(kind: kind, query: try select(inner), writing: body.writing, location: at))
@@ -181,6 +190,12 @@ extension TreeReader {
   }
 
   private mutating func fromItem(_ node: ParseNode) throws(SQLError) -> FromSyntax {
+    let item = try read(fromItem: node)
+    if case .unsupported = item { node.skip() }
+    return item
+  }
+
+  private mutating func read(fromItem node: ParseNode) throws(SQLError) -> FromSyntax {
     let (tag, body) = node.tagged
     let alias = body["alias"]
     let name = alias?.string("aliasname")
@@ -188,6 +203,8 @@ extension TreeReader {
     switch tag {
     case "RangeVar": return .relation(relation(body))
     case "RangeFunction":
+      // A function may read the relations before it in any case.
+      body["lateral"]?.skip()
       var functions: [ExpressionSyntax] = []
       for function in body.list("functions") {
         let parts = function["List"]?.list("items") ?? []
@@ -235,7 +252,7 @@ extension TreeReader {
         kind: kind, isNatural: body.bool("isNatural"), using: body.names("usingClause"),
         usingAlias: body["join_using_alias"]?.string("aliasname"), condition: try optional(body["quals"]),
         left: try fromItem(left), right: try fromItem(right), alias: alias, columnAliases: columnAliases,
-        location: body.location))
+        location: body.location, number: body.index))
   }
 
   package mutating func insert(_ body: ParseNode) throws(SQLError) -> InsertSyntax {

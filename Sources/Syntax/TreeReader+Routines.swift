@@ -28,7 +28,10 @@ extension TreeReader {
     case "C":
       guard let node = body["def"]?["Constraint"] else { return .unsupported("this form of ALTER DOMAIN", hint: nil) }
       change = .addConstraint(try constraint(node))
-    case "X": change = .dropConstraint(name, ifExists: body.bool("missing_ok"))
+    case "X":
+      // Nothing depends on the constraint of a domain.
+      body["behavior"]?.skip()
+      change = .dropConstraint(name, ifExists: body.bool("missing_ok"))
     case "V": change = .validateConstraint(name)
     default: return .unsupported("this form of ALTER DOMAIN", hint: nil)
     }
@@ -55,10 +58,15 @@ extension TreeReader {
           name: parameter.string("name") ?? "", type: typeName(parameter["argType"]), mode: mode,
           defaultValue: try optional(parameter["defexpr"])))
     }
-    if body["sql_body"] != nil { (create.body, create.language) = (unquotedBody(), "sql") }
+    if let statements = body["sql_body"] {
+      // They are parsed again as a text of their own.
+      statements.skip()
+      (create.body, create.language, create.isStandardBody) = (unquotedBody(), "sql", true)
+    }
     for option in options(body.list("options")) {
       switch (option.name, option.value) {
       case ("language", .text(let language)): create.language = language.lowercased()
+      case ("as", _) where create.isStandardBody: throw SQLError("42P13", "duplicate function body specified")
       case ("as", .list(let parts)): create.body = parts.first ?? ""
       case ("as", .text(let text)): create.body = text
       default: break
@@ -71,7 +79,9 @@ extension TreeReader {
   }
 
   package func alterFunction(_ body: ParseNode) -> StatementSyntax {
-    guard let function = body["func"] else { return .unsupported("this form of ALTER FUNCTION", hint: nil) }
+    guard let function = body["func"], body.string("objtype") != "OBJECT_PROCEDURE" else {
+      return .unsupported("this form of ALTER FUNCTION", hint: nil)
+    }
     return properties(body.list("actions")) { .alterFunction(name(ofFunction: function), $0) }
   }
 
@@ -99,11 +109,23 @@ extension TreeReader {
   private func unquotedBody() -> String {
     var lexer = Lexer(Array(source[..<statementEnd]), from: statementStart)
     var (start, end, isExpression) = (statementEnd, statementEnd, false)
+    var (depth, previous): (Int, Token?) = (0, nil)
     while let token = lexer.next() {
+      defer { previous = token }
+      if token.kind == .mark(UInt8(ascii: "(")) { depth += 1 }
+      if token.kind == .mark(UInt8(ascii: ")")) { depth -= 1 }
       if start < statementEnd {
         if !isExpression, source.isWord(token, "end") { end = token.start }
-      } else if source.isWord(token, "atomic") || source.isWord(token, "return") {
-        (start, isExpression) = (token.end, source.isWord(token, "return"))
+        continue
+      }
+      // Both words may also be names: of the function, a parameter or a type.
+      guard depth == 0, let previous, previous.kind != .mark(UInt8(ascii: ".")) else { continue }
+      if source.isWord(token, "atomic"), source.isWord(previous, "begin") {
+        start = token.end
+      } else if source.isWord(token, "return"), !source.isWord(previous, "function"),
+        !source.isWord(previous, "returns"), !source.isWord(previous, "setof")
+      {
+        (start, isExpression) = (token.end, true)
       }
     }
     let text = String(decoding: source[start..<end], as: UTF8.self)

@@ -2,9 +2,24 @@ import Values
 
 extension TreeReader {
   package mutating func statement(_ node: ParseNode) throws(SQLError) -> StatementSyntax {
+    try enter(levels: Nesting.levelsOfQuery)
+    defer { leave(levels: Nesting.levelsOfQuery) }
+    let statement = try read(statement: node)
+    switch statement {
+    case .unsupported, .transaction(.twoPhase): node.skip()
+    // There is one role, which may do everything, and no pages to tidy.
+    case .privileges, .needless, .reindex, .maintain: node.skip()
+    // The functions of extensions are built in, and no connection keeps a database from being dropped.
+    case .createExtension, .dropDatabase: node.skip()
+    default: break
+    }
+    return statement
+  }
+
+  private mutating func read(statement node: ParseNode) throws(SQLError) -> StatementSyntax {
     let (tag, body) = node.tagged
     switch tag {
-    case "SelectStmt" where body["intoClause"] != nil: return try createTableAs(body)
+    case "SelectStmt" where Self.into(of: body) != nil: return try createTableAs(body)
     case "SelectStmt": return .select(try select(body))
     case "InsertStmt": return .insert(try insert(body))
     case "UpdateStmt": return .update(try update(body))
@@ -52,7 +67,13 @@ extension TreeReader {
       }
     case "VacuumStmt":
       let isVacuum = body.bool("is_vacuumcmd")
-      let analyzes = body.list("options").contains { $0["DefElem"]?.string("defname") == "analyze" }
+      let options = options(body.list("options"))
+      if let unknown = options.first(where: { !Self.upkeepOptions.contains($0.name) }) {
+        throw SQLError(
+          .syntaxError, "unrecognized \(isVacuum ? "VACUUM" : "ANALYZE") option \"\(unknown.name)\"",
+          at: unknown.location)
+      }
+      let analyzes = options.contains { $0.name == "analyze" }
       return .maintain(
         command: isVacuum ? "VACUUM" : "ANALYZE", analyzes: !isVacuum || analyzes,
         body.list("rels").compactMap { $0["VacuumRelation"]?["relation"] }.map { relation($0) })
@@ -76,13 +97,19 @@ extension TreeReader {
     }
   }
 
+  private static let upkeepOptions: Set<String> = [
+    "analyze", "verbose", "skip_locked", "freeze", "full", "disable_page_skipping", "index_cleanup", "process_toast",
+    "truncate", "parallel",
+  ]
+
   private mutating func copy(_ body: ParseNode) throws(SQLError) -> CopySyntax {
     var query: StatementSyntax?
     if let node = body["query"] { query = try statement(node) }
+    let file = body.string("filename")
     return CopySyntax(
       relation: body["relation"].map { relation($0) }, query: query, columns: body.names("attlist"),
       isFrom: body.bool("is_from"),
-      file: body.bool("is_program") ? "PROGRAM" : body.string("filename"), options: options(body.list("options")),
+      file: body.bool("is_program") ? "PROGRAM" : file, options: options(body.list("options")),
       filter: try optional(body["whereClause"]))
   }
 
@@ -103,6 +130,7 @@ extension TreeReader {
       var values: [String] = []
       for argument in body.list("args") { values.append(try settingValue(argument)) }
       set.change = .value(values)
+    case "VAR_SET_CURRENT": throw .unsupported("SET … FROM CURRENT", hint: "Give the value.")
     default: break
     }
     return set
@@ -116,7 +144,7 @@ extension TreeReader {
       return "INTERVAL '\(inner)\(Double(inner) == nil ? "" : unit ?? "")'"
     }
     guard let constant = node["A_Const"] else { throw .unsupported("this value of a setting") }
-    switch self.constant(constant) {
+    switch try self.constant(constant) {
     case .integer(let value): return String(value)
     case .number(let text), .string(let text), .bitString(let text): return text
     case .boolean(let value): return value ? "true" : "false"

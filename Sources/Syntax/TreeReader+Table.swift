@@ -43,6 +43,8 @@ extension TreeReader {
         at: node["collClause"]?.location)
     }
     column.collation = node["collClause"]?.names("collname").last
+    // The store compresses all values by its own method.
+    if let method = node.peek("compression"), ["pglz", "lz4", "default"].contains(method.string) { method.skip() }
     for constraint in node.list("constraints") {
       guard let body = constraint["Constraint"] else { continue }
       // These say more of the one before them.
@@ -103,11 +105,15 @@ extension TreeReader {
         at: location)
     }
     func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
-      ConstraintSyntax(
+      if case .unsupported = kind { body.skip() }
+      return ConstraintSyntax(
         name: name, kind: kind, location: location, skipsValidation: body.bool("skip_validation"),
         isUninherited: body.bool("is_no_inherit"),
         tablespace: tablespace)
     }
+    // No table inherits from another.
+    body["is_no_inherit"]?.skip()
+    if body.string("contype") != "CONSTR_IDENTITY" { skipStorageOptions(body.list("options")) }
     switch body.string("contype") {
     case "CONSTR_NULL", nil: return made(.null)
     case "CONSTR_NOTNULL": return made(.notNull)
@@ -120,6 +126,8 @@ extension TreeReader {
     case "CONSTR_PRIMARY":
       if let index = body.string("indexname") { return made(try usingIndex(index, body)) }
       let columns = body.names("keys")
+      // The rows lie in their key, which so includes every column.
+      body["including"]?.skip()
       let orders = columns.isEmpty ? [] : sharding.key(at: location ?? 0)?.orders ?? []
       if deferral(of: body) != .never {
         guard orders.allSatisfy({ $0 == .unspecified }) else {
@@ -150,6 +158,7 @@ extension TreeReader {
     case "CONSTR_ATTR_DEFERRABLE", "CONSTR_ATTR_DEFERRED": return made(.unsupported("a deferrable constraint"))
     case "CONSTR_EXCLUSION": return made(.unsupported("EXCLUDE"))
     case "CONSTR_GENERATED":
+      body["generated_when"]?.skip()
       guard let value = try optional(body["raw_expr"]) else { return made(.null) }
       return made(.generated(value))
     case let other: return made(.unsupported(other?.dropFirst("CONSTR_".count).description ?? "this constraint"))
@@ -164,7 +173,8 @@ extension TreeReader {
   }
 
   package func deferral(of constraint: ParseNode) -> ConstraintDeferral {
-    constraint.bool("initdeferred") ? .initially : constraint.bool("deferrable") ? .onRequest : .never
+    let isDeferrable = constraint.bool("deferrable")
+    return constraint.bool("initdeferred") ? .initially : isDeferrable ? .onRequest : .never
   }
 
   private func action(_ letter: String?) -> ReferentialAction {
@@ -188,6 +198,8 @@ extension TreeReader {
     {
       throw .unsupported("the index option \(option.name)", at: option.location)
     }
+    // An index is built while others write in any case.
+    body["concurrent"]?.skip()
     var index = CreateIndexSyntax(
       name: body.string("idxname"), relation: relation(body["relation"]), keys: [],
       includes: body.list("indexIncludingParams").compactMap { $0["IndexElem"]?.string("name") },

@@ -4,7 +4,8 @@ import Values
 /// Reads libpg_query's tree into our own syntax types, and says what of it is not supported.
 ///
 /// Everything here follows the raw parse nodes of PostgreSQL 15 (`src/include/nodes/parsenodes.h`); what a later stage
-/// does not understand becomes `.unsupported`, so that the refusal names it.
+/// does not understand becomes `.unsupported`, so that the refusal names it. A member that it neither reads nor skips has its
+/// statement refused, too (`ParseNode.unreadClause`).
 package struct TreeReader {
   /// The text that locations refer to.
   package let source: [UInt8]
@@ -37,10 +38,19 @@ package struct TreeReader {
   package mutating func expression(_ node: ParseNode) throws(SQLError) -> ExpressionSyntax {
     try enter()
     defer { leave() }
+    let expression = try read(expression: node)
+    if case .unsupported = expression { node.skip() }
+    return expression
+  }
+
+  /// PostgreSQL's limit. Rows are compared by an expression that is as deep as they are long.
+  private static let rowLengthMax = 1_664
+
+  private mutating func read(expression node: ParseNode) throws(SQLError) -> ExpressionSyntax {
     let (tag, body) = node.tagged
     let at = body.location
     switch tag {
-    case "A_Const": return .constant(constant(body), at: at)
+    case "A_Const": return .constant(try constant(body), at: at)
     case "ColumnRef": return columnReference(body)
     case "ParamRef":
       let number = body.int("number")
@@ -78,7 +88,12 @@ package struct TreeReader {
       let name = body.string("op")?.dropFirst("SVFOP_".count) ?? ""
       let typmod = body.int("typmod")
       return .valueFunction(String(name), precision: typmod < 0 ? nil : typmod, at: at)
-    case "RowExpr": return .row(try expressions(body.list("args")), at: at)
+    case "RowExpr":
+      let elements = body.list("args")
+      guard elements.count <= Self.rowLengthMax else {
+        throw SQLError("54011", "ROW expressions can have at most \(Self.rowLengthMax) entries", at: at)
+      }
+      return .row(try expressions(elements), at: at)
     case "A_ArrayExpr": return .array(try expressions(body.list("elements")), at: at)
     case "CollateClause": return .collate(try child(body, "arg"), body.names("collname"), at: at)
     case "SetToDefault": return .defaultValue(at: at)
@@ -103,7 +118,10 @@ package struct TreeReader {
     let at = body.location ?? value.location
     var subscripts: [SubscriptSyntax] = []
     func closed() -> ExpressionSyntax { subscripts.isEmpty ? value : .subscripts(value, subscripts, at: at) }
-    for item in body.list("indirection") {
+    let items = body.list("indirection")
+    try enter(levels: items.count - 1)
+    defer { leave(levels: items.count - 1) }
+    for item in items {
       if let bounds = item["A_Indices"] {
         subscripts.append(try subscriptBounds(bounds))
         continue
@@ -112,6 +130,7 @@ package struct TreeReader {
       subscripts = []
       guard let name = item["String"]?.string("sval") else {
         // `(t).*`
+        guard item.index == items.last?.index else { throw SQLError(.syntaxError, "improper use of \"*\"", at: at) }
         if case .column(let names, let at) = value { return .star(names, at: at) }
         return .field(value, "*", at: at)
       }
@@ -142,33 +161,18 @@ package struct TreeReader {
     return result
   }
 
-  package func constant(_ body: ParseNode) -> ConstantSyntax {
-    if let value = body["ival"] { return .integer(Int32(truncatingIfNeeded: integer(value, from: body.location))) }
+  package func constant(_ body: ParseNode) throws(SQLError) -> ConstantSyntax {
+    if let node = body["ival"] {
+      guard let value = node.integer.flatMap({ Int32(exactly: $0) }) else {
+        throw SQLError(.internalError, "the parser gave no value for an integer", at: body.location)
+      }
+      return .integer(value)
+    }
     if let value = body["sval"] { return .string(value.string("sval") ?? "") }
     if let value = body["fval"] { return .number(value.string("fval") ?? "0") }
     if let value = body["boolval"] { return .boolean(value.bool("boolval")) }
     if let value = body["bsval"] { return .bitString(value.string("bsval") ?? "") }
     return .null
-  }
-
-  /// The value of an `Integer` node. libpg_query 15's JSON leaves out negative numbers as it leaves out zeros, so where
-  /// there is none, the text has to say: behind `location`, some words and marks, then perhaps a minus and digits.
-  private func integer(_ node: ParseNode, from location: Int?) -> Int {
-    if let value = node["ival"]?.int { return value }
-    guard let location, location < source.count else { return 0 }
-    var lexer = Lexer(source, from: location)
-    var isNegative = false
-    while let token = lexer.next() {
-      switch token.kind {
-      case .operation where source[token.start..<token.end].elementsEqual([UInt8(ascii: "-")]): isNegative.toggle()
-      case .operation, .word, .quotedName: continue
-      case .number:
-        let digits = String(decoding: source[token.start..<token.end], as: UTF8.self)
-        return isNegative ? Int("-" + digits) ?? 0 : 0
-      default: return 0
-      }
-    }
-    return 0
   }
 
   private func columnReference(_ body: ParseNode) -> ExpressionSyntax {
@@ -189,9 +193,17 @@ package struct TreeReader {
     }
   }
 
+  /// All operators are built in, so `OPERATOR(schema.+)` finds one only in `pg_catalog`.
+  func operatorName(_ names: [String], at location: Int?) throws(SQLError) -> String? {
+    guard names.count < 2 || names[names.count - 2] == "pg_catalog" else {
+      throw SQLError(.undefinedFunction, "operator does not exist: \(names.joined(separator: "."))", at: location)
+    }
+    return names.last
+  }
+
   private mutating func operatorExpression(_ body: ParseNode) throws(SQLError) -> ExpressionSyntax {
     let at = body.location
-    let name = body.names("name").last ?? ""
+    let name = try operatorName(body.names("name"), at: at) ?? ""
     switch body.string("kind") {
     case "AEXPR_OP_ANY":
       return .quantified(name, try child(body, "lexpr"), try child(body, "rexpr"), isAll: false, at: at)
@@ -269,6 +281,7 @@ package struct TreeReader {
     guard values.count == count, values.indices.contains(column - 1) else {
       throw Self.otherColumns(at: row?.location)
     }
+    for place in values.indices where place != column - 1 { values[place].skip() }
     return try expression(values[column - 1])
   }
 
@@ -280,9 +293,18 @@ package struct TreeReader {
     guard let node else { return TypeNameSyntax(names: [], modifiers: [], isArray: false, location: nil) }
     let body = node["TypeName"] ?? node
     var modifiers: [Int] = []
+    // Any other modifier stays unread.
     for modifier in body.list("typmods") {
-      if let body = modifier["A_Const"], case .integer(let value) = constant(body) { modifiers.append(Int(value)) }
+      guard let constant = modifier["A_Const"] else { continue }
+      if let value = constant["ival"]?.integer {
+        modifiers.append(value)
+      } else if let text = constant["sval"], let value = text.peek("sval")?.string.flatMap({ Int($0) }) {
+        text.skip()
+        modifiers.append(value)
+      }
     }
+    // As in PostgreSQL, the bounds of an array type mean nothing.
+    body["arrayBounds"]?.skip()
     return TypeNameSyntax(
       names: body.names("names"), modifiers: modifiers, isArray: body["arrayBounds"] != nil, location: body.location)
   }
@@ -301,30 +323,32 @@ package struct TreeReader {
       items.append(
         SortSyntax(
           expression: try child(body, "node"), isDescending: direction == "SORTBY_DESC", nullsFirst: nulls,
-          usingOperator: direction == "SORTBY_USING" ? body.names("useOp").last : nil))
+          usingOperator: direction == "SORTBY_USING" ? try operatorName(body.names("useOp"), at: body.location) : nil))
     }
     return items
   }
 
   package func option(_ node: ParseNode) -> OptionSyntax? {
     guard let body = node["DefElem"], let name = body.string("defname") else { return nil }
-    return OptionSyntax(name: name, value: optionValue(body["arg"], at: body.location), location: body.location)
+    // PostgreSQL keeps long values in a second table, which takes the options of the first.
+    if let space = body.peek("defnamespace"), space.string == "toast" { space.skip() }
+    return OptionSyntax(name: name, value: optionValue(body["arg"]), location: body.location)
   }
 
-  private func optionValue(_ node: ParseNode?, at location: Int?) -> OptionSyntax.Value {
+  private func optionValue(_ node: ParseNode?) -> OptionSyntax.Value {
     guard let node else { return .none }
     let (tag, body) = node.tagged
     switch tag {
     case "String": return .text(body.string("sval") ?? "")
-    case "Integer": return .number(integer(body, from: location))
+    case "Integer": return body.integer.map { .number($0) } ?? .none
     case "Float": return .text(body.string("fval") ?? "")
     case "Boolean": return .text(body.bool("boolval") ? "true" : "false")
     case "A_Const":
-      switch constant(body) {
-      case .integer(let value): return .number(Int(value))
-      case .number(let text), .string(let text), .bitString(let text): return .text(text)
-      case .boolean(let value): return .text(value ? "true" : "false")
-      case .null: return .none
+      switch try? constant(body) {
+      case .integer(let value)?: return .number(Int(value))
+      case .number(let text)?, .string(let text)?, .bitString(let text)?: return .text(text)
+      case .boolean(let value)?: return .text(value ? "true" : "false")
+      case .null?, nil: return .none
       }
     case "TypeName": return .text(body.names("names").last ?? "")
     case "List": return .list(body.names("items"))
@@ -334,6 +358,21 @@ package struct TreeReader {
   }
 
   package func options(_ nodes: [ParseNode]) -> [OptionSyntax] { nodes.compactMap(option) }
+
+  /// Skips the options that say how PostgreSQL is to use its pages. Any other stays unread.
+  func skipStorageOptions(_ nodes: [ParseNode]) {
+    for node in nodes {
+      let option = node.peek("DefElem")
+      let name = option?.peek("defname")?.string ?? ""
+      let value = name == "oids" ? optionValue(option?.peek("arg")) : .none
+      if name.hasPrefix("autovacuum_") || Self.storageOptions.contains(name) || value == .text("false") { node.skip() }
+    }
+  }
+
+  private static let storageOptions: Set<String> = [
+    "fillfactor", "deduplicate_items", "toast_tuple_target", "parallel_workers", "vacuum_index_cleanup",
+    "vacuum_truncate", "log_autovacuum_min_duration", "user_catalog_table",
+  ]
 
   /// The name of a relation to be made: in `pg_temp` where that is to be temporary.
   func newRelation(_ node: ParseNode?, _ what: String) throws(SQLError) -> RelationSyntax {
@@ -354,6 +393,7 @@ package struct TreeReader {
     guard let outer = node else { return RelationSyntax(schema: nil, name: "", location: nil) }
     let body = outer["RangeVar"] ?? outer
     let alias = body["alias"]
+    if let database = body.string("catalogname") { body.tree.note(database: database) }
     return RelationSyntax(
       schema: body.string("schemaname"), name: body.string("relname") ?? "", alias: alias?.string("aliasname"),
       columnAliases: alias?.names("colnames") ?? [], isOnly: !body.bool("inh"), location: body.location)

@@ -18,7 +18,7 @@ import Testing
     let said = await session.transcript("SELECT length((\(chain))::text) AS l FROM generate_series(1, 1) g")
     #expect(said == "l:integer\n\(name == "+" ? 3 : 900)\nSELECT 1")
     // Too much is an error and no end.
-    let deep = String(repeating: "(", count: 5_000) + "1" + String(repeating: ")", count: 5_000)
+    let deep = String(repeating: "(", count: 50_000) + "1" + String(repeating: ")", count: 50_000)
     #expect(await session.transcript("SELECT \(deep)").hasPrefix("ERROR: 54001"))
   }
 

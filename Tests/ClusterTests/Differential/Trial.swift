@@ -7,12 +7,12 @@ struct Trial {
     var ours: String
     var reference: String
 
-    var differ: Bool { ours != reference }
+    var differ: Bool { !ours.utf8.elementsEqual(reference.utf8) }
     var errors: [String?] { [ours, reference].map { $0.hasPrefix("ERROR") ? $0 : nil } }
     var description: String { "PostgreSQL: \(reference.prefix(400))\nApus: \(ours.prefix(400))" }
   }
 
-  private let servers: Comparison
+  let servers: Comparison
   private let schema: String
 
   init(schema: String) throws {
