@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import Values
 
 /// Indexes and tables that a statement changes in several steps, and schemas of sessions' temporary tables; and when the catalog's
 /// leader last heard that a node works on them.

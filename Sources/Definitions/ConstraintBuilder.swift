@@ -11,7 +11,7 @@ struct ConstraintBuilder {
   /// As it is, or as it will be with the statement's own columns, indexes and constraints so far.
   var table: TableDescriptor
   /// Names of relations that the same statement takes.
-  var takenNames: Set<String> = []
+  var takenNames: TextSet = []
 
   /// PostgreSQL's limit (`INDEX_MAX_KEYS`).
   static let keyColumnCountMax = 32
@@ -160,8 +160,7 @@ struct ConstraintBuilder {
     do {
       try KeyEncoder.requireOrder(of: bound.type)
     } catch { throw error.at(syntax.expression.location) }
-    let sql = Deparser(columns: table.columns.map(\.name)).text(bound)
-    // PostgreSQL shows a call without the brackets that any other expression has.
+    let sql = binder.storedText(of: syntax.expression, boundAs: bound, by: deparser)
     return IndexKey(expression: binder.stored(bound), sql: sql, isDescending: syntax.isDescending)
   }
 
@@ -181,8 +180,10 @@ struct ConstraintBuilder {
     let bound = try binder.bindCondition(syntax)
     try Self.requireImmutable(bound, "index predicate", at: syntax.location)
     return IndexPredicate(
-      expression: binder.stored(bound), sql: Deparser(columns: table.columns.map(\.name)).text(bound))
+      expression: binder.stored(bound), sql: binder.storedText(of: syntax, boundAs: bound, by: deparser))
   }
+
+  private var deparser: Deparser { Deparser(columns: table.columns.map(\.name)) }
 
   static func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
     guard bound.volatility == .immutable else {
@@ -352,7 +353,7 @@ struct ConstraintBuilder {
     let name =
       constraint.name
       ?? (middle.map { freeName([$0], "check", isTaken: isTaken) } ?? freeNameOfTable("check", isTaken: isTaken))
-    let sql = Deparser(columns: table.columns.map(\.name)).text(bound)
+    let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
     return CheckConstraint(name: name, expression: binder.stored(bound), sql: "CHECK (\(sql))")
   }
 

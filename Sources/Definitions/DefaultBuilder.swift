@@ -46,12 +46,16 @@ struct DefaultBuilder {
       let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
       return .expression(bound, sql: precision.map { "\(plain)(\($0))" } ?? plain)
     }
-    return .expression(binder.stored(bound), sql: Self.sql(given, assigned: bound, columns: []))
+    return .expression(binder.stored(bound), sql: Self.sql(syntax, given, assigned: bound, columns: [], binder))
   }
 
   /// As PostgreSQL shows it: without what the column's type adds.
-  private static func sql(_ given: Expression, assigned: Expression, columns: [String]) -> String {
-    Deparser(columns: columns).text(given.type.kind == .unknown ? assigned : given)
+  private static func sql(
+    _ syntax: ExpressionSyntax, _ given: Expression, assigned: Expression, columns: [String], _ binder: ExpressionBinder
+  ) -> String {
+    let deparser = Deparser(columns: columns)
+    return given.type.kind == .unknown
+      ? deparser.text(assigned) : binder.storedText(of: syntax, boundAs: given, by: deparser)
   }
 
   /// The sequence of `nextval('name')`, if that is all.
@@ -83,7 +87,8 @@ struct DefaultBuilder {
           detail: "A generated column cannot reference another generated column.", at: syntax.location)
       }
     }
-    return .generated(binder.stored(bound), sql: Self.sql(given, assigned: bound, columns: table.columns.map(\.name)))
+    return .generated(
+      binder.stored(bound), sql: Self.sql(syntax, given, assigned: bound, columns: table.columns.map(\.name), binder))
   }
 }
 

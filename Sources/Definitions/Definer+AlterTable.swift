@@ -20,6 +20,7 @@ extension Definer {
     for alteration in alterations { try await requireFit(alteration, for: table, isOnly: relation.isOnly) }
     let changes = try schemaChanges("ALTER TABLE", isOneStep: isOneStep(alterations))
     try await requireNoPendingChecks(of: [table.id], for: "ALTER TABLE", changes)
+    try await protectOldViews(reading: table, changes)
     if alterations.count == 1, case .addConstraint(let constraint) = alterations[0], case .primaryKey = constraint.kind
     {
       return try await addPrimaryKey(relation, constraint, ifExists: ifExists)

@@ -116,7 +116,7 @@ extension Definer {
     }
     let catalog = changes.catalog
     let shown = "column \(name) of table \(table.name)"
-    let views = catalog.tables.values.filter { $0.view?.reads(table.id, column: column.id) ?? false }
+    let views = catalog.tables.values.filter { $0.reads(table.id, column: column.id) }
       .sorted { $0.id < $1.id }
     let users = catalog.foreignKeys(to: table, besides: [table.id]).filter {
       $0.key.referencedColumns.contains(position)
@@ -325,28 +325,10 @@ extension Definer {
       throw SQLError(
         .duplicateColumn, "column \"\(new)\" of relation \"\(relation.name)\" already exists")
     }
-    // Views name the column in their queries: those are written again.
-    let column = relation.columns[position]
-    for view in changes.catalog.tables.values.sorted(by: { $0.id < $1.id })
-    where view.view?.reads(relation.id, column: column.id) ?? false {
-      guard var definition = view.view else { continue }
-      let query = try StoredQuery.parse(definition.sql)
-      if query.mergesColumns(named: name) {
-        throw .unsupported(
-          "renaming a column that view \"\(view.name)\" joins by USING", hint: "Drop the view, and create it again.")
+    try await renaming(name, of: relation, to: new, changes) { () async throws(SQLError) in
+      try await changes.redefine(relation.id) { relation throws(SQLError) in
+        relation.renameColumn(at: position, to: new)
       }
-      var context = bindingContext()
-      let names = NameLog()
-      (context.names, context.isStored) = (names, true)
-      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-      _ = try binder.bindSelect(query)
-      definition.sql = StoredQuery.text(of: query, names, renamed: (relation.id, position + 1, new))
-      let renamed = definition
-      try await changes.redefine(view.id) { $0.view = renamed }
-    }
-    try await changes.redefine(relation.id) { relation throws(SQLError) in
-      relation.columns[position].name = new
-      relation.writeExpressionsAgain()
     }
   }
 }
@@ -369,20 +351,5 @@ extension AlterationSyntax {
       .alterConstraint, .attachPartition, .detachPartition:
       false
     }
-  }
-}
-
-extension SelectSyntax {
-  /// Whether a join merges columns of this name, here or in a query below.
-  func mergesColumns(named name: String) -> Bool {
-    func merges(_ item: FromSyntax) -> Bool {
-      switch item {
-      case .join(let join): join.isNatural || join.using.contains(name) || merges(join.left) || merges(join.right)
-      case .subquery(let query, _, _, _): query.mergesColumns(named: name)
-      case .relation, .functions, .unsupported: false
-      }
-    }
-    return from.contains(where: merges) || (setOperation?.branches.contains { $0.mergesColumns(named: name) } ?? false)
-      || (with?.tables.contains { $0.query?.mergesColumns(named: name) ?? false } ?? false)
   }
 }

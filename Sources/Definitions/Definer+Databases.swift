@@ -67,7 +67,7 @@ extension Definer {
       return try await skip(missing)
     }
     let schemas = catalog.tables.values.filter {
-      $0.isSchema && $0.name.hasPrefix(database.prefix) && $0.id != record.id
+      $0.isSchema && $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
     }
     _ = try await dataPlane.cluster.change(
       .dropObjects([record.id] + schemas.map(\.id).sorted(), cascade: true), deadline: executor.deadline)

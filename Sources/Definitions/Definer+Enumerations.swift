@@ -49,6 +49,7 @@ extension Definer {
     {
       return try await skip("enum label \"\(label)\" already exists", .duplicateObject)
     }
+    if case .rename(let old, _) = change { try await protectOldViews(naming: old, changes) }
     try await changes.redefine(found.id) { type throws(SQLError) in
       type.kind = .enumeration(try Self.changed(type.labels ?? [], change))
     }

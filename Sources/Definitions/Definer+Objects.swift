@@ -20,7 +20,7 @@ extension Definer {
     let changes = try schemaChanges("CREATE SCHEMA")
     if let owner { try requireRole(owner) }
     let name = name ?? owner ?? facts.user
-    guard !name.hasPrefix("pg_") else {
+    guard !name.utf8.starts(with: "pg_".utf8) else {
       throw SQLError(
         SQLState(code: "42939"), "unacceptable schema name \"\(name)\"",
         detail: "The prefix \"pg_\" is reserved for system schemas.")
@@ -122,7 +122,7 @@ extension Definer {
     let changes = try schemaChanges("ALTER \(rename.type.rawValue.uppercased())", isOneStep: false)
     if rename.type == .schema {
       guard let schema = try await object(rename.relation, .schema, ifExists: false) else { return }
-      guard !rename.name.hasPrefix("pg_") else {
+      guard !rename.name.utf8.starts(with: "pg_".utf8) else {
         throw SQLError(SQLState(code: "42939"), "unacceptable schema name \"\(rename.name)\"")
       }
       return try await changes.redefine(schema.id) { $0.name = rename.name }

@@ -50,11 +50,13 @@ extension Definer {
       try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name)))
     }
     guard let current = changes.catalog.tables[table.id] else { return }
-    try await rekey(current, changes) { columns in
-      var key = TableBuilder.rowIDKey(name: "\(table.name)_rows", of: &columns, isSpread: false)
-      columns[columns.count - 1].id = current.nextColumnID
-      key.constraintName = name
-      return key
+    try await droppingKey(of: table, cascade: cascade, changes) { () async throws(SQLError) in
+      try await rekey(current, changes) { columns in
+        var key = TableBuilder.rowIDKey(name: "\(table.name)_rows", of: &columns, isSpread: false)
+        columns[columns.count - 1].id = current.nextColumnID
+        key.constraintName = name
+        return key
+      }
     }
   }
 

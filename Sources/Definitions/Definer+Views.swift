@@ -50,7 +50,7 @@ extension Definer {
       var made = TableDescriptor(
         .view(
           ViewDefinition(
-            sql: StoredQuery.text(of: syntax.query, names), dependencies: dependencies)),
+            sql: StoredQuery.text(of: [.select(syntax.query)], names), dependencies: dependencies)),
         schema: schema, name: syntax.relation.name)
       made.columns = try columns(of: plan, named: syntax.columnNames)
       view = made
@@ -67,6 +67,7 @@ extension Definer {
       throw SQLError("42P17", "infinite recursion detected in rules for relation \"\(view.name)\"")
     }
     try replaced.requireReplaceable(by: view)
+    try await protectOldViews(reading: replaced, changes)
     try await changes.redefine(replaced.id) { object throws(SQLError) in
       (object.kind, object.columns) = (view.kind, view.columns)
     }
@@ -143,7 +144,7 @@ extension Definer {
     }
     guard syntax.isFilled else { return nil }
     // Nothing can come behind it: the rows may end the transaction.
-    return try await fill(table.name, from: query, isStored: view != nil)
+    return try await fill(table.name, from: query, stored: view?.dependencies)
   }
 
   private func materializedView(
@@ -153,21 +154,21 @@ extension Definer {
     guard !dependencies.contains(where: { catalog.tables[$0.relation]?.isTemporary ?? false }) else {
       throw SQLError(.featureNotSupported, "materialized views must not use temporary tables or views")
     }
-    return ViewDefinition(sql: StoredQuery.text(of: query, names), dependencies: dependencies)
+    return ViewDefinition(sql: StoredQuery.text(of: [.select(query)], names), dependencies: dependencies)
   }
 
   /// Writes the rows of a query into a new table.
-  /// - Parameter isStored: whether the query is that of a view, which names relations by their ids.
+  /// - Parameter stored: what the query depends on, if it is that of a view.
   /// - Returns: how many they are.
   private func fill(
-    _ table: TableName, from query: SelectSyntax, isStored: Bool = false
+    _ table: TableName, from query: SelectSyntax, stored: [ViewDefinition.Dependency]?
   ) async throws(SQLError) -> Int? {
     let insert = InsertSyntax(
       relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: query,
       onConflict: nil, returning: [])
     let filling = ParsedScript.Statement(
       syntax: .insert(insert), text: statement.text, parameterCount: statement.parameterCount)
-    guard let count = try await session.runLast(filling, isStored: isStored)?.split(separator: " ").last else {
+    guard let count = try await session.runLast(filling, stored: stored)?.split(separator: " ").last else {
       throw SQLError(.internalError, "an INSERT that answers with rows")
     }
     return Int(count)
@@ -195,7 +196,9 @@ extension Definer {
       guard isFilled else {
         throw SQLError(.syntaxError, "CONCURRENTLY and WITH NO DATA options cannot be used together")
       }
-      guard found.indexes.contains(where: { $0.isUnique && $0.predicate == nil }) else {
+      guard
+        found.indexes.contains(where: { $0.isUnique && $0.predicate == nil && $0.keys.allSatisfy { $0.column != nil } })
+      else {
         throw SQLError(
           .objectNotInPrerequisiteState,
           "cannot refresh materialized view \"\(found.schema).\(found.name)\" concurrently",
@@ -208,17 +211,20 @@ extension Definer {
     }
     guard isFilled else { return }
     _ = try await fill(
-      TableName(schema: found.schema, name: found.name), from: try StoredQuery.parse(view.sql), isStored: true)
+      TableName(schema: found.schema, name: found.name), from: try StoredQuery.parse(view.sql),
+      stored: view.dependencies)
   }
 }
 
 extension TableDescriptor {
   /// Whether a view reads a relation, by way of others or itself.
   fileprivate func reads(_ other: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
-    guard let view else { return false }
-    return view.dependencies.contains { dependency in
-      dependency.relation == other.id || catalog.tables[dependency.relation]?.reads(other, in: catalog) ?? false
+    var (left, seen): ([TableID], Set<TableID>) = (dependencies.map(\.relation), [])
+    while let id = left.popLast() {
+      if id == other.id { return true }
+      if seen.insert(id).inserted { left += catalog.tables[id]?.dependencies.map(\.relation) ?? [] }
     }
+    return false
   }
 
   /// - Throws: 42P16 unless the new view has all columns of this one, and perhaps more behind them.

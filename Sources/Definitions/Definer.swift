@@ -131,7 +131,7 @@ package struct Definer {
       return "DROP \(type.rawValue.uppercased())"
     case .rename(let rename):
       try await self.rename(rename)
-      return "ALTER \(rename.part == nil ? rename.type.rawValue.uppercased() : "TABLE")"
+      return "ALTER \(rename.altered.rawValue.uppercased())"
     case .moveToSchema(let type, let relation, let schema, let ifExists):
       try await moveToSchema(relation, schema: schema, ifExists: ifExists)
       return "ALTER \(type.rawValue.uppercased())"

@@ -41,7 +41,7 @@ package protocol DefiningSession {
   /// Executes SQL as a part of the statement. Its transaction stays open.
   func runPart(_ sql: String) async throws(SQLError)
   /// Executes the statement's last part, which may commit its transaction.
-  /// - Parameter isStored: whether it names relations by their ids, as the query of a view does.
+  /// - Parameter stored: what it depends on, if it has the query of a view.
   /// - Returns: its command tag; nil if it yields rows.
-  func runLast(_ part: ParsedScript.Statement, isStored: Bool) async throws(SQLError) -> String?
+  func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String?
 }

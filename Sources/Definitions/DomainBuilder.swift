@@ -68,7 +68,7 @@ struct DomainBuilder {
       number += 1
       free = "\(name)_check\(number)"
     }
-    return CheckConstraint(
-      name: constraint.name ?? free, expression: bound, sql: "CHECK (\(Deparser(verbatim: ["VALUE"]).text(bound)))")
+    let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
+    return CheckConstraint(name: constraint.name ?? free, expression: bound, sql: "CHECK (\(sql))")
   }
 }

@@ -35,7 +35,9 @@ struct FunctionBuilder {
         binder.clause = "DEFAULT expressions"
         var bound = try binder.bindUnsettled(value)
         if !type.kind.isPolymorphic { bound = try binder.coerce(bound, to: type, .assignment, at: value.location) }
-        made.defaultValue = Deparser(columns: []).text(bound)
+        let deparser = Deparser(columns: [])
+        made.defaultValue =
+          bound.isConstant ? deparser.text(bound) : binder.storedText(of: value, boundAs: bound, by: deparser)
       } else if inputs.last?.defaultValue != nil {
         throw SQLError("42P13", "input parameters after one with a default value must also have defaults")
       }
@@ -51,8 +53,17 @@ struct FunctionBuilder {
     (function.isVariadic, function.declaredResult) = (isVariadic, result.declared)
     if isVariadic, function.variadicType == nil { throw SQLError("42P13", "VARIADIC parameter must be an array") }
     try requireDecided(columns + [result], by: inputs)
+    if syntax.isStandardBody, inputs.contains(where: \.type.kind.isPolymorphic) {
+      throw SQLError("42P13", "SQL function with unquoted function body cannot have polymorphic arguments")
+    }
     do throws(SQLError) {
-      try check(context.shaped(function))
+      let names = syntax.isStandardBody ? NameLog() : nil
+      let statements = try check(context.shaped(function), noting: names)
+      if let names {
+        (function.body, function.dependencies) = (
+          StoredQuery.text(of: statements, names), names.dependencies(in: context.catalog)
+        )
+      }
     } catch {
       if error.state == .undefinedFunction, error.message.hasPrefix("function \(function.name)(") {
         throw .recursiveFunction
@@ -91,45 +102,25 @@ struct FunctionBuilder {
     }
   }
 
-  private func check(_ function: FunctionDescriptor) throws(SQLError) {
-    let columns: [SQLType]
+  /// - Returns: the statements that were bound.
+  private func check(_ function: FunctionDescriptor, noting names: NameLog?) throws(SQLError) -> [StatementSyntax] {
+    var inner = context
+    (inner.names, inner.isForDefinition) = (names, true)
+    let (statements, columns): ([StatementSyntax], [SQLType]?)
     do throws(SQLError) {
-      let statements = try FunctionBody.statements(of: function)
+      _ = try FunctionBody.statements(of: function)
       // Only a call gives such a body its types.
-      if function.parameters.contains(where: \.type.kind.isPolymorphic) { return }
-      if FunctionBody.isRoutine(function) {
-        guard let last = try self.columns(of: statements, in: function) else { return }
-        columns = last
-      } else {
-        let body = try FunctionBody(function)
-        var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-        binder.outer = [[FunctionBody.scope(of: function)]]
-        let plan = try binder.bindSelect(body.query)
-        columns = plan.columns.prefix(plan.visibleCount).map(\.type)
+      if function.parameters.contains(where: \.type.kind.isPolymorphic) { return [] }
+      (statements, columns) = try FunctionBody.bind(function, in: inner)
+      if function.result.kind == .void { return statements }
+      if columns == nil {
+        throw .returnMismatch(
+          function, "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.")
       }
     } catch { throw error.inside(function) }
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-    _ = try binder.result(of: function, from: columns.enumerated().map { .column($0, $1) })
-  }
-
-  /// Binds the statements of a function that has several, or changes data.
-  /// - Returns: the columns of the last one; nil where nothing is to be returned.
-  private func columns(
-    of statements: [ParsedScript.Statement], in function: FunctionDescriptor
-  ) throws(SQLError) -> [SQLType]? {
-    var context = context
-    context.arguments = RoutineArguments(of: function)
-    var last: [SQLType]?
-    for statement in statements {
-      last = try StatementBinder.plan(statement, given: function.parameters.map(\.type), context: context)
-        .columns?.map(\.type)
-    }
-    if function.result.kind == .void { return nil }
-    guard let last else {
-      throw .returnMismatch(
-        function, "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.")
-    }
-    return last
+    _ = try binder.result(of: function, from: (columns ?? []).enumerated().map { .column($0, $1) })
+    return statements
   }
 }
 

@@ -250,7 +250,7 @@ struct TableBuilder {
     guard context.schemaExists(schema) else {
       throw SQLError(SQLState(code: "3F000"), "schema \"\(schema)\" does not exist", at: relation.location)
     }
-    guard !context.virtualTables.hasSchema(schema), !schema.hasPrefix("pg_") else {
+    guard !context.virtualTables.hasSchema(schema), !schema.utf8.starts(with: "pg_".utf8) else {
       throw SQLError(.insufficientPrivilege, "permission denied for schema \(schema)", at: relation.location)
     }
     return schema

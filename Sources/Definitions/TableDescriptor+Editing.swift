@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Planner
 import Schema
+import SystemCatalog
 import Values
 
 extension TableDescriptor {
@@ -55,22 +56,19 @@ extension TableDescriptor {
     }
   }
 
-  /// Brings the SQL of its expressions up to date with the names of its columns.
-  mutating func writeExpressionsAgain() {
-    let deparser = Deparser(columns: columns.map(\.name))
-    for index in checks.indices { checks[index].sql = "CHECK (\(deparser.text(checks[index].expression)))" }
-    for index in indexes.indices {
-      for key in indexes[index].keys.indices {
-        indexes[index].keys[key].sql = deparser.text(indexes[index].keys[key].expression)
-      }
-      if let predicate = indexes[index].predicate {
-        indexes[index].predicate?.sql = deparser.text(predicate.expression)
-      }
+  /// Gives a column another name, also in the SQL of the table's expressions.
+  mutating func renameColumn(at position: Int, to new: String) {
+    let name = columns[position].name
+    func renamed(_ sql: String) -> String { StoredExpression.renaming(name, to: new, in: sql) }
+    columns[position].name = new
+    for place in checks.indices { checks[place].sql = "CHECK (\(renamed(checks[place].condition)))" }
+    for (place, index) in indexes.enumerated() {
+      for key in index.keys.indices { indexes[place].keys[key].sql = renamed(index.keys[key].sql) }
+      if let predicate = index.predicate { indexes[place].predicate?.sql = renamed(predicate.sql) }
     }
-    for index in columns.indices {
-      if case .generated(let value, _)? = columns[index].defaultValue {
-        columns[index].defaultValue = .generated(value, sql: deparser.text(value.withoutRecord.beforeAssignment))
-      }
+    for place in columns.indices {
+      guard case .generated(let value, let sql)? = columns[place].defaultValue else { continue }
+      columns[place].defaultValue = .generated(value, sql: renamed(sql))
     }
   }
 }

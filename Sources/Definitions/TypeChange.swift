@@ -67,7 +67,7 @@ struct TypeChange {
     _ position: Int, of table: TableDescriptor, _ catalog: CatalogSnapshot
   ) throws(SQLError) {
     let column = table.columns[position]
-    let views = catalog.tables.values.filter { $0.view?.reads(table.id, column: column.id) ?? false }
+    let views = catalog.tables.values.filter { $0.reads(table.id, column: column.id) }
     if let view = views.min(by: { $0.id < $1.id }) {
       throw SQLError(
         .featureNotSupported, "cannot alter type of a column used by a view or rule",
@@ -89,11 +89,12 @@ struct TypeChange {
   /// The same SQL may mean other operators and functions for the new types.
   private func rebound(
     _ sql: String, over table: TableDescriptor, isCondition: Bool, _ context: BindingContext
-  ) throws(SQLError) -> Expression {
+  ) throws(SQLError) -> (Expression, sql: String) {
     var binder = try ExpressionBinder(over: table, clause: "stored expressions", context)
     do throws(SQLError) {
       let syntax = try context.syntax(of: sql)
-      return isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
+      let bound = isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
+      return (bound, binder.storedText(of: syntax, boundAs: bound, by: Deparser(columns: table.columns.map(\.name))))
     } catch {
       // A place in that SQL is none in the statement.
       throw SQLError(error.state, error.message, hint: error.hint)
@@ -102,32 +103,30 @@ struct TypeChange {
 
   private mutating func rebindChecks(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
     for var check in table.checks where isReached(check.expression) {
-      check.expression = try rebound(check.condition, over: table, isCondition: true, context)
-        .recording(check.expression.recordedFunctions)
-      check.sql = "CHECK (\(Deparser(columns: table.columns.map(\.name)).text(check.expression)))"
+      let (condition, sql) = try rebound(check.condition, over: table, isCondition: true, context)
+      (check.expression, check.sql) = (condition.recording(check.expression.recordedFunctions), "CHECK (\(sql))")
       checks.append(check)
     }
   }
 
   private mutating func rebindIndexes(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
-    let deparser = Deparser(columns: table.columns.map(\.name))
     for var index in table.indexes where !reaching.isDisjoint(with: index.columnsUsed(of: table)) {
       for (place, key) in index.keys.enumerated() where isReached(key.expression) {
         if let column = key.column {
           try KeyEncoder.requireOrder(of: columns[column].type)
           continue
         }
-        let value = try rebound(key.sql, over: table, isCondition: false, context)
+        let (value, sql) = try rebound(key.sql, over: table, isCondition: false, context)
         try ConstraintBuilder.requireImmutable(value, "index expression", at: nil)
         try KeyEncoder.requireOrder(of: value.type)
         index.keys[place].expression = value.recording(key.expression.recordedFunctions)
-        index.keys[place].sql = deparser.text(value)
+        index.keys[place].sql = sql
       }
       if let predicate = index.predicate, isReached(predicate.expression) {
-        let condition = try rebound(predicate.sql, over: table, isCondition: true, context)
+        let (condition, sql) = try rebound(predicate.sql, over: table, isCondition: true, context)
         try ConstraintBuilder.requireImmutable(condition, "index predicate", at: nil)
         index.predicate = IndexPredicate(
-          expression: condition.recording(predicate.expression.recordedFunctions), sql: deparser.text(condition))
+          expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
       }
       indexes.append(RebuiltIndex(index, in: context.catalog))
     }

@@ -29,7 +29,7 @@ extension TableDescriptor {
       .uniqueViolation, "duplicate key value violates unique constraint \"\(primaryKey.constraintName)\"")
     // What only tells entries of an index apart is hidden, and so is the number of a partition.
     let shown = keyPositions.filter { !columns[$0].isHidden }
-    let names = shown.map { isIndex ? columns[$0].name : Self.quoted(columns[$0].name) }
+    let names = shown.map { isIndex ? columns[$0].name : SQLText.identifier(columns[$0].name) }
     let values = shown.map { text(of: row, at: $0) }
     error.detail = "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) already exists."
     error.constraint = primaryKey.constraintName
@@ -66,17 +66,5 @@ extension TableDescriptor {
       prefix.append(scalar)
     }
     return String(prefix)
-  }
-
-  /// In double quotes, unless it reads the same without.
-  private static func quoted(_ name: String) -> String {
-    let isPlain =
-      name.utf8.first.map { !(UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) } ?? false
-      && name.utf8.allSatisfy { byte in
-        (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte) || (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte)
-          || byte == UInt8(ascii: "_")
-      }
-    return isPlain
-      ? name : "\"\(name.split(separator: "\"", omittingEmptySubsequences: false).joined(separator: "\"\""))\""
   }
 }

@@ -7,6 +7,9 @@ extension Expression {
     contains(where: { if case .column = $0 { true } else { false } })
   }
 
+  /// Whether it is too deep to be sent or stored, with room for what planning puts around it.
+  package var isTooDeep: Bool { isDeeper(than: Self.depthMax - 100) }
+
   /// The same expression over other parts: `replace` gives a new node, or nil to look inside.
   package func replacing(_ replace: (Expression) -> Expression?) -> Expression {
     replace(self) ?? mapOperands { $0.replacing(replace) }

@@ -12,6 +12,22 @@ package struct ScopeColumn: Sendable {
   package var attributeNumber: Int16 = 0
   /// What stands for it, where that is not the column at its own place in the input row: a column that `USING` merged.
   package var value: Expression?
+  /// What its table or view calls it, whatever the query does; nil for other columns.
+  package var catalogName: String?
+  /// Of a column of a join without an alias: the entry of FROM by which it can be named.
+  package var origin: Origin?
+
+  package struct Origin: Hashable, Sendable {
+    /// Nil where no entry has it.
+    package var qualifier: String?
+    /// Where the text names the entry, if that is a table or view.
+    package var source: Int?
+
+    package init(qualifier: String? = nil, source: Int? = nil) {
+      self.qualifier = qualifier
+      self.source = source
+    }
+  }
 
   package init(
     name: String, type: SQLType, isHidden: Bool = false, tableOID: UInt32 = 0, attributeNumber: Int16 = 0,

@@ -1,5 +1,6 @@
 import Keys
 import Synchronization
+import Values
 
 /// The whole catalog at one version, immutable and shared by everything on a node. Look-ups never wait.
 package final class CatalogSnapshot: Sendable {

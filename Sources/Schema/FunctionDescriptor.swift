@@ -32,8 +32,10 @@ package struct FunctionDescriptor: Sendable {
   package var returnsSet: Bool
   /// What `RETURNS TABLE` or OUT parameters name.
   package var columns: [Parameter]
-  /// As the user wrote it.
+  /// As the user wrote it; with `dependencies`, stored like the query of a view.
   package var body: String
+  /// What a body of standard SQL (`BEGIN ATOMIC`, `RETURN`) names. Nil for a string, whose names each call looks up.
+  package var dependencies: [ViewDefinition.Dependency]?
   package var isStrict: Bool
   package var volatility: Volatility
 

@@ -7,7 +7,7 @@ extension ByteWriter {
     switch kind {
     case .table: write(UInt8(1))
     case .view(let definition):
-      write(UInt8(2))
+      write(UInt8(definition.hasNames ? 10 : 2))
       write(definition)
     case .sequence(let owner):
       write(UInt8(3))
@@ -27,23 +27,35 @@ extension ByteWriter {
       write(UInt8(6))
       write(partition)
     case .materializedView(let definition, let isPopulated):
-      write(UInt8(7))
+      write(UInt8(definition.hasNames ? 11 : 7))
       write(definition)
       write(isPopulated)
     case .domain(let domain):
       write(UInt8(8))
       write(domain)
     case .function(let function):
-      write(UInt8(9))
+      write(UInt8(function.dependencies == nil ? 9 : 12))
       write(function)
+      if let dependencies = function.dependencies { write(dependencies, withNames: true) }
     }
   }
 
   private mutating func write(_ view: ViewDefinition) {
     write(view.sql)
-    writeArray(view.dependencies) { writer, dependency in
+    write(view.dependencies, withNames: view.hasNames)
+  }
+
+  private mutating func write(_ dependencies: [ViewDefinition.Dependency], withNames: Bool) {
+    writeArray(dependencies) { writer, dependency in
       writer.writeVarint(UInt64(dependency.relation.rawValue))
       writer.writeArray(dependency.columns) { $0.writeVarint(UInt64($1)) }
+      guard withNames else { return }
+      writer.writeOptional(dependency.names) { writer, names in
+        writer.writeArray(names) { writer, name in
+          writer.write(name.written)
+          writer.write(name.current)
+        }
+      }
     }
   }
 
@@ -84,7 +96,7 @@ extension ByteReader {
   package mutating func readObjectKind() throws(CodingError) -> ObjectKind {
     switch try readByte() {
     case 1: return .table
-    case 2: return .view(try readViewDefinition())
+    case 2: return .view(try readViewDefinition(hasNames: false))
     case 3:
       return .sequence(
         owner: try readOptional { reader throws(CodingError) in
@@ -98,21 +110,35 @@ extension ByteReader {
           EnumerationLabel(number: try reader.readNarrow(), name: try reader.readString())
         })
     case 6: return .partition(try readPartition())
-    case 7: return .materializedView(try readViewDefinition(), isPopulated: try readBool())
+    case 7: return .materializedView(try readViewDefinition(hasNames: false), isPopulated: try readBool())
     case 8: return .domain(try readDomainDescriptor())
     case 9: return .function(try readFunctionDescriptor())
+    // Directory format 10 adds these: 2, 7 and 9 with the names of columns, or with a function's dependencies.
+    case 10: return .view(try readViewDefinition(hasNames: true))
+    case 11: return .materializedView(try readViewDefinition(hasNames: true), isPopulated: try readBool())
+    case 12:
+      var function = try readFunctionDescriptor()
+      function.dependencies = try readDependencies(hasNames: true)
+      return .function(function)
     default: throw .malformed(what: "kind of an object")
     }
   }
 
-  private mutating func readViewDefinition() throws(CodingError) -> ViewDefinition {
-    ViewDefinition(
-      sql: try readString(),
-      dependencies: try readArray { reader throws(CodingError) in
-        ViewDefinition.Dependency(
-          relation: try reader.readTableID(),
-          columns: try reader.readArray { reader throws(CodingError) in try reader.readNarrow() })
-      })
+  private mutating func readViewDefinition(hasNames: Bool) throws(CodingError) -> ViewDefinition {
+    ViewDefinition(sql: try readString(), dependencies: try readDependencies(hasNames: hasNames))
+  }
+
+  private mutating func readDependencies(hasNames: Bool) throws(CodingError) -> [ViewDefinition.Dependency] {
+    try readArray { reader throws(CodingError) in
+      var dependency = ViewDefinition.Dependency(
+        relation: try reader.readTableID(),
+        columns: try reader.readArray { reader throws(CodingError) in try reader.readNarrow() })
+      guard hasNames, try reader.readBool() else { return dependency }
+      dependency.names = try reader.readArray { reader throws(CodingError) in
+        ViewDefinition.ColumnName(written: try reader.readString(), current: try reader.readString())
+      }
+      return dependency
+    }
   }
 
   package mutating func readObjectPart() throws(CodingError) -> ObjectPart {
@@ -139,4 +165,8 @@ extension ByteReader {
     for entry in entries { values[entry.part] = entry.value }
     return values
   }
+}
+
+extension ViewDefinition {
+  fileprivate var hasNames: Bool { dependencies.contains { $0.names != nil } }
 }

@@ -32,20 +32,30 @@ package struct ViewDefinition: Sendable {
     package var relation: TableID
     /// By `ColumnDescriptor.id`, in order.
     package var columns: [UInt16]
-    package init(relation: TableID, columns: [UInt16]) {
+    /// All columns that the relation had when the SQL was stored, in their order: it sees no others. Nil for a type or a
+    /// function, and in a view that was stored without them.
+    package var names: [ColumnName]?
+    package init(relation: TableID, columns: [UInt16], names: [ColumnName]? = nil) {
       self.relation = relation
       self.columns = columns
+      self.names = names
+    }
+  }
+
+  package struct ColumnName: Hashable, Sendable {
+    /// What the SQL calls the column.
+    package var written: String
+    /// What its relation calls it; empty where it was dropped and another column has taken its name.
+    package var current: String
+    package init(written: String, current: String) {
+      self.written = written
+      self.current = current
     }
   }
 
   package init(sql: String, dependencies: [Dependency]) {
     self.sql = sql
     self.dependencies = dependencies
-  }
-
-  /// Whether it reads a relation, or one column of it.
-  package func reads(_ relation: TableID, column: UInt16? = nil) -> Bool {
-    dependencies.contains { $0.relation == relation && (column.map($0.columns.contains) ?? true) }
   }
 }
 
@@ -113,6 +123,24 @@ extension TableDescriptor {
         kind = .view(newValue)
       }
     }
+  }
+
+  /// What the stored SQL of a view or a function names.
+  package var dependencies: [ViewDefinition.Dependency] {
+    get { view?.dependencies ?? function?.dependencies ?? [] }
+    set {
+      if var function, function.dependencies != nil {
+        function.dependencies = newValue
+        kind = .function(function)
+      } else {
+        view?.dependencies = newValue
+      }
+    }
+  }
+
+  /// Whether its stored SQL reads a column of a relation.
+  package func reads(_ relation: TableID, column: UInt16) -> Bool {
+    dependencies.contains { $0.relation == relation && $0.columns.contains(column) }
   }
 
   package var isMaterializedView: Bool { isStored && view != nil }

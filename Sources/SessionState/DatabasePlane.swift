@@ -51,8 +51,8 @@ package struct DatabaseName: Hashable, Sendable {
     var tables: [TableID: TableDescriptor] = [:]
     for (id, object) in catalog.tables {
       let name = object.isSchema ? object.name : object.schema
-      guard name.hasPrefix(prefix) || name == "sys" else { continue }
-      let plain = name == "sys" ? name : String(name.dropFirst(prefix.count))
+      guard name.utf8.starts(with: prefix.utf8) || name == "sys" else { continue }
+      let plain = name == "sys" ? name : String(decoding: name.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
       // The record of the database itself.
       if plain.isEmpty { continue }
       var inner = object
@@ -71,7 +71,7 @@ package struct DatabaseName: Hashable, Sendable {
   /// An error in which names are as the database's users know them.
   package func inner(_ error: SQLError) -> SQLError {
     func plain(_ text: String) -> String {
-      text.replacing("\(prefix)public.", with: "").replacing(prefix, with: "")
+      text.replacingBytes("\(prefix)public.", with: "").replacingBytes(prefix, with: "")
     }
     var inner = error
     inner.message = plain(error.message)

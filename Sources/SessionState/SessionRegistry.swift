@@ -95,7 +95,7 @@ package final class SessionRegistry: Sendable {
     var activity: SessionActivity
     var cancel: @Sendable () -> Void
     var client: SessionClient?
-    var channels: Set<String> = []
+    var channels: TextSet = []
     /// Of the channels.
     var database = ""
   }
@@ -134,7 +134,7 @@ package final class SessionRegistry: Sendable {
   }
 
   /// Changes what a session listens to.
-  package func listen(_ processID: Int32, in database: String, _ change: (inout Set<String>) -> Void) {
+  package func listen(_ processID: Int32, in database: String, _ change: (inout TextSet) -> Void) {
     entries.withLock { entries in
       guard var entry = entries[processID] else { return }
       entry.database = database

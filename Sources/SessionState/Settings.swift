@@ -380,15 +380,7 @@ package struct Settings: Sendable {
 
   /// The schemas of a search path; `"$user"` stands for the user's own.
   private static func schemas(_ text: String, user: String) -> [String] {
-    text.split(separator: ",").map { item in
-      var name = String(item).trimmingBlanks
-      if name.hasPrefix("\""), name.hasSuffix("\""), name.count >= 2 {
-        name = String(name.dropFirst().dropLast())
-      } else {
-        name = name.lowercased()
-      }
-      return name == "$user" ? user : name
-    }.filter { !$0.isEmpty }
+    (SQLText.names(in: text, separator: ",") ?? []).map { $0 == "$user" ? user : $0 }.filter { !$0.isEmpty }
   }
 }
 

@@ -51,8 +51,8 @@ extension CatalogNames {
     case "pg_get_function_result", "pg_get_function_arguments", "pg_get_function_identity_arguments":
       return signature(oid, function)
     case "pg_get_functiondef":
-      let object = catalog.tables[TableID(oid)]
-      return object?.function.map { .text(naming($0.definition(schema: object?.schema ?? ""))) } ?? .null
+      guard let object = catalog.tables[TableID(oid)], let function = object.function else { return .null }
+      return .text(naming(function.definition(schema: object.schema, body: body(of: object))))
     // PostgreSQL's number for a relation's file; here it says only that there are rows.
     case "pg_relation_filenode":
       if let index = listedIndex(oid) { return .oid(index.oid) }
@@ -118,7 +118,9 @@ extension CatalogNames {
       let table = isPretty ? name(of: index.table.id.rawValue, as: .regclass) : nil
       return .text(naming(index.definition(isPretty: isPretty, tableName: table)))
     }
-    let columns = index.keys.map(\.sql) + index.includes.map { Deparser.quoted(index.table.columns[$0].name) }
+    let columns =
+      index.keys.map { $0.shown(isPretty: arguments.flag(2)) }
+      + index.includes.map { Deparser.quoted(index.table.columns[$0].name) }
     let place = Int(number) - 1
     return columns.indices.contains(place) ? .text(naming(columns[place])) : .text("")
   }
@@ -130,8 +132,8 @@ extension CatalogNames {
       case .text(let name): try self.object(named: name)
       default: nil
       }
-    guard let object, let view = object.view else { return .null }
-    return .text(naming(StoredQuery.shown(view, of: object, in: catalog, isPretty: isPretty, isVisible: isVisible)))
+    guard let object, object.view != nil else { return .null }
+    return .text(storedSQL(of: object, isPretty: isPretty))
   }
 
   /// - Throws: 42P01 and 42703 for a table or column that there is not.

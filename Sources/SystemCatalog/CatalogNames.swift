@@ -78,13 +78,6 @@ package final class CatalogNames: ObjectNames.Source {
     type.enumeration.flatMap { catalog.tables[TableID($0)]?.labels } ?? []
   }
 
-  /// SQL or a message as the session's user sees it.
-  package func naming(_ text: String) -> String {
-    catalog.naming(text) { type in
-      (isVisible(type) ? "" : Deparser.quoted(type.schema) + ".") + Deparser.quoted(type.name)
-    }
-  }
-
   /// With the schema, unless the search path leads to it.
   private func relationName(_ oid: UInt32) -> String? {
     guard let (schema, name) = relation(oid) else { return nil }
@@ -104,7 +97,9 @@ package final class CatalogNames: ObjectNames.Source {
   }
 
   package func isVisible(_ object: TableDescriptor) -> Bool {
-    if object.function != nil { return searchPath.contains(object.schema) }
+    if object.function != nil {
+      return searchPath.first { catalog.relation(schema: $0, name: object.name) != nil } == object.schema
+    }
     if object.labels != nil || object.domain != nil {
       return catalog.type(named: [object.name], searchPath: searchPath) { $0.isType }?.id == object.id
     }
@@ -178,13 +173,19 @@ package final class CatalogNames: ObjectNames.Source {
       select.items[0].name == nil, select.isItemsAlone
     else { throw SQLError(.syntaxError, "invalid type name \"\(text)\"") }
     type.location = nil
-    return try BindingContext(
-      catalog: catalog, virtualTables: views, searchPath: searchPath, format: .standard, now: 0, facts: facts
-    ).valueType(type)
+    return try bindingContext.valueType(type)
   }
 
-  private var schemas: [String: UInt32] {
-    var schemas = Dictionary(uniqueKeysWithValues: RelationCatalog.systemSchemas.map { ($0.name, $0.oid) })
+  var bindingContext: BindingContext {
+    var format = FormatSettings.standard
+    format.names = ObjectNames(self)
+    return BindingContext(
+      catalog: catalog, virtualTables: views, searchPath: searchPath, format: format, now: 0, facts: facts)
+  }
+
+  private var schemas: TextMap<UInt32> {
+    var schemas: TextMap<UInt32> = [:]
+    for schema in RelationCatalog.systemSchemas { schemas[schema.name] = schema.oid }
     for schema in catalog.schemas { schemas[schema.name] = schema.id.rawValue }
     return schemas
   }
@@ -201,20 +202,4 @@ package final class CatalogNames: ObjectNames.Source {
 extension String {
   /// `character` for `bpchar`: what a type is called where no length is known.
   fileprivate func replacingBlankPadded() -> String { replacing("bpchar", with: "character") }
-}
-
-extension CatalogSnapshot {
-  /// SQL or a message as users see it, with the names of enumerations and of their labels in place of the marks.
-  /// - Parameter name: that of a type, in quotes where it needs them.
-  package func naming(_ text: String, _ name: (TableDescriptor) -> String) -> String {
-    guard text.contains("\"#") else { return text }
-    return text.replacing(#/(?:'#(\d+)'::)?"#(\d+)"/#) { match in
-      guard let id = UInt32(match.2), let type = tables[TableID(id)], type.isType || type.isRelation else {
-        return String(match.0)
-      }
-      guard let number = match.1 else { return name(type) }
-      let label = type.labels?.first { $0.number == UInt32(number) }?.name ?? ""
-      return "\(Deparser.literal(label))::\(name(type))"
-    }
-  }
 }

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Planner
 import Schema
+import Syntax
 import Values
 
 /// Functions and operators by name, as `regproc`, `regoper` and their like read and write them.
@@ -40,14 +41,24 @@ extension CatalogNames {
 
   /// `name(type, type)`.
   private func signature(_ text: String) throws(SQLError) -> (name: String, types: [TypeKind]) {
-    guard let open = text.firstIndex(of: "("), text.last == ")" else {
+    let bytes = Array(text.utf8)
+    // The marks outside of quotes, and of the brackets of a type's modifiers.
+    var (depth, marks): (Int, [Int]) = (0, [])
+    for token in Lexer.tokens(of: bytes) {
+      guard case .mark(let mark) = token.kind else { continue }
+      if mark == UInt8(ascii: ")") { depth -= 1 }
+      if depth == 0 ? "()".utf8.contains(mark) : depth == 1 && mark == UInt8(ascii: ",") { marks.append(token.start) }
+      if mark == UInt8(ascii: "(") { depth += 1 }
+    }
+    guard let open = marks.first, marks.count > 1, marks.last == bytes.count - 1 else {
       throw SQLError(.invalidTextRepresentation, "expected a left parenthesis")
     }
     var types: [TypeKind] = []
-    for part in text[text.index(after: open)...].dropLast().split(separator: ",") where part.uppercased() != "NONE" {
-      types.append(try type(named: String(part)).type.kind)
+    for (before, behind) in zip(marks, marks.dropFirst()) {
+      let part = String(decoding: bytes[before + 1..<behind], as: UTF8.self)
+      if !part.isEmpty, part.uppercased() != "NONE" { types.append(try type(named: part).type.kind) }
     }
-    return (String(text[..<open]), types)
+    return (String(decoding: bytes[..<open], as: UTF8.self), types)
   }
 
   func operatorName(_ oid: UInt32, withOperands: Bool) -> String? {

@@ -176,10 +176,10 @@ enum InformationSchema {
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     return input.catalog.sortedObjects.compactMap { object in
-      guard let view = object.view, !object.isMaterializedView else { return nil }
+      guard object.view != nil, !object.isMaterializedView else { return nil }
       let own: Row = [
         .text(input.facts.database), .text(object.schema), .text(object.name),
-        .text(StoredQuery.shown(view, of: object, in: input.catalog, isVisible: names.isVisible)), .text("NONE"),
+        .text(names.storedSQL(of: object)), .text("NONE"),
       ]
       return own + (0..<5).map { _ in yes(false) }
     }

@@ -104,10 +104,11 @@ enum InformationSchemaConstraints {
   static let checkConstraints = VirtualTable(
     "check_constraints", in: schema, ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
   ) { input in
-    input.catalog.sortedTables.flatMap { table in
+    let names = CatalogNames(catalog: input.catalog, searchPath: ["public"], facts: input.facts)
+    return input.catalog.sortedTables.flatMap { table in
       let checks =
         input.catalog.listedConstraints(of: table).filter { $0.kind == .check }
-        .map { ($0.name, "(\($0.condition ?? ""))") }
+        .map { ($0.name, "(\(names.naming($0.condition ?? "")))") }
         + notNulls(of: table, in: input.catalog).map { ($0.name, "\(Deparser.quoted($0.1)) IS NOT NULL") }
       return checks.map { check -> Row in
         [.text(input.facts.database), .text(table.schema), .text(check.0), .text(check.1)]

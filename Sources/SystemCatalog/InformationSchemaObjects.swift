@@ -51,10 +51,11 @@ enum InformationSchemaObjects {
         + " parameter_style sql_data_access security_type is_deterministic is_null_call"
     ) { object, input in
       guard let function = object.function else { return [] }
+      let body = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts).body(of: object)
       return [
         [
           input.specificName(of: object), input.name(of: object, function.name), Base.typeNames(function.result, input),
-          texts("FUNCTION", "0", "SQL", function.body, "SQL", "GENERAL", "MODIFIES", "INVOKER"),
+          texts("FUNCTION", "0", "SQL", body, "SQL", "GENERAL", "MODIFIES", "INVOKER"),
           [Base.yes(function.volatility == .immutable), Base.yes(function.isStrict)],
         ]
       ]

@@ -28,6 +28,7 @@ package struct ListedIndex {
     var order: String {
       isDescending ? (nullsFirst ? " DESC" : " DESC NULLS LAST") : nullsFirst ? " NULLS FIRST" : ""
     }
+    func shown(isPretty: Bool) -> String { column == nil ? (isPretty ? sql.pretty : sql).asIndexKey : sql }
     /// `pg_index.indoption`.
     var option: Int { (isDescending ? 1 : 0) | (nullsFirst ? 2 : 0) }
   }
@@ -52,7 +53,7 @@ package struct ListedIndex {
   /// - Parameter tableName: nil for the full one.
   package func definition(isPretty: Bool = false, tableName: String? = nil) -> String {
     let keys = keys.enumerated().map { place, key in
-      key.sql + (place < hashColumnCount ? " HASH" : key.order)
+      key.shown(isPretty: isPretty) + (place < hashColumnCount ? " HASH" : key.order)
     }
     var text = "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(Deparser.quoted(name)) ON "
     text += tableName ?? "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"

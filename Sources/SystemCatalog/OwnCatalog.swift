@@ -51,7 +51,7 @@ enum OwnCatalog {
 
   /// The row of `pg_proc` of a function, in the order of `ProgramCatalog.functions`.
   static func function(
-    _ object: TableDescriptor, _ function: FunctionDescriptor, in catalog: CatalogSnapshot
+    _ object: TableDescriptor, _ function: FunctionDescriptor, body: String, in catalog: CatalogSnapshot
   ) -> Row {
     let volatility =
       switch function.volatility {
@@ -78,7 +78,7 @@ enum OwnCatalog {
       !hasModes ? .null : list(inputs + function.columns.map { .oid($0.type.kind.oid) }, of: .oid),
       !hasModes ? .null : list(modes, of: .quotedChar),
       names.allSatisfy(\.isEmpty) ? .null : list(names.map { .text($0) }, of: .text),
-      .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(function.body),
+      .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(body),
     ]
     return front + types + [.oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .owner, .float4(100)]
   }
@@ -111,7 +111,9 @@ extension CatalogSnapshot {
 
 extension CheckConstraint {
   /// Without the word CHECK, and the brackets behind it.
-  package var condition: String { sql.hasPrefix("CHECK (") ? String(sql.dropFirst(7).dropLast()) : sql }
+  package var condition: String {
+    sql.utf8.starts(with: "CHECK (".utf8) ? String(Substring(sql.utf8.dropFirst(7).dropLast())) : sql
+  }
 }
 
 extension FunctionDescriptor {
@@ -139,15 +141,16 @@ extension FunctionDescriptor {
   }
 
   /// As `pg_get_functiondef` shows it.
-  package func definition(schema: String) -> String {
+  package func definition(schema: String, body: String) -> String {
     var options = ""
     if volatility != .volatile { options += volatility == .immutable ? " IMMUTABLE" : " STABLE" }
     if isStrict { options += " STRICT" }
+    let text = dependencies == nil ? "AS " + SQLText.dollarQuoted(body, tag: "function") : "BEGIN ATOMIC\n\(body)\nEND"
     return """
       CREATE OR REPLACE FUNCTION \(Deparser.quoted(schema)).\(Deparser.quoted(name))(\(shownArguments(withDefaults: true)))
        RETURNS \(shownResult)
        LANGUAGE sql
-      \(options.isEmpty ? "" : options + "\n")AS $function$\(body)$function$
+      \(options.isEmpty ? "" : options + "\n")\(text)
 
       """
   }

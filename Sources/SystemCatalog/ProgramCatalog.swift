@@ -109,9 +109,11 @@ enum ProgramCatalog {
       "prosrc", "pronamespace", "proowner", "procost",
     ]
   ) { input in
-    builtIn
+    // These rows serve every search path.
+    let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
+    return builtIn
       + input.catalog.sortedObjects.compactMap { object in
-        object.function.map { OwnCatalog.function(object, $0, in: input.catalog) }
+        object.function.map { OwnCatalog.function(object, $0, body: names.body(of: object), in: input.catalog) }
       }
   }
 

@@ -104,10 +104,10 @@ package enum ServerCatalog {
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     return input.catalog.sortedObjects.compactMap { object in
-      guard let view = object.view, !object.isMaterializedView else { return nil }
+      guard object.view != nil, !object.isMaterializedView else { return nil }
       return [
         .text(object.schema), .text(object.name), .text(input.facts.user),
-        .text(StoredQuery.shown(view, of: object, in: input.catalog, isVisible: names.isVisible)),
+        .text(names.storedSQL(of: object)),
       ]
     }
   }
@@ -118,11 +118,11 @@ package enum ServerCatalog {
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     return input.catalog.sortedTables.compactMap { object in
-      guard case .materializedView(let view, let isPopulated) = object.kind else { return nil }
+      guard case .materializedView(_, let isPopulated) = object.kind else { return nil }
       return [
         .text(object.schema), .text(object.name), .text(input.facts.user),
         tablespace(object.tablespace, in: input.catalog), .bool(!object.indexes.isEmpty), .bool(isPopulated),
-        .text(StoredQuery.shown(view, of: object, in: input.catalog, isVisible: names.isVisible)),
+        .text(names.storedSQL(of: object)),
       ]
     }
   }

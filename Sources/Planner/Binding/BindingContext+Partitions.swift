@@ -52,6 +52,7 @@ extension BindingContext {
   package func replacePartition(_ relation: inout RelationSyntax) -> TableDescriptor? {
     guard let found = object(relation), let partition = found.partition, let table = catalog.tables[partition.table]
     else { return nil }
+    names?.note(object: found.id, at: relation.location)
     relation.alias = relation.alias ?? found.name
     (relation.schema, relation.name) = (table.schema, table.name)
     return found

@@ -48,9 +48,10 @@ extension ExpressionBinder {
       if (counts[place] ?? 0) + (counts[place + arguments.count] ?? 0) > 1 { return nil }
     }
     (parameters, dependsOnTime) = (binder.parameters, dependsOnTime || binder.dependsOnTime)
-    return value.replacing { node in
+    let inlined = value.replacing { node in
       if case .column(let column, _) = node { arguments[column % arguments.count] } else { nil }
     }
+    return try bounded(inlined, at: call.location)
   }
 
   /// Binds the body, as `bindQuery` does.

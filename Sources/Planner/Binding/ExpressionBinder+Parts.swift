@@ -27,6 +27,8 @@ extension ExpressionBinder {
         "cannot subscript type \(TypeCatalog.format(SQLType(type.kind))) because it does not support subscripting",
         at: target.location)
     }
+    // Each assignment to a part of the column holds the one before it.
+    _ = try bounded(old, at: target.location)
     let wanted = type.part(at: subscripts)
     guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: wanted.kind, .assignment) else {
       throw SQLError(

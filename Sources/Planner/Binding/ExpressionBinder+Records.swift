@@ -1,5 +1,4 @@
 import Expressions
-import Keys
 import Schema
 import Syntax
 import Values
@@ -18,7 +17,7 @@ extension ExpressionBinder {
   package mutating func record(_ elements: [ExpressionSyntax], at location: Int?) throws(SQLError) -> Expression {
     var values: [Expression] = []
     for element in elements {
-      if case .star = element, let row = namedRow(element) {
+      if case .star = element, let row = namedRow(element, isExpanded: true) {
         for column in row.columns { values.append(try bindUnsettled(column.value)) }
       } else {
         values.append(try bindUnsettled(element))
@@ -32,20 +31,12 @@ extension ExpressionBinder {
     guard let row = namedRow(syntax) else { return nil }
     var values: [Expression] = []
     for column in row.columns { values.append(try bindUnsettled(column.value)) }
-    let record = try record(values, names: fieldNames(of: row.scope) ?? row.columns.map(\.name))
+    let record = try record(values, names: row.columns.map(\.name))
     guard row.scope.isOptional, !values.isEmpty else { return record }
     // Behind an outer join there may be no row, which is another thing than a row of NULLs. Such a row counts as none here.
     return .when(
       [WhenClause(condition: .and(values.map { .isNull($0) }), result: .constant(.null, record.type))],
       otherwise: record, record.type)
-  }
-
-  /// The row of a table or view has that relation's column names, whatever FROM calls them. Nil for any other row.
-  private func fieldNames(of scope: Scope) -> [String]? {
-    guard let first = scope.columns.first, first.value == nil,
-      let relation = context.catalog.tables[TableID(first.tableOID)], relation.columns.count == scope.columns.count
-    else { return nil }
-    return relation.visibleColumns.map(\.name)
   }
 
   /// `t.f` as `f(t)`, where the relation has no such column and a user's function has the name (PostgreSQL manual, 8.16.5).
@@ -60,8 +51,10 @@ extension ExpressionBinder {
   /// `f(t)` as `t.f`, where no function has the name; nil unless the relation has such a column.
   mutating func fieldOfRow(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     guard call.name.count == 1, call.arguments.count == 1,
-      let column = namedRow(call.arguments[0])?.columns.first(where: { $0.name == call.name[0] })
+      let row = namedRow(call.arguments[0]),
+      let column = row.columns.first(where: { $0.name == call.name[0] })
     else { return nil }
+    context.names?.note(column: [row.scope.name, column.name], as: call.name, in: scopes, at: call.location)
     return try bindUnsettled(column.value)
   }
 
@@ -124,8 +117,10 @@ extension ExpressionBinder {
   }
 
   /// The relation that `t` or `t.*` names, in this query or in one around it.
+  /// - Parameter isExpanded: whether it stands for a list of columns. Stored SQL keeps that list, while a whole row has
+  ///   the columns that its relation has now.
   func namedRow(
-    _ syntax: ExpressionSyntax
+    _ syntax: ExpressionSyntax, isExpanded: Bool = false
   ) -> (scope: Scope, columns: [(name: String, value: ExpressionSyntax)])? {
     let (names, location, isStar): ([String], Int?, Bool)
     switch syntax {
@@ -142,19 +137,19 @@ extension ExpressionBinder {
     }
     // A column of this name comes first.
     if !isStar, (try? scopes.resolve(names, at: location)) != nil { return nil }
-    context.names?.note(wholeRowAt: location)
-    if let place = scopes.list.firstIndex(where: isMeant) {
-      let scope = scopes.list[place]
-      let visible = scope.columns.indices.filter { !scope.columns[$0].isHidden }
-      return (
-        scope,
-        visible.map {
-          let name = scope.columns[$0].name
-          return (name, .starColumn(scope: place, position: $0, name: name, at: location))
-        }
-      )
-    }
-    guard let scope = scopes.outer.lazy.flatMap({ $0 }).first(where: isMeant) else { return nil }
-    return (scope, scope.columns.filter { !$0.isHidden }.map { ($0.name, .column([name, $0.name], at: location)) })
+    let place = scopes.list.firstIndex(where: isMeant)
+    guard let scope = place.map({ scopes.list[$0] }) ?? scopes.outer.joined().first(where: isMeant) else { return nil }
+    if isExpanded { context.names?.note(star: [scope], in: scopes, at: location) }
+    let isWhole = scope.source != nil && !isExpanded
+    let positions = scope.columns.indices.filter { !scope.columns[$0].isHidden || isWhole && scope.isAdded(at: $0) }
+    return (
+      scope,
+      positions.map { position in
+        let column = scope.columns[position]
+        let field = isWhole ? column.catalogName ?? column.name : column.name
+        guard let place else { return (field, .column([name, column.name], at: location)) }
+        return (field, .starColumn(scope: place, position: position, name: field, at: location))
+      }
+    )
   }
 }

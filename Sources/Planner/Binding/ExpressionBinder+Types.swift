@@ -11,7 +11,7 @@ extension ExpressionBinder {
   package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> (SQLType, DeclaredType?) {
     let (type, declared) = try context.valueType(syntax)
     if let own = declared?.id ?? type.kind.ownEnumeration.map({ TableID($0) }) {
-      context.names?.note(relation: own, at: syntax.location)
+      context.names?.note(object: own, at: syntax.location)
     }
     return (type, declared)
   }

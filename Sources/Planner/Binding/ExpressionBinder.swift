@@ -16,7 +16,7 @@ package struct BindingContext: Sendable {
   package var now: Int64
   package var facts: SessionFacts
   /// The tables of `WITH` that are in reach, by name.
-  var commonTables: [String: CommonTable] = [:]
+  var commonTables: TextMap<CommonTable> = [:]
   /// The tables that WITH changes, as they were before: so the rest of the statement reads them.
   var changedTables: [TableID: CommonTable] = [:]
   /// Those of which several parts of the statement update or delete rows (see `SharedWrites`).
@@ -25,6 +25,8 @@ package struct BindingContext: Sendable {
   package var names: NameLog?
   /// Whether relations may be named by their ids, as in the query of a view.
   package var isStored = false
+  /// What such SQL has seen of its relations.
+  var storedDependencies: [ViewDefinition.Dependency] = []
   /// Names that stand for parameters, in a function of several statements.
   package var arguments: RoutineArguments?
   /// The functions whose bodies are being bound, the outermost first.
@@ -34,6 +36,7 @@ package struct BindingContext: Sendable {
   /// Whether the query is bound for its columns alone, and will not run.
   package var isForDefinition = false
   package let shapes = RowShapes()
+  let depth = BindingDepth()
   let volatileReads = VolatileReads()
 
   package init(
@@ -59,6 +62,7 @@ package struct ExpressionBinder {
   /// How columns and aggregates are seen behind GROUP BY; nil before it.
   var grouping: GroupingBinder?
   var isInsideAggregate = false
+  private var isInsideExpression = false
   /// A literal was read that depends on the time of binding, as 'today'.
   var dependsOnTime = false
   /// Statements with many rows may not use functions that are computed once.
@@ -131,8 +135,10 @@ package struct ExpressionBinder {
       dependsOnTime = true
     }
     do {
+      let given = expression
       expression = try FunctionCatalog.coerce(
         expression, to: SQLType(type.kind), context: castContext, settings: context.format, now: context.now)
+      context.names?.note(literal: given, as: expression, at: location)
     } catch {
       throw error.at(location)
     }
@@ -170,7 +176,16 @@ package struct ExpressionBinder {
   /// Binds an expression; literals and parameters may still be of unknown type.
   package mutating func bindUnsettled(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
     let ungroupedBefore = grouping?.ungrouped.count ?? 0
+    try context.depth.enter(1)
+    let isRoot = !isInsideExpression
+    isInsideExpression = true
+    defer {
+      context.depth.leave(1)
+      isInsideExpression = !isRoot
+    }
     let bound = try bindNode(syntax)
+    // Casts and comparisons of rows make it deeper than its text.
+    if isRoot, bound.isTooDeep { throw Nesting.tooDeep }
     if isInsideAggregate || grouping == nil { return bound }
     let sought = withFirstSubqueries(bound)
     return grouping?.replacement(for: sought, ungroupedBefore: ungroupedBefore) ?? bound
@@ -182,7 +197,10 @@ package struct ExpressionBinder {
     case .column(let names, let at):
       if let source = tableSource(ofTableOID: names) { return tableOID(of: source, at: at) }
       if let version = rowVersion(names, at: at) { return version }
-      if let number = argument(names, at: at) { return try bindNode(.parameter(number, at: at)) }
+      if let number = argument(names, at: at) {
+        context.names?.note(parameter: number, named: names, at: at)
+        return try bindNode(.parameter(number, at: at))
+      }
       if names.count == 1, let row = try wholeRow(syntax) { return row }
       // `argument.field` in the body of a function.
       if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
@@ -191,10 +209,10 @@ package struct ExpressionBinder {
       if let call = callOnRow(names, at: at) { return try function(call) }
       switch try scopes.resolve(names, at: at) {
       case .own(let value, let column):
-        context.names?.note(scopes.logged(names, column), at: at)
+        context.names?.note(column: names, in: scopes, at: at)
         return seen(value, named: grouping == nil ? "" : displayName(of: names, column), at: at)
       case .outer(let column):
-        context.names?.note(scopes.logged(names, column), at: at)
+        context.names?.note(column: names, in: scopes, at: at)
         return parameters.outerColumn(names, column.type, at: at)
       }
     case .starColumn(let scope, let position, let name, let at):
@@ -305,7 +323,7 @@ package struct ExpressionBinder {
     // What is wrong inside a literal is shown there.
     let value = try coerce(
       bound, to: target, .explicit, at: isLiteral(operand) ? operand.location : location ?? type.location)
-    return checked(value, as: declared)
+    return declared == nil ? value : try bounded(checked(value, as: declared), at: location)
   }
 
   /// Notes the columns that a name stands for, which a grouping has to cover.
@@ -477,8 +495,8 @@ package struct ExpressionBinder {
   }
 
   /// An expression that holds an operand several times: nested, it doubles with each level.
-  private func bounded(_ expression: Expression, at location: Int?) throws(SQLError) -> Expression {
-    guard !expression.isLarger(than: 200_000) else { throw Nesting.tooDeep.at(location) }
+  func bounded(_ expression: Expression, at location: Int?) throws(SQLError) -> Expression {
+    guard !expression.isLarger(than: 200_000), !expression.isTooDeep else { throw Nesting.tooDeep.at(location) }
     return expression
   }
 

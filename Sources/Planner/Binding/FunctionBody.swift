@@ -45,29 +45,46 @@ package struct FunctionBody {
     return statements
   }
 
+  /// Binds a body apart from any call.
+  /// - Returns: its statements as they were bound, and the types of what the last one yields.
+  package static func bind(
+    _ function: FunctionDescriptor, in context: BindingContext
+  ) throws(SQLError) -> (statements: [StatementSyntax], columns: [SQLType]?) {
+    guard isRoutine(function) else {
+      let query = try FunctionBody(function).query
+      var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+      binder.outer = [[scope(of: function)]]
+      let plan = try binder.bindSelect(query)
+      return ([.select(query)], plan.columns.prefix(plan.visibleCount).map(\.type))
+    }
+    var context = context
+    context.arguments = RoutineArguments(of: function)
+    let statements = try statements(of: function)
+    var last: [SQLType]?
+    for statement in statements {
+      last = try StatementBinder.plan(statement, given: function.parameters.map(\.type), context: context)
+        .columns?.map(\.type)
+    }
+    return (statements.map(\.syntax), last)
+  }
+
   /// `$1` as `"$1"`: a column of that name.
   private static func namingParameters(_ text: String) -> String {
     let bytes = Array(text.utf8)
-    var lexer = Lexer(bytes)
-    var result: [UInt8] = []
-    var copied = 0
-    while let token = lexer.next() {
-      guard token.kind == .parameter else { continue }
-      result += bytes[copied..<token.start]
-      result.append(UInt8(ascii: "\""))
-      result += bytes[token.start..<token.end]
-      result.append(UInt8(ascii: "\""))
-      copied = token.end
+    let tokens = Lexer.tokens(of: bytes)
+    return bytes.replacingTokens(tokens) { index in
+      guard tokens[index].kind == .parameter else { return nil }
+      return SQLText.identifier(String(decoding: bytes[tokens[index].start..<tokens[index].end], as: UTF8.self))
     }
-    result += bytes[copied...]
-    return String(decoding: result, as: UTF8.self)
   }
 
   /// The arguments as columns: first by their numbers, then by their names.
   package static func scope(of function: FunctionDescriptor) -> Scope {
     let numbered = function.parameters.enumerated().map { ScopeColumn(name: "$\($0 + 1)", type: $1.type) }
     let named = function.parameters.map { ScopeColumn(name: $0.name, type: $0.type, isHidden: $0.name.isEmpty) }
-    return Scope(name: function.name, columns: numbered + named)
+    var scope = Scope(name: function.name, columns: numbered + named)
+    scope.argumentCount = numbered.count
+    return scope
   }
 
   /// The one expression that it computes from its arguments alone; nil for any other query.

@@ -63,7 +63,8 @@ extension ExpressionBinder {
     }
     let given = try unsettled(call.arguments)
     let chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
-    context.names?.note(relation: chosen.object.id, at: call.location)
+    context.names?.note(object: chosen.object.id, at: call.location)
+    context.names?.note(arguments: given.map(\.type.kind), takenAs: chosen.types, at: call.location)
     let inner = try context.entering(chosen.object)
     var function = context.shaped(chosen.function)
     var (values, declared, places) = (given, chosen.types, chosen.places)
@@ -133,8 +134,8 @@ extension BindingContext {
       return catalog.tables[id].map { [$0] } ?? []
     }
     let named = catalog.tables.values.filter { $0.function?.name == name }.sorted { $0.id < $1.id }
-    var searched: Set<String> = []
-    return searchPath.schemas(for: names).filter { searched.insert($0).inserted }.flatMap { schema in
+    var searched: TextSet = []
+    return searchPath.schemas(for: names).filter { searched.insert($0) }.flatMap { schema in
       named.filter { $0.schema == schema }
     }
   }
@@ -158,6 +159,8 @@ extension BindingContext {
     guard enteredFunctions.count < Self.functionDepthMax else { throw Nesting.tooDeep }
     var inner = self
     (inner.names, inner.arguments, inner.commonTables) = (nil, nil, [:])
+    // Its defaults are stored SQL in any case.
+    inner.beginStored(function.dependencies)
     inner.enteredFunctions.append(function.id)
     calledFunctions?.note(function.id)
     return inner

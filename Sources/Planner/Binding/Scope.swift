@@ -20,6 +20,12 @@ package struct Scope: Sendable {
   var isOptional = false
   /// Whether it is a function that yields single values. Its name then stands for the value, not for a row.
   var isScalar = false
+  /// Where the text names it, if it is a table or view.
+  var source: Int?
+  /// In stored SQL: the positions of the columns that it had then, in their order; nil for one that was dropped since.
+  var storedPositions: [Int?]?
+  /// Of the scope that holds a function's arguments.
+  var argumentCount: Int?
 
   package init(name: String, schema: String? = nil, hiddenName: String? = nil, columns: [ScopeColumn], offset: Int = 0)
   {
@@ -126,6 +132,22 @@ package struct Scopes: Sendable {
     case .starColumn(let scope, let position, _, _): list[scope].columns[position]
     default: nil
     }
+  }
+
+  /// The entry and the place of the column that a name stands for.
+  /// - Returns: also whether a nearer entry has the same name, and so hides this one's.
+  func locate(_ names: [String]) -> (scope: Scope, position: Int, isShadowed: Bool)? {
+    let table = names.dropLast().last
+    let schema = names.dropLast(2).last
+    var nearer: [Scope] = []
+    for level in [list] + outer {
+      if let (scope, position) = try? Self.find(names.last ?? "", of: table, schema, in: level, at: nil) {
+        let qualifier = scope.origin(at: position).qualifier
+        return (scope, position, table == nil && nearer.contains { $0.isNamed && $0.name == qualifier })
+      }
+      nearer += level
+    }
+    return nil
   }
 
   private static func find(

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Plan
 import Schema
 import Syntax
@@ -100,6 +101,7 @@ extension StatementBinder {
         throw SQLError(
           .featureNotSupported, "WITH query \"\(table.name)\" does not have a RETURNING clause", at: relation.location)
       }
+      try context.depth.read(table)
       table.references += 1
       var scope = Scope(name: relation.alias ?? table.name, columns: table.columns)
       try scope.rename(relation.columnAliases, at: relation.location)
@@ -113,8 +115,7 @@ extension StatementBinder {
           .objectNotInPrerequisiteState, "materialized view \"\(table.name)\" has not been populated",
           hint: "Use the REFRESH MATERIALIZED VIEW command.")
       }
-      let scope = try Scope(
-        table: table, alias: relation.alias, columnAliases: relation.columnAliases, at: relation.location)
+      let scope = try context.entry(try Scope(table: table, alias: relation.alias, at: nil), for: relation, table.id)
       if let before = context.changedTables[table.id] { return (.common(before), scope) }
       return (.table(table, .whole), scope)
     case .query(let view, let definition):
@@ -123,22 +124,20 @@ extension StatementBinder {
         ScopeColumn(
           name: column.0.name, type: column.1.type, tableOID: view.id.rawValue, attributeNumber: Int16(index + 1))
       }
-      var scope = Scope(
+      let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
-      try scope.rename(relation.columnAliases, at: relation.location)
-      return (.subquery(plan), scope)
+      return (.subquery(plan), try context.entry(scope, for: relation, view.id))
     case .view(let view):
       let columns = view.columns.enumerated().map { index, column in
         ScopeColumn(
           name: column.name, type: column.type, isHidden: index >= view.columns.count - view.hiddenCount,
           tableOID: view.oid, attributeNumber: Int16(index + 1))
       }
-      var scope = Scope(
+      let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
-      try scope.rename(relation.columnAliases, at: relation.location)
-      return (.view(view), scope)
+      return (.view(view), try context.entry(scope, for: relation, TableID(view.oid)))
     }
   }
 
@@ -147,7 +146,8 @@ extension StatementBinder {
     _ view: TableDescriptor, _ definition: ViewDefinition
   ) throws(SQLError) -> SelectPlan {
     let around = (context, outer)
-    (context.commonTables, context.names, context.isStored, outer) = ([:], nil, true, [])
+    (context.commonTables, context.names, context.arguments, outer) = ([:], nil, nil, [])
+    context.beginStored(definition.dependencies)
     defer { (context, outer) = around }
     do throws(SQLError) {
       isForView = true
@@ -207,7 +207,10 @@ extension StatementBinder {
     var binder = self.binder(Scopes(leftScopes + rightScopes, outer: outer), clause: "JOIN/ON")
     binder.rowsAreMany = true
     var names = join.using
-    if join.isNatural { names = Self.commonNames(leftScopes, rightScopes) }
+    if join.isNatural {
+      names = Self.commonNames(leftScopes, rightScopes)
+      context.names?.note(common: names, of: join)
+    }
     var conditions: [Expression] = []
     var merged: [ScopeColumn] = []
     for name in names {
@@ -243,17 +246,28 @@ extension StatementBinder {
     if merged.isEmpty, join.alias == nil { return left + right }
     // The merged columns stand first, then the others of both sides.
     var columns = merged
+    var aliasPositions: [Int?] = merged.indices.map { $0 }
     for scope in left + right where scope.isOpen {
+      var places: [Int: Int] = [:]
       for (position, column) in scope.columns.enumerated() {
-        if column.isHidden || merged.contains(where: { $0.name == column.name }) { continue }
+        if column.isHidden && !scope.isAdded(at: position) || merged.contains(where: { $0.name == column.name }) {
+          continue
+        }
         var column = column
-        column.value = scope.value(at: position)
+        (column.value, column.origin) = (scope.value(at: position), scope.origin(at: position))
+        places[position] = columns.count
         columns.append(column)
+      }
+      for position in scope.aliasPositions where position.map({ places[$0] != nil }) ?? true {
+        aliasPositions.append(position.flatMap { places[$0] })
       }
     }
     var all = Scope(name: join.alias ?? "", columns: columns)
+    all.storedPositions = aliasPositions
     if join.alias != nil {
+      for position in columns.indices { all.columns[position].origin = nil }
       try all.rename(join.columnAliases, at: join.location)
+      context.names?.note(entry: all, for: join)
       return [all]
     }
     all.isNamed = false
@@ -262,6 +276,7 @@ extension StatementBinder {
     if let alias = join.usingAlias {
       var used = Scope(name: alias, columns: merged)
       used.isOpen = false
+      for position in merged.indices { used.columns[position].origin = nil }
       hidden.append(used)
     }
     return [all] + hidden
@@ -271,7 +286,7 @@ extension StatementBinder {
     func names(_ scopes: [Scope]) -> [String] {
       scopes.filter(\.isOpen).flatMap { $0.columns.filter { !$0.isHidden }.map(\.name) }
     }
-    let others = Set(names(right))
+    let others = TextSet(names(right))
     return names(left).filter { others.contains($0) }
   }
 }
@@ -283,7 +298,11 @@ extension ExpressionBinder {
   ) throws(SQLError) -> (equality: Expression, ScopeColumn) {
     func find(_ scopes: [Scope], _ side: String) throws(SQLError) -> (Expression, ScopeColumn) {
       let found = scopes.filter(\.isOpen).flatMap { scope in
-        scope.columns.indices.filter { scope.columns[$0].name == name }.map { (scope.value(at: $0), scope.columns[$0]) }
+        scope.columns.indices.filter { scope.columns[$0].name == name }.map { position in
+          var column = scope.columns[position]
+          column.origin = scope.origin(at: position)
+          return (scope.value(at: position), column)
+        }
       }
       guard let first = found.first else {
         throw SQLError(
@@ -299,6 +318,8 @@ extension ExpressionBinder {
     let equality = try operation("=", left: a, right: b, operands: [], at: nil)
     let (values, type) = try unified([a, b], [nil, nil], "JOIN/USING", at: nil)
     var column = kind == .right ? rightColumn : leftColumn
+    for side in [leftColumn, rightColumn] { context.names?.note(read: side) }
+    if kind == .full || column.type != type { column.origin = ScopeColumn.Origin() }
     column.type = type
     column.value =
       switch kind {
@@ -313,7 +334,8 @@ extension ExpressionBinder {
 extension JoinLeaf {
   package init(_ source: RowSource, _ scope: Scope, lateral: [OuterValue] = []) {
     self.init(
-      offset: scope.offset, types: scope.columns.map(\.type), name: scope.name, columnNames: scope.columns.map(\.name),
+      offset: scope.offset, types: scope.columns.map(\.type), name: scope.name,
+      columnNames: scope.columns.map { $0.isHidden ? $0.catalogName ?? $0.name : $0.name },
       query: SelectPlan(allOf: source, []), lateral: lateral)
   }
 }
@@ -332,13 +354,14 @@ extension Scope {
   /// Gives the visible columns other names, from the first on.
   /// - Throws: 42P10 where there are more names than columns.
   package mutating func rename(_ aliases: [String], at location: Int?) throws(SQLError) {
-    let visible = columns.indices.filter { !columns[$0].isHidden }
+    if aliases.isEmpty { return }
+    let visible = aliasPositions
     guard aliases.count <= visible.count else {
       throw SQLError(
         .invalidColumnReference,
         "table \"\(name)\" has \(visible.count) columns available but \(aliases.count) columns specified", at: location)
     }
-    for (index, alias) in zip(visible, aliases) { columns[index].name = alias }
+    for case (let index?, let alias) in zip(visible, aliases) { columns[index].name = alias }
   }
 }
 
@@ -363,6 +386,7 @@ extension BindingContext {
     guard case .cast(.constant(.null, _), let type, _) = row, !type.isArray, let name = type.names.last,
       let table = object(RelationSyntax(schema: type.names.count > 1 ? type.names[0] : nil, name: name)), table.isTable
     else { return nil }
+    names?.note(object: table.id, at: type.location)
     return table.columns.filter { !$0.isHidden }.map { JSONRecords.Column($0.name, $0.type) }
   }
 }

@@ -65,9 +65,10 @@ extension StatementBinder {
     _ plan: inout SelectPlan, _ tree: JoinTree, _ clause: LockingSyntax, _ locking: RowLocking
   ) throws(SQLError) {
     guard case .plain(var output) = plan.shape else { return }
-    let names = Set(clause.relations.map(\.name))
+    let names = clause.relations.map(\.name)
     for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
       if let table = leaf.query.source.lockableTable {
+        try table.requireLockable()
         if tree.isNullable(leaf.offset) {
           throw SQLError(
             .featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
@@ -98,6 +99,7 @@ extension StatementBinder {
       plan = instead
       try lock(&plan, locking)
     case .table, .index:
+      try plan.soleTable?.requireLockable()
       guard let before = plan.locking else {
         plan.locking = locking
         return
@@ -116,6 +118,12 @@ extension StatementBinder {
         hint: "Lock the rows of one table, by their keys, and read the others with them.")
     case .nothing, .view, .functions, .values: break
     }
+  }
+}
+
+extension TableDescriptor {
+  fileprivate func requireLockable() throws(SQLError) {
+    if isMaterializedView { throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(name)\"") }
   }
 }
 

@@ -9,6 +9,10 @@ extension StatementBinder {
   /// - Parameter literals: what a literal of unknown type becomes in each output column, text where nothing is said; with
   ///   `.unknown` it stays as it is.
   package mutating func bindSelect(_ syntax: SelectSyntax, literals: [SQLType] = []) throws(SQLError) -> SelectPlan {
+    // The entries of FROM are joined one after the other.
+    let (depth, levels) = (context.depth, BindingDepth.levelsOfQuery + max(0, syntax.from.count - 1))
+    try depth.enter(levels)
+    defer { depth.leave(levels) }
     let before = self
     var plan: SelectPlan
     do throws(SQLError) {

@@ -8,27 +8,27 @@ extension StatementBinder {
   /// Brings the tables of WITH into reach of the query behind it.
   mutating func bindWith(_ with: WithSyntax) throws(SQLError) {
     context.noteSharedTables(of: with.tables.compactMap(\.change))
-    var names: Set<String> = []
+    var names: TextSet = []
     for syntax in try with.tablesInOrder() {
-      guard names.insert(syntax.name).inserted else {
+      guard names.insert(syntax.name) else {
         throw SQLError(
           SQLState(code: "42712"), "WITH query name \"\(syntax.name)\" specified more than once", at: syntax.location)
       }
-      guard let query = syntax.query else {
-        context.commonTables[syntax.name] = try bindChange(syntax)
-        continue
-      }
-      if with.isRecursive, query.reads(syntax.name) {
-        context.commonTables[syntax.name] = try bindRecursion(syntax, query)
-        continue
-      }
-      try query.requireNoChanges()
-      let plan = try bindSelect(query)
-      let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
-      context.commonTables[syntax.name] = CommonTable(
-        name: syntax.name, columns: scope.columns, rows: .query(plan), isMaterialized: syntax.isMaterialized,
-        isCorrelated: !parameters.outerReferences.isEmpty || plan.reads(varyingOf: context.commonTables))
+      let depth = context.depth
+      let table = try depth.measuring { () throws(SQLError) in try bindTable(syntax, isRecursive: with.isRecursive) }
+      context.commonTables[syntax.name] = table
     }
+  }
+
+  private mutating func bindTable(_ syntax: CommonTableSyntax, isRecursive: Bool) throws(SQLError) -> CommonTable {
+    guard let query = syntax.query else { return try bindChange(syntax) }
+    if isRecursive, query.reads(syntax.name) { return try bindRecursion(syntax, query) }
+    try query.requireNoChanges()
+    let plan = try bindSelect(query)
+    let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
+    return CommonTable(
+      name: syntax.name, columns: scope.columns, rows: .query(plan), isMaterialized: syntax.isMaterialized,
+      isCorrelated: !parameters.outerReferences.isEmpty || plan.reads(varyingOf: context.commonTables))
   }
 
   /// A table of WITH that changes data, and has the rows that it returns.
@@ -120,7 +120,7 @@ extension StatementBinder {
 
 extension SelectPlan {
   /// Whether it reads one of these tables of WITH whose rows differ from run to run.
-  package func reads(varyingOf tables: [String: CommonTable]) -> Bool {
+  package func reads(varyingOf tables: TextMap<CommonTable>) -> Bool {
     guard tables.values.contains(where: \.varies) else { return false }
     if case .common(let table) = source, table.varies, tables[table.name] === table { return true }
     return inner.contains { $0.reads(varyingOf: tables) }

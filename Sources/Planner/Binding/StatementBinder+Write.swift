@@ -42,7 +42,11 @@ extension StatementBinder {
 
   /// The positions of the columns that are given values.
   private func insertTargets(_ syntax: InsertSyntax, _ table: TableDescriptor) throws(SQLError) -> [Int] {
-    if syntax.columns.isEmpty { return table.columns.indices.filter { !table.columns[$0].isHidden } }
+    if syntax.columns.isEmpty {
+      let all = table.columns.indices.filter { !table.columns[$0].isHidden }
+      for position in all { context.names?.note(read: table.columns[position].name, of: table.id) }
+      return all
+    }
     var targets: [Int] = []
     for column in syntax.columns {
       let position = try self.position(of: column, in: table)
@@ -64,6 +68,7 @@ extension StatementBinder {
       throw SQLError(
         .undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist", at: target.location)
     }
+    context.names?.note(read: name, of: table.id)
     if let field = target.field {
       throw SQLError(
         .datatypeMismatch,

@@ -51,6 +51,9 @@ package struct StatementBinder {
   package static func plan(
     _ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext
   ) throws(SQLError) -> StatementPlan {
+    if let other = statement.databases.first(where: { $0 != context.facts.database }) {
+      throw .unsupported("a reference to the database \"\(other)\" from another", hint: "Connect to that database.")
+    }
     var binder = StatementBinder(
       context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
     return try binder.plan(statement.syntax)
@@ -173,7 +176,7 @@ package struct StatementBinder {
   /// - Parameter orMaterializedView: whether it may be one of those, whose rows only REFRESH writes.
   package func table(_ relation: RelationSyntax, orMaterializedView: Bool = false) throws(SQLError) -> TableDescriptor {
     switch try context.relation(relation) {
-    case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isStored:
+    case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isRefreshing:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")
     case .table(let table): return table.withDefaults(of: writtenPartition)
     case .query(let partition, _) where partition.partition != nil:
@@ -212,22 +215,15 @@ package struct StatementBinder {
       } else if sources.isEmpty {
         throw SQLError(.syntaxError, "SELECT * with no tables specified is not valid", at: at)
       }
-      var logged: [NameLog.Column] = []
+      context.names?.note(star: sources.map { scopes.list[$0] }, in: scopes, at: at)
       for source in sources {
         let scope = scopes.list[source]
         for (position, column) in scope.columns.enumerated() where !column.isHidden {
-          if context.names != nil {
-            logged.append(
-              NameLog.Column(
-                qualifier: scope.isNamed ? scope.name : nil, name: column.name, relation: column.tableOID,
-                attribute: column.attributeNumber))
-          }
           let value = ExpressionSyntax.starColumn(
             scope: source, position: Rule.starsGoByPosition.holds ? position : 0, name: column.name, at: at)
           expanded.append(TargetSyntax(name: column.name, value: value, location: at))
         }
       }
-      context.names?.note(star: logged, at: at)
     }
     return expanded
   }
@@ -243,7 +239,7 @@ package struct StatementBinder {
     switch star {
     case .field(let operand, _, _): row = operand
     case .star(let names, let at) where !names.isEmpty && !scopes.list.contains { $0.isNamed && $0.name == names.last }:
-      if let outer = probe.namedRow(star) {
+      if let outer = probe.namedRow(star, isExpanded: true) {
         return outer.columns.map { TargetSyntax(name: $0.name, value: $0.value, location: at) }
       }
       guard (try? scopes.resolve(names, at: at)) != nil else { return nil }
@@ -254,6 +250,7 @@ package struct StatementBinder {
     guard let fields = context.shapes.fields(of: type) else {
       throw SQLError(.wrongObjectType, "type \(TypeCatalog.format(type)) has no known fields", at: star.location)
     }
+    context.names?.note(fields: fields.map(\.name), at: star.location)
     return fields.map {
       TargetSyntax(name: $0.name, value: .field(row, $0.name, at: star.location), location: star.location)
     }
@@ -283,12 +280,14 @@ package enum Relation {
 extension BindingContext {
   /// Finds a table or view along the search path.
   package func relation(_ relation: RelationSyntax) throws(SQLError) -> Relation {
-    if isStored, let id = StoredQuery.id(of: relation), let found = catalog.tables[id] {
-      return try self.relation(found, relation)
-    }
+    if let found = storedObject(relation) { return try self.relation(found, relation) }
     for schema in schemas(of: relation) {
-      if let view = virtualTables.table(schema: schema, name: relation.name) { return .view(view) }
+      if let view = virtualTables.table(schema: schema, name: relation.name) {
+        names?.note(systemSchema: schema, at: relation.location)
+        return .view(view)
+      }
       if let (view, definition) = SessionViews.view(schema: schema, name: relation.name) {
+        names?.note(systemSchema: schema, at: relation.location)
         return .query(view, definition)
       }
       if let found = catalog.relation(schema: schema, name: relation.name) { return try self.relation(found, relation) }
@@ -301,7 +300,7 @@ extension BindingContext {
   }
 
   private func relation(_ found: TableDescriptor, _ syntax: RelationSyntax) throws(SQLError) -> Relation {
-    names?.note(relation: found.id, at: syntax.location)
+    names?.note(object: found.id, at: syntax.location)
     if found.isTemporary, found.schema != temporarySchema {
       throw SQLError(.featureNotSupported, "cannot access temporary tables of other sessions", at: syntax.location)
     }
@@ -328,9 +327,12 @@ extension BindingContext {
 
   /// An object of a user by its name, whatever its kind; nil where there is none.
   package func object(_ relation: RelationSyntax) -> TableDescriptor? {
-    schemas(of: relation).lazy.compactMap {
-      catalog.relation(schema: $0, name: relation.name)
-    }.first
+    storedObject(relation)
+      ?? schemas(of: relation).lazy.compactMap { catalog.relation(schema: $0, name: relation.name) }.first
+  }
+
+  private func storedObject(_ relation: RelationSyntax) -> TableDescriptor? {
+    isStored ? StoredQuery.id(of: relation).flatMap { catalog.tables[$0] } : nil
   }
 }
 

@@ -145,10 +145,10 @@ extension SelectPlan {
         rest.append(condition)
         continue
       }
-      own.append(
-        condition.replacing { node in
-          if case .column(let place, _) = node { output[place] } else { nil }
-        })
+      let inner = condition.replacing { node in
+        if case .column(let place, _) = node { output[place] } else { nil }
+      }
+      if inner.hasOutgrown(condition) { rest.append(condition) } else { own.append(inner) }
     }
     if !own.isEmpty { filter = Expression.conjunction((filter?.conjuncts ?? []) + own) }
     return rest
@@ -162,11 +162,14 @@ extension SelectPlan {
       view.locking == nil,
       subqueries.isEmpty, !output.contains(where: \.isVolatile)
     else { return nil }
+    var hasOutgrown = false
     func overTables(_ expression: Expression) -> Expression {
-      expression.replacing { node in
+      let inner = expression.replacing { node in
         guard case .column(let place, _) = node, output.indices.contains(place) else { return nil }
         return output[place]
       }
+      hasOutgrown = hasOutgrown || inner.hasOutgrown(expression)
+      return inner
     }
     var merged = self
     merged.source = view.source
@@ -188,6 +191,14 @@ extension SelectPlan {
       }
       merged.shape = .grouped(by: keys.map(overTables), aggregates: calls, having: having, projection: projection)
     }
-    return merged
+    return hasOutgrown ? nil : merged
+  }
+}
+
+extension Expression {
+  /// Whether putting a query's output into an expression has made too much of it. Over many queries depths add up and
+  /// sizes multiply.
+  fileprivate func hasOutgrown(_ before: Expression) -> Bool {
+    isLarger(than: before.isLarger(than: 1_000) ? 200_000 : 10_000) || isDeeper(than: Self.depthMax / 2)
   }
 }

@@ -67,9 +67,13 @@ package struct Deparser {
     return constant(.array(ArrayValue(values, of: type.kind)), SQLType(type.kind.array ?? .textArray))
   }
 
+  /// A modifier has done its work on a constant already.
+  static func name(ofConstant type: SQLType) -> String {
+    type.kind == .char ? "bpchar" : TypeCatalog.format(SQLType(type.kind))
+  }
+
   private func constant(_ datum: Datum, _ type: SQLType) -> String {
-    // A modifier has done its work on a constant already.
-    let typeName = type.kind == .char ? "bpchar" : TypeCatalog.format(SQLType(type.kind))
+    let typeName = Self.name(ofConstant: type)
     if datum.isNull { return "NULL::\(typeName)" }
     let value = TextFormat.text(datum, as: type)
     switch datum {
@@ -119,52 +123,6 @@ package struct Deparser {
     return names
   }()
 
-  /// A string literal.
-  package static func literal(_ text: String) -> String { "'\(text.replacing("'", with: "''"))'" }
-
-  /// The words that are no names everywhere.
-  private static let keywords = Set(
-    CatalogTable.keywords.rows { row -> String? in
-      let word = row.text()
-      return row.character() == "U" ? nil : word
-    }.compactMap { $0 })
-
-  /// An identifier, in quotes where it needs them.
-  package static func quoted(_ name: String) -> String {
-    let isPlain =
-      !name.isEmpty && !(0x30...0x39).contains(name.utf8.first ?? 0)
-      && name.utf8.allSatisfy { (0x61...0x7a).contains($0) || (0x30...0x39).contains($0) || $0 == 0x5f }
-    return isPlain && !keywords.contains(name) ? name : "\"\(name.replacing("\"", with: "\"\""))\""
-  }
-}
-
-extension String {
-  /// An expression as PostgreSQL shows it where it is asked to be pretty: without the brackets around the whole.
-  var withoutOuterBrackets: String {
-    guard utf8.first == UInt8(ascii: "("), utf8.last == UInt8(ascii: ")") else { return self }
-    var (depth, quote): (Int, UInt8?) = (0, nil)
-    for (index, byte) in utf8.enumerated() {
-      if let open = quote {
-        if byte == open { quote = nil }
-      } else if byte == UInt8(ascii: "'") || byte == UInt8(ascii: "\"") {
-        quote = byte
-      } else if byte == UInt8(ascii: "(") {
-        depth += 1
-      } else if byte == UInt8(ascii: ")") {
-        depth -= 1
-        if depth == 0, index < utf8.count - 1 { return self }
-      }
-    }
-    return String(dropFirst().dropLast())
-  }
-
-  /// As PostgreSQL shows an expression to people: without the brackets around all of it, and around what is simply cast.
-  package var pretty: String {
-    let text = withoutOuterBrackets
-    // The search takes long, and most expressions have no cast.
-    guard text.contains(")::") else { return text }
-    return text.replacing(#/(^|[\s(,\[])\(((?:[\w.]|"[^"]*")+(?:\([^()]*\))?)\)::/#) { match in
-      "\(match.1)\(match.2)::"
-    }
-  }
+  package static func literal(_ text: String) -> String { SQLText.literal(text) }
+  package static func quoted(_ name: String) -> String { SQLText.identifier(name) }
 }

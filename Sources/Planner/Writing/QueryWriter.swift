@@ -5,24 +5,28 @@ import Values
 
 /// Writes a query as SQL, laid out as PostgreSQL's `pg_get_viewdef` does.
 struct QueryWriter {
-  /// A relation in FROM, with its alias.
-  var relation: (RelationSyntax) -> String
-  /// A column's name as an expression, and what it is called in an output without an alias.
-  var column: ([String], Int?) -> (sql: String, name: String)
-  /// The columns that a star stands for; nil leaves it as it is.
-  var star: ([String], Int?) -> [(sql: String, name: String)]?
+  let spelling: Spelling
   /// Without brackets where none are needed around a whole expression.
   var isPretty = false
-  /// A type that a user made; nil for all others.
-  var ownType: (TypeNameSyntax) -> String? = { _ in nil }
-  /// The name of a function that a user wrote.
-  var ownFunction: (FunctionCallSyntax) -> String? = { _ in nil }
+  /// The names of WITH in reach.
+  var commonTables: [String] = []
 
   // MARK: - Queries
 
   func text(_ query: SelectSyntax, indent: Int = 0) -> String {
+    let inner = within(query.with)
+    return inner.with(query.with, indent) + inner.body(query, indent: indent)
+  }
+
+  func within(_ with: WithSyntax?) -> QueryWriter {
+    var inner = self
+    inner.commonTables += with?.tables.map(\.name) ?? []
+    return inner
+  }
+
+  private func body(_ query: SelectSyntax, indent: Int) -> String {
     let margin = String(repeating: " ", count: indent)
-    var text = query.with.map { with($0, indent) } ?? ""
+    var text = ""
     if let operation = query.setOperation {
       let word =
         switch operation.kind {
@@ -34,6 +38,7 @@ struct QueryWriter {
         let inner = self.text(branch, indent: indent)
         let isPlain =
           branch.setOperation == nil && branch.orderBy.isEmpty && branch.limit == nil && branch.offset == nil
+          && branch.with == nil && branch.locking.isEmpty
         return isPlain ? inner : "\(margin) (\(inner))"
       }.joined(separator: "\n\(margin)\(word)\(operation.isAll ? " ALL" : "")\n")
     } else if !query.values.isEmpty {
@@ -41,7 +46,11 @@ struct QueryWriter {
     } else {
       text += select(query, margin)
     }
-    if !query.orderBy.isEmpty { text += "\n\(margin)  ORDER BY \(order(query.orderBy))" }
+    if !query.orderBy.isEmpty {
+      var keys = query.orderBy
+      for index in keys.indices { keys[index].expression = key(keys[index].expression, of: query) }
+      text += "\n\(margin)  ORDER BY \(order(keys))"
+    }
     if let offset = query.offset { text += "\n\(margin) OFFSET \(self.text(offset))" }
     if let limit = query.limit {
       let count = self.text(limit)
@@ -74,7 +83,7 @@ struct QueryWriter {
       text +=
         "\n\(margin)  GROUP BY \(query.isGroupDistinct ? "DISTINCT " : "")GROUPING SETS (\(shown.joined(separator: ", ")))"
     } else if !query.groupBy.isEmpty {
-      text += "\n\(margin)  GROUP BY \(list(query.groupBy.map { named($0, in: query.items) }))"
+      text += "\n\(margin)  GROUP BY \(list(query.groupBy.map { key($0, of: query, isOfGroups: true) }))"
     }
     if let having = query.having { text += "\n\(margin) HAVING \(whole(having))" }
     if !query.windows.isEmpty {
@@ -85,61 +94,95 @@ struct QueryWriter {
   }
 
   /// An expression that stands alone in its clause.
-  private func whole(_ expression: ExpressionSyntax) -> String {
-    isPretty ? text(expression).withoutOuterBrackets : text(expression)
+  func whole(_ expression: ExpressionSyntax) -> String {
+    if case .subquery(let subquery) = expression, case .scalar = subquery.kind { return text(expression) }
+    return isPretty ? text(expression).withoutOuterBrackets : text(expression)
   }
 
-  /// What a number in GROUP BY stands for.
-  private func named(_ key: ExpressionSyntax, in items: [TargetSyntax]) -> ExpressionSyntax {
-    guard case .constant(.integer(let number), _) = key, items.indices.contains(Int(number) - 1) else { return key }
-    let before = items.prefix(Int(number))
-    let hasStar = before.contains(where: \.value.isStar)
-    return hasStar ? key : before.last?.value ?? key
+  /// What the number or name of an output column stands for, where writing that out means the same.
+  private func key(_ key: ExpressionSyntax, of query: SelectSyntax, isOfGroups: Bool = false) -> ExpressionSyntax {
+    guard query.groupingSets == nil, !query.items.contains(where: \.value.isStar) else { return key }
+    let item: TargetSyntax?
+    switch key {
+    case .constant(.integer(let number), _):
+      item = query.items.indices.contains(Int(number) - 1) ? query.items[Int(number) - 1] : nil
+    case .column(let names, let at) where names.count == 1 && spelling.column(names, at: at) == nil:
+      item = query.items.first { ($0.name ?? $0.value.columnName) == names[0] }
+    default: item = nil
+    }
+    switch item?.value {
+    // A name alone could be that of another output column.
+    case .column(let names, let at)?:
+      return spelling.column(names, at: at)?.isQualified == true ? .column(names, at: at) : key
+    case .constant?, .row?, nil: return key
+    case let value?: return isOfGroups && !value.hasSubquery ? value : key
+    }
   }
 
-  private func with(_ with: WithSyntax, _ indent: Int) -> String {
+  func with(_ with: WithSyntax?, _ indent: Int) -> String {
+    guard let with else { return "" }
     let margin = String(repeating: " ", count: indent)
     let tables = with.tables.map { table in
-      let columns = table.columnAliases.isEmpty ? "" : "(\(names(table.columnAliases)))"
       let how = table.isMaterialized.map { $0 ? " MATERIALIZED" : " NOT MATERIALIZED" } ?? ""
-      let query = table.query.map { text($0, indent: indent + 8) } ?? ""
-      return "\(Deparser.quoted(table.name))\(columns) AS\(how) (\n\(query)\n\(margin)        )"
+      let query = table.query.map { text($0, indent: indent + 8) } ?? table.change.map { text($0) } ?? ""
+      return "\(Spelling.alias(table.name, table.columnAliases)) AS\(how) (\n\(query)\n\(margin)        )"
     }
     return "\(margin) WITH \(with.isRecursive ? "RECURSIVE " : "")\(tables.joined(separator: ", "))\n"
   }
 
-  private func target(_ item: TargetSyntax) -> [String] {
-    if case .star(let names, let at) = item.value {
-      guard let columns = star(names, at) else { return [text(item.value)] }
-      return columns.map { $0.sql + alias($0.name, unless: $0.name) }
+  func target(_ item: TargetSyntax) -> [String] {
+    if item.value.isStar {
+      return expansion(of: item.value)?.map { $0.sql + alias($0.name, unless: $0.implied) } ?? [text(item.value)]
     }
-    if case .field(let row, "*", _) = item.value { return ["(\(text(row))).*"] }
-    let own: String? = if case .column(let names, let at) = item.value { column(names, at).name } else { nil }
-    let name = item.name ?? item.value.columnName ?? "?column?"
-    return [whole(item.value) + alias(name, unless: own)]
+    var implied: String?
+    if case .column(let names, let at) = item.value {
+      implied = spelling.column(names, at: at)?.implied
+    }
+    return [whole(item.value) + alias(item.name ?? item.value.columnName ?? "?column?", unless: implied)]
   }
 
-  private func alias(_ name: String, unless own: String?) -> String {
-    name == own ? "" : " AS \(Deparser.quoted(name))"
+  /// The columns that a star stands for; nil where it is a whole row, or has to stay.
+  private func expansion(of star: ExpressionSyntax) -> [Spelling.Column]? {
+    guard star.isStar else { return nil }
+    guard let fields = star.location.flatMap({ spelling.findings.fields[$0] }) else {
+      if case .star(_, let at) = star { return spelling.star(at: at) }
+      return nil
+    }
+    var row = star
+    if case .field(let operand, _, _) = star { row = operand }
+    if case .star(let names, let at) = star { row = .column(names, at: at) }
+    return fields.map { Spelling.Column(sql: text(.field(row, $0, at: nil)), name: $0, isQualified: true) }
   }
 
-  private func from(_ item: FromSyntax, _ margin: String) -> String {
+  private func alias(_ name: String, unless implied: String?) -> String {
+    name == implied ? "" : " AS \(Deparser.quoted(name))"
+  }
+
+  func from(_ item: FromSyntax, _ margin: String) -> String {
     func alias(_ name: String?, _ columns: [String]) -> String {
-      guard let name else { return "" }
-      return " \(Deparser.quoted(name))" + (columns.isEmpty ? "" : "(\(names(columns)))")
+      name.map { " " + Spelling.alias($0, columns) } ?? ""
     }
     switch item {
-    case .relation(let relation): return self.relation(relation)
+    case .relation(let relation):
+      let (name, alias) = spelling.relation(relation, commonTables: commonTables)
+      return name + (alias.map { " " + $0 } ?? "")
     case .functions(let functions, let hasOrdinality, let name, let columns):
-      let calls = functions.count == 1 ? text(functions[0]) : "ROWS FROM(\(list(functions)))"
-      // The relation keeps its name when a user's function gets another.
-      var name = name
-      if name == nil, case .call(let call)? = functions.first, ownFunction(call) != nil { name = call.name.last }
-      return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name, columns)
+      let all = functions.map { function in
+        guard case .cast(let operand, let type, _) = function else { return text(function) }
+        return "CAST(\(text(operand)) AS \(self.type(type)))"
+      }
+      let calls = all.count == 1 ? all[0] : "ROWS FROM(\(all.joined(separator: ", ")))"
+      // The relation keeps its name when a user's function or type gets another.
+      return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name ?? functions.first?.columnName, columns)
     case .subquery(let query, let name, let columns, let isLateral):
       let inner = text(query, indent: margin.utf8.count + 11)
-      return (isLateral ? "LATERAL " : "") + "(\(inner.dropFirst(margin.utf8.count + 11)))" + alias(name, columns)
-    case .join(let join):
+      return (isLateral ? "LATERAL " : "") + "(\(Substring(inner.utf8.dropFirst(margin.utf8.count + 11))))"
+        + alias(name, columns)
+    case .join(var join):
+      if let common = spelling.findings.commonNames[join.number] {
+        (join.isNatural, join.using) = (false, common)
+        if common.isEmpty, join.kind != .inner { join.condition = .constant(.boolean(true), at: nil) }
+      }
       let word =
         switch join.kind {
         case .inner: join.condition == nil && join.using.isEmpty && !join.isNatural ? "CROSS JOIN" : "JOIN"
@@ -160,7 +203,7 @@ struct QueryWriter {
       if let condition = join.condition {
         text += isPretty ? " ON \(whole(condition))" : " ON (\(self.text(condition)))"
       }
-      return (isPretty && join.alias == nil ? text : "(\(text))") + alias(join.alias, join.columnAliases)
+      return (isPretty && join.alias == nil ? text : "(\(text))") + alias(join.alias, spelling.columnAliases(of: join))
     case .unsupported(let what, _): return what
     }
   }
@@ -179,12 +222,17 @@ struct QueryWriter {
 
   // MARK: - Expressions
 
-  private func list(_ expressions: [ExpressionSyntax]) -> String { expressions.map(text).joined(separator: ", ") }
+  func list(_ expressions: [ExpressionSyntax]) -> String {
+    expressions.flatMap { expansion(of: $0)?.map(\.sql) ?? [text($0)] }.joined(separator: ", ")
+  }
 
   func text(_ expression: ExpressionSyntax) -> String {
     switch expression {
+    case .constant(.string(let value), let at):
+      let (sql, type) = spelling.literal(value, at: at)
+      return sql + (type.map { "::" + Deparser.name(ofConstant: $0) } ?? "")
     case .constant(let constant, _): return self.constant(constant)
-    case .column(let names, let at): return column(names, at).sql
+    case .column(let names, let at): return column(names, at: at)
     case .star(let names, _): return (names.map(Deparser.quoted) + ["*"]).joined(separator: ".")
     case .starColumn(_, _, let name, _): return Deparser.quoted(name)
     case .parameter(let number, _): return "$\(number)"
@@ -211,9 +259,9 @@ struct QueryWriter {
     case .coalesce(let operands, _): return "COALESCE(\(list(operands)))"
     case .extremum(let operands, let isGreatest, _): return "\(isGreatest ? "GREATEST" : "LEAST")(\(list(operands)))"
     case .nullIf(let a, let b, _): return "NULLIF(\(text(a)), \(text(b)))"
-    case .cast(.constant(.string(let value), _), let type, _):
-      return "\(Deparser.literal(value))::\(ownType(type) ?? Self.type(type))"
-    case .cast(let operand, let type, _): return "(\(text(operand)))::\(ownType(type) ?? Self.type(type))"
+    case .cast(.constant(.string(let value), let at), let type, _):
+      return "\(spelling.literal(value, at: at).sql)::\(self.type(type))"
+    case .cast(let operand, let type, _): return "(\(text(operand)))::\(self.type(type))"
     case .call(let call): return self.call(call)
     case .valueFunction(let name, let precision, _):
       return name.replacing("_N", with: "") + (precision.map { "(\($0))" } ?? "")
@@ -221,7 +269,14 @@ struct QueryWriter {
     case .array(let elements, _): return "ARRAY[\(list(elements))]"
     case .subscripts(let operand, let subscripts, _):
       return "(\(text(operand)))" + subscripts.map(self.subscript).joined()
-    case .field(let operand, let name, _): return "(\(text(operand))).\(Deparser.quoted(name))"
+    case .field(let operand, let name, _):
+      // A relation's name stands for its row.
+      if case .column(let names, let at) = operand, spelling.column(names, at: at) == nil,
+        let column = spelling.column(names + [name], at: at)
+      {
+        return column.sql
+      }
+      return "(\(text(operand))).\(name == "*" ? name : Deparser.quoted(name))"
     case .collate(let operand, let name, _):
       return "(\(text(operand)) COLLATE \(name.map(Deparser.quoted).joined(separator: ".")))"
     case .subquery(let subquery): return self.subquery(subquery)
@@ -230,7 +285,18 @@ struct QueryWriter {
     }
   }
 
-  private func `subscript`(_ part: SubscriptSyntax) -> String {
+  private func column(_ names: [String], at location: Int?) -> String {
+    if let column = spelling.column(names, at: location) { return column.sql }
+    // `t.f` for `f(t)`.
+    if let function = spelling.object(at: location) { return "\(function)(\(Deparser.quoted(names[0])).*)" }
+    // `argument.field` in the body of a function.
+    if names.count == 2, let row = spelling.column([names[0]], at: location) {
+      return "(\(row.sql)).\(Deparser.quoted(names[1]))"
+    }
+    return names.map(Deparser.quoted).joined(separator: ".")
+  }
+
+  func `subscript`(_ part: SubscriptSyntax) -> String {
     let upper = part.upper.map(text) ?? ""
     return part.isSlice ? "[\(part.lower.map(text) ?? ""):\(upper)]" : "[\(upper)]"
   }
@@ -247,20 +313,38 @@ struct QueryWriter {
     }
   }
 
-  static func type(_ type: TypeNameSyntax) -> String {
+  private func type(_ type: TypeNameSyntax) -> String {
+    if let own = spelling.object(at: type.location) { return own + (type.isArray ? "[]" : "") }
+    if type.names.last == "interval", let fields = type.modifiers.first.flatMap({ Self.intervalFields[$0] }) {
+      return "interval \(fields)" + type.modifiers.dropFirst().map { "(\($0))" }.joined() + (type.isArray ? "[]" : "")
+    }
     if let known = try? ExpressionBinder.type(type) { return TypeCatalog.format(known) }
     let modifiers = type.modifiers.isEmpty ? "" : "(\(type.modifiers.map(String.init).joined(separator: ",")))"
     return type.names.map(Deparser.quoted).joined(separator: ".") + modifiers + (type.isArray ? "[]" : "")
   }
 
+  /// By their bits in the parser's mask.
+  private static let intervalFields = [
+    4: "year", 2: "month", 8: "day", 1024: "hour", 2048: "minute", 4096: "second", 6: "year to month",
+    1032: "day to hour", 3080: "day to minute", 7176: "day to second", 3072: "hour to minute", 7168: "hour to second",
+    6144: "minute to second",
+  ]
+
   private func call(_ call: FunctionCallSyntax) -> String {
+    // `f(t)` for `t.f`.
+    if let column = spelling.column(call.name, at: call.location) { return column.sql }
     let name = (call.name.first == "pg_catalog" ? Array(call.name.dropFirst()) : call.name).map(Deparser.quoted)
     var arguments = call.arguments.enumerated().map { index, argument in
       let name = index < call.argumentNames.count ? call.argumentNames[index] : ""
-      return (name.isEmpty ? "" : "\(Deparser.quoted(name)) => ") + self.text(argument)
+      var text = self.text(argument)
+      if let type = spelling.conversion(ofArgument: index, at: call.location), !argument.isString {
+        text = "(\(text))::\(Deparser.name(ofConstant: type))"
+      }
+      return (name.isEmpty ? "" : "\(Deparser.quoted(name)) => ") + text
     }
     if call.isVariadic, let last = arguments.popLast() { arguments.append("VARIADIC \(last)") }
-    var text = "\(ownFunction(call) ?? name.joined(separator: "."))(\(call.isDistinct ? "DISTINCT " : "")"
+    var text =
+      "\(spelling.object(at: call.location) ?? name.joined(separator: "."))(\(call.isDistinct ? "DISTINCT " : "")"
     text += call.isStar ? "*" : arguments.joined(separator: ", ")
     if !call.orderBy.isEmpty, !call.isWithinGroup { text += " ORDER BY \(order(call.orderBy))" }
     text += ")"
@@ -302,6 +386,10 @@ struct QueryWriter {
       return "(\(text(test)) \(name) \(isAll ? "ALL" : "ANY") (\(query)))"
     }
   }
+}
+
+extension ExpressionSyntax {
+  fileprivate var isString: Bool { if case .constant(.string, _) = self { true } else { false } }
 }
 
 extension ExpressionSyntax.BooleanTest {

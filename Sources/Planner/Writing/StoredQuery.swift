@@ -3,48 +3,24 @@ import Schema
 import Syntax
 import Values
 
-/// The query of a view: how it is stored, read and shown.
+/// The query of a view, or the body of a function in standard SQL: how it is stored, read and shown.
 ///
-/// Stored text names relations by their ids, as `"#16384" AS t`, and columns with their relation, so it needs no search path
-/// and does not change its meaning when something is renamed, or when a table gets another column.
+/// It is stored as it was resolved. Relations, types and functions have their ids for names, as in `"#16384" t`; stars and
+/// NATURAL are written out; times, labels and object names in strings are their values. Its dependencies list the columns
+/// that each relation had. So it needs no search path, and no later change of the catalog changes its meaning.
 package enum StoredQuery {
-  private static let mark = "#"
+  static func name(of id: TableID) -> String { "#\(id.rawValue)" }
 
   /// The id that a name of a stored query stands for.
   package static func id(of relation: RelationSyntax) -> TableID? {
-    guard relation.schema == nil, relation.name.hasPrefix(mark) else { return nil }
+    guard relation.schema == nil, relation.name.hasPrefix("#") else { return nil }
     return UInt32(relation.name.dropFirst()).map { TableID($0) }
   }
 
-  /// - Parameters:
-  ///   - names: what the binder found.
-  ///   - renamed: a column that has another name from now on.
-  package static func text(
-    of query: SelectSyntax, _ names: NameLog, renamed: (relation: TableID, attribute: Int, name: String)? = nil
-  ) -> String {
-    func shown(_ column: NameLog.Column) -> (sql: String, name: String) {
-      let isRenamed = renamed.map { $0.relation.rawValue == column.relation && $0.attribute == column.attribute }
-      let name = isRenamed ?? false ? renamed?.name ?? column.name : column.name
-      return ((column.qualifier.map { "\(Deparser.quoted($0))." } ?? "") + Deparser.quoted(name), name)
-    }
-    let writer = QueryWriter(
-      relation: { relation in
-        let columns = relation.columnAliases.map(Deparser.quoted)
-        let alias = Deparser.quoted(relation.alias ?? relation.name)
-        let name = names.relation(at: relation.location).map { "\"\(mark)\($0.rawValue)\"" }
-        return (name ?? (relation.schema.map { "\(Deparser.quoted($0))." } ?? "") + Deparser.quoted(relation.name))
-          + " \(alias)" + (columns.isEmpty ? "" : "(\(columns.joined(separator: ", ")))")
-      },
-      column: { written, location in
-        names.column(at: location).map(shown)
-          ?? (written.map(Deparser.quoted).joined(separator: "."), written.last ?? "")
-      },
-      star: { _, location in names.star(at: location)?.map(shown) },
-      ownType: { type in
-        names.relation(at: type.location).map { "\"\(mark)\($0.rawValue)\"" + (type.isArray ? "[]" : "") }
-      },
-      ownFunction: { call in names.relation(at: call.location).map { "\"\(mark)\($0.rawValue)\"" } })
-    return writer.text(query)
+  /// - Parameter names: what the binder found.
+  package static func text(of statements: [StatementSyntax], _ names: NameLog) -> String {
+    let writer = QueryWriter(spelling: Spelling(storing: names.findings))
+    return statements.map { writer.text($0) }.joined(separator: ";\n")
   }
 
   package static func parse(_ sql: String) throws(SQLError) -> SelectSyntax {
@@ -54,63 +30,69 @@ package enum StoredQuery {
     return query
   }
 
-  /// As `pg_get_viewdef` shows it: with the names of today, and without what goes without saying.
+  /// Binds the stored SQL of a view or function, and notes what its names stand for.
+  package static func bind(
+    _ object: TableDescriptor, in context: BindingContext, noting names: NameLog
+  ) throws(SQLError) -> [StatementSyntax] {
+    var context = context
+    context.beginStored(object.dependencies)
+    (context.names, context.isForDefinition) = (names, true)
+    if let function = object.function {
+      return try FunctionBody.bind(context.shaped(function), in: context).statements
+    }
+    let query = try parse(object.view?.sql ?? "")
+    var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    _ = try binder.bindSelect(query)
+    return [.select(query)]
+  }
+
+  /// The stored SQL of a view or function with the names of today, and without what goes without saying. Types and functions
+  /// of users still have their marks.
   package static func shown(
-    _ view: ViewDefinition, of object: TableDescriptor, in catalog: CatalogSnapshot, isPretty: Bool = false,
+    _ object: TableDescriptor, in context: BindingContext, isPretty: Bool,
     isVisible: @escaping (TableDescriptor) -> Bool
   ) -> String {
-    guard let stored = try? parse(view.sql) else { return view.sql }
-    let query = stored.naming(object.columns.filter { !$0.isHidden }.map(\.name))
-    var writer = QueryWriter(
-      relation: { relation in
-        let known = id(of: relation).flatMap { catalog.tables[$0] }
-        let name = known?.name ?? relation.name
-        let schema = known.map { isVisible($0) ? nil : $0.schema } ?? relation.schema
-        var text = (schema.map { "\(Deparser.quoted($0))." } ?? "") + Deparser.quoted(name)
-        if let alias = relation.alias, alias != name || !relation.columnAliases.isEmpty {
-          text += " \(Deparser.quoted(alias))"
-          let columns = relation.columnAliases.map(Deparser.quoted)
-          if !columns.isEmpty { text += "(\(columns.joined(separator: ", ")))" }
-        }
-        return text
-      },
-      column: { names, _ in (names.map(Deparser.quoted).joined(separator: "."), names.last ?? "") },
-      star: { _, _ in nil })
-    writer.isPretty = isPretty
-    writer.ownFunction = { call in
-      guard call.name.count == 1, let id = id(of: RelationSyntax(name: call.name[0])), let known = catalog.tables[id],
-        let function = known.function
-      else { return nil }
-      return (isVisible(known) ? "" : Deparser.quoted(known.schema) + ".") + Deparser.quoted(function.name)
+    let (sql, names) = (object.view?.sql ?? object.function?.body ?? "", NameLog())
+    // Binding fails where the body of a function that it calls is broken. What was found until then still holds.
+    let bound = try? bind(object, in: context, noting: names)
+    guard var statements = bound ?? (try? SQLParser.parse(sql))?.statements.map(\.syntax) else { return sql }
+    let reader = Spelling.Reader(context: context, isVisible: isVisible)
+    let spelling = Spelling(showing: names.findings, of: sql, to: reader)
+    if object.view != nil, case .select(let query)? = statements.first {
+      statements = [.select(query.naming(object.visibleColumns.map(\.name), spelling))]
     }
-    return writer.text(query) + ";"
+    let writer = QueryWriter(spelling: spelling, isPretty: isPretty)
+    return statements.map { writer.text($0) + ";" }.joined(separator: "\n")
   }
 }
 
 extension SelectSyntax {
   /// The same query with these names for its columns: a view may call them otherwise than its query does. Clauses that go by
   /// an old name go by the column's place instead.
-  fileprivate func naming(_ names: [String]) -> SelectSyntax {
+  fileprivate func naming(_ names: [String], _ spelling: Spelling) -> SelectSyntax {
     var query = self
+    let old = outputNames
+    if old == names { return self }
     if !values.isEmpty {
-      let own = names.indices.map { "column\($0 + 1)" }
-      if names == own { return self }
       return SelectSyntax(
-        items: zip(own, names).map { TargetSyntax(name: $1, value: .column([$0], at: nil)) },
+        items: zip(old, names).map { TargetSyntax(name: $1, value: .column([$0], at: nil)) },
         from: [.subquery(self, alias: "*VALUES*", columnAliases: [], isLateral: false)])
     }
-    let old = outputNames
-    guard old.count == names.count, old != names.map(Optional.some) else { return self }
+    if items.contains(where: \.value.isStar) {
+      return SelectSyntax(
+        items: names.map { TargetSyntax(name: $0, value: .column([$0], at: nil)) },
+        from: [.subquery(self, alias: "*SELECT*", columnAliases: names, isLateral: false)])
+    }
     func place(_ key: ExpressionSyntax) -> ExpressionSyntax {
-      guard case .column(let written, _) = key, written.count == 1, let place = old.firstIndex(of: written[0]) else {
-        return key
-      }
+      guard case .column(let written, let at) = key, written.count == 1, spelling.column(written, at: at) == nil,
+        let place = old.firstIndex(of: written[0])
+      else { return key }
       return .constant(.integer(Int32(place + 1)), at: nil)
     }
     if let operation = setOperation {
-      query.setOperation?.branches = operation.branches.map { $0.naming(names) }
+      query.setOperation?.branches = operation.branches.map { $0.naming(names, spelling) }
     } else {
-      for (place, name) in names.enumerated() { query.items[place].name = name }
+      for (place, name) in zip(items.indices, names) { query.items[place].name = name }
     }
     for index in orderBy.indices { query.orderBy[index].expression = place(orderBy[index].expression) }
     query.groupBy = groupBy.map(place)
@@ -118,7 +100,8 @@ extension SelectSyntax {
     return query
   }
 
-  private var outputNames: [String?] {
-    setOperation?.branches.first?.outputNames ?? items.map { $0.name ?? $0.value.columnName }
+  private var outputNames: [String] {
+    if let first = values.first { return first.indices.map { "column\($0 + 1)" } }
+    return setOperation?.branches.first?.outputNames ?? items.map { $0.name ?? $0.value.columnName ?? "?column?" }
   }
 }

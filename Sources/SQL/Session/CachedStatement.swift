@@ -21,8 +21,8 @@ final class CachedStatement {
   /// Whether the session's loop may carry the plan out.
   private(set) var isCheap = false
   private var briefPlan: BriefPlan?
-  /// Whether it is the query of a view, whose rows are written down.
-  var isStored = false
+  /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
+  var stored: [ViewDefinition.Dependency]?
   /// Of the function that it is a part of.
   var arguments: RoutineArguments?
   /// Whether a client has prepared it, and relies on the columns that it was told of.
@@ -55,7 +55,8 @@ final class CachedStatement {
     if let plan, isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
     var context = context()
-    (context.isStored, context.arguments) = (isStored, arguments)
+    context.arguments = arguments
+    if let stored { context.beginStored(stored) }
     var given = given
     if isPrepared, let plan {
       // The client writes the values of parameters as the types that it was told of, whatever has become of the tables since.

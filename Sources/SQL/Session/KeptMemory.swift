@@ -6,7 +6,7 @@ import Values
 
 /// Prepared statements by their names, and what they take together.
 struct PreparedStatements {
-  private var statements: [String: CachedStatement] = [:]
+  private var statements: TextMap<CachedStatement> = [:]
   private(set) var bytes = 0
 
   var count: Int { statements.count }

@@ -50,10 +50,11 @@ extension SQLSession {
   }
 
   fileprivate func runLast(
-    _ part: ParsedScript.Statement, text: String, isStored: Bool, parameters: [Datum], sink: any ResultSink
+    _ part: ParsedScript.Statement, text: String, stored: [ViewDefinition.Dependency]?, parameters: [Datum],
+    sink: any ResultSink
   ) async throws(SQLError) -> String? {
     let statement = CachedStatement(part, text: text)
-    statement.isStored = isStored
+    statement.stored = stored
     guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
       return nil
     }
@@ -112,7 +113,7 @@ private struct SessionOfDefinition: DefiningSession {
 
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
 
-  func runLast(_ part: ParsedScript.Statement, isStored: Bool) async throws(SQLError) -> String? {
-    try await session.runLast(part, text: sourceText, isStored: isStored, parameters: parameters, sink: sink)
+  func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String? {
+    try await session.runLast(part, text: sourceText, stored: stored, parameters: parameters, sink: sink)
   }
 }

@@ -38,7 +38,7 @@ extension SQLSession {
     for (index, statement) in try FunctionBody.statements(of: function).enumerated() {
       do throws(SQLError) {
         let cached = CachedStatement(statement, text: function.body, given: function.parameters.map(\.type))
-        cached.arguments = RoutineArguments(of: function)
+        (cached.arguments, cached.stored) = (RoutineArguments(of: function), function.dependencies)
         let started = try await start(try begin(cached, parameters: arguments), sink: sink)
         (rows, types) = ([], [])
         guard case .rows(let cursor, let columns, _, _) = started else { continue }

@@ -83,9 +83,9 @@ extension SQLSession {
     }
     let names = names
     var named = error
-    named.message = names.naming(error.message)
-    named.detail = error.detail.map(names.naming)
-    named.hint = error.hint.map(names.naming)
+    named.message = names.naming(message: error.message)
+    named.detail = error.detail.map(names.naming(message:))
+    named.hint = error.hint.map(names.naming(message:))
     return named
   }
 

@@ -18,7 +18,7 @@ extension SQLSession {
       let prefix = DatabaseName(name: database).prefix
       return await size { id in
         guard let relation = catalog.tables[id] else { return false }
-        return isOwn ? !relation.isOfOtherDatabase : relation.schema.hasPrefix(prefix)
+        return isOwn ? !relation.isOfOtherDatabase : relation.schema.utf8.starts(with: prefix.utf8)
       }
     case .tablespace:
       guard let tablespace = try tablespaceID(object) else { return .null }

@@ -110,7 +110,7 @@ extension SQLSession {
       if set.isLocal { try await warnOutsideBlock("SET LOCAL", sink) }
       let value =
         set.name.lowercased() == "search_path"
-        ? values.map { Self.quotedName($0) }.joined(separator: ", ") : values.joined(separator: ", ")
+        ? values.map(SQLText.identifier).joined(separator: ", ") : values.joined(separator: ", ")
       try await change(set.name, to: value, isLocal: set.isLocal, sink: sink)
     case .toDefault: try await change(set.name, to: nil, isLocal: set.isLocal, sink: sink)
     case .resetAll:
@@ -136,12 +136,6 @@ extension SQLSession {
   private func warnOutsideBlock(_ command: String, _ sink: any ResultSink) async throws(SQLError) {
     guard transaction?.phase == .implicit, place.isAlone else { return }
     try await warn(.noActiveTransaction, "\(command) can only be used in transaction blocks", sink)
-  }
-
-  /// As PostgreSQL shows a schema name in `search_path`.
-  private static func quotedName(_ name: String) -> String {
-    let isPlain = name.utf8.allSatisfy { (0x61...0x7a).contains($0) || (0x30...0x39).contains($0) || $0 == 0x5f }
-    return isPlain && !name.isEmpty ? name : "\"\(name.replacing("\"", with: "\"\""))\""
   }
 
   private func show(_ name: String) throws(SQLError) -> [Row] {

@@ -24,7 +24,7 @@ package actor SQLSession: Session {
 
   var settings: Settings
   var prepared = PreparedStatements()
-  var portals: [String: Portal] = [:]
+  var portals: TextMap<Portal> = [:]
   /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
   var declinedPortal: Portal?
   /// See `requireRoom`.

@@ -1,4 +1,5 @@
 import Coding
+import Values
 
 /// What NOTIFY tells the sessions that LISTEN to its channel.
 package struct ChannelMessage: Hashable, Sendable {

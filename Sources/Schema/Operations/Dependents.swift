@@ -97,7 +97,7 @@ package struct Dependents {
       var isOfArray = false
     }
     private(set) var users: [TableID: [User]] = [:]
-    private(set) var members: [String: [User]] = [:]
+    private(set) var members: TextMap<[User]> = [:]
 
     init(_ catalog: CatalogSnapshot) {
       for object in catalog.tables.values {
@@ -112,7 +112,7 @@ package struct Dependents {
         }
         if let base = object.domain?.base { users[base.id, default: []].append(whole) }
         for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
-        for relation in Set(object.view?.dependencies.map(\.relation) ?? []) {
+        for relation in Set(object.dependencies.map(\.relation)) {
           users[relation, default: []].append(whole)
         }
         if let partition = object.partition, !partition.ownDefaults.isEmpty {

@@ -206,8 +206,8 @@ extension TableAlteration {
 }
 
 extension TableDescriptor {
-  package var constraintNames: Set<String> {
-    Set(
+  package var constraintNames: TextSet {
+    TextSet(
       (hasUserKey ? [primaryKey.constraintName] : []) + checks.map(\.name) + foreignKeys.map(\.name)
         + indexes.filter(\.isConstraint).map(\.name))
   }

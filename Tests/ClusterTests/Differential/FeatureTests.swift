@@ -12,7 +12,7 @@ extension ClusterTests {
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
         "values",
         "sessions",
-        "names_and_rows",
+        "names_and_rows", "views", "names", "clauses",
         "column_types", "partitions", "sequences", "constraints",
       ])
     func script(_ name: String) throws {

@@ -1,0 +1,113 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Keeps the meaning of views and function bodies while the relations that they read change.
+extension Definer {
+  /// Stores the views of a relation again that do not list its columns: directory format 9 has such views. To be called before
+  /// the relation's columns change.
+  func protectOldViews(reading relation: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
+    let catalog = changes.catalog
+    try await storeAgain(changes) { view in
+      view.dependencies.contains { $0.names == nil && $0.hasColumns(of: relation, in: catalog) }
+    }
+  }
+
+  /// The same before a label of an enumeration changes: such views have its text.
+  func protectOldViews(naming label: String, _ changes: SchemaChanges) async throws(SQLError) {
+    try await storeAgain(changes) { view in
+      view.dependencies.allSatisfy { $0.names == nil } && view.sql.utf8.firstRange(of: label.utf8) != nil
+    }
+  }
+
+  private func storeAgain(_ changes: SchemaChanges, where isMeant: (ViewDefinition) -> Bool) async throws(SQLError) {
+    let views = changes.catalog.tables.values.filter { $0.view.map(isMeant) ?? false }
+    for id in views.map(\.id).sorted() {
+      try await changes.redefine(id) { view in
+        let (names, context) = (NameLog(), bindingContext())
+        // One that cannot be read has no meaning to keep.
+        guard let query = try? StoredQuery.bind(view, in: context, noting: names) else { return }
+        view.view = ViewDefinition(
+          sql: StoredQuery.text(of: query, names),
+          dependencies: names.dependencies(in: context.catalog, keeping: view.dependencies))
+      }
+    }
+  }
+
+  /// Renames a column, and has stored SQL find it under its new name.
+  /// - Parameter rename: changes the relation.
+  /// - Throws: 0A000 where stored SQL has the name in a place that goes by today's: a field of a row, or the target of a change.
+  func renaming(
+    _ name: String, of relation: TableDescriptor, to new: String, _ changes: SchemaChanges,
+    _ rename: () async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    try await protectOldViews(reading: relation, changes)
+    let catalog = changes.catalog
+    let readers = catalog.tables.values.filter { object in
+      object.dependencies.contains { dependency in
+        dependency.hasColumns(of: relation, in: catalog)
+          || catalog.tables[dependency.relation]?.function?.declaredResult?.id == relation.id
+      }
+    }.sorted { $0.id < $1.id }
+    let working = readers.filter { isWorking($0.id) }
+    for reader in readers {
+      try await changes.redefine(reader.id) { reader in
+        reader.dependencies = reader.dependencies.map {
+          $0.hasColumns(of: relation, in: catalog) ? $0.renaming(name, to: new) : $0
+        }
+      }
+    }
+    try await rename()
+    if let broken = working.first(where: { !isWorking($0.id) }) {
+      throw .unsupported(
+        "renaming a column that \(broken.shownKind) changes, or reads as a field of a row",
+        hint: "Drop \(broken.shownKind), and create it again afterwards.")
+    }
+  }
+
+  /// Drops a primary key. A query that groups by it may read the table's other columns, and so depends on it.
+  func droppingKey(
+    of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges, _ drop: () async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    let readers = catalog.sortedObjects.filter {
+      $0.dependencies.contains { $0.relation == table.id } && isWorking($0.id)
+    }
+    try await drop()
+    let broken = readers.filter { !isWorking($0.id) }
+    if broken.isEmpty { return }
+    let key = "constraint \(table.primaryKey.constraintName) on table \(table.name)"
+    guard cascade else { throw .hasDependents(key, dependents: broken.map(\.shownKind)) }
+    for reader in broken { try await notice(SQLError("00000", "drop cascades to \(reader.shownKind)"), .notice) }
+    try await changes.change(.dropObjects(broken.map(\.id), cascade: true))
+  }
+
+  /// Whether stored SQL can be bound. The bodies of the functions that it calls do not count.
+  private func isWorking(_ id: TableID) -> Bool {
+    guard let object = catalog.tables[id] else { return true }
+    do throws(SQLError) {
+      _ = try StoredQuery.bind(object, in: bindingContext(), noting: NameLog())
+      return true
+    } catch {
+      return error.context != nil
+    }
+  }
+}
+
+extension ViewDefinition.Dependency {
+  /// Whether it is on a relation, or on one of its partitions.
+  fileprivate func hasColumns(of table: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
+    relation == table.id || catalog.tables[relation]?.partition?.table == table.id
+  }
+
+  fileprivate func renaming(_ name: String, to new: String) -> Self {
+    var renamed = self
+    renamed.names = names?.map {
+      ViewDefinition.ColumnName(
+        written: $0.written, current: $0.current == name ? new : $0.current == new ? "" : $0.current)
+    }
+    return renamed
+  }
+}

@@ -1,0 +1,54 @@
+import Plan
+import Synchronization
+import Syntax
+import Values
+
+/// Bounds how deep a plan gets, and with it every recursion over the plan.
+///
+/// The parser bounds one text. A plan is deeper than that: it holds the views, functions and tables of WITH that it reads.
+final class BindingDepth: Sendable {
+  /// A level takes up to 9 KiB of a stack of 32 MiB.
+  private static let levelsMax = 2_500
+  static let levelsOfQuery = 2
+
+  private struct State {
+    var level = 0
+    var deepest = 0
+    /// The levels of each table of WITH.
+    var heights: [ObjectIdentifier: Int] = [:]
+  }
+  private let state = Mutex(State())
+
+  /// - Throws: 54001, and then there is nothing to leave.
+  func enter(_ levels: Int) throws(SQLError) {
+    let fits = state.withLock { state in
+      guard state.level + levels <= Self.levelsMax else { return false }
+      state.level += levels
+      state.deepest = max(state.deepest, state.level)
+      return true
+    }
+    guard fits else { throw Nesting.tooDeep }
+  }
+
+  func leave(_ levels: Int) { state.withLock { $0.level -= levels } }
+
+  /// Binds a table of WITH, and keeps its depth for the places that read it.
+  func measuring(_ bind: () throws(SQLError) -> CommonTable) throws(SQLError) -> CommonTable {
+    let before = state.withLock { state in
+      defer { state.deepest = state.level }
+      return state.deepest
+    }
+    let table = try bind()
+    state.withLock { state in
+      state.heights[ObjectIdentifier(table)] = state.deepest - state.level
+      state.deepest = max(state.deepest, before)
+    }
+    return table
+  }
+
+  func read(_ table: CommonTable) throws(SQLError) {
+    let height = state.withLock { $0.heights[ObjectIdentifier(table)] ?? 0 }
+    try enter(height)
+    leave(height)
+  }
+}

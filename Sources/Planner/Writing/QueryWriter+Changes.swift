@@ -1,0 +1,64 @@
+import Syntax
+import Values
+
+/// INSERT, UPDATE and DELETE, which the body of a function may have.
+extension QueryWriter {
+  func text(_ statement: StatementSyntax) -> String {
+    switch statement {
+    case .select(let query): text(query)
+    case .insert(let insert): within(insert.with).text(insert)
+    case .update(let update): within(update.with).text(update)
+    case .delete(let delete): within(delete.with).text(delete)
+    default: ""
+    }
+  }
+
+  private func text(_ insert: InsertSyntax) -> String {
+    var text = with(insert.with, 0) + " INSERT INTO \(target(insert.relation))"
+    if !insert.columns.isEmpty { text += " (\(insert.columns.map(column).joined(separator: ", ")))" }
+    if insert.overriding != .none { text += " OVERRIDING \(insert.overriding == .user ? "USER" : "SYSTEM") VALUE" }
+    text += insert.source.map { self.text($0) } ?? " DEFAULT VALUES"
+    if let conflict = insert.onConflict {
+      text += " ON CONFLICT" + (conflict.constraint.map { " ON CONSTRAINT \(SQLText.identifier($0))" } ?? "")
+      if let elements = conflict.elements {
+        let keys = elements.map { if case .column = $0 { self.text($0) } else { "(\(self.text($0)))" } }
+        text += " (\(keys.joined(separator: ", ")))" + condition(conflict.predicate)
+      }
+      text += conflict.assignments.map { " DO UPDATE" + assignments($0) + condition(conflict.filter) } ?? " DO NOTHING"
+    }
+    return text + returning(insert.returning)
+  }
+
+  private func text(_ update: UpdateSyntax) -> String {
+    let head = with(update.with, 0) + " UPDATE \(target(update.relation))" + assignments(update.assignments)
+    return head + sources("FROM", update.from) + condition(update.filter) + returning(update.returning)
+  }
+
+  private func text(_ delete: DeleteSyntax) -> String {
+    let head = with(delete.with, 0) + " DELETE FROM \(target(delete.relation))"
+    return head + sources("USING", delete.using) + condition(delete.filter) + returning(delete.returning)
+  }
+
+  private func target(_ relation: RelationSyntax) -> String {
+    let (name, alias) = spelling.relation(relation, commonTables: [])
+    return name + (alias.map { " AS " + $0 } ?? "")
+  }
+
+  private func column(_ target: TargetSyntax) -> String {
+    SQLText.identifier(target.name ?? "") + target.subscripts.map(self.subscript).joined()
+  }
+
+  private func assignments(_ targets: [TargetSyntax]) -> String {
+    " SET " + targets.map { "\(column($0)) = \(text($0.value))" }.joined(separator: ", ")
+  }
+
+  private func sources(_ word: String, _ items: [FromSyntax]) -> String {
+    items.isEmpty ? "" : " \(word) " + items.map { from($0, "") }.joined(separator: ", ")
+  }
+
+  private func condition(_ filter: ExpressionSyntax?) -> String { filter.map { " WHERE \(whole($0))" } ?? "" }
+
+  private func returning(_ items: [TargetSyntax]) -> String {
+    items.isEmpty ? "" : " RETURNING " + items.flatMap { target($0) }.joined(separator: ", ")
+  }
+}
