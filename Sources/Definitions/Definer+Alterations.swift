@@ -119,7 +119,9 @@ extension Definer {
         try await changes.change(.alterTable(table.id, .addCheck(check)))
         if constraint.skipsValidation { return }
         do throws(SQLError) {
-          try await requireAll(table.id, check, changes)
+          // As the table has it now: another statement may have moved its columns.
+          let added = try changes.table(table.id).checks.first { $0.name == check.name }
+          try await requireAll(table.id, added ?? check, changes)
         } catch {
           await changes.takeBack(.dropCheck(check.name), of: table.id)
           throw error
@@ -158,10 +160,26 @@ extension Definer {
   func requireAll(
     _ id: TableID, _ check: CheckConstraint, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    guard let table = changes.catalog.tables[id] else { throw SQLError(.undefinedTable, "the table was dropped") }
+    var (table, check) = (try changes.table(id), check)
+    while true {
+      do throws(SQLError) {
+        return try await requireAll(of: table, keep: check, changes)
+      } catch  where error.state == .serializationFailure && changes.transaction == nil {
+        // Another statement may have changed the table, and bound the check anew.
+        let newer = try changes.table(id)
+        guard newer.version != table.version, let kept = newer.checks.first(where: { $0.name == check.name })
+        else { throw error }
+        (table, check) = (newer, kept)
+      }
+    }
+  }
+
+  private func requireAll(
+    of table: TableDescriptor, keep check: CheckConstraint, _ changes: SchemaChanges
+  ) async throws(SQLError) {
     let rows = try await changes.read(
       TableRead(
-        table: id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
+        table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
         pipeline: RowPipeline(
           filter: .isBool(try await folded(check.expression), expected: false),
           output: .rows(projection: [], limit: 1)), isOrdered: false))

@@ -30,7 +30,8 @@ struct LockedScan: Sendable {
     finished: @escaping @Sendable (_ rowCount: Int, _ isLastOfTablet: Bool) -> Void = { _, _ in },
     _ body: @escaping Body
   ) async throws(SQLError) {
-    let parts = dataPlane.catalog.tables[table].map { dataPlane.catalog.parts(of: $0) } ?? []
+    let catalog = dataPlane.catalog
+    let parts = catalog.tables[table].map { catalog.parts(of: $0) } ?? []
     let results = await withTaskGroup(of: Result<Void, SQLError>.self) { group in
       for part in parts {
         group.addTask {
@@ -51,6 +52,10 @@ struct LockedScan: Sendable {
       return all
     }
     for result in results { try result.get() }
+    // Another statement has copied the rows to other keys, where the scan has missed them.
+    if let storage = dataPlane.catalog.tables[table]?.storage, storage != catalog.tables[table]?.storage {
+      try await run(finished: finished, body)
+    }
   }
 
   private func scan(

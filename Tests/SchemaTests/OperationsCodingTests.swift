@@ -87,6 +87,7 @@ private enum Sample {
       .moveStorage(of: TableID(7), expectedVersion: 4, to: TableID(9)),
       .createIndex(index, on: TableID(7), ifNotExists: true),
       .createObject(TableDescriptor(.schema, schema: "", name: "s")),
+      .made(.truncate([TableID(16_384)]), from: 77),
       .redefine(
         TableDescriptor(
           .view(
