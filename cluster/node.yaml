@@ -30,5 +30,7 @@ memory_mib: 0                  # memory for all that clients ask for: queries, c
 transaction_mib: 16            # memory for what one transaction writes to one tablet; beyond it goes to the disk
 tablet_split_mib: 512          # a tablet of this size on the disk is cut in two; 0 for none
 tablet_merge_mib: 4            # quiet neighbouring tablets are merged if two have no more together; 0 for none
+history_window: 900            # seconds for which old row versions stay readable, as for AS OF SYSTEM TIME
+history_hold_max: 86400        # seconds for which an open snapshot, a cursor or a statement keeps them (sys.history_holds)
 copy_mib_per_second: 64        # what the node sends and fetches of data for new replicas
 connections_max: 10000         # SQL clients at once; fewer where ulimit -n is low, of which the node keeps a third

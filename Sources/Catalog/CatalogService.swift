@@ -373,18 +373,19 @@ package actor CatalogService {
     _ = await write([version] + documents, id: ticket.id, floor: ticket.floor)
   }
 
-  /// More are not kept: a snapshot that needs one of the others is too old.
+  /// More are kept only for open snapshots: a later read of the past that needs one of the others is too old.
   private static let retiredMax = 1_000
 
   /// Relations that no reader can ask for any more. Their rows go with the next compaction of each store.
   private func forgetRetired() async {
-    let history = host.historyMicroseconds
-    let now = host.hybridTime.microseconds
+    let history = host.neededHistory
     func due(_ catalog: CatalogSnapshot) -> [StorageID] {
-      let oldestFirst = catalog.retired.sorted { ($0.value.until, $0.key) < ($1.value.until, $1.key) }
+      let oldestFirst = catalog.retired.filter { !history.isHeld($0.value) }.sorted {
+        ($0.value.until, $0.key) < ($1.value.until, $1.key)
+      }
       let surplus = max(0, oldestFirst.count - Self.retiredMax)
       return oldestFirst.enumerated().filter {
-        $0.offset < surplus || $0.element.value.until.microseconds + history < now
+        $0.offset < surplus || $0.element.value.until < history.windowStart
       }
       .map(\.element.key)
     }

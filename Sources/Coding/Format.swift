@@ -47,8 +47,8 @@ public enum Format: String, CaseIterable, Sendable {
     case .reachedTime: 1
     case .logSegment: 1
     case .raftRecord: 1
-    case .logCommand: 3
-    case .tabletMeta: 4
+    case .logCommand: 4
+    case .tabletMeta: 5
     case .key: 1
     case .row: 1
     case .descriptor: 8

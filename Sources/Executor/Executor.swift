@@ -117,6 +117,8 @@ package struct Executor: Sendable {
     limits.spillSpace?.sources?.add(read.selection, in: catalog)
     if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
     guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
+    var read = read
+    read.processID = facts.processID
     return try await dataPlane.read(read, deadline: deadline)
   }
 

@@ -17,7 +17,7 @@ extension SQLError {
   /// As PostgreSQL's `old_snapshot_threshold` said it.
   package static let snapshotTooOld = SQLError(
     "72000", "snapshot too old",
-    hint: "The read began longer ago than the table's history is kept. Run the transaction again.")
+    hint: "Its history is not kept any more: see the settings history_window and history_hold_max.")
 }
 
 extension MVCCError {

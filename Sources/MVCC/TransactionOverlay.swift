@@ -133,6 +133,17 @@ package struct TransactionOverlay: Sendable {
   /// They did not get there.
   package mutating func cancelLeaving() { leavingCount = 0 }
 
+  /// The writes on one side of a split, each with its statement.
+  package func part(in range: KeyRange) -> TransactionOverlay {
+    precondition(leavingCount == 0, "\(leavingCount) writes are on their way to the store")
+    var part = TransactionOverlay()
+    part.leftThrough = leftThrough
+    for entry in entries where range.contains(entry.write.documentKey) {
+      part.put([entry.write], statement: entry.statement)
+    }
+    return part
+  }
+
   // MARK: Coding
 
   /// Every write with its statement, so that the reader has the way back, too.

@@ -24,6 +24,8 @@ package enum Rule: String, CaseIterable, Sendable {
   case voidsFailedHandOvers
   /// A statement runs again whose change of the catalog was made from an object that has changed since.
   case refusesStaleChanges
+  /// A leader refuses the requests of a transaction until its gateway knows where a split has taken parts of it (I-SPLIT).
+  case gatewaysLearnOfSplits
 
   // MARK: Answers are right
 

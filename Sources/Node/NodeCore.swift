@@ -288,6 +288,7 @@ package final class NodeCore: Sendable {
         self.runtime.loops[0].spawn {
           await gateway.keepCatalogLease(while: { !self.stopped.withLock { $0 } })
         }
+        self.runtime.loops[0].spawn { await gateway.trackHistory(while: { !self.stopped.withLock { $0 } }) }
         await self.catchUpWithCatalog(mayMissReplicas: mayMissReplicas)
         await self.register()
         if !wasFounded, !mayMissReplicas { await self.beginAtNewestVersion() }

@@ -67,6 +67,8 @@ package final class ApusNode: Sendable {
     core.maxSkewMicroseconds = UInt64(configuration.maxClockSkewMilliseconds) * 1000
     core.tablets.spillBytes = configuration.transactionMebibytes << 20
     core.tablets.splitBytes = configuration.tabletSplitMebibytes << 20
+    core.tablets.historyMicroseconds = UInt64(configuration.historyWindowSeconds) * 1_000_000
+    core.tablets.historyHoldMicroseconds = UInt64(configuration.historyHoldMaxSeconds) * 1_000_000
     core.tablets.mergeBytes = configuration.tabletMergeMebibytes << 20
     core.tablets.copyBytesPerSecond = configuration.copyMebibytesPerSecond << 20
     core.processorTimes = ProcessFacts.processorTimes

@@ -55,6 +55,9 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var transactionMebibytes = TabletSettings().spillBytes >> 20
   /// A tablet of this size is cut in two, in MiB; 0 for none.
   package var tabletSplitMebibytes = TabletSettings().splitBytes >> 20
+  /// How long old row versions stay readable, and up to which age an open snapshot or a statement keeps them, in seconds.
+  package var historyWindowSeconds = Int(TabletSettings().historyMicroseconds / 1_000_000)
+  package var historyHoldMaxSeconds = Int(TabletSettings().historyHoldMicroseconds / 1_000_000)
   /// Small neighbours without requests are merged if they have no more together, in MiB; 0 for none.
   package var tabletMergeMebibytes = TabletSettings().mergeBytes >> 20
   /// What the node sends and fetches of checkpoints in a second, in MiB.
@@ -144,6 +147,12 @@ extension NodeConfiguration {
     ) { $0.transactionMebibytes = $1 },
     number("tablet_split_mib", "A tablet of this size on the disk is cut in two, in MiB; 0 for none.", 0...1_048_576) {
       $0.tabletSplitMebibytes = $1
+    },
+    number("history_window", "Seconds for which old row versions stay readable.", 5...2_592_000) {
+      $0.historyWindowSeconds = $1
+    },
+    number("history_hold_max", "Seconds for which an open snapshot or a statement keeps them.", 0...31_536_000) {
+      $0.historyHoldMaxSeconds = $1
     },
     number(
       "tablet_merge_mib",

@@ -157,6 +157,7 @@ package final class DatabasePlane: DataPlane {
   package func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
   package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }
   package func openTransactions() async -> [TransactionActivity] { await outer.openTransactions() }
+  package func historyHolds() async -> [HistoryHold] { await outer.historyHolds() }
   package func otherSessions() async -> [SessionStatus] { await outer.otherSessions() }
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool {
     await outer.signal(signal, to: processID)

@@ -111,7 +111,7 @@ package protocol Store: AnyObject, Sendable {
   func setRelations(_ kept: KeptRelations)
   /// Flushes and rewrites the whole store, collecting all that may go. Blocks, for long.
   func compact() throws(StorageError)
-  /// Rewrites the committed documents in `[lower, upper)`, with what lies in the same files. Deletions may stay. Blocks.
+  /// Rewrites the documents and intents in `[lower, upper)`, with what lies in the same files. Deletions may stay. Blocks.
   func compact(lower: [UInt8], upper: [UInt8]) throws(StorageError)
   /// Rewrites the files that have intents, deleted ones included. Blocks.
   func compactIntents() throws(StorageError)

@@ -7,7 +7,8 @@ extension VirtualTables {
       RelationCatalog.all + ConstraintCatalog.all + ProgramCatalog.all + ServerCatalog.all
       + PartitionCatalog.all + OwnCatalog.all
     let activity = [
-      ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, StatisticsView.columns,
+      ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
+      StatisticsView.columns,
     ]
     return VirtualTables(
       relations + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all + ClusterViews.all

@@ -12,11 +12,17 @@ extension Store {
     return cursor.isValid ? VersionedKey.split(cursor.key)?.document : nil
   }
 
-  /// The ranges before and behind a tablet's keys in which there are rows.
+  private func hasIntents(in range: KeyRange) throws(StorageError) -> Bool {
+    if range.isEmpty { return false }
+    let cursor = try cursor(.intents, lower: range.lower, upper: range.upper, pointPrefix: nil)
+    return cursor.isValid
+  }
+
+  /// The ranges before and behind a tablet's keys in which there are rows or intents.
   fileprivate func foreignRanges(beside bounds: KeyRange) -> [KeyRange] {
     // What lies before all rows is the tablet's own.
     [KeyRange(lower: [0, 0, 0, 1], upper: bounds.lower), KeyRange(lower: bounds.upper, upper: [0xff])]
-      .filter { (try? firstDocument(in: $0)) != nil }
+      .filter { (try? firstDocument(in: $0)) != nil || (try? hasIntents(in: $0)) == true }
   }
 
   /// Removes the rows outside of a tablet's keys. Blocks.

@@ -39,9 +39,10 @@ extension ByteWriter {
       writeOptional(commitTime) { $0.writeFixed($1.rawValue) }
       write(part.range)
       write(part.isLast)
-    case .split(let cut):
-      write(UInt8(8))
+    case .split(let cut, let transactions):
+      write(UInt8(13))
       write(cut)
+      writeOptional(transactions) { $0.write($1) }
     case .surrender(let successor):
       write(UInt8(9))
       writeVarint(successor.rawValue)
@@ -49,9 +50,10 @@ extension ByteWriter {
       write(UInt8(10))
       writeVarint(successor.rawValue)
     case .takeOver(let rows):
-      write(UInt8(11))
+      write(UInt8(14))
       write(rows.versions)
       write(rows.isLast)
+      writeFixed(rows.historyCutoff.rawValue)
     case .handOver(let transactions):
       write(UInt8(12))
       write(transactions)
@@ -78,7 +80,9 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-  mutating func readLoggedEffect() throws(CodingError) -> LoggedEffect {
+  /// Kinds 8 and 11 are the forms of 13 and 14 in version 3.
+  /// - Parameter time: of the effect's record.
+  mutating func readLoggedEffect(at time: HybridTime) throws(CodingError) -> LoggedEffect {
     switch try readByte() {
     case 1: return .write(try readDocumentWrites())
     case 2:
@@ -99,11 +103,19 @@ extension ByteReader {
       return .resolveSpilled(
         try readTransactionID(), commitTime: try readOptionalTime(),
         SpilledPart(range: try readKeyRange(), isLast: try readBool()))
-    case 8: return .split(try readCut())
+    case 8: return .split(try readCut(), transactions: nil)
     case 9: return .surrender(to: TabletID(try readVarint()))
     case 10: return .resume(TabletID(try readVarint()))
-    case 11: return .takeOver(TakenRows(versions: try readStoredVersions(), isLast: try readBool()))
+    case 11:
+      return .takeOver(
+        TakenRows(versions: try readStoredVersions(), isLast: try readBool(), historyCutoff: time.impliedHistoryCutoff))
     case 12: return .handOver(try readBytes())
+    case 13:
+      return .split(
+        try readCut(), transactions: try readOptional { reader throws(CodingError) in try reader.readBytes() })
+    case 14:
+      return .takeOver(
+        TakenRows(versions: try readStoredVersions(), isLast: try readBool(), historyCutoff: try readTime()))
     default: throw .malformed(what: "kind of a logged effect")
     }
   }

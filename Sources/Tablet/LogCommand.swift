@@ -6,8 +6,8 @@ import Schema
 /// What one Raft entry of a tablet says: the writes and the steps of transactions that waited together at the leader,
 /// already evaluated, so that every replica applies the same (no clock, no randomness, no expression at apply time).
 ///
-/// Format: version byte `3` · count · for each record: client (8) · sequence · floor · hybrid time (8) · result · effect.
-/// An effect is a kind byte and its fields (`LoggedEffect`).
+/// Format: version byte `4` · count · for each record: client (8) · sequence · floor · hybrid time (8) · result · effect.
+/// An effect is a kind byte and its fields (`LoggedEffect`). Version 3 is the same without the kinds 13 and 14.
 package struct LogCommand: Sendable {
   package var writes: [LoggedWrite]
 
@@ -25,7 +25,9 @@ package struct LogCommand: Sendable {
 
   package init(decoding bytes: [UInt8]) throws(CodingError) {
     var reader = ByteReader(bytes)
-    guard try reader.readByte() == Self.formatVersion else { throw .malformed(what: "log command version") }
+    guard (3...Self.formatVersion).contains(try reader.readByte()) else {
+      throw .malformed(what: "log command version")
+    }
     writes = try reader.readArray(minimumSize: 20) { reader throws(CodingError) in try LoggedWrite(from: &reader) }
     guard reader.isAtEnd else { throw .malformed(what: "log command length") }
   }
@@ -71,7 +73,7 @@ package struct LoggedWrite: Sendable {
     floor = try reader.readVarint()
     time = HybridTime(rawValue: try reader.readFixed())
     result = try reader.readBytes()
-    effect = try reader.readLoggedEffect()
+    effect = try reader.readLoggedEffect(at: time)
   }
 }
 
@@ -91,8 +93,9 @@ package enum LoggedEffect: Sendable {
   case resolveSpilled(TransactionID, commitTime: HybridTime?, SpilledPart)
   /// Every participant has resolved these: their decisions are needed no more.
   case forget([TransactionID])
-  /// From here on another tablet has the keys behind the cut. It is the first record of its entry.
-  case split(TabletCut)
+  /// From here on another tablet has the keys behind the cut. It is the first record of its entry. It carries
+  /// the parts of open transactions for the new tablet's first leader, encoded as for `handOver`.
+  case split(TabletCut, transactions: [UInt8]?)
   /// From here on another tablet has all keys, or is about to.
   case surrender(to: TabletID)
   /// That one is not to be: this tablet goes on.
@@ -113,7 +116,7 @@ package enum LoggedEffect: Sendable {
     case .resolve: 40
     case .resolveSpilled(_, _, let part): 48 + part.range.lower.count + part.range.upper.count
     case .forget(let transactions): transactions.count * 24
-    case .split(let cut): cut.key.count + 16
+    case .split(let cut, let transactions): cut.key.count + (transactions?.count ?? 0) + 16
     case .surrender, .resume: 16
     case .handOver(let transactions): transactions.count + 8
     case .takeOver(let rows): rows.versions.reduce(16) { $0 + $1.byteCount + 6 }
@@ -132,13 +135,17 @@ package struct TabletCut: Hashable, Sendable {
 
   /// A tablet that is taken over as a whole is cut before all keys.
   var leavesNothing: Bool { key.isEmpty }
+
+  /// The keys that stay with the old tablet, and those that go to the new one.
+  package var kept: KeyRange { KeyRange(lower: KeyRange.everything.lower, upper: key) }
+  package var given: KeyRange { KeyRange(lower: key, upper: KeyRange.everything.upper) }
 }
 
 extension LogCommand {
   /// The cut that the entry makes, if it makes one.
-  package var cut: (TabletCut, time: HybridTime)? {
-    guard let first = writes.first, case .split(let cut) = first.effect else { return nil }
-    return (cut, first.time)
+  package var cut: (TabletCut, time: HybridTime, transactions: [UInt8]?)? {
+    guard let first = writes.first, case .split(let cut, let transactions) = first.effect else { return nil }
+    return (cut, first.time, transactions)
   }
 }
 

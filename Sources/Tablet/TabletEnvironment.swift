@@ -35,6 +35,7 @@ package final class TabletEnvironment: Sendable {
   /// Asked on the loop.
   package let processorTimes: @Sendable () -> ProcessorTimes
   package let counters = TabletCounters()
+  let history = NeededHistoryBox()
 
   package init(
     node: NodeID, runtime: Runtime, loop: any Loop, clock: HybridClock, log: WriteAheadLog, reachedTime: ReachedTime,
@@ -88,7 +89,7 @@ package struct TabletSettings: Sendable {
   package var workTicks = 150
   /// How long a preferred replica that did not take the lead is left alone, in nanoseconds.
   package var preferencePauseNanoseconds: UInt64 = 60_000_000_000
-  /// How long a leader that cuts its tablet keeps new transactions waiting for the end of those that it has, in nanoseconds.
+  /// How long a leader that cuts its tablet keeps new statements waiting at first, in nanoseconds (`cutPatience`).
   package var handOverNanoseconds: UInt64 = 300_000_000
   /// How long a leader that hands over waits for running statements, and for large transactions to spill, in nanoseconds.
   package var drainNanoseconds: UInt64 = 3_000_000_000
@@ -123,10 +124,13 @@ package struct TabletSettings: Sendable {
   /// Ticks between two attempts to hand over to somebody who shows that there is room, and to somebody who does not.
   package var handOverTicks = 10
   package var blindHandOverTicks = 150
-  /// How long a write waits for row locks, in nanoseconds, before the client is told.
-  package var lockWaitNanoseconds: UInt64 = 30_000_000_000
+  /// How long a write outside of transactions waits for row locks, in nanoseconds. Its gateway then runs it in a transaction,
+  /// which system views show and the deadlock search follows.
+  package var lockWaitNanoseconds: UInt64 = 10_000_000_000
   /// How long versions that are superseded stay readable, in microseconds.
   package var historyMicroseconds: UInt64 = 900_000_000
+  /// The age up to which a snapshot or a statement keeps its history beyond that, in microseconds.
+  package var historyHoldMicroseconds: UInt64 = 86_400_000_000
   /// Bytes of garbage that a store must hold to be worth a compaction.
   package var garbageBytesMin = 8 << 20
   /// A store is compacted when this share of it may be garbage.
@@ -205,12 +209,6 @@ package struct TabletSettings: Sendable {
 extension TabletSettings {
   /// The length of a window in which load is measured.
   package var windowNanoseconds: UInt64 { UInt64(workTicks) * tickNanoseconds }
-
-  /// The earliest time that may be read of a tablet whose last write was at `time`.
-  func historyCutoff(asOf time: HybridTime) -> HybridTime {
-    time.microseconds > historyMicroseconds
-      ? HybridTime(microseconds: time.microseconds - historyMicroseconds) : .zero
-  }
 }
 
 /// The requests that nodes answer each other; the raw value travels in the frame.
@@ -271,6 +269,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case channelMessages = 31
   /// Which transactions of a gateway have written to tables, or locked rows of them.
   case tableUsers = 32
+  /// The history that the snapshots and statements of a node hold.
+  case historyHolds = 40
 }
 
 /// The one-way messages between nodes.

@@ -201,8 +201,7 @@ extension TabletHost {
     replica.store = store
     replica.storeName = name
     replica.appliedTime = meta.time
-    // The sender may have collected as much as this.
-    replica.historyCutoff = max(replica.historyCutoff, environment.settings.historyCutoff(asOf: meta.time))
+    replica.resume(from: meta)
     replica.garbage = GarbageMeter()
     replica.unwritten = nil
     replica.retries = meta.retries

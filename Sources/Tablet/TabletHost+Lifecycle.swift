@@ -178,10 +178,12 @@ extension TabletHost {
       id: ReplicaID(own.replica), restored: restored, settings: environment.settings.raft,
       seed: environment.runtime.random.next(), now: environment.runtime.clock.monotonicNanoseconds())
     if let meta { environment.clock.raise(to: meta.time) }
-    return TabletReplica(
+    let replica = TabletReplica(
       descriptor: descriptor, replica: ReplicaID(own.replica), environment: environment, turns: turns,
       observer: observer, raft: raft, store: store, storeName: storeName, appliedTime: meta?.time ?? .zero,
       retries: meta?.retries ?? RetryTable(), ledger: meta?.ledger ?? TransactionLedger(), cuts: meta?.cuts ?? [])
+    if let meta { replica.resume(from: meta) }
+    return replica
   }
 
   func install(_ replica: TabletReplica, leads: Bool) {

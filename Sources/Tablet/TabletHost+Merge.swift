@@ -98,7 +98,8 @@ extension TabletHost {
         }
         // What is written here is later than all that was read there.
         environment.clock.raise(to: rows.time)
-        let taken = TakenRows(versions: rows.versions, isLast: rows.isLast && part == parts.last)
+        let taken = TakenRows(
+          versions: rows.versions, isLast: rows.isLast && part == parts.last, historyCutoff: rows.historyCutoff)
         guard let leader = replica.leader else { return false }
         let answer = await stepAnswer { leader.takeOver(taken, token: $0) }
         guard case .done = answer else { return false }
@@ -130,12 +131,12 @@ extension TabletHost {
     let bytesMax = environment.settings.takenBytesMax
     let time = replica.appliedTime
     do {
+      let (versions, isLast) = try await workOnReader {
+        try store.versions(in: tablet.bounds, after: key, bytesMax: bytesMax)
+      }
       return .done(
         .surrendered(
-          try await workOnReader {
-            let (versions, isLast) = try store.versions(in: tablet.bounds, after: key, bytesMax: bytesMax)
-            return SurrenderedRows(versions: versions, isLast: isLast, time: time)
-          }))
+          SurrenderedRows(versions: versions, isLast: isLast, time: time, historyCutoff: replica.historyCutoff)))
     } catch let error as StorageError {
       return replica.answer(for: .storage(error))
     } catch {

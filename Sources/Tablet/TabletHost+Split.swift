@@ -30,9 +30,10 @@ extension TabletHost {
   func begin(_ cut: TabletCut, of replica: TabletReplica) {
     let settings = environment.settings
     guard let leader = replica.leader else { return }
-    if leader.wantedCut?.child != cut.child { leader.wantedCut = (cut.child, replica.now) }
+    if leader.wantedCut?.cut != cut { leader.wantedCut = (cut, replica.now) }
     guard leader.splitting == nil, replica.now >= replica.splitTried + settings.splitPauseNanoseconds,
-      replica.refusal(Void.self) == nil, replica.mayBeCut, !leader.hasLongTransaction
+      replica.refusal(Void.self) == nil, replica.mayBeCut,
+      cut.leavesNothing ? !leader.hasLongTransaction : leader.drainsSoon
     else { return }
     // Nobody is served while the replicas write what is in their memory.
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax { return flush(replica) }
@@ -42,7 +43,7 @@ extension TabletHost {
     loop.spawn { await self.awaitQuiet(in: id) }
   }
 
-  /// Looks again and again whether the transactions of a tablet are over.
+  /// Looks again and again whether the tablet can be cut.
   private func awaitQuiet(in id: TabletID) async {
     while let replica = replicas[id], replica.leader?.splitting?.isProposed == false, !isStopped {
       turns.mark(replica)
@@ -119,6 +120,8 @@ extension TabletHost {
       && named?.replicas.contains { $0.replica == replica.replica.raw } ?? true
     let (engine, files, parent) = (environment.engine, environment.runtime.files, environment.directory)
     let (directory, reachedTime) = (directory(of: due.cut.child), environment.reachedTime)
+    // The transactions that went to a tablet which was given up are lost, and no ledger lists their intents.
+    let orphaned = replica.cuts.last?.key == due.cut.key ? due.cut.given : nil
     flusher.submit(on: loop) {
       // It was done before the last crash.
       if !isMember || files.exists("\(directory)/\(Self.currentFile)") { return }
@@ -136,6 +139,7 @@ extension TabletHost {
           index: meta.position.index.raw, term: meta.position.term.raw, hybridTime: meta.time)
       var batch = WriteBatch()
       batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
+      if let orphaned { try batch.deleteIntents(in: orphaned, of: new) }
       try new.write(batch, frontier: frontier)
       try new.flush()
       try reachedTime.save(meta.time)
@@ -231,5 +235,15 @@ extension TabletHost {
     }
     environment.logger.notice("a tablet is to be cut in two", metadata: ["tablet": "\(id)"])
     if await services.change(.splitTablet(id, .plan(key: key, isAutomatic: tablet.split == nil))) { tendSplits() }
+  }
+}
+
+extension WriteBatch {
+  fileprivate mutating func deleteIntents(in range: KeyRange, of store: any Store) throws(StorageError) {
+    var cursor = try store.cursor(.intents, lower: range.lower, upper: range.upper, pointPrefix: nil)
+    while cursor.isValid {
+      delete(.intents, key: cursor.key)
+      try cursor.next()
+    }
   }
 }

@@ -21,6 +21,7 @@ package actor TabletHost {
   nonisolated package var hybridTime: HybridTime { environment.clock.now() }
   /// How long versions that are superseded stay readable.
   nonisolated package var historyMicroseconds: UInt64 { environment.settings.historyMicroseconds }
+  nonisolated package var historyHoldMicroseconds: UInt64 { environment.settings.historyHoldMicroseconds }
   var replicas: [TabletID: TabletReplica] = [:]
   /// Tablets that are being opened or removed, and what arrived for them meanwhile.
   var opening: Set<TabletID> = []
@@ -226,7 +227,11 @@ package actor TabletHost {
       replica.beginRead(at: context?.readTime, of: selection, for: context?.id, token: $0)
     }
     guard case .done(let time) = begun else { return begun.map { _ in MutateAnswer(result: .none) } }
-    if replica.hasGivenAway(selection) { return replica.answerToGivenAway() }
+    if replica.hasGivenAway(selection) {
+      // A copy of the request may have run before the split.
+      guard replica.leader?.hasMet(request) != false else { return replica.refusal() ?? replica.answerToGivenAway() }
+      return await begin(request, found: nil, at: replica)
+    }
     let found: FoundRows
     guard let leader = replica.leader else { return .notReady }
     switch leader.search(for: request, at: time) {
@@ -256,10 +261,6 @@ package actor TabletHost {
   private func mutate(
     _ changes: [MutateRequest.EntryChange], of request: MutateRequest, from origin: NodeID?
   ) async -> TabletAnswer<MutateAnswer> {
-    // All of them, or none.
-    if let replica = replicas[request.tablet], replica.hasGivenAway(oneOf: changes.map(\.mutation)) {
-      return replica.answerToGivenAway()
-    }
     var all = MutateAnswer(result: .none)
     var part = request
     for change in changes {

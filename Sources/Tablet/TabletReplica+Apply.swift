@@ -91,11 +91,11 @@ extension TabletReplica {
       }
       let command = try LogCommand(decoding: bytes)
       if command.writes.contains(where: { $0.effect.resolvesIntents(ofOneOf: changed) }) { break }
-      if let (cut, time) = command.cut {
+      if let (cut, time, transactions) = command.cut {
         // The new tablet begins as this one is before the cut.
         if last != nil { break }
         guard dueFork?.index == entry.index, dueFork?.isDone == true else {
-          dueFork = DueFork(cut: cut, time: time, index: entry.index)
+          dueFork = DueFork(cut: cut, time: time, index: entry.index, transactions: transactions)
           return nil
         }
         dueFork = nil
@@ -138,7 +138,7 @@ extension TabletReplica {
         }
         if let transaction = write.effect.transactionOfIntents { changed.insert(transaction) }
         if case .handOver(let transactions) = write.effect { handedOver = (entry.index, transactions) }
-        merge(write.effect, at: write.time, into: &batch)
+        merge(write.effect, into: &batch)
         if let transaction = outcome.ended { ended.append(transaction) }
         retries.record(write.id, floor: write.floor, result: write.result, time: write.time)
       }

@@ -22,13 +22,15 @@ extension TabletReplica {
     guard let store, raft.appliedIndex.raw > 0, unwritten == nil else { return nil }
     if appliedTime > .zero {
       retries.expire(at: appliedTime)
-      historyCutoff = max(historyCutoff, environment.settings.historyCutoff(asOf: appliedTime))
+      let windowStart = appliedTime.subtracting(microseconds: environment.settings.historyMicroseconds)
+      historyCutoff = max(historyCutoff, min(windowStart, environment.history.current.start))
       garbage.mark(at: appliedTime)
     }
     let position = appliedPosition
     let meta = TabletMeta(
       position: position, time: appliedTime, configuration: raft.configuration(at: position.index), retries: retries,
-      ledger: ledger, cuts: cuts)
+      ledger: ledger, cuts: cuts, historyCutoff: historyCutoff,
+      handedOver: handedOver.flatMap { $0.index == position.index ? $0.transactions : nil })
     var batch = WriteBatch()
     batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
     try store.write(batch, frontier: frontier(at: position, of: store))
@@ -36,7 +38,7 @@ extension TabletReplica {
   }
 
   /// A flush is complete: the log may be cut behind it, and history collected. Not before: a replica that starts again
-  /// reckons its cutoff from the meta record, and must not let a read through that misses what was collected.
+  /// takes its cutoff from the meta record, and must not let a read through that misses what was collected.
   /// - Parameter tailBytesMax: how much of the log may stay in memory for followers that are a little behind.
   func flushed(through mark: FlushMark, tailBytesMax: Int) {
     isFlushing = false

@@ -8,7 +8,7 @@ extension TabletReplica {
   var successor: TabletID? { cuts.last.flatMap { $0.leavesNothing ? $0.child : nil } }
 
   /// What an entry of the log means for merges.
-  func merge(_ effect: LoggedEffect, at time: HybridTime, into batch: inout WriteBatch) {
+  func merge(_ effect: LoggedEffect, into batch: inout WriteBatch) {
     switch effect {
     case .surrender(let successor):
       cuts.append(TabletCut(key: [], child: successor))
@@ -24,8 +24,7 @@ extension TabletReplica {
     case .takeOver(let rows):
       for version in rows.versions { batch.put(.regular, key: version.key, value: version.value) }
       garbage.tookOver(rows.versions)
-      // Those who had the rows may have collected as much as this.
-      historyCutoff = max(historyCutoff, environment.settings.historyCutoff(asOf: time))
+      historyCutoff = max(historyCutoff, rows.historyCutoff)
       if rows.isLast { batch.put(.regular, key: Self.completeKey, value: []) }
     case .write, .stage, .spill, .decide, .resolve, .resolveSpilled, .forget, .split, .handOver: break
     }

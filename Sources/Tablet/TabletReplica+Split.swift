@@ -4,12 +4,14 @@ import Raft
 import Schema
 import Values
 
-/// A cut that a leader is about to make: it keeps new writes waiting until those that it has are over.
+/// A cut that a leader is about to make: it keeps new writes waiting until the running ones are over.
 struct Splitting {
   var cut: TabletCut
-  /// How long transactions have to end, in monotonic nanoseconds. Then the leader gives up for a while.
+  /// How long they have for that, in monotonic nanoseconds. Then the leader gives up for a while.
   var end: UInt64
   var isProposed = false
+  /// The open transactions of which the proposed split gives a part to the new tablet.
+  var divided: [TransactionID] = []
 }
 
 /// A cut that comes next in the log. The replica makes one of the new tablet out of its own store before it goes on.
@@ -17,6 +19,8 @@ struct DueFork {
   var cut: TabletCut
   var time: HybridTime
   var index: LogIndex
+  /// The parts of open transactions that the new tablet gets.
+  var transactions: [UInt8]?
   var isRunning = false
   var isDone = false
 }
@@ -42,13 +46,6 @@ extension TabletReplica {
   /// Whether another tablet has some of the keys by now.
   func hasGivenAway(_ selection: KeySelection) -> Bool { cuts.last.map { selection.reaches($0.key) } ?? false }
 
-  /// The same of mutations of indexes' entries, which name their rows.
-  func hasGivenAway(oneOf mutations: [TableMutation]) -> Bool {
-    if cuts.isEmpty { return false }
-    let catalog = environment.catalog.current
-    return mutations.contains { hasGivenAway($0.keys(in: catalog)) }
-  }
-
   /// Whether a tablet was cut out of this one by an entry of the log that is not applied here.
   func hasYetToMake(_ tablet: TabletDescriptor) -> Bool {
     tablet.parent == id && !cuts.contains { $0.child == tablet.id }
@@ -69,13 +66,13 @@ extension TabletReplica {
     let position = appliedPosition
     return TabletMeta(
       position: position, time: due.time, configuration: raft.configuration(at: position.index), retries: RetryTable(),
-      ledger: TransactionLedger(), cuts: [])
+      ledger: ledger.part(givenBy: due.cut), cuts: [], historyCutoff: historyCutoff, handedOver: due.transactions)
   }
 }
 
 extension KeySelection {
   /// Whether it has keys at or behind the end of a tablet.
-  func reaches(_ end: [UInt8]) -> Bool {
+  package func reaches(_ end: [UInt8]) -> Bool {
     switch self {
     case .points(let keys): keys.contains { !KeyRange.isLess($0, end) }
     case .ranges(let ranges): ranges.contains { KeyRange.isLess(end, $0.upper) && !$0.isEmpty }

@@ -73,7 +73,7 @@ package final class TabletReplica {
   var relations: [TableID: HeldRelation] = [:]
 
   /// Reads below it are refused: compaction may have taken what they would need.
-  var historyCutoff: HybridTime
+  var historyCutoff = HybridTime.zero
   /// What a compaction of the store could collect.
   var garbage = GarbageMeter()
   /// Committed entries that the store had no room for. They come first, before anything else is written to it.
@@ -121,9 +121,14 @@ package final class TabletReplica {
     self.store = store
     self.storeName = storeName
     self.appliedTime = appliedTime
-    historyCutoff = environment.settings.historyCutoff(asOf: appliedTime)
     self.retries = retries
     announced = raft.appliedIndex
+  }
+
+  /// Takes from the meta record of a store that it begins with: the history cutoff, and transactions for the next leader.
+  func resume(from meta: TabletMeta) {
+    historyCutoff = max(historyCutoff, meta.historyCutoff)
+    handedOver = meta.handedOver.map { (meta.position.index, $0) }
   }
 
   /// What expressions see that are evaluated here.

@@ -20,7 +20,10 @@ package struct TakenRows: Hashable, Sendable {
   package var versions: [StoredVersion]
   /// Whether it has everything with this. Nothing is taken over behind that.
   package var isLast: Bool
-  package init(versions: [StoredVersion], isLast: Bool) {
+  /// The tablet that had the rows may have collected their history up to this time.
+  package var historyCutoff: HybridTime
+  package init(versions: [StoredVersion], isLast: Bool, historyCutoff: HybridTime) {
+    self.historyCutoff = historyCutoff
     self.versions = versions
     self.isLast = isLast
   }
@@ -32,6 +35,7 @@ package struct SurrenderedRows: Hashable, Sendable {
   package var isLast: Bool
   /// Whatever the tablet wrote, and every read that it served, is before this or at it.
   package var time: HybridTime
+  package var historyCutoff: HybridTime
 }
 
 extension ByteWriter {

@@ -73,14 +73,32 @@ package struct TransactionLedger: Sendable {
     case .forget(let transactions):
       for transaction in transactions { decisions[transaction] = nil }
       return Outcome()
-    case .split:
-      precondition(staged.isEmpty, "a tablet is cut in two, and \(staged.count) transactions have staged rows there")
+    case .split(let cut, _):
+      staged = spills(in: cut.kept)
       return Outcome()
     case .surrender:
       precondition(staged.isEmpty, "a tablet is taken over, and \(staged.count) transactions have staged rows there")
       return Outcome()
     // These change nothing in the ledger.
     case .resume, .takeOver, .handOver: return Outcome()
+    }
+  }
+
+  /// The ledger that a new tablet begins with. Decisions stay with the old tablet, where participants ask for them.
+  package func part(givenBy cut: TabletCut) -> TransactionLedger {
+    var part = TransactionLedger()
+    part.staged = spills(in: cut.given)
+    return part
+  }
+
+  /// The intents of open transactions on one side of a split. Those on the other side are foreign rows from then on.
+  private func spills(in range: KeyRange) -> [TransactionID: Staged] {
+    staged.compactMapValues { whole in
+      precondition(whole.anchor == nil, "a tablet is split while a transaction is prepared in it")
+      guard let shared = whole.spill?.range.intersection(range), !shared.isEmpty else { return nil }
+      var part = whole
+      part.spill?.range = shared
+      return part
     }
   }
 

@@ -14,7 +14,10 @@ extension ByteWriter {
     writeOptional(context.epoch) { $0.writeFixed($1) }
     writeVarint(context.lockTimeoutMilliseconds)
     write(context.isWhole)
+    writeOptional(context.knownSplit) { $0.writeVarint($1.rawValue) }
   }
+
+  mutating func write(_ tablets: [TabletID]) { writeArray(tablets) { $0.writeVarint($1.rawValue) } }
 
   mutating func write(_ time: HybridTime?) {
     writeOptional(time) { $0.writeFixed($1.rawValue) }
@@ -102,10 +105,14 @@ extension ByteWriter {
       write(rows.versions)
       write(rows.isLast)
       writeFixed(rows.time.rawValue)
+      writeFixed(rows.historyCutoff.rawValue)
     case .use(let use):
       write(UInt8(10))
       writeVarint(use.bytes)
       writeVarint(use.quietLooks)
+    case .split(let tablets):
+      write(UInt8(11))
+      write(tablets)
     }
   }
 
@@ -132,7 +139,16 @@ extension ByteReader {
       epoch: try readOptional { reader throws(CodingError) in try reader.readFixed() },
       lockTimeoutMilliseconds: try readVarint())
     context.isWhole = try readBool()
+    context.knownSplit = try readOptionalTablet()
     return context
+  }
+
+  mutating func readOptionalTablet() throws(CodingError) -> TabletID? {
+    try readOptional { reader throws(CodingError) in TabletID(try reader.readVarint()) }
+  }
+
+  mutating func readTablets() throws(CodingError) -> [TabletID] {
+    try readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) }
   }
 
   mutating func readTime() throws(CodingError) -> HybridTime { HybridTime(rawValue: try readFixed()) }
@@ -197,8 +213,11 @@ extension ByteReader {
     case 8: .settled(hasRun: true)
     case 9:
       .surrendered(
-        SurrenderedRows(versions: try readStoredVersions(), isLast: try readBool(), time: try readTime()))
+        SurrenderedRows(
+          versions: try readStoredVersions(), isLast: try readBool(), time: try readTime(),
+          historyCutoff: try readTime()))
     case 10: .use(TabletUse(bytes: try readVarint(), quietLooks: try readVarint()))
+    case 11: .split(try readTablets())
     default: throw .malformed(what: "answer to a step of a transaction")
     }
   }
@@ -222,6 +241,7 @@ extension TransactionRequest {
     writer.write(transaction)
     writer.writeFixed(epoch)
     writer.write(step)
+    writer.writeOptional(knownSplit) { $0.writeVarint($1.rawValue) }
     return writer.bytes
   }
 
@@ -231,6 +251,7 @@ extension TransactionRequest {
     transaction = try reader.readTransactionID()
     epoch = try reader.readFixed()
     step = try reader.readTransactionStep()
+    knownSplit = try reader.readOptionalTablet()
   }
 }
 
@@ -239,6 +260,7 @@ extension WaitReport {
     writer.write(waiting)
     writer.writeVarint(UInt64(statement))
     writer.writeArray(blockers) { $0.write($1) }
+    writer.writeArray(holders) { $0.write($1) }
     writer.writeVarint(tablet.rawValue)
     writer.writeVarint(UInt64(table.rawValue))
   }
@@ -247,6 +269,7 @@ extension WaitReport {
     waiting = try reader.readTransactionID()
     statement = try reader.readNarrow()
     blockers = try reader.readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() }
+    holders = try reader.readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() }
     tablet = TabletID(try reader.readVarint())
     table = TableID(try reader.readNarrow())
   }

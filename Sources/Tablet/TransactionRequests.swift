@@ -24,6 +24,8 @@ package struct TransactionContext: Hashable, Sendable {
   package var lockTimeoutMilliseconds: UInt64
   /// Whether the tablet alone carries out the statement.
   package var isWhole = true
+  /// The newest tablet that a split gave a part of the transaction to, as far as the gateway knows (I-SPLIT).
+  package var knownSplit: TabletID?
 
   package init(
     id: TransactionID, isolation: IsolationLevel, readTime: HybridTime?, statement: UInt32, oldestRunning: UInt32,
@@ -94,6 +96,8 @@ package struct TransactionRequest: Sendable {
   /// As in `TransactionContext`; steps that everybody may ask for do not look at it.
   package var epoch: UInt64
   package var step: TransactionStep
+  /// As in `TransactionContext`.
+  package var knownSplit: TabletID?
 
   package init(tablet: TabletID, transaction: TransactionID, epoch: UInt64, step: TransactionStep) {
     self.tablet = tablet
@@ -185,6 +189,8 @@ package enum TransactionAnswer: Hashable, Sendable {
   /// A commit needs a prepare before it: some of what the transaction has written is in the store already. Nothing was
   /// done.
   case unprepared
+  /// Splits gave parts of the transaction to these tablets, and the request does not know them. Nothing was done.
+  case split([TabletID])
 }
 
 /// What the anchor of a transaction knows of it.
@@ -201,12 +207,20 @@ package struct WaitReport: Hashable, Sendable {
   package var waiting: TransactionID
   /// The waiting statement's number in its transaction.
   package var statement: UInt32
+  /// The transaction right before it in the wait queue, or else the holders. System views show these.
   package var blockers: [TransactionID]
+  /// The transactions whose locks it waits for. The deadlock search follows these: a queue has another order after a leadership
+  /// transfer, and edges from both orders would form cycles.
+  package var holders: [TransactionID]
   package var tablet: TabletID
   package var table: TableID
+
+  /// - Parameter holders: nil where the blockers hold what it waits for.
   package init(
-    waiting: TransactionID, statement: UInt32, blockers: [TransactionID], tablet: TabletID, table: TableID
+    waiting: TransactionID, statement: UInt32, blockers: [TransactionID], holders: [TransactionID]? = nil,
+    tablet: TabletID, table: TableID
   ) {
+    self.holders = holders ?? blockers
     self.waiting = waiting
     self.statement = statement
     self.blockers = blockers

@@ -6,7 +6,7 @@ import Keys
 /// by one event. The commit is over when no effect is left.
 package struct CommitCoordinator: Sendable {
   /// What the transaction has in one tablet.
-  package struct Participant: Sendable {
+  package struct Participant: Hashable, Sendable {
     package var tablet: TabletID
     /// Bytes that a commit writes there.
     package var pendingBytes: Int
@@ -67,15 +67,16 @@ package struct CommitCoordinator: Sendable {
     case committed(at: HybridTime)
     /// The transaction has spilled in the anchor, which therefore has to prepare first.
     case unprepared
+    /// A tablet was split, and has done nothing. These are the participants now, and the tablets that validate the reads.
+    case split([Participant], reads: [TabletID])
     /// The transaction has not committed, and never will.
     case failed
     case outcomeUnknown
   }
 
-  private let participants: [Participant]
+  private var participants: [Participant]
   /// Nil where nothing was written.
   private let anchor: TabletID?
-  private let others: [TabletID]
   private let hasReads: Bool
   private var preparesAnchor: Bool
 
@@ -90,16 +91,14 @@ package struct CommitCoordinator: Sendable {
       .max { $0.rank < $1.rank }
     self.participants = participants
     self.anchor = anchor?.tablet
-    others = participants.filter { $0.isNeeded && $0.tablet != anchor?.tablet }.map(\.tablet)
     hasReads = !reads.isEmpty
-    let isAlone = others.isEmpty && reads.allSatisfy { $0 == anchor?.tablet }
-    preparesAnchor = hasReads && !isAlone || anchor?.pendingBytes ?? 0 > inlineBytesMax
+    preparesAnchor = anchor?.pendingBytes ?? 0 > inlineBytesMax
+    if !validatesAlone(reads) { preparesAnchor = true }
   }
 
   package func begin() -> [Effect] {
     guard let anchor else { return others.isEmpty ? release(participants) : [.confirm(others)] }
-    let first: Effect = staged.isEmpty ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor)
-    return release(participants.filter { !$0.isNeeded }) + [first]
+    return release(participants.filter { !$0.isNeeded }) + [firstStep(anchor)]
   }
 
   package mutating func handle(_ event: Event) -> [Effect] {
@@ -111,12 +110,28 @@ package struct CommitCoordinator: Sendable {
     case .unprepared:
       preparesAnchor = true
       return [.prepare(staged, anchor: anchor)]
+    case .split(let all, let reads):
+      // The anchor stays: tablets that have prepared name it.
+      participants = all
+      if !validatesAlone(reads) { preparesAnchor = true }
+      return [firstStep(anchor)]
     case .committed(let time): return staged.isEmpty ? [] : [.resolve(staged, anchor: anchor, at: time)]
     case .confirmed, .failed: return release(participants)
     // A release could drop a part of what is committed. The participants ask the anchor.
     case .outcomeUnknown: return []
     }
   }
+
+  private func firstStep(_ anchor: TabletID) -> Effect {
+    staged.isEmpty ? .decide(anchor: anchor, others: [], .alone) : .prepare(staged, anchor: anchor)
+  }
+
+  /// Whether the anchor can validate the reads, if there are any, in the step that commits.
+  private func validatesAlone(_ reads: [TabletID]) -> Bool {
+    reads.isEmpty || others.isEmpty && reads.allSatisfy { $0 == anchor }
+  }
+
+  private var others: [TabletID] { participants.filter { $0.isNeeded && $0.tablet != anchor }.map(\.tablet) }
 
   /// The tablets that prepare.
   private var staged: [TabletID] { preparesAnchor ? participants.filter(\.isNeeded).map(\.tablet) : others }

@@ -1,7 +1,6 @@
 import Expressions
 import Keys
 import Schema
-import Synchronization
 import Values
 
 /// Carries out single requests within one transaction, and nothing that would follow from them.
@@ -9,6 +8,8 @@ package protocol RequestCarrier: Sendable {
   var options: TransactionOptions { get }
   /// What expressions see that are evaluated at the gateway.
   var evaluation: EvaluationContext { get }
+  /// Rows as the running statement sees them.
+  func read(_ read: TableRead, locking: RowLocking?, deadline: Deadline?) async throws(SQLError) -> any RowBatches
   /// Rows as they are committed now, and locked: constraints are no matter of snapshots.
   func readNewest(
     _ read: TableRead, locking: RowLocking, deadline: Deadline?
@@ -43,54 +44,55 @@ package struct DependentWrites {
   let catalog: CatalogSnapshot
   let carrier: any RequestCarrier
   let deadline: Deadline?
-  private let depth: Int
-  private let left: LeftToEnd
-
-  /// A chain of actions longer than this is an error, as it is in PostgreSQL where its stack ends.
-  private static let depthMax = 200
 
   package init(in catalog: CatalogSnapshot, through carrier: any RequestCarrier, deadline: Deadline?) {
-    self.init(in: catalog, through: carrier, deadline: deadline, depth: 0, left: LeftToEnd())
-  }
-
-  private init(
-    in catalog: CatalogSnapshot, through carrier: any RequestCarrier, deadline: Deadline?, depth: Int, left: LeftToEnd
-  ) {
     self.catalog = catalog
     self.carrier = carrier
     self.deadline = deadline
-    self.depth = depth
-    self.left = left
   }
 
   /// - Throws: 23505 and 23503, by the names of the index or constraint; what the requests throw.
   package func mutate(_ mutation: TableMutation, of table: TableDescriptor) async throws(SQLError) -> MutationResult {
-    if case .update(let selection, let filter, let assignments) = mutation.mutation,
-      table.hasKeyColumn(among: assignments)
-    {
-      return try await move(mutation, selection, filter, assignments, of: table)
-    }
-    return try await mutate(together: [mutation], of: table)[0]
+    let (result, changes) = try await write(mutation, of: table)
+    try await follow(changes, of: table)
+    return result
   }
 
   /// Mutations of one table without a change of its keys, and then what follows from all of them.
   package func mutate(
     together parts: [TableMutation], of table: TableDescriptor
   ) async throws(SQLError) -> [MutationResult] {
-    let hasDependents = catalog.hasDependents(table)
-    if hasDependents { try requireDepth() }
     var results: [MutationResult] = []
     var changes: [RowChange] = []
     for part in parts {
-      var asked = part
-      if hasDependents { asked.wantsChanges = true }
-      var result = try await carrier.mutateAlone(asked, deadline: deadline)
-      if hasDependents { changes += result.changes }
-      if !part.wantsChanges { result.changes = [] }
-      results.append(result)
+      let written = try await writeInPlace(part, of: table)
+      results.append(written.result)
+      changes += written.changes
     }
     try await follow(changes, of: table)
     return results
+  }
+
+  /// The result of a mutation, and the changes that other relations have to follow.
+  private typealias Written = (result: MutationResult, changes: [RowChange])
+
+  private func write(_ mutation: TableMutation, of table: TableDescriptor) async throws(SQLError) -> Written {
+    if case .update(let selection, let filter, let assignments) = mutation.mutation,
+      table.hasKeyColumn(among: assignments)
+    {
+      return try await move(mutation, selection, filter, assignments, of: table)
+    }
+    return try await writeInPlace(mutation, of: table)
+  }
+
+  private func writeInPlace(_ mutation: TableMutation, of table: TableDescriptor) async throws(SQLError) -> Written {
+    let hasDependents = catalog.hasDependents(table)
+    var asked = mutation
+    if hasDependents { asked.wantsChanges = true }
+    var result = try await carrier.mutateAlone(asked, deadline: deadline)
+    let changes = hasDependents ? result.changes : []
+    if !mutation.wantsChanges { result.changes = [] }
+    return (result, changes)
   }
 
   /// An update of key columns: all rows leave their old keys, which may be in other tablets than the new ones, and then come
@@ -98,14 +100,13 @@ package struct DependentWrites {
   private func move(
     _ mutation: TableMutation, _ selection: KeySelection, _ filter: Expression?, _ assignments: [Assignment],
     of table: TableDescriptor
-  ) async throws(SQLError) -> MutationResult {
-    try requireDepth()
+  ) async throws(SQLError) -> Written {
     let assignments = try RowAssignments(assignments, columnCount: table.columns.count)
     var part = mutation
     (part.mutation, part.returning, part.wantsChanges) = (.delete(selection, filter: filter), nil, true)
     part.movesRows = true
     var changes = try await carrier.mutateAlone(part, deadline: deadline).changes
-    if changes.isEmpty { return .none }
+    if changes.isEmpty { return (.none, []) }
     var rows: [Row] = []
     let evaluation = carrier.evaluation.stopping { Task.isCancelled }
     for index in changes.indices {
@@ -118,29 +119,54 @@ package struct DependentWrites {
     (part.mutation, part.wantsChanges, part.movesRows) = (.insert(rows: rows, onConflict: .fail), false, false)
     var result = try await carrier.mutateAlone(part, deadline: deadline)
     if mutation.wantsChanges { result.changes = changes }
-    try await follow(changes, of: table)
-    return result
+    return (result, changes)
   }
 
-  private func requireDepth() throws(SQLError) {
-    guard depth < Self.depthMax else {
-      throw SQLError("54001", "foreign keys lead through more than \(Self.depthMax) tables")
-    }
-  }
-
+  /// Actions lead to further ones, depth first. They wait on a stack, so a chain of rows may have any length.
   private func follow(_ changes: [RowChange], of table: TableDescriptor) async throws(SQLError) {
-    if changes.isEmpty { return }
-    try await followInIndexes(changes, of: table)
-    if !table.skipsForeignKeys { try await requireReferenced(changes, of: table) }
-    for child in catalog.referencing(table.id) where !table.skipsForeignKeys {
-      for key in child.foreignKeys where key.referencedTable == table.id {
-        try await follow(changes, of: table, in: child, by: key)
+    var stack = Array(try await actions(following: changes, of: table).reversed())
+    // NO ACTION looks at the end of the statement: another action may take the referring rows away, too.
+    var leftToEnd: [ReferenceAction] = []
+    var lookup = ReferenceLookup()
+    while true {
+      guard let action = stack.popLast() else {
+        guard let served = lookup.takeServed() else { break }
+        stack = try await execute(served).reversed()
+        continue
+      }
+      if action.kind != .noAction {
+        stack += try await execute(action, at: try await lookup.keys(for: action, self)).reversed()
+      } else if try !carrier.defer(action.keys.map(\.old), of: action.key, in: action.child.id, isReferencedGone: true)
+      {
+        leftToEnd.merge(action)
       }
     }
-    guard depth == 0 else { return }
-    for (table, child, key, keys) in left.take() {
-      try await refuseIfReferenced(ReferencingRows(child, key, keys), of: table, key, in: child)
+    for action in leftToEnd { _ = try await execute(action) }
+  }
+
+  /// Maintains the indexes and checks the foreign keys of changed rows.
+  /// - Returns: what has to happen to the rows that refer to them, in order.
+  private func actions(following changes: [RowChange], of table: TableDescriptor) async throws(SQLError)
+    -> [ReferenceAction]
+  {
+    if changes.isEmpty { return [] }
+    try await followInIndexes(changes, of: table)
+    if table.skipsForeignKeys { return [] }
+    try await requireReferenced(changes, of: table)
+    var actions: [ReferenceAction] = []
+    for child in catalog.referencing(table.id) {
+      for key in child.foreignKeys where key.referencedTable == table.id {
+        let gone = GoneKeys(changes, of: key, from: table, in: child)
+        for (kind, keys) in [(key.onDelete, gone.deleted), (key.onUpdate, gone.updated)] {
+          // Under NO ACTION it is enough that another row has the key now.
+          let left = kind == .noAction ? keys.filter { !gone.stillThere.contains($0.encoded) } : keys
+          if !left.isEmpty {
+            actions.append(ReferenceAction(kind: kind, table: table, child: child, key: key, keys: left))
+          }
+        }
+      }
     }
+    return actions
   }
 
   private func followInIndexes(_ changes: [RowChange], of table: TableDescriptor) async throws(SQLError) {
@@ -195,43 +221,31 @@ package struct DependentWrites {
 
   // MARK: - What refers to the rows
 
-  private func follow(
-    _ changes: [RowChange], of table: TableDescriptor, in child: TableDescriptor, by key: ForeignKey
-  ) async throws(SQLError) {
-    let gone = GoneKeys(changes, of: key, from: table, in: child)
-    for (action, keys) in [(key.onDelete, gone.deleted), (key.onUpdate, gone.updated)] where !keys.isEmpty {
-      let rows = ReferencingRows(child, key, keys)
-      switch action {
-      case .noAction, .restrict:
-        // No action looks at the end of the statement: another row may have the key by then.
-        let left = action == .noAction ? keys.filter { !gone.stillThere.contains($0.encoded) } : keys
-        if left.isEmpty { continue }
-        if action == .noAction,
-          try carrier.defer(left.map(\.old), of: key, in: child.id, isReferencedGone: true)
-        {
-          continue
-        }
-        if action == .noAction {
-          // Another key may take the referring rows away, too.
-          self.left.add(table, child, key, left)
-        } else {
-          try await refuseIfReferenced(ReferencingRows(child, key, left), of: table, key, in: child)
-        }
-      case .cascade where keys[0].new == nil:
-        try await mutate(child, rows) { .delete($0, filter: $1) }
-      case .cascade:
-        let assignments = child.completing(rows.assignmentsOfNewKeys)
-        try await mutate(child, rows) { .update($0, filter: $1, assignments) }
-      case .setNull:
-        let assignments = child.completing(
-          key.columns.map { Assignment(column: $0, value: .constant(.null, child.columns[$0].type)) })
-        try await mutate(child, rows) { .update($0, filter: $1, assignments) }
-      case .setDefault:
-        let assignments = child.completing(try defaults(of: key, in: child))
-        try await mutate(child, rows) { .update($0, filter: $1, assignments) }
-        // A row whose default is the very key that went away still has it.
-        try await refuseIfReferenced(rows, of: table, key, in: child)
-      }
+  /// - Parameter keys: those of the referring rows, where they are known.
+  /// - Returns: the actions that follow from it, in order.
+  private func execute(_ action: ReferenceAction, at keys: [[UInt8]]? = nil) async throws(SQLError) -> [ReferenceAction]
+  {
+    if keys?.isEmpty == true { return [] }
+    let (child, key, rows) = (action.child, action.key, action.rows)
+    switch action.kind {
+    case .noAction, .restrict:
+      try await refuseIfReferenced(rows, of: action.table, key, in: child)
+      return []
+    case .cascade where action.keys[0].new == nil:
+      return try await mutate(child, rows, at: keys) { .delete($0, filter: $1) }
+    case .cascade:
+      let assignments = child.completing(rows.assignmentsOfNewKeys)
+      return try await mutate(child, rows) { .update($0, filter: $1, assignments) }
+    case .setNull:
+      let assignments = child.completing(
+        key.columns.map { Assignment(column: $0, value: .constant(.null, child.columns[$0].type)) })
+      return try await mutate(child, rows, at: keys) { .update($0, filter: $1, assignments) }
+    case .setDefault:
+      let assignments = child.completing(try defaults(of: key, in: child))
+      // A row whose default is the very key that went away still has it.
+      var check = action
+      check.kind = .restrict
+      return try await mutate(child, rows) { .update($0, filter: $1, assignments) } + [check]
     }
   }
 
@@ -266,14 +280,16 @@ package struct DependentWrites {
     throw error
   }
 
-  /// Changes the referring rows, with all that follows from that.
+  /// Changes the referring rows.
+  /// - Returns: the actions that follow from that.
   private func mutate(
-    _ child: TableDescriptor, _ rows: ReferencingRows, _ mutation: (KeySelection, Expression?) -> Mutation
-  ) async throws(SQLError) {
-    guard let selection = try await selection(of: rows) else { return }
-    let next = DependentWrites(in: catalog, through: carrier, deadline: deadline, depth: depth + 1, left: left)
+    _ child: TableDescriptor, _ rows: ReferencingRows, at keys: [[UInt8]]? = nil,
+    _ mutation: (KeySelection, Expression?) -> Mutation
+  ) async throws(SQLError) -> [ReferenceAction] {
+    let found = if let keys { KeySelection?.some(.points(keys)) } else { try await selection(of: rows) }
+    guard let selection = found else { return [] }
     let meant = try await newestCount(child, rows, selection)
-    let result = try await next.mutate(
+    let (result, changes) = try await write(
       TableMutation(
         table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition),
         returning: nil), of: child)
@@ -283,6 +299,7 @@ package struct DependentWrites {
         detail: "Rows that refer to a key which goes away are newer than the transaction's snapshot.",
         hint: "Run the transaction again.")
     }
+    return try await actions(following: changes, of: child)
   }
 
   /// How many rows refer to the keys now, where the transaction's own snapshot may be older than some of them.
@@ -325,23 +342,6 @@ package struct DependentWrites {
       }
       keys.sort(by: KeyRange.isLess)
       return keys.isEmpty ? nil : .points(keys)
-    }
-  }
-}
-
-/// Keys that went away, and that NO ACTION judges when the statement has done all that follows from it.
-private final class LeftToEnd: Sendable {
-  typealias Keys = (table: TableDescriptor, child: TableDescriptor, key: ForeignKey, keys: [GoneKeys.Key])
-  private let all = Mutex<[Keys]>([])
-
-  func add(_ table: TableDescriptor, _ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key]) {
-    all.withLock { $0.append((table, child, key, keys)) }
-  }
-
-  func take() -> [Keys] {
-    all.withLock { all in
-      defer { all = [] }
-      return all
     }
   }
 }

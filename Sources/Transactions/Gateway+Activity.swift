@@ -96,17 +96,16 @@ extension GatewayTransaction {
   func activity(wallMicroseconds wall: UInt64) -> TransactionActivity {
     let now = router.now
     func microseconds(since past: UInt64) -> UInt64 { (now - min(now, past)) / 1000 }
-    let isWaiting = !blockers.isEmpty
+    let waits = currentWaits
     return state.withLock { state in
       let touched = state.participants.values.sorted { $0.tablet.id < $1.tablet.id }.map {
         TransactionActivity.Touched(
           tablet: $0.tablet.id, relations: $0.relations, pendingBytes: UInt64($0.pendingBytes))
       }
-      let wait = state.wait.flatMap { wait in
-        isWaiting
-          ? TransactionActivity.Wait(
-            blockers: wait.blockers, table: wait.table, sinceMicroseconds: wall &- microseconds(since: wait.since))
-          : nil
+      let wait = waits.last.map { wait in
+        TransactionActivity.Wait(
+          blockers: Set(waits.flatMap(\.report.blockers)).sorted(), table: wait.report.table,
+          sinceMicroseconds: wall &- microseconds(since: wait.since))
       }
       let age = microseconds(since: started)
       return TransactionActivity(

@@ -23,8 +23,8 @@ extension Gateway {
 
   private func begin(probesOf report: WaitReport) {
     guard let transaction = transactions[report.waiting], transaction.waits(for: report) else { return }
-    for blocker in report.blockers where blocker != report.waiting {
-      forward(DeadlockProbe(path: [report.waiting], target: blocker))
+    for holder in report.holders where holder != report.waiting {
+      forward(DeadlockProbe(path: [report.waiting], target: holder))
     }
   }
 
@@ -98,6 +98,7 @@ extension Gateway {
       writer.writeArray(self.ownTransactions()) { $1.write(to: &$0) }
       return writer.bytes
     }
+    transport.handle(NodeService.historyHolds.rawValue, on: loop) { _, _, _ in self.encodedHolds() }
     transport.handle(NodeService.tableUsers.rawValue, on: loop) { _, bytes, _ in
       var writer = ByteWriter()
       writer.writeArray(self.ownUsers(try TableUsersRequest(decoding: bytes))) { $0.write($1) }
@@ -159,26 +160,22 @@ extension GatewayTransaction {
     let now = router.now
     return state.withLock { state in
       guard state.running.contains(report.statement) || !Rule.keepsAnsweredStatements.holds else { return false }
-      var blockers = Set(report.blockers)
-      var since = now
       // A statement may wait in several tablets at once; each says its own.
-      if let known = state.wait, now - min(now, known.reported) < Self.waitLifetime {
-        blockers.formUnion(known.blockers)
-        since = known.since
-      }
-      state.wait = Wait(blockers: blockers.sorted(), table: report.table, since: since, reported: now)
+      let since = state.waits.filter { now - min(now, $0.reported) < Self.waitLifetime }.map(\.since).min() ?? now
+      state.waits.removeAll { $0.report.tablet == report.tablet && $0.report.statement == report.statement }
+      state.waits.append(Wait(report: report, since: since, reported: now))
       return true
     }
   }
 
-  /// Whom it waits for, as far as leaders said so lately; none while it runs.
-  var blockers: [TransactionID] {
+  /// What leaders have reported lately, the newest last; none while it runs.
+  var currentWaits: [Wait] {
     let now = router.now
-    return state.withLock { state in
-      guard let wait = state.wait, now - min(now, wait.reported) < Self.waitLifetime else { return [] }
-      return wait.blockers
-    }
+    return state.withLock { $0.waits }.filter { now - min(now, $0.reported) < Self.waitLifetime }
   }
+
+  /// The transactions that hold what it waits for.
+  var blockers: [TransactionID] { Set(currentWaits.flatMap(\.report.holders)).sorted() }
 
   /// Leaders report with every tick.
   private static var waitLifetime: UInt64 { 500_000_000 }

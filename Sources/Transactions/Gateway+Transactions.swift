@@ -76,13 +76,7 @@ extension Gateway {
   /// Whether no transaction needs a tablet of a dropped table any more.
   package func isDrained(_ tablet: TabletID) async -> Bool {
     // An open snapshot from before may still read it.
-    if let retired = catalog.retiredOwner(of: tablet),
-      await openTransactions().contains(where: {
-        $0.isolation > .readCommitted && retired.relation.readableFrom <= $0.id.start && $0.id.start < retired.until
-      })
-    {
-      return false
-    }
+    if let retired = catalog.retiredOwner(of: tablet), await neededHistory().isHeld(retired) { return false }
     let nobody = TransactionID(start: .zero, client: router.ids.client, gateway: router.node)
     if case .done = await step(.drain, of: nobody, in: tablet, patience: 300_000_000) { return true }
     return false
@@ -104,7 +98,7 @@ extension Gateway {
     scheduleHeartbeat()
     var byNode: [NodeID: [TabletID: [TransactionID]]] = [:]
     for transaction in all {
-      for tablet in transaction.state.withLock({ $0.participants.keys.sorted() }) {
+      for tablet in transaction.heartbeatTablets {
         for node in members(of: tablet) ?? [] { byNode[node, default: [:]][tablet, default: []].append(transaction.id) }
       }
     }

@@ -21,6 +21,7 @@ package final class Gateway: DataPlane, Sendable {
   /// Indexes and tables that statements of this node have not finished.
   let unfinished = Mutex<Set<TableID>>([])
   let claims = TableClaims()
+  let history = HistoryRegistry()
 
   package init(router: Router, clock: HybridClock, services: GatewayServices, commits: CommitGate) {
     self.commits = commits
@@ -118,8 +119,9 @@ package final class Gateway: DataPlane, Sendable {
     if mutation.standsAlone(on: table, in: catalog), let tablet = try soleTablet(of: mutation, table) {
       do throws(SQLError) {
         return try await mutate(tablet, table: table, mutation, deadline: deadline)
-      } catch  where error.state == .programLimitExceeded {
-        // Too much for one entry of the log; a transaction stages it in pieces.
+      } catch  where error.state == .programLimitExceeded || error.state == .lockNotAvailable {
+        // Too much for one entry of the log: a transaction stages it in pieces. Or it waits long for a lock: a transaction
+        // waits as long as `lock_timeout` says, and the deadlock search sees it.
       }
     }
     let transaction = begin(options)
@@ -199,11 +201,15 @@ package final class Gateway: DataPlane, Sendable {
         part.mutation = .insert(rows: share.positions.map { rows[$0] }, onConflict: onConflict)
         group.addTask { [part] in
           do throws(SQLError) {
-            if let result = try await self.mutateUnmoved(share.tablet, table: table, part, deadline: deadline) {
-              return (index, .success(result))
+            do throws(SQLError) {
+              if let result = try await self.mutateUnmoved(share.tablet, table: table, part, deadline: deadline) {
+                return (index, .success(result))
+              }
+              // A load may be long, and what it has done so far is done.
+              await self.awaitMove(from: share.tablet)
+            } catch  where error.state == .lockNotAvailable {
+              // The leader limits each wait. The statement has no limit.
             }
-            // A load may be long, and what it has done so far is done.
-            await self.awaitMove(from: share.tablet)
             return (
               index, .success(try await self.insert(part, into: table, in: self.catalog, deadline: deadline))
             )

@@ -68,13 +68,15 @@ extension GatewayTransaction {
   /// - Returns: nil where another request may be on its way to the tablet.
   private func nextContext(in tablet: TabletID) -> TransactionContext? {
     state.withLock { state in
-      let known = state.participants[tablet].map { (epoch: $0.epoch, lastKept: $0.lastKept) }
+      let known = state.participants[tablet].map { (epoch: $0.epoch, lastKept: $0.lastKept, split: $0.splits.last) }
       guard state.phase == .active, !state.changesSchema, state.running.isEmpty, known == nil || known?.epoch != nil
       else { return nil }
       state.statement += 1
-      return TransactionContext(
+      var context = TransactionContext(
         id: id, isolation: .readCommitted, readTime: nil, statement: state.statement, oldestRunning: state.statement,
         lastKept: known?.lastKept ?? 0, epoch: known?.epoch, lockTimeoutMilliseconds: 0)
+      context.knownSplit = known?.split
+      return context
     }
   }
 }

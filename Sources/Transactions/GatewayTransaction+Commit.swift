@@ -49,22 +49,34 @@ extension GatewayTransaction {
       await release(participants)
       throw error
     }
-    let coordinator = CommitCoordinator(
-      participants.map {
-        CommitCoordinator.Participant(
-          tablet: $0.tablet.id, pendingBytes: $0.pendingBytes, locksRows: $0.locksRows,
-          contenderCount: $0.contenderCount, isLedHere: router.knownLeader(of: $0.tablet.id) == router.node,
-          hasAnswered: $0.epoch != nil)
-      }, reads: Array(readSet.keys), changesSchema: changesSchema, inlineBytesMax: router.settings.inlineCommitBytesMax)
-    return try await run(coordinator, participants, readSet, deadline: deadline)
+    return try await run(participants, ReadSet(readSet), changesSchema: changesSchema, deadline: deadline)
+  }
+
+  /// Sorted by tablet.
+  var participants: [Participant] { state.withLock { $0.participants.values.sorted { $0.tablet.id < $1.tablet.id } } }
+
+  private func summary(of participant: Participant) -> CommitCoordinator.Participant {
+    CommitCoordinator.Participant(
+      tablet: participant.tablet.id, pendingBytes: participant.pendingBytes, locksRows: participant.locksRows,
+      contenderCount: participant.contenderCount,
+      isLedHere: router.knownLeader(of: participant.tablet.id) == router.node, hasAnswered: participant.epoch != nil)
   }
 
   /// Carries out the coordinator's effects until none is left.
   private func run(
-    _ coordinator: consuming CommitCoordinator, _ participants: [Participant], _ readSet: [TabletID: ReadSelections],
-    deadline: Deadline?
+    _ participants: [Participant], _ readSet: ReadSet, changesSchema: Bool, deadline: Deadline?
   ) async throws(SQLError) -> UInt64? {
+    var (participants, readSet) = (participants, readSet)
+    readSet.follow(gateway.catalog)
+    var coordinator = CommitCoordinator(
+      participants.map(summary), reads: readSet.tablets, changesSchema: changesSchema,
+      inlineBytesMax: router.settings.inlineCommitBytesMax)
     func named(_ tablets: [TabletID]) -> [Participant] { participants.filter { tablets.contains($0.tablet.id) } }
+    func split() -> CommitCoordinator.Event {
+      router.runtime.faults.probe("a commit meets a split")
+      participants = self.participants
+      return .split(participants.map(summary), reads: readSet.tablets)
+    }
     var outcome = Result<UInt64?, SQLError>.success(nil)
     var effects = coordinator.begin()
     while !effects.isEmpty {
@@ -77,16 +89,24 @@ extension GatewayTransaction {
         case .prepare(let tablets, let anchor):
           try await router.pass(.prepare)
           let time = try await prepare(named(tablets), anchor: anchor, deadline: deadline)
-          effects = coordinator.handle(.prepared(latest: time))
+          effects = coordinator.handle(time.map { .prepared(latest: $0) } ?? split())
         case .validate(let time):
-          try await validate(readSet, through: time, deadline: deadline)
+          while try await !validate(readSet, through: time, deadline: deadline) { readSet = try await moved(readSet) }
           effects = coordinator.handle(.validated(through: time))
         case .decide(let anchor, let others, let timing):
           try await router.pass(.decide)
-          let decided = try await decide(at: named([anchor])[0], others, timing, readSet[anchor], deadline: deadline)
-          if let decided { gateway.transactions.committed(id, at: decided.time) }
-          outcome = .success(decided?.version)
-          effects = coordinator.handle(decided.map { .committed(at: $0.time) } ?? .unprepared)
+          let read = readSet.selections[anchor]
+          switch try await decide(at: named([anchor])[0], others, timing, read, deadline: deadline) {
+          case .committed(let time, let version):
+            gateway.transactions.committed(id, at: time)
+            outcome = .success(version)
+            effects = coordinator.handle(.committed(at: time))
+          case .unprepared: effects = coordinator.handle(.unprepared)
+          case .split: effects = coordinator.handle(split())
+          case .readsMoved:
+            readSet = try await moved(readSet)
+            effects = coordinator.handle(split())
+          }
         case .resolve(let tablets, let anchor, let time):
           gateway.spread(Decision(transaction: id, commitTime: time, participants: tablets), anchor: anchor)
         }
@@ -109,50 +129,78 @@ extension GatewayTransaction {
     if !participants.isEmpty { await dropSchemaChanges() }
   }
 
-  /// Stages everything in these tablets, at the same time. Returns the latest prepare time.
+  /// Stages everything in these tablets, at the same time.
+  /// - Returns: the latest prepare time; nil where a split has added participants.
   func prepare(
     _ participants: [Participant], anchor: TabletID, deadline: Deadline?
-  ) async throws(SQLError) -> HybridTime {
-    var latest = HybridTime.zero
+  ) async throws(SQLError) -> HybridTime? {
+    var (latest, isSplit) = (HybridTime.zero, false)
     let answers = await all(participants.count) { index throws(SQLError) in
       let participant = participants[index]
       let step = TransactionStep.prepare(anchor: anchor, lastKept: participant.lastKept)
-      return try await self.router.step(step, of: self.id, in: participant, deadline: deadline)
+      return try await self.send(step, to: participant, deadline: deadline)
     }
     for answer in answers {
-      guard case .time(let time) = try answer.get() else {
+      switch try Self.value(of: try answer.get()) {
+      case .time(let time): latest = max(latest, time)
+      case .split: isSplit = true
+      case .unprepared, .done, .status, .settled, .surrendered, .use:
         throw SQLError(.internalError, "a prepare answered without a time")
       }
-      latest = max(latest, time)
     }
     gateway.clock.raise(to: latest)
-    return latest
+    return isSplit ? nil : latest
   }
 
-  /// Whether all that a serializable transaction read is still so at its commit time.
-  private func validate(
-    _ readSet: [TabletID: ReadSelections], through time: HybridTime, deadline: Deadline?
-  ) async throws(SQLError) {
-    guard !readSet.isEmpty, let snapshot = state.withLock({ $0.snapshot }) else { return }
+  /// Checks that all that a serializable transaction read is still so at its commit time.
+  /// - Returns: false where a split or a merge has moved some of it.
+  private func validate(_ readSet: ReadSet, through time: HybridTime, deadline: Deadline?) async throws(SQLError)
+    -> Bool
+  {
+    guard let snapshot = state.withLock({ $0.snapshot }) else { return true }
     let catalog = gateway.catalog
     var requests: [(Participant, TransactionStep)] = []
-    for (id, read) in readSet.sorted(by: { $0.key < $1.key }) {
+    for (id, read) in readSet.selections.sorted(by: { $0.key < $1.key }) {
       guard let tablet = catalog.tablets[id] else { throw .transactionLost }
-      let step = TransactionStep.validate(read.selections, after: snapshot, through: time)
+      let step = TransactionStep.validate(read, after: snapshot, through: time)
       requests.append((Participant(tablet: tablet), step))
     }
     let answers = await all(requests.count) { [requests] index throws(SQLError) in
       try await self.router.step(requests[index].1, of: self.id, in: requests[index].0, deadline: deadline)
     }
-    for answer in answers { _ = try answer.get() }
+    for answer in answers {
+      if case .success(.moved) = answer { return false }
+      _ = try Self.value(of: try answer.get())
+    }
+    return true
   }
 
-  /// - Returns: the commit time; and the version of the catalog that has what the transaction changed there. Nil where the
-  ///   anchor has to prepare first.
+  /// The read set by the tablets that have its rows since a split or a merge, once this node's catalog knows them.
+  private func moved(_ readSet: ReadSet) async throws(SQLError) -> ReadSet {
+    var readSet = readSet
+    let giveUp = soon.nanoseconds
+    while !readSet.follow(gateway.catalog) {
+      guard router.now < giveUp, await router.loop.sleep(nanoseconds: 2_000_000) else { throw .transactionLost }
+    }
+    return readSet
+  }
+
+  /// What the anchor says to the request to commit.
+  private enum Verdict {
+    /// With the version of the catalog that has what the transaction changed there.
+    case committed(HybridTime, version: UInt64?)
+    /// The anchor has to prepare first.
+    case unprepared
+    /// A split has added participants.
+    case split
+    /// The anchor cannot validate the reads alone any more.
+    case readsMoved
+  }
+
   private func decide(
-    at anchor: Participant, _ others: [TabletID], _ timing: CommitCoordinator.Timing, _ read: ReadSelections?,
+    at anchor: Participant, _ others: [TabletID], _ timing: CommitCoordinator.Timing, _ read: [KeySelection]?,
     deadline: Deadline?
-  ) async throws(SQLError) -> (time: HybridTime, version: UInt64?)? {
+  ) async throws(SQLError) -> Verdict {
     let ticket = router.ids.next()
     defer { router.ids.finished(ticket.id) }
     var step = CommitStep(
@@ -160,40 +208,44 @@ extension GatewayTransaction {
     switch timing {
     case .alone:
       if let read, let snapshot = state.withLock({ $0.snapshot }) {
-        step.readSet = CommitStep.ReadSet(selections: read.selections, time: snapshot)
+        step.readSet = CommitStep.ReadSet(selections: read, time: snapshot)
       }
     case .after(let time): step.after = time
     case .at(let time): (step.after, step.time) = (time, time)
     }
     if anchor.tablet.id == .catalog {
       let outcome = try await gateway.ask(.commit(id, epoch: anchor.epoch ?? 0, step), deadline: deadline)
-      return (outcome.commitTime, outcome.version)
+      return .committed(outcome.commitTime, version: outcome.version)
     }
-    let answer = try await router.step(.commit(step), of: id, in: anchor, deadline: deadline)
+    let answer = try await send(.commit(step), to: anchor, deadline: deadline)
+    if case .moved = answer, step.readSet != nil { return .readsMoved }
     switch try Self.value(of: answer) {
-    case .time(let time): return (time, nil)
-    case .unprepared where step.time == nil: return nil
+    case .time(let time): return .committed(time, version: nil)
+    case .split: return .split
+    case .unprepared where step.time == nil: return .unprepared
     case .unprepared, .done, .status, .settled, .surrendered, .use:
       throw SQLError(.internalError, "a commit answered without a time")
     }
   }
 
+  private typealias StepResult = Result<TabletAnswer<TransactionAnswer>, SQLError>
+
   /// Asks `count` times at the same time.
   private func all(
     _ count: Int, _ ask: @escaping @Sendable (Int) async throws(SQLError) -> TabletAnswer<TransactionAnswer>
-  ) async -> [Result<TransactionAnswer, SQLError>] {
-    @Sendable func result(_ index: Int) async -> Result<TransactionAnswer, SQLError> {
+  ) async -> [StepResult] {
+    @Sendable func result(_ index: Int) async -> StepResult {
       do throws(SQLError) {
-        return .success(try Self.value(of: try await ask(index)))
+        return .success(try await ask(index))
       } catch {
         return .failure(error)
       }
     }
     // Most transactions have two tablets, and one of them decides: no task of its own for the other.
     if count == 1 { return [await result(0)] }
-    return await withTaskGroup(of: (Int, Result<TransactionAnswer, SQLError>).self) { group in
+    return await withTaskGroup(of: (Int, StepResult).self) { group in
       for index in 0..<count { group.addTask { (index, await result(index)) } }
-      var all: [(Int, Result<TransactionAnswer, SQLError>)] = []
+      var all: [(Int, StepResult)] = []
       for await answer in group { all.append(answer) }
       return all.sorted { $0.0 < $1.0 }.map(\.1)
     }
@@ -216,11 +268,7 @@ extension GatewayTransaction {
     if participants.isEmpty { return }
     // One that has nothing there, as far as is known, keeps nobody from a row.
     let isHolding = participants.contains { $0.epoch == nil || $0.locksRows || $0.pendingBytes > 0 }
-    let release = attempt {
-      await withTaskGroup(of: Void.self) { group in
-        for participant in participants { group.addTask { _ = await self.attempt(.abort, in: participant) } }
-      }
-    }
+    let release = attempt { _ = await self.sendEverywhere(.abort, to: participants) }
     if isHolding { await release.value }
   }
 

@@ -8,11 +8,8 @@ import Values
 /// takes them back or is gone.
 extension GatewayTransaction {
   package func keepLocks(deadline: Deadline?) async throws(SQLError) {
-    let participants = state.withLock { state in
-      state.keepsLocks = true
-      return state.participants.values.sorted { $0.tablet.id < $1.tablet.id }
-    }
-    _ = try await prepare(participants, anchor: .ofGateway, deadline: deadline)
+    state.withLock { $0.keepsLocks = true }
+    while try await prepare(participants, anchor: .ofGateway, deadline: deadline) == nil {}
   }
 
   package var hasLostLocks: Bool { state.withLock { $0.hasLostLocks } }

@@ -8,34 +8,7 @@ import Values
 extension GatewayTransaction {
   typealias Part = (tablet: TabletDescriptor, payload: MutateRequest.Payload)
 
-  /// Participants that were split or merged since the transaction has come to them.
-  var reshapedParticipants: [Participant] {
-    let catalog = gateway.catalog
-    return state.withLock { state in
-      state.participants.values.filter { participant in
-        let tablet = participant.tablet
-        return participant.epoch != nil && catalog.tablets[tablet.id]?.upper != tablet.upper && tablet.id != .catalog
-          && catalog.isCurrent(tablet)
-      }
-    }
-  }
-
-  /// A tablet that has lost the transaction with a leader can be split or merged. The new tablet knows of no loss, and would serve
-  /// the transaction rows without its own writes. So the old one is asked first.
-  /// - Throws: 40001 where it does not have the transaction any more.
-  func confirmReshapedParticipants() async throws(SQLError) {
-    let reshaped = reshapedParticipants
-    if reshaped.isEmpty { return }
-    let catalog = gateway.catalog
-    try await confirm(reshaped.sorted { $0.tablet.id < $1.tablet.id })
-    state.withLock { state in
-      for tablet in reshaped.compactMap({ catalog.tablets[$0.tablet.id] }) {
-        state.participants[tablet.id]?.tablet = tablet
-      }
-    }
-  }
-
-  /// What comes of a part of a statement that a tablet has refused as a whole since others have some of its rows by now.
+  /// What comes of a part of a statement that a tablet has refused since others have some of its rows by now.
   /// - Returns: `moved` where the statement has to be planned anew.
   func answer(
     toMoved payload: MutateRequest.Payload, from tablet: TabletDescriptor, statement: UInt32, readTime: HybridTime?,
@@ -97,10 +70,17 @@ extension GatewayTransaction {
         guard let all = try await results(of: parts, table) else { return .success(.moved) }
         for one in all { result.add(one) }
       case .entries(let changes):
+        // The old tablet may have carried out the first of them before the split. It knows those by their ids.
         for change in changes {
-          let answer = await self.answer(
-            toMoved: .rows(change.mutation), from: tablet, statement: statement, readTime: readTime,
-            isolation: isolation, deadline: deadline)
+          let answer =
+            changes.count > 1
+            ? await self.answer(
+              of: (tablet, .entries([change])), isWhole: false, statement: statement, readTime: readTime,
+              isolation: isolation,
+              deadline: deadline)
+            : await self.answer(
+              toMoved: .rows(change.mutation), from: tablet, statement: statement, readTime: readTime,
+              isolation: isolation, deadline: deadline)
           guard case .success(.done(let done)) = answer else { return answer }
           result.add(done.result)
         }

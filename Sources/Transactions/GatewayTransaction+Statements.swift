@@ -45,6 +45,7 @@ extension GatewayTransaction {
         state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(table.id, writes: writes)
       }
       state.begin(state.statement)
+      if searches, state.searchingSince == nil { state.searchingSince = gateway.clock.latest() }
       return state.statement
     }
     let received = await withTaskCancellationHandler { [readTime] in
@@ -142,29 +143,25 @@ extension GatewayTransaction {
     to payload: MutateRequest.Payload, in tablet: TabletDescriptor, isWhole: Bool, statement: UInt32,
     readTime: HybridTime?, isolation: IsolationLevel, deadline: Deadline?
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
-    var context = state.withLock { state in
-      TransactionContext(
-        id: id, isolation: isolation, readTime: readTime, statement: statement,
-        oldestRunning: min(state.running.min() ?? statement, statement),
-        lastKept: state.participants[tablet.id]?.lastKept ?? 0,
-        epoch: state.participants[tablet.id]?.epoch, lockTimeoutMilliseconds: state.lockTimeoutMilliseconds)
-    }
-    context.isWhole = isWhole
     do throws(SQLError) {
-      if context.epoch == nil { try await confirmReshapedParticipants() }
+      try await confirmReshapedParticipants()
+      var context = state.withLock { state in
+        let participant = state.participants[tablet.id]
+        var context = TransactionContext(
+          id: id, isolation: isolation, readTime: readTime, statement: statement,
+          oldestRunning: min(state.running.min() ?? statement, statement), lastKept: participant?.lastKept ?? 0,
+          epoch: participant?.epoch, lockTimeoutMilliseconds: state.lockTimeoutMilliseconds)
+        context.knownSplit = participant?.splits.last
+        return context
+      }
+      context.isWhole = isWhole
       let answer = try await router.mutate(tablet, payload, transaction: context, deadline: deadline) {
-        state.withLock { $0.wait }.map { router.now < $0.reported + 2_000_000_000 } ?? false
+        state.withLock { $0.waits }.contains { router.now < $0.reported + 2_000_000_000 }
       }
       if case .done(let done) = answer {
-        let isKnown = state.withLock { state in
-          guard var participant = state.participants[tablet.id] else { return true }
-          // Requests that overlap at the beginning name no epoch. If the tablet's leader was lost in between, the next one has
-          // taken the transaction for a new one, and what the others wrote is gone.
-          guard participant.epoch == nil || participant.epoch == done.epoch else { return false }
-          participant.note(done, of: statement)
-          state.participants[tablet.id] = participant
-          return true
-        }
+        // Requests that overlap at the beginning name no epoch. If the tablet's leader was lost in between, the next one has
+        // taken the transaction for a new one, and what the others wrote is gone.
+        let isKnown = state.withLock { [context] in $0.note(done, to: context, in: tablet.id) }
         guard isKnown else {
           router.runtime.faults.probe("a transaction has two epochs in one tablet")
           return .failure(.transactionLost)

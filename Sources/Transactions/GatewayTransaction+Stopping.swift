@@ -23,40 +23,13 @@ extension GatewayTransaction {
   /// Takes back statements in all these tablets; whether all of them still know the transaction.
   @discardableResult
   func takeBack(_ statement: UInt32, through: UInt32, _ tablets: [Participant]) async -> Bool {
-    let results = await withTaskGroup(of: Bool.self) { group in
-      for participant in tablets {
-        group.addTask {
-          let step = TransactionStep.rollBack(to: statement, through: through)
-          let answer = try? await self.router.step(step, of: self.id, in: participant, deadline: self.soon)
-          return switch answer {
-          case .done: true
-          // One that never answered a request may know nothing of the transaction, and need not. But it has to say so.
-          case .failed: participant.epoch == nil
-          case .notLeader, .notReady, .noRoom, .unknownTablet, .schemaMismatch, .moved, .outcomeUnknown, nil: false
-          }
-        }
-      }
-      var all = true
-      for await result in group { all = all && result }
-      return all
-    }
-    return results
+    await sendEverywhere(.rollBack(to: statement, through: through), to: tablets)
   }
 
   /// - Throws: 40001 where one of these tablets does not have the transaction any more.
   func confirm(_ tablets: [Participant]) async throws(SQLError) {
     // Takes back no statement.
     guard await takeBack(.max, through: 0, tablets) else { throw .transactionLost }
-  }
-
-  /// A step that is tried for a while; whether it was done.
-  func attempt(_ step: TransactionStep, in participant: Participant) async -> Bool {
-    do throws(SQLError) {
-      if case .done = try await router.step(step, of: id, in: participant, deadline: soon) { return true }
-      return false
-    } catch {
-      return false
-    }
   }
 
   var soon: Deadline { Deadline(nanoseconds: router.now &+ 5_000_000_000) }
@@ -100,7 +73,8 @@ extension GatewayTransaction.State {
   /// - Returns: why the statement has to fail, whatever the tablets answered.
   mutating func end(_ statement: UInt32) -> SQLError? {
     running.remove(statement)
-    wait = nil
+    waits.removeAll { $0.report.statement == statement }
+    if running.isEmpty { searchingSince = nil }
     return interruption
   }
 }

@@ -27,6 +27,8 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     /// Relations of which it has rows there, and whether it has written to them, or tried to; otherwise it has only locked
     /// rows.
     var relations: [TableID: Bool] = [:]
+    /// The tablets that splits gave parts of the transaction to, as the leader lists them (`OpenTransaction.splits`).
+    var splits: [TabletID] = []
 
     mutating func note(_ done: MutateAnswer, of statement: UInt32) {
       epoch = done.epoch
@@ -83,8 +85,10 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var fenced: Set<TableID> = []
     /// Those of them that it changed before its snapshot, which therefore has all of their rows.
     var fencedAtSnapshot: Set<TableID> = []
-    /// Whom it waits for, as the leaders said last.
-    var wait: Wait?
+    /// What its statements wait for, as each leader said last.
+    var waits: [Wait] = []
+    /// When the oldest of the running statements began that look for their rows.
+    var searchingSince: HybridTime?
     /// Whether its locks hold without it (`keepLocks`), and whether they are gone all the same.
     var keepsLocks = false
     var hasLostLocks = false
@@ -100,8 +104,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   }
 
   struct Wait {
-    var blockers: [TransactionID]
-    var table: TableID
+    var report: WaitReport
     /// When the first report of it came, and the last; monotonic nanoseconds.
     var since: UInt64
     var reported: UInt64

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import Tablet
 
 /// What a serializable transaction has read of one tablet. Many small reads of a relation are kept as a few large ones: that
 /// can only find conflicts where there are none, never miss one.
@@ -33,5 +34,41 @@ package struct ReadSelections: Sendable {
     } else {
       known.selections.append(selection)
     }
+  }
+}
+
+/// All that a serializable transaction has read, by the tablets that validate it.
+struct ReadSet {
+  private(set) var selections: [TabletID: [KeySelection]]
+
+  init(_ reads: [TabletID: ReadSelections]) { selections = reads.mapValues(\.selections) }
+
+  var tablets: [TabletID] { selections.keys.sorted() }
+
+  /// Assigns the keys that splits and merges have moved to the tablets that have them now, with all their versions.
+  /// - Returns: whether there were any.
+  @discardableResult
+  mutating func follow(_ catalog: CatalogSnapshot) -> Bool {
+    var moved: [TabletID: [KeySelection]] = [:]
+    for id in tablets {
+      for selection in selections[id] ?? [] {
+        guard let end = catalog.tablets[id]?.upper, selection.reaches(end) else {
+          moved[id, default: []].append(selection)
+          continue
+        }
+        switch selection {
+        case .points(let keys):
+          for (tablet, keys) in Dictionary(grouping: keys, by: { catalog.map.tablet(of: $0) ?? id }) {
+            moved[tablet, default: []].append(.points(keys))
+          }
+        case .ranges(let ranges):
+          for (tablet, parts) in Dictionary(grouping: ranges.flatMap(catalog.map.parts(of:)), by: \.tablet) {
+            moved[tablet, default: []].append(.ranges(parts.map(\.range)))
+          }
+        }
+      }
+    }
+    defer { selections = moved }
+    return moved != selections
   }
 }

@@ -56,7 +56,7 @@ struct GoneKeys {
     }
   }
 
-  private static func encoded(_ values: [Datum]) -> [UInt8] {
+  static func encoded(_ values: [Datum]) -> [UInt8] {
     var writer = ByteWriter()
     for value in values { writer.write(value) }
     return writer.bytes

@@ -242,10 +242,10 @@ package final class Router: Sendable {
     _ step: TransactionStep, of transaction: TransactionID, in participant: GatewayTransaction.Participant,
     deadline: Deadline?
   ) async throws(SQLError) -> TabletAnswer<TransactionAnswer> {
-    try await self.step(
-      TransactionRequest(
-        tablet: participant.tablet.id, transaction: transaction, epoch: participant.epoch ?? 0, step: step),
-      members: participant.tablet.members, deadline: deadline)
+    var request = TransactionRequest(
+      tablet: participant.tablet.id, transaction: transaction, epoch: participant.epoch ?? 0, step: step)
+    request.knownSplit = participant.splits.last
+    return try await self.step(request, members: participant.tablet.members, deadline: deadline)
   }
 
   /// The members of a tablet's group, after a change of them if one is asked for.

@@ -23,6 +23,8 @@ actor TableReader: RowBatches {
   private var shares: [Share]
   private var time: HybridTime?
   private var hasBegun = false
+  /// Keeps the history of its time while it has more to read.
+  private var hold: HistoryRegistry.Registration?
   /// Rows that a `limit` still allows.
   private var left: Int
   /// Those that tablets have sent, and that nobody has taken yet.
@@ -65,7 +67,10 @@ actor TableReader: RowBatches {
   func nextBlock() async throws(SQLError) -> RowBlock? {
     while true {
       if let block = ready.popFirst() { return block }
-      guard left > 0, shares.contains(where: { !$0.isFinished }) else { return nil }
+      guard left > 0, shares.contains(where: { !$0.isFinished }) else {
+        hold = nil
+        return nil
+      }
       var rows = try await nextBatches()
       if rows.isEmpty { continue }
       if rows.count > left { rows.removeLast(rows.count - left) }
@@ -82,6 +87,15 @@ actor TableReader: RowBatches {
     } else if shares.count > 1 {
       time = try await gateway.snapshotTime()
     }
+    holdHistory()
+  }
+
+  private func holdHistory() {
+    guard transaction?.hasFixedSnapshot != true, shares.contains(where: { !$0.isFinished }) else { return hold = nil }
+    hold = gateway.history.register(
+      HistoryRegistry.Scan(
+        time: time ?? gateway.clock.latest().subtracting(microseconds: NeededHistory.marginMicroseconds),
+        processID: transaction?.options.processID ?? read.processID, transaction: transaction?.id))
   }
 
   private func request(for share: Share) -> ReadRequest {
@@ -125,7 +139,9 @@ actor TableReader: RowBatches {
       for columns in batch.columns { ready.append(.columns(columns)) }
     }
     for index in moved.reversed() { try await follow(index) }
+    if !moved.isEmpty { try await transaction?.confirmReshapedParticipants() }
     if let time { transaction?.hasRead(at: time) }
+    holdHistory()
     // Who wants columns wants them all, and has work to do with them.
     if read.wantsColumns, !openShares.isEmpty { askAhead() }
     return rows

@@ -25,7 +25,7 @@ struct TabletCommand: ParsableCommand {
       abstract: "Cut a tablet in two.",
       discussion: """
         Tablets that grow are cut by themselves. This does it now: no row is copied, and statements and open transactions go \
-        on. It waits for a moment in which no transaction has anything in the tablet.
+        on.
           apus tablet split 1004                          in the middle of its data
           apus tablet split notes --at '(1000), (2000)'   the tablets of a table, at these keys
         """)

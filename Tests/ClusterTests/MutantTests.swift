@@ -32,6 +32,7 @@ struct MutantTests {
     case .keepsAnsweredStatements: .test("InterruptTests")
     case .voidsFailedHandOvers: .test("ReplicaStoryTests/failedHandOver")
     case .refusesStaleChanges: .simulation("alter")
+    case .gatewaysLearnOfSplits: .test("SplitTransactionTests/commits")
     case .readsAwaitDecisions: .simulation("bank")
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")

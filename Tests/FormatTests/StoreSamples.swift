@@ -57,9 +57,10 @@ extension Sample {
       "resolve": .resolve(id, commitTime: Example.later, count: 4), "abort": .resolve(id, commitTime: nil, count: 0),
       "resolve spilled": .resolveSpilled(
         id, commitTime: Example.later, SpilledPart(range: Example.range, isLast: true)),
-      "forget": .forget([id]), "split": .split(TabletCut(key: [7], child: TabletID(1_007))),
+      "forget": .forget([id]), "split": .split(TabletCut(key: [7], child: TabletID(1_007)), transactions: [0]),
       "surrender": .surrender(to: TabletID(1_008)), "resume": .resume(TabletID(1_008)),
-      "take over": .takeOver(TakenRows(versions: [StoredVersion(key: [1, 2], value: [3])], isLast: true)),
+      "take over": .takeOver(
+        TakenRows(versions: [StoredVersion(key: [1, 2], value: [3])], isLast: true, historyCutoff: Example.time)),
       "hand over": .handOver([0]),
     ]
     return effects.map { name, effect in
@@ -73,7 +74,7 @@ extension Sample {
     for effect in [spilled, staged, decided] { _ = ledger.apply(logged(effect)) }
     let meta = TabletMeta(
       position: position, time: Example.later, configuration: configuration, retries: retries, ledger: ledger,
-      cuts: [TabletCut(key: [7], child: TabletID(1_007))])
+      cuts: [TabletCut(key: [7], child: TabletID(1_007))], historyCutoff: Example.time, handedOver: [0])
     return [Sample("with transactions", bytes: meta.encoded()) { try TabletMeta(decoding: $0).encoded() }]
   }
 

@@ -81,7 +81,7 @@ extension Sample {
       "unprepared": .done(.unprepared), "failed": .failed(SQLError(.internalError, "m", detail: "d", hint: "h")),
       "not leader": .notLeader(hint: NodeID(2)), "not ready": .notReady, "no room": .noRoom, "moved": .moved,
       "unknown tablet": .unknownTablet, "schema mismatch": .schemaMismatch(version: 3),
-      "outcome unknown": .outcomeUnknown,
+      "outcome unknown": .outcomeUnknown, "split": .done(.split([TabletID(1_007)])),
     ]
     let stepAnswers = answers.map { name, answer in
       Sample("\(name) answer", bytes: answer.encoded { $0.write($1) }) { bytes in

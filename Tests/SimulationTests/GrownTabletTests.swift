@@ -135,7 +135,7 @@ struct GrownTabletTests {
     #expect(try Self.isWhole(cluster, on: 3, rows: 400), "SEED=\(seed)")
   }
 
-  @Test("wait for those who have something there, and cost them nothing")
+  @Test("cost a transaction nothing that is open meanwhile")
   func waits() throws {
     let (cluster, watch) = try Self.grown(seed: 7, rows: 25)
     try cluster.run(on: 1) { core in

@@ -105,6 +105,7 @@ struct LockTableTests {
     #expect(story.table.blockers(of: 30)?.owners == [1])
     #expect(!story.ask(40, [Self.a], .update))
     #expect(story.table.blockers(of: 40)?.owners == [3])
+    #expect(story.table.holders(blocking: 40) == [1])
     #expect(story.table.blockers(of: 50) == nil)
     #expect(story.table.waiterCount(on: [Self.a, Self.b]) == 3)
     #expect(story.table.waiterCount(on: [Self.b]) == 0)

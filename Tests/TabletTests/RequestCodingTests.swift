@@ -46,7 +46,10 @@ struct RequestCodingTests {
     .surrender(to: TabletID(7)), .resume(TabletID(7)),
     .takeOver(
       TakenRows(
-        versions: [StoredVersion(key: [1, 2], value: []), StoredVersion(key: [3], value: [4])], isLast: true)),
+        versions: [StoredVersion(key: [1, 2], value: []), StoredVersion(key: [3], value: [4])], isLast: true,
+        historyCutoff: time)),
+    .split(TabletCut(key: [5], child: TabletID(8)), transactions: nil),
+    .split(TabletCut(key: [5], child: TabletID(8)), transactions: [1, 2, 3]),
   ]
 
   @Test("are the same after it: steps", arguments: steps.indices)
@@ -71,7 +74,7 @@ struct RequestCodingTests {
   func answers() throws {
     let answers: [TransactionAnswer] = [
       .done, .time(Self.time), .status(.pending), .status(.aborted), .status(.committed(Self.time)), .unprepared,
-      .use(TabletUse(bytes: 7, quietLooks: 300)),
+      .use(TabletUse(bytes: 7, quietLooks: 300)), .split([TabletID(8), TabletID(300)]),
     ]
     for answer in answers {
       var writer = ByteWriter()
@@ -88,7 +91,7 @@ struct RequestCodingTests {
       #expect(reader.isAtEnd && answer.rest == rest && answer.epoch == 3)
     }
     let report = WaitReport(
-      waiting: Self.id, statement: 7, blockers: [Self.id], tablet: TabletID(2), table: TableID(3))
+      waiting: Self.id, statement: 7, blockers: [Self.id], holders: [], tablet: TabletID(2), table: TableID(3))
     var writer = ByteWriter()
     report.write(to: &writer)
     var reader = ByteReader(writer.bytes)

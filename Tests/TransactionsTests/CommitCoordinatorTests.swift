@@ -65,6 +65,20 @@ struct CommitCoordinatorTests {
       ])
   }
 
+  @Test("keeps its anchor when a split adds a participant, or moves what was read")
+  func split() {
+    let whole = [CommitCoordinator.Participant(tablet: a, pendingBytes: 1)]
+    #expect(
+      transcript(whole, .split(two, reads: []), .prepared(latest: early)) == [
+        [.decide(anchor: a, others: [], .alone)], [.prepare([b], anchor: a)],
+        [.decide(anchor: a, others: [b], .after(early))],
+      ])
+    #expect(
+      transcript(whole, reads: [a], .split(whole, reads: [a, b]), .prepared(latest: early)) == [
+        [.decide(anchor: a, others: [], .alone)], [.prepare([a], anchor: a)], [.validate(through: early)],
+      ])
+  }
+
   @Test("prepares an anchor that has much to write, or says that it has spilled")
   func large() {
     #expect(transcript([.init(tablet: a, pendingBytes: 101)]) == [[.prepare([a], anchor: a)]])

@@ -74,6 +74,8 @@ package protocol DataPlane: Sendable {
 
   /// The transactions that all live nodes' gateways have open, oldest first; skips nodes that do not answer in time.
   func openTransactions() async -> [TransactionActivity]
+  /// The readers of all nodes that keep history from being collected, oldest first.
+  func historyHolds() async -> [HistoryHold]
 
   /// The sessions of all other live nodes, by process id.
   func otherSessions() async -> [SessionStatus]
@@ -104,6 +106,7 @@ extension DataPlane {
   package func requireCurrentCatalog(deadline: Deadline?) async throws(SQLError) {}
   package func relationSizes() async -> [TableID: UInt64] { [:] }
   package func openTransactions() async -> [TransactionActivity] { [] }
+  package func historyHolds() async -> [HistoryHold] { [] }
   package func otherSessions() async -> [SessionStatus] { [] }
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool { false }
   package func tell(_ messages: [ChannelMessage]) async {}

@@ -32,6 +32,8 @@ package struct TableRead: Sendable {
   package var isBackward = false
   /// Counts what the read costs. It stays at the gateway.
   package var meter: ReadMeter?
+  /// The session of a read outside of transactions, for its `HistoryHold`. It stays at the gateway.
+  package var processID: Int32?
 
   package init(
     table: TableID, schemaVersion: UInt32, selection: KeySelection, pipeline: RowPipeline, isOrdered: Bool

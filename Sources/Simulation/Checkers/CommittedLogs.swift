@@ -90,11 +90,12 @@ package struct CommittedLogs {
   /// A tablet that is cut in two leaves its log up to there to the new one.
   /// - Returns: the new tablet.
   private mutating func fork(_ log: Log, before entry: Entry) -> TabletID? {
-    guard case .command(let bytes) = entry.payload, let (cut, _) = (try? LogCommand(decoding: bytes))?.cut else {
+    guard case .command(let bytes) = entry.payload, let (cut, _, _) = (try? LogCommand(decoding: bytes))?.cut else {
       return nil
     }
     var child = log
     child.retries = RetryTable()
+    child.keepIntents(in: cut.given)
     let known = logs[cut.child] ?? Log()
     (child.ahead, child.served, child.decisions) = (known.ahead, known.served, [:])
     logs[cut.child] = child
@@ -151,7 +152,9 @@ package struct CommittedLogs {
       return judge(transaction, .committed(commitTime))
     case .spill(let transaction, let intents): log.spilled[transaction, default: []] += intents
     case .resolveSpilled(let transaction, let commitTime, let part):
-      guard let all = log.spilled[transaction] else { return nil }
+      // After a split it may have no intents on this side.
+      let all = log.spilled[transaction] ?? []
+      guard log.spilled[transaction] != nil || log.staged[transaction] != nil else { return nil }
       let dropped = log.dropped[transaction] ?? []
       let left = all.filter { !part.range.contains($0.document.documentKey) }
       if part.isLast, !left.isEmpty { return "transaction \(transaction) leaves intents behind" }
@@ -171,7 +174,8 @@ package struct CommittedLogs {
       }
       return judge(transaction, .committed(commitTime))
     case .takeOver(let rows): for version in rows.versions { log.versions[version.key] = version.value }
-    case .forget, .split, .surrender, .resume, .handOver: break
+    case .split(let cut, _): log.keepIntents(in: cut.kept)
+    case .forget, .surrender, .resume, .handOver: break
     }
     return nil
   }
@@ -265,6 +269,10 @@ package struct CommittedLogs {
 }
 
 extension CommittedLogs.Log {
+  fileprivate mutating func keepIntents(in range: KeyRange) {
+    spilled = spilled.mapValues { $0.filter { range.contains($0.document.documentKey) } }.filter { !$0.value.isEmpty }
+  }
+
   fileprivate mutating func commit(_ documents: ArraySlice<DocumentWrite>, at time: HybridTime) {
     for (number, document) in documents.enumerated() {
       let key = VersionedKey.encode(document: document.documentKey, time: time, writeID: UInt32(number))

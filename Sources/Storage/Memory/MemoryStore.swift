@@ -125,12 +125,14 @@ final class MemoryStore: Store {
   }
 
   func compact(lower: [UInt8], upper: [UInt8]) throws(StorageError) {
-    let (lower, upper) = (ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper))
     try withOpen { state throws(StorageError) in
-      var pass = RetentionPass(state.retention, isFull: false)
-      state.contents.filter { entry in
-        if entry.key.isBefore(lower) || !entry.key.isBefore(upper) { return true }
-        return pass.keeps(.regular, key: entry.key.span.extracting(1...), tag: entry.value.first)
+      for family in ColumnFamily.allCases {
+        let (lower, upper) = (family.stored(lower), family.stored(upper))
+        var pass = RetentionPass(state.retention, isFull: false)
+        state.contents.filter { entry in
+          if entry.key.isBefore(lower) || !entry.key.isBefore(upper) { return true }
+          return pass.keeps(family, key: entry.key.span.extracting(1...), tag: entry.value.first)
+        }
       }
       try persist(&state)
     }

@@ -205,7 +205,7 @@ final class RocksDBStore: Store {
   func compact() throws(StorageError) { try compact(within: nil) }
 
   func compact(lower: [UInt8], upper: [UInt8]) throws(StorageError) {
-    try compact(within: (ColumnFamily.regular.stored(lower), ColumnFamily.regular.stored(upper)))
+    for family in ColumnFamily.allCases { try compact(within: (family.stored(lower), family.stored(upper))) }
   }
 
   func compactIntents() throws(StorageError) {

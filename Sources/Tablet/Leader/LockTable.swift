@@ -482,6 +482,20 @@ package struct LockTable: Sendable {
     return (key, holders.map(\.owner))
   }
 
+  /// The holders that have to release the key before a waiting request gets it: they conflict with the request, or with one
+  /// that is served before it.
+  package func holders(blocking number: RequestNumber) -> [Owner] {
+    guard let request = requests[number], request.taken < request.wish.keys.count,
+      let lock = locks[HashedKey(request.wish.keys[request.taken])]
+    else { return [] }
+    var strength = request.wish.strength
+    for waiter in lock.waiters {
+      if waiter.request == number { break }
+      strength = max(strength, waiter.strength)
+    }
+    return lock.holders.filter { $0.owner != request.owner && $0.strength.conflicts(with: strength) }.map(\.owner)
+  }
+
   /// Conflicting holders of the first wished key that is not free, for an error that names them.
   package func holders(against wish: Wish, for owner: Owner) -> (key: [UInt8], owners: [Owner])? {
     guard let key = wish.keys.first(where: { !isFree($0, wish.strength, for: owner) }), let lock = locks[HashedKey(key)]

@@ -61,6 +61,8 @@ final class OpenTransaction {
   var floor: UInt64 = 0
   /// What it has written, by where the relations' rows lie.
   private(set) var written: [StorageID: WrittenRelation] = [:]
+  /// The tablets that splits gave parts of it to, ascending. This tablet is the first of them if it got its part that way.
+  var splits: [TabletID] = []
 
   init(id: TransactionID, owner: LockTable.Owner, epoch: UInt64, state: State, now: UInt64) {
     self.id = id
@@ -142,6 +144,29 @@ final class OpenTransaction {
   func remember(_ answer: MutateAnswer, of request: RequestID, floor: UInt64) {
     if answers.count > 8 { answers = answers.filter { $0.key.sequence >= floor } }
     answers[request] = answer
+  }
+}
+
+// MARK: - At a split
+
+extension OpenTransaction {
+  /// What the new tablet gets: the same epoch and statements, and the writes of its keys. Answers stay here, since a gateway
+  /// repeats a request only to the tablet that it was made for.
+  func part(givenBy cut: TabletCut) -> OpenTransaction {
+    let part = OpenTransaction(id: id, owner: owner, epoch: epoch, state: .open, now: lastHeard)
+    part.overlay = overlay.part(in: cut.given)
+    part.onlyLocked = onlyLocked.filter { cut.given.contains($0) }
+    (part.refusedThrough, part.newestStatement, part.floor) = (refusedThrough, newestStatement, floor)
+    (part.hasSpilled, part.spilledBytes, part.spilledThrough) = (hasSpilled, spilledBytes, spilledThrough)
+    (part.dropped, part.written, part.splits) = (dropped, written, [cut.child])
+    return part
+  }
+
+  /// Drops what the new tablet has got.
+  func divide(by cut: TabletCut) {
+    overlay = overlay.part(in: cut.kept)
+    onlyLocked = onlyLocked.filter { cut.kept.contains($0) }
+    splits.append(cut.child)
   }
 }
 

@@ -78,7 +78,7 @@ extension OpenTransaction {
   /// Whether a statement can simply be added: all of the transaction is in memory, and nothing runs or has to be taken back.
   fileprivate func isReady(for context: TransactionContext) -> Bool {
     isOpen && !hasSpilled && running.isEmpty && newestStatement == context.lastKept
-      && context.statement > refusedThrough
+      && context.statement > refusedThrough && splits.last == context.knownSplit
   }
 }
 

@@ -23,6 +23,12 @@ struct HandOver {
   var phase = Phase.draining
 }
 
+/// A transaction, or its part in a new tablet, on its way to another leader.
+struct HandedTransaction {
+  var transaction: OpenTransaction
+  var grants: [LockTable.Grant]
+}
+
 extension TabletLeader {
   /// The voter that has most of the log, if possible one that can campaign; nil where none is in touch.
   var likelyHeir: ReplicaID? {
@@ -70,20 +76,26 @@ extension TabletLeader {
     if splitting?.isProposed == false { splitting = nil }
     handOver = HandOver(heir: heir, end: now + environment.settings.drainNanoseconds, isFinal: isFinal)
     preferenceTried = now
-    // They wait again at the next leader. The last one goes first, so that its leaving grants no lock.
-    for request in waitingForLocks.keys.sorted(by: >) {
-      if let operation = waitingForLocks[request] { complete(operation, .notReady) }
-    }
+    dismissLockWaiters()
     if isFinal { giveUp { fixedSize(of: $0) > environment.settings.handedOverBytesMax } }
     if tablet.servingLeader != nil { tendSpills() }
     proposePostponed()
     turns.mark(tablet)
   }
 
-  /// Whether a transaction's statement has to wait for the next leader, or until the tablet is cut.
+  /// They wait again at the next leader. The last one goes first, so that its leaving grants no lock.
+  func dismissLockWaiters() {
+    for request in waitingForLocks.keys.sorted(by: >) {
+      if let operation = waitingForLocks[request] { complete(operation, .notReady) }
+    }
+  }
+
+  /// Whether a transaction's statement has to wait for the next leader, or until the tablet is cut. A merge lets the
+  /// transactions finish that have begun.
   func mustWaitForHeir(_ context: TransactionContext) -> Bool {
-    guard handOver != nil || splitting != nil && transactions[context.id] == nil && context.epoch == nil
-    else { return false }
+    guard handOver != nil || splitting != nil else { return false }
+    let hasBegun = transactions[context.id] != nil || context.epoch != nil
+    if handOver == nil, hasBegun, splitting?.cut.leavesNothing == true { return false }
     probe(splitting == nil ? "a statement waits for the next leader" : "a new transaction waits for a cut")
     return true
   }
@@ -125,23 +137,35 @@ extension TabletLeader {
 
   /// - Returns: whether the record is proposed.
   private func logTransactions() -> Bool {
+    let all = transactions.values.sorted { $0.id < $1.id }.map {
+      HandedTransaction(transaction: $0, grants: locks.grants(of: $0.owner))
+    }
+    guard let bytes = record(of: all) else {
+      handOver?.end = 0
+      return false
+    }
+    let write = LoggedWrite(
+      id: LoggedWrite.nobody, floor: 0, time: environment.clock.now(), result: [], effect: .handOver(bytes))
+    return propose([write]) != nil
+  }
+
+  /// What `inherit` reads: the transactions with their locks, then the splits of those that have any.
+  /// - Returns: nil where that is too long. Keys may be longer than `fitsHandOver` estimates.
+  func record(of handed: [HandedTransaction]) -> [UInt8]? {
     var writer = ByteWriter()
-    writer.writeArray(transactions.values.sorted { $0.id < $1.id }) { writer, transaction in
-      transaction.write(to: &writer, now: now)
-      writer.writeArray(locks.grants(of: transaction.owner)) { writer, grant in
+    writer.writeArray(handed) { writer, handed in
+      handed.transaction.write(to: &writer, now: now)
+      writer.writeArray(handed.grants) { writer, grant in
         writer.write(grant.key)
         writer.write(grant.strength.rawValue)
         writer.writeOptional(grant.statement) { $0.writeVarint(UInt64($1)) }
       }
     }
-    // Keys may be longer than the estimate has them.
-    guard writer.bytes.count <= environment.settings.handedOverBytesMax else {
-      handOver?.end = 0
-      return false
+    for transaction in handed.map(\.transaction) where !transaction.splits.isEmpty {
+      writer.write(transaction.id)
+      writer.write(transaction.splits)
     }
-    let record = LoggedWrite(
-      id: LoggedWrite.nobody, floor: 0, time: environment.clock.now(), result: [], effect: .handOver(writer.bytes))
-    return propose([record]) != nil
+    return writer.bytes.count <= environment.settings.handedOverBytesMax ? writer.bytes : nil
   }
 
   private func propose(_ records: [LoggedWrite]) -> LogIndex? {
@@ -165,6 +189,10 @@ extension TabletLeader {
       probe("a new leader inherits a transaction")
       add(transaction)
       locks.restore(grants, of: transaction.owner)
+    }
+    while !reader.isAtEnd {
+      let (id, splits) = (try reader.readTransactionID(), try reader.readTablets())
+      transactions[id]?.splits = splits
     }
   }
 }

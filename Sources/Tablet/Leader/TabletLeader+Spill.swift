@@ -23,7 +23,8 @@ extension TabletLeader {
   /// How much of one transaction may be in memory before it spills.
   var spillBytes: Int {
     let settings = environment.settings
-    if handOver != nil, overlayBytes + locks.memoryEstimate > settings.handedOverBytesMax / 2 {
+    let handsOver = handOver != nil || wantedCut?.cut.leavesNothing == false
+    if handsOver, overlayBytes + locks.memoryEstimate > settings.handedOverBytesMax / 2 {
       return min(settings.spillBytes, settings.spilledPieceBytesMax)
     }
     return isCrowded ? min(settings.spillBytes, settings.crowdedSpillBytes) : settings.spillBytes

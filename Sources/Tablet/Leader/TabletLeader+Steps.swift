@@ -12,6 +12,10 @@ extension TabletLeader {
     }
     let known = transactions[request.transaction].flatMap { $0.epoch == request.epoch ? $0 : nil }
     known?.lastHeard = now
+    if let unknown = subject(of: request, known).map({ splits(of: $0, after: request.knownSplit) }), !unknown.isEmpty {
+      probe("a gateway learns of a split of its transaction")
+      return turns.answer(token, .step(.done(.split(unknown))))
+    }
     switch request.step {
     case .prepare(let anchor, let lastKept):
       prepare(request.transaction, known, anchor: anchor, lastKept: lastKept, token: token)
@@ -47,6 +51,16 @@ extension TabletLeader {
       forget(transactions.filter { tablet.ledger.decisions[$0] != nil })
       turns.answer(token, .step(.done(.done)))
     case .status: turns.answer(token, .step(.done(.status(status(of: request.transaction)))))
+    }
+  }
+
+  /// The open transaction that a step prepares, commits or rolls back.
+  /// - Parameter known: the one with the request's epoch.
+  private func subject(of request: TransactionRequest, _ known: OpenTransaction?) -> OpenTransaction? {
+    switch request.step {
+    case .prepare, .commit: known
+    case .rollBack, .abort: transactions[request.transaction]
+    case .validate, .resolve, .forget, .settle, .drain, .surrender, .use, .status: nil
     }
   }
 
@@ -325,7 +339,7 @@ extension TabletLeader {
       resolving[step.transaction] = next
       queue(next)
     case .forget, .merge: answer(step, .done(.done))
-    case .split: splitting = nil
+    case .split: finishSplit()
     case .settle:
       settling[step.id] = nil
       answer(step, .done(.settled(hasRun: false)))
@@ -366,11 +380,12 @@ extension TabletLeader {
     let catalog = environment.catalog.current
     do throws(MVCCError) {
       for selection in selections {
-        // Where the relation was emptied, moved or dropped since, or the tablet cut in two, others write elsewhere.
-        if let key = selection.firstKey, catalog.isLeft(key) || tablet.hasGivenAway(selection) {
+        // Where the relation was emptied, moved or dropped since, others write elsewhere.
+        if let key = selection.firstKey, catalog.isLeft(key) {
           probe("what a transaction has read lies elsewhere by now")
           return .failed(.readConflict(tablet.name(ofRelationWith: key)))
         }
+        if tablet.hasGivenAway(selection) { return tablet.answerToGivenAway() }
         // One that is prepared may yet commit before `through`; waiting for it could be waiting for each other.
         if tablet.blocker(of: selection, at: through, exceptThrough: after, exceptAfter: through, except: id) != nil {
           return .failed(.readConflict(tablet.name(ofRelationWith: selection.firstKey)))

@@ -30,6 +30,7 @@ extension TabletLeader {
     if let running = transaction.running[request.id] { return running.join(token) }
     // An old copy of a request that was answered, and whose answer nobody asks for again.
     guard request.id.sequence >= transaction.floor else { return turns.answer(token, .write(.outcomeUnknown)) }
+    if let refusal = refusal(of: context, in: transaction) { return turns.answer(token, .write(refusal)) }
     transaction.floor = max(transaction.floor, request.floor)
     if tablet.refusesWrites { return turns.answer(token, .write(.failed(.diskFull))) }
     let timeout = context.lockTimeoutMilliseconds
@@ -242,10 +243,17 @@ extension TabletLeader {
     if waitingForLocks.isEmpty { return [] }
     return waitingForLocks.sorted { $0.key < $1.key }.compactMap { request, operation in
       guard let waiting = operation.transaction, let blockers = locks.blockers(of: request) else { return nil }
-      let others = Set(blockers.owners.compactMap { transactionOwners[$0] }).subtracting([waiting.id]).sorted()
-      if others.isEmpty { return nil }
+      func others(_ owners: [LockTable.Owner]) -> [TransactionID] {
+        Set(owners.compactMap { transactionOwners[$0] }).subtracting([waiting.id]).sorted()
+      }
+      let shown = others(blockers.owners)
+      if shown.isEmpty { return nil }
+      // A statement may wait for several rows here, and each of its reports replaces the one before.
+      let statement = operation.request.transaction?.statement ?? 0
+      let requests = waiting.running.values.filter { $0.request.transaction?.statement == statement }.map(\.lockRequest)
       return WaitReport(
-        waiting: waiting.id, statement: operation.request.transaction?.statement ?? 0, blockers: others, tablet: id,
+        waiting: waiting.id, statement: statement, blockers: shown,
+        holders: others(requests.flatMap { locks.holders(blocking: $0) }), tablet: id,
         table: operation.request.table?.id ?? TableID(0))
     }
   }

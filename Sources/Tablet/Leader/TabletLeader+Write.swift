@@ -33,9 +33,10 @@ extension TabletLeader {
     guard operations.count < environment.settings.operationsMax, splitting == nil, handOver == nil else {
       return turns.answer(token, .write(.notReady))
     }
+    // Documents that are no rows are locked only while they go through the log.
     let operation = WriteOperation(
       request: request, owner: drawNumber(), transaction: nil, lockRequest: drawNumber(),
-      lockDeadline: now + environment.settings.lockWaitNanoseconds, token: token)
+      lockDeadline: request.table == nil ? .max : now + environment.settings.lockWaitNanoseconds, token: token)
     operations[request.id] = operation
     lock(operation, found: found)
   }
@@ -54,7 +55,9 @@ extension TabletLeader {
     case .failure(let refused): return complete(operation, refused.answer)
     case .success(let found): wish = found
     }
-    if tablet.hasGivenAway(.points(wish.keys)) { return complete(operation, tablet.answerToGivenAway()) }
+    // Also where its search began before the split: all copies of a request get the same answer.
+    let selection = operation.request.searchedSelection ?? .points(wish.keys)
+    if tablet.hasGivenAway(selection) { return complete(operation, tablet.answerToGivenAway()) }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
     // Those of rows that it has written go with the rows when it spills.
@@ -329,7 +332,7 @@ extension TabletLeader {
         continue
       }
       operation.evaluatedCount = end
-      if operation.resultBytes > environment.settings.answerBytes { operation.leaveRest() }
+      if operation.resultBytes > environment.settings.answerBytes || splitting != nil { operation.leaveRest() }
       if operation.resultBytes > 2 * evaluator.limits.memoryMax {
         completeInOrder(operation, .failed(evaluator.limits.error))
       } else if end == operation.keys.count {

@@ -67,7 +67,7 @@ final class TabletLeader {
   /// A cut that this leader is about to make.
   var splitting: Splitting?
   /// The cut that it was last asked for, and since when, in monotonic nanoseconds.
-  var wantedCut: (child: TabletID, since: UInt64)?
+  var wantedCut: (cut: TabletCut, since: UInt64)?
   var handOver: HandOver?
   /// When it began its last hand-over, in monotonic nanoseconds.
   var preferenceTried: UInt64?

@@ -1,0 +1,79 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// What a foreign key of `child` does about keys of `table` that went away.
+struct ReferenceAction {
+  var kind: ReferentialAction
+  var table: TableDescriptor
+  var child: TableDescriptor
+  var key: ForeignKey
+  var keys: [GoneKeys.Key]
+
+  var rows: ReferencingRows { ReferencingRows(child, key, keys) }
+
+  func isOfSameKey(as other: ReferenceAction) -> Bool { child.id == other.child.id && key.name == other.key.name }
+}
+
+extension [ReferenceAction] {
+  /// Adds the action's keys to an earlier one of its foreign key, so that one search serves both.
+  mutating func merge(_ action: ReferenceAction) {
+    guard let index = firstIndex(where: action.isOfSameKey) else { return append(action) }
+    self[index].keys += action.keys
+  }
+}
+
+/// Stands in for the index that a foreign key lacks, during one statement. Without it, each link of a chain would cost a scan
+/// of the referring table.
+///
+/// Rows may have come since it was read. So the actions that it has served run once more at the end, together, with a scan.
+struct ReferenceLookup {
+  private struct Name: Hashable {
+    var child: TableID
+    var key: String
+  }
+
+  private var scanCounts: [Name: Int] = [:]
+  /// The document keys of the referring rows, by the encoded key that they refer to.
+  private var rows: [Name: [[UInt8]: [[UInt8]]]] = [:]
+  private var served: [ReferenceAction] = []
+
+  /// So many scans cost about as much as reading the table once.
+  private static let scansMax = 16
+  private static let rowsMax = 500_000
+
+  /// - Returns: the document keys of the rows that an action concerns; nil where it has to search for them.
+  mutating func keys(for action: ReferenceAction, _ writes: DependentWrites) async throws(SQLError) -> [[UInt8]]? {
+    guard action.keys[0].new == nil, action.kind == .cascade || action.kind == .setNull,
+      case .ranges([action.child.wholeRange]) = try action.rows.path(in: writes.catalog)
+    else { return nil }
+    let name = Name(child: action.child.id, key: action.key.name)
+    scanCounts[name, default: 0] += 1
+    guard scanCounts[name, default: 0] > Self.scansMax else { return nil }
+    if rows[name] == nil { rows[name] = try await Self.read(action.child, by: action.key, writes) }
+    served.merge(action)
+    return action.keys.flatMap { rows[name]?[$0.encoded] ?? [] }.sorted(by: KeyRange.isLess)
+  }
+
+  /// An action that it has served and that has not run with a scan since.
+  mutating func takeServed() -> ReferenceAction? { served.popLast() }
+
+  private static func read(
+    _ child: TableDescriptor, by key: ForeignKey, _ writes: DependentWrites
+  ) async throws(SQLError) -> [[UInt8]: [[UInt8]]] {
+    let projection = (key.columns + child.keyPositions).map { Expression.column($0, child.columns[$0].type) }
+    let read = TableRead(
+      table: child.id, schemaVersion: child.version, selection: .ranges([child.wholeRange]),
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: rowsMax)), isOrdered: false)
+    let batches = try await writes.carrier.read(read, locking: nil, deadline: writes.deadline)
+    var rows: [[UInt8]: [[UInt8]]] = [:]
+    while let batch = try await batches.next() {
+      for row in batch {
+        let documentKey = try child.documentKey(keyValues: Array(row[key.columns.count...]))
+        rows[GoneKeys.encoded(Array(row[..<key.columns.count])), default: []].append(documentKey)
+      }
+    }
+    return rows
+  }
+}

@@ -1,0 +1,48 @@
+import Simulation
+import Testing
+import Values
+
+@Suite("Waits for row locks")
+struct LockWaitTests {
+  @Test("are no deadlock when leadership transfers reorder their queue", arguments: 1...3)
+  func reorderedQueue(seed: UInt64) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: seed)
+    let holder = try OpenSession(on: 1, of: cluster)
+    try holder.run("INSERT INTO t VALUES (1, 0)")
+    try holder.run("BEGIN; UPDATE t SET v = v + 1 WHERE k = 1")
+    let waiters = try (0..<6).map { number in
+      defer { cluster.world.advance(nanoseconds: 50_000_000) }
+      return try OpenSession(on: number % 3 + 1, of: cluster).start("BEGIN; UPDATE t SET v = v + 1 WHERE k = 1; COMMIT")
+    }
+    for _ in 0..<3 {
+      cluster.advance(seconds: 2)
+      cluster.handOver(from: try cluster.leaderOfTable())
+    }
+    cluster.advance(seconds: 2)
+    try holder.run("COMMIT")
+    for waiter in waiters { _ = try waiter() }
+    #expect(try holder.run("SELECT v FROM t") == "7", "SEED=\(seed)")
+  }
+
+  @Test("have no end without lock_timeout, at the leader's node and elsewhere")
+  func withoutTimeout() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 4)
+    let holder = try OpenSession(on: 1, of: cluster)
+    try holder.run("INSERT INTO t SELECT generate_series(1, 3), 0")
+    try holder.run("BEGIN; UPDATE t SET v = 1; INSERT INTO t VALUES (4, 1)")
+    let statements = [
+      "UPDATE t SET v = v + 1 WHERE k = 1", "UPDATE t SET v = v + 1 WHERE k BETWEEN 2 AND 2",
+      "DELETE FROM t WHERE k = 3", "INSERT INTO t VALUES (4, 0) ON CONFLICT (k) DO UPDATE SET v = t.v + 1",
+      "INSERT INTO t VALUES (4, 0) ON CONFLICT DO NOTHING", "SELECT FROM t WHERE k = 1 FOR SHARE",
+    ]
+    let waiters = try cluster.members.flatMap { node in
+      try statements.map { try OpenSession(on: node, of: cluster).start($0) }
+    }
+    // Longer than a router insists on one request.
+    cluster.advance(seconds: 75)
+    #expect(try holder.run("SELECT count(*) FROM sys.transactions WHERE is_waiting") == "\(waiters.count)")
+    try holder.run("COMMIT")
+    for waiter in waiters { _ = try waiter() }
+    #expect(try holder.run("SELECT k, v FROM t ORDER BY k") == "1 4 2 4 4 4")
+  }
+}
