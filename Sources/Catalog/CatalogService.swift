@@ -152,6 +152,9 @@ package actor CatalogService {
   private func commit(
     _ transaction: TransactionID, _ epoch: UInt64, _ commit: CommitStep, _ planner: CatalogPlanner
   ) async -> TabletAnswer<CatalogChangeOutcome> {
+    do throws(SQLError) {
+      try planner.check(planner.publish(transaction, at: planner.time))
+    } catch { return .failed(error) }
     var commit = commit
     commit.documents = { planner.publish(transaction, at: $0).documents }
     let request = TransactionRequest(
@@ -320,13 +323,25 @@ package actor CatalogService {
   /// Writes a change that this service has decided on itself, planned on the newest catalog.
   private func carryOut(_ decide: (CatalogPlanner) -> CatalogPlanner.Plan?) async {
     await enter()
-    guard await host.isServing(.catalog), case let planner = self.planner, let plan = decide(planner), !plan.isEmpty
+    guard await host.isServing(.catalog), case let planner = self.planner, let plan = decide(planner), !plan.isEmpty,
+      passesCheck(plan)
     else { return leave() }
     let ticket = ids.next()
     let answer = await write(plan.documents, id: ticket.id, floor: ticket.floor)
     ids.finished(ticket.id)
     leave()
     if case .done = answer { await settle(planner.catalog.version + 1) }
+  }
+
+  /// Whether a change that this service has decided on itself keeps the catalog whole.
+  private func passesCheck(_ plan: CatalogPlanner.Plan) -> Bool {
+    do throws(SQLError) {
+      try planner.check(plan)
+      return true
+    } catch {
+      logger.critical("a change of the catalog is refused", metadata: ["reason": "\(error.message)"])
+      return false
+    }
   }
 
   func changeInBackground(_ action: CatalogChangeRequest.Action) async {
@@ -367,6 +382,7 @@ package actor CatalogService {
     // In the same write: a reader would look for their rows in a shared tablet, and find none.
     let storages = Set(gone.compactMap { catalog.retiredOwner(of: $0)?.relation.storage }).sorted()
     let keys: [CatalogRecord.Key] = gone.map { .tablet($0) } + storages.map { .retired($0) }
+    guard passesCheck(CatalogPlanner.Plan(removing: keys)) else { return }
     let documents = keys.map { DocumentWrite(documentKey: $0.encoded, packedRow: nil) }
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }

@@ -49,7 +49,7 @@ extension CatalogSnapshot {
     }
     if let base = object.domain?.base { all.append(Reference(base.id)) }
     all += object.function?.typesOfUsers.sorted().map { Reference($0) } ?? []
-    for dependency in object.view?.dependencies ?? [] {
+    for dependency in object.dependencies {
       all.append(Reference(dependency.relation))
       all += dependency.columns.map { Reference(dependency.relation, .column($0)) }
     }
