@@ -119,12 +119,13 @@ struct SplitTransactionTests {
     #expect(try setup.second.run("SELECT count(*) FROM a WHERE v = 1") == (conflicts ? "0" : "1"))
   }
 
-  @Test("do not hold up SET TABLESPACE of another table, and writers go on meanwhile")
-  func besideSetTablespace() throws {
+  @Test("do not hold up SET TABLESPACE, and writers go on meanwhile", arguments: [false, true])
+  func besideSetTablespace(writesMovedTable: Bool) throws {
     let setup = try Setup(seed: 5)
     try setup.second.run("CREATE TABLE b (k bigint PRIMARY KEY); CREATE TABLE c (k bigint PRIMARY KEY)")
     try setup.second.run("CREATE TABLESPACE other WITH (survive = 'zone')")
     try setup.first.run("BEGIN; UPDATE a SET v = 1; INSERT INTO c VALUES (0)")
+    if writesMovedTable { try setup.first.run("INSERT INTO b VALUES (0)") }
     try setup.second.run("ALTER TABLE b SET TABLESPACE other")
     for key in 1...50 {
       let began = setup.cluster.world.nowNanoseconds
@@ -138,6 +139,7 @@ struct SplitTransactionTests {
     #expect(isOnItsOwn)
     try setup.first.run("COMMIT")
     #expect(try setup.second.run("SELECT count(*) FROM c; SELECT count(*) FROM a WHERE v = 1") == "51 9")
+    #expect(try setup.second.run("SELECT count(*) FROM b") == (writesMovedTable ? "1" : "0"))
     try setup.check()
   }
 
@@ -163,6 +165,34 @@ struct SplitTransactionTests {
     #expect(try session.run("SELECT count(*) FROM a WHERE v = 1") == expected, "SEED=\(step + 1)")
     setup.cluster.advance(seconds: 10)
     try setup.check()
+  }
+
+  /// The first answer of the transaction is lost, the split takes its write to the new tablet, and the old one forgets it.
+  @Test("run a statement once whose answer was lost with the old tablet's leader", arguments: 1...3)
+  func lostAnswer(seed: UInt64) throws {
+    let setup = try Setup(seed: seed)
+    let cluster = setup.cluster
+    try setup.second.run("INSERT INTO t VALUES (9, 0)")
+    let leader = try cluster.leaderOfTable()
+    let (gateway, other) = (leader % 3 + 1, (leader + 1) % 3 + 1)
+    let session = try OpenSession(on: gateway, of: cluster)
+    try session.run("SELECT FROM t; BEGIN")
+    cluster.world.network.cut(from: leader, to: gateway)
+    let update = try session.start("UPDATE t SET v = v + 1 WHERE k = 9")
+    cluster.world.advance(nanoseconds: 50_000_000)
+    _ = try OpenSession(on: other, of: cluster).start("ALTER TABLE t SPLIT AT VALUES ((5))")
+    cluster.world.run(until: { setup.hits("a split divides a transaction") > 0 }, limitNanoseconds: 1_000_000_000)
+    cluster.world.advance(nanoseconds: 50_000_000)
+    cluster.crash(leader, .kill)
+    var expected = "1"
+    do {
+      _ = try update()
+      try session.run("COMMIT")
+    } catch let error as SQLError {
+      #expect(error.state == .serializationFailure, "SEED=\(seed)")
+      expected = "0"
+    }
+    #expect(try OpenSession(on: other, of: cluster).run("SELECT v FROM t") == expected, "SEED=\(seed)")
   }
 
   @Test("keep every promise in all workloads, beside crashes and leadership transfers")

@@ -323,7 +323,9 @@ private struct StoreCopy: Sendable {
     var copies: [StoreCopy] = []
     for status in await host.status() {
       let versions = try await host.versions(of: status.tablet)
-      let intentCount = try await host.intentCount(of: status.tablet)
+      // A tablet that was merged right after a split goes before it has removed the other half's intents.
+      let isMerged = catalog.tablets[status.tablet]?.isMerged == true
+      let intentCount = isMerged ? 0 : try await host.intentCount(of: status.tablet)
       let requests = await host.rememberedRequests(of: status.tablet)
       copies.append(
         StoreCopy(
