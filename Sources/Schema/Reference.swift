@@ -8,6 +8,8 @@ package struct Reference: Hashable, Sendable {
     case object
     /// By `ColumnDescriptor.id`.
     case column(UInt16)
+    /// Stored SQL finds a column by the name that it has in this catalog. A rename has to change the user, too.
+    case columnName(UInt16, String)
     /// The table lists this relation among its indexes.
     case index(TableID)
     /// The columns at these positions are the table's primary key.
@@ -32,6 +34,7 @@ package struct Reference: Hashable, Sendable {
     // A partition has the columns of its table, and a sequence has the same ones always.
     case .column(let id):
       object.column(id: id).map { !$0.isDropped } ?? (object.partition != nil || object.sequence != nil)
+    case .columnName(let id, let name): object.column(id: id)?.name == name
     case .index(let relation): object.index(relation: relation) != nil
     case .primaryKey(let columns): object.userKeyPositions.allSatisfy(columns.contains)
     }
@@ -51,7 +54,11 @@ extension CatalogSnapshot {
     all += object.function?.typesOfUsers.sorted().map { Reference($0) } ?? []
     for dependency in object.dependencies {
       all.append(Reference(dependency.relation))
-      all += dependency.columns.map { Reference(dependency.relation, .column($0)) }
+      for id in dependency.columns {
+        all.append(Reference(dependency.relation, .column(id)))
+        guard let column = tables[dependency.relation]?.column(id: id) else { continue }
+        all.append(Reference(dependency.relation, .columnName(id, column.name)))
+      }
     }
     guard object.isTable else { return all }
     let functions = object.checks.flatMap(\.expression.recordedFunctions) + object.indexes.flatMap(\.recordedFunctions)
@@ -82,7 +89,7 @@ extension TableDescriptor {
   package func keepsReferences(in later: TableDescriptor?) -> Bool {
     guard let later, domain == nil, keyPositions == later.keyPositions else { return false }
     return indexes.allSatisfy { later.index(relation: $0.relation) != nil }
-      && columns.allSatisfy { $0.isDropped || later.column(id: $0.id)?.isDropped == false }
+      && columns.allSatisfy { $0.isDropped || later.column(id: $0.id)?.name == $0.name }
   }
 }
 

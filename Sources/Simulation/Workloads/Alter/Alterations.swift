@@ -136,7 +136,7 @@ struct Alterations {
       alter(table, "DROP CONSTRAINT \($0)", Aspect($0, of: id), nil)
     }
     drops += table.indexes.map { set("DROP INDEX \(table.schema).\($0.name)", Aspect($0.name, of: id), nil) }
-    drops += objects.filter { $0.view?.reads(table.id) == true }.map {
+    drops += objects.filter { $0.dependencies.contains { $0.relation == table.id } }.map {
       set("DROP VIEW \($0.name)", Aspect($0.name, of: id), nil)
     }
     return pick(drops)
