@@ -87,12 +87,7 @@ extension Definer {
   /// Whether stored SQL can be bound. The bodies of the functions that it calls do not count.
   private func isWorking(_ id: TableID) -> Bool {
     guard let object = catalog.tables[id] else { return true }
-    do throws(SQLError) {
-      _ = try StoredQuery.bind(object, in: bindingContext(), noting: NameLog())
-      return true
-    } catch {
-      return error.context != nil
-    }
+    return (try? StoredQuery.bind(object, in: bindingContext(), noting: NameLog())) != nil
   }
 }
 

@@ -115,7 +115,7 @@ package struct TreeReader {
   /// `a[1]`, `a[1:2]`, `(a).b`, and several of them in a row.
   private mutating func indirection(_ body: ParseNode) throws(SQLError) -> ExpressionSyntax {
     var value = try child(body, "arg")
-    let at = body.location ?? value.location
+    let at = value.location
     var subscripts: [SubscriptSyntax] = []
     func closed() -> ExpressionSyntax { subscripts.isEmpty ? value : .subscripts(value, subscripts, at: at) }
     let items = body.list("indirection")

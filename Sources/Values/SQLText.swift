@@ -8,8 +8,10 @@ package enum SQLText {
     let isPlain =
       name.utf8.first.map { !$0.isASCIIDigit } ?? false
       && name.utf8.allSatisfy { (0x61...0x7a).contains($0) || $0.isASCIIDigit || $0 == UInt8(ascii: "_") }
-    return isPlain && !keywords.contains(name) ? name : enclosed(name, in: UInt8(ascii: "\""))
+    return isPlain && !keywords.contains(name) ? name : quotedIdentifier(name)
   }
+
+  package static func quotedIdentifier(_ name: String) -> String { enclosed(name, in: UInt8(ascii: "\"")) }
 
   /// A string constant between dollar signs, with a tag that does not end it early.
   package static func dollarQuoted(_ text: String, tag: String) -> String {

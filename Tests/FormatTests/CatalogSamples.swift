@@ -69,10 +69,14 @@ extension Sample {
       name: "f", parameters: [FunctionDescriptor.Parameter(name: "a", type: .int4, defaultValue: "1")], result: .record,
       returnsSet: true, columns: [FunctionDescriptor.Parameter(name: "b", type: .text)], body: "SELECT 'b'",
       isStrict: false, volatility: .stable)
+    var (resolved, standard) = (view, function)
+    resolved.dependencies[0].names = [ViewDefinition.ColumnName(written: "a", current: "b")]
+    standard.dependencies = resolved.dependencies
     let domain = DomainDescriptor(
       type: .int4, base: DeclaredType(TableID(63)), defaultValue: .expression(Example.one, sql: "1"), isNotNull: true,
       checks: [Example.check])
     let kinds: KeyValuePairs<String, ObjectKind> = [
+      "view of directory 10": .view(resolved), "function of directory 10": .function(standard),
       "view": .view(view), "schema": .schema,
       "sequence": .sequence(owner: SequenceOwner(table: TableID(64), column: 2, isIdentity: true)),
       "enum": .enumeration([EnumerationLabel(number: 500, name: "sad")]), "domain": .domain(domain),

@@ -36,37 +36,6 @@ func quoteLiteral(_ text: String) -> String {
   return String(decoding: bytes, as: UTF8.self)
 }
 
-/// As an identifier: in double quotes where it is not a plain lower-case word, or where it is a reserved one.
-func quoteIdentifier(_ text: String) -> String {
-  let isPlain = text.utf8.enumerated().allSatisfy { index, byte in
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "_"): true
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): index > 0
-    default: false
-    }
-  }
-  if isPlain && !text.isEmpty && !reservedWords.contains(text) { return text }
-  return "\"" + text.unicodeScalars.reduce(into: "") { $0 += $1 == "\"" ? "\"\"" : String($1) } + "\""
-}
-
-/// The key words that cannot stand unquoted for every identifier (PostgreSQL manual, appendix C).
-private let reservedWords: Set<String> = [
-  "all", "analyse", "analyze", "and", "any", "array", "as", "asc", "asymmetric", "authorization", "between", "bigint",
-  "binary", "bit", "boolean", "both", "case", "cast", "char", "character", "check", "coalesce", "collate", "collation",
-  "column", "concurrently", "constraint", "create", "cross", "current_catalog", "current_date", "current_role",
-  "current_schema", "current_time", "current_timestamp", "current_user", "dec", "decimal", "default", "deferrable",
-  "desc", "distinct", "do", "else", "end", "except", "exists", "extract", "false", "fetch", "float", "for", "foreign",
-  "freeze", "from", "full", "grant", "greatest", "group", "grouping", "having", "ilike", "in", "initially", "inner",
-  "inout", "int", "integer", "intersect", "interval", "into", "is", "isnull", "join", "lateral", "leading", "least",
-  "left", "like", "limit", "localtime", "localtimestamp", "national", "natural", "nchar", "none", "normalize", "not",
-  "notnull", "null", "nullif", "numeric", "offset", "on", "only", "or", "order", "out", "outer", "overlaps", "overlay",
-  "placing", "position", "precision", "primary", "real", "references", "returning", "right", "row", "select",
-  "session_user", "setof", "similar", "smallint", "some", "substring", "symmetric", "table", "tablesample", "then",
-  "time", "timestamp", "to", "trailing", "treat", "trim", "true", "union", "unique", "user", "using", "values",
-  "varchar", "variadic", "verbose", "when", "where", "window", "with", "xmlattributes", "xmlconcat", "xmlelement",
-  "xmlexists", "xmlforest", "xmlnamespaces", "xmlparse", "xmlpi", "xmlroot", "xmlserialize", "xmltable",
-]
-
 extension FunctionCatalog.Tables {
   mutating func defineTextAssembly() {
     binary("textcat") {
@@ -90,7 +59,7 @@ extension FunctionCatalog.Tables {
       return .text(try joined(texts, separator: try separator.string()))
     }
     unary("quote_ident") { (a) throws(SQLError) -> Datum in
-      .text(quoteIdentifier(try a.string()))
+      .text(SQLText.identifier(try a.string()))
     }
     unary("quote_literal") { (a) throws(SQLError) -> Datum in
       .text(quoteLiteral(try a.string()))
@@ -154,7 +123,7 @@ private func formatted(
       case "s": shown = datum.isNull ? "" : outputText(datum, types[index], context)
       case "I":
         if datum.isNull { throw SQLError("22004", "null values cannot be formatted as an SQL identifier") }
-        shown = quoteIdentifier(outputText(datum, types[index], context))
+        shown = SQLText.identifier(outputText(datum, types[index], context))
       default: shown = datum.isNull ? "NULL" : quoteLiteral(outputText(datum, types[index], context))
       }
       let missing = width - shown.unicodeScalars.count

@@ -35,6 +35,8 @@ package struct BindingContext: Sendable {
   package var calledFunctions: CalledFunctions?
   /// Whether the query is bound for its columns alone, and will not run.
   package var isForDefinition = false
+  /// Whether it needs no more of the functions that it calls than their signatures.
+  var skipsBodies = false
   package let shapes = RowShapes()
   let depth = BindingDepth()
   let volatileReads = VolatileReads()

@@ -91,7 +91,13 @@ extension ExpressionBinder {
       }
       arguments.append(checked(isPacked ? .call(.array, own, parameter.type) : own[0], as: parameter.declared))
     }
-    return OwnCall(function: context.shaped(function), arguments: arguments, context: inner, location: call.location)
+    function = context.shaped(function)
+    if context.skipsBodies {
+      let types = context.shapes.fields(of: function.result)?.map(\.type) ?? [function.result]
+      let nulls = types.map { "NULL::" + Deparser.name(ofConstant: $0) }
+      function.body = "SELECT \(nulls.joined(separator: ", ")) WHERE true"
+    }
+    return OwnCall(function: function, arguments: arguments, context: inner, location: call.location)
   }
 
   /// - Parameter all: in the order of the search path.

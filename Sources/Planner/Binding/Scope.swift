@@ -135,16 +135,18 @@ package struct Scopes: Sendable {
   }
 
   /// The entry and the place of the column that a name stands for.
-  /// - Returns: also whether a nearer entry has the same name, and so hides this one's.
+  /// - Returns: also whether a nearer entry has the same name, and so hides this one's. Nil for an ambiguous name.
   func locate(_ names: [String]) -> (scope: Scope, position: Int, isShadowed: Bool)? {
     let table = names.dropLast().last
     let schema = names.dropLast(2).last
     var nearer: [Scope] = []
     for level in [list] + outer {
-      if let (scope, position) = try? Self.find(names.last ?? "", of: table, schema, in: level, at: nil) {
-        let qualifier = scope.origin(at: position).qualifier
-        return (scope, position, table == nil && nearer.contains { $0.isNamed && $0.name == qualifier })
-      }
+      do throws(SQLError) {
+        if let (scope, position) = try Self.find(names.last ?? "", of: table, schema, in: level, at: nil) {
+          let qualifier = scope.origin(at: position).qualifier
+          return (scope, position, table == nil && nearer.contains { $0.isNamed && $0.name == qualifier })
+        }
+      } catch { return nil }
       nearer += level
     }
     return nil

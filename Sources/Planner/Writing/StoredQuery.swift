@@ -37,6 +37,18 @@ package enum StoredQuery {
     var context = context
     context.beginStored(object.dependencies)
     (context.names, context.isForDefinition) = (names, true)
+    do throws(SQLError) {
+      return try bind(object, in: context)
+    } catch {
+      // The body of a function that it calls may need another search path, or be broken.
+      guard error.context != nil else { throw error }
+      context.skipsBodies = true
+      return try bind(object, in: context)
+    }
+  }
+
+  private static func bind(_ object: TableDescriptor, in context: BindingContext) throws(SQLError) -> [StatementSyntax]
+  {
     if let function = object.function {
       return try FunctionBody.bind(context.shaped(function), in: context).statements
     }
@@ -53,7 +65,7 @@ package enum StoredQuery {
     isVisible: @escaping (TableDescriptor) -> Bool
   ) -> String {
     let (sql, names) = (object.view?.sql ?? object.function?.body ?? "", NameLog())
-    // Binding fails where the body of a function that it calls is broken. What was found until then still holds.
+    // A view of directory format 9 may have lost its meaning.
     let bound = try? bind(object, in: context, noting: names)
     guard var statements = bound ?? (try? SQLParser.parse(sql))?.statements.map(\.syntax) else { return sql }
     let reader = Spelling.Reader(context: context, isVisible: isVisible)

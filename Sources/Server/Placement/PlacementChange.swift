@@ -1,4 +1,5 @@
 import Schema
+import Values
 
 /// One thing that `apus placement apply` has the cluster do.
 package enum PlacementChange: Sendable, Equatable {
@@ -32,13 +33,8 @@ package enum PlacementChange: Sendable, Equatable {
   }
 
   private static func list(_ options: [TablespaceOption]) -> String {
-    options.map { "\($0.name) = \(quoted($0.value, by: UInt8(ascii: "'")))" }.joined(separator: ", ")
+    options.map { "\($0.name) = \(SQLText.literal($0.value))" }.joined(separator: ", ")
   }
 
-  static func identifier(_ name: String) -> String { quoted(name, by: UInt8(ascii: "\"")) }
-
-  /// Byte by byte: a quote before a combining mark is a quote, too.
-  private static func quoted(_ text: String, by quote: UInt8) -> String {
-    String(decoding: [quote] + text.utf8.flatMap { $0 == quote ? [$0, $0] : [$0] } + [quote], as: UTF8.self)
-  }
+  static func identifier(_ name: String) -> String { SQLText.quotedIdentifier(name) }
 }

@@ -52,7 +52,7 @@ extension ClusterTests {
           let shown = "SELECT pg_get_viewdef('\(view.name)', \(number.isMultiple(of: 2)))"
           try Self.expectSame("TABLE \(view.name)", try trial.ourText(shown), trial, story)
           compared += 1
-          guard number < Self.delicate.count else { continue }
+          guard Self.delicate.contains(view.text) else { continue }
           let function = "n" + view.name.dropFirst()
           let before = trial.ask(RandomQuery.Query(text: "SELECT \(function)()"))
           try trial.execute([try trial.ourText("SELECT pg_get_functiondef('\(function)'::regproc)")])

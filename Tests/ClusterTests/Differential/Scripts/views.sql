@@ -73,6 +73,13 @@ ALTER TABLE journal DROP m -- fails
 DROP TABLE journal CASCADE
 SELECT logged(4) -- fails
 CREATE FUNCTION same(anyelement) RETURNS anyelement LANGUAGE sql RETURN $1 -- fails
+-- A view is shown whatever the functions that it calls can find.
+CREATE FUNCTION counted(int) RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM bee'
+CREATE VIEW counting AS SELECT counted(bee.y) AS c, 'blue'::temper AS m, y FROM bee
+ALTER TABLE bee RENAME y TO why
+SET search_path = ''
+SELECT pg_get_viewdef('feature_views.counting')
+SET search_path = feature_views
 -- A view that groups by a key depends on it.
 CREATE TABLE towns (id int PRIMARY KEY, name text)
 CREATE VIEW by_town AS SELECT id, name FROM towns GROUP BY id

@@ -93,3 +93,9 @@ TRUNCATE merged;
 DROP TABLE placed;
 CREATE TABLE dropped (id serial PRIMARY KEY);
 INSERT INTO dropped DEFAULT VALUES RETURNING id;
+-- A view keeps the columns that its tables had.
+INSERT INTO moved VALUES (7);
+INSERT INTO accounts VALUES (7, 70);
+ALTER TABLE moved ADD balance int DEFAULT 1;
+ALTER TABLE accounts RENAME id TO number;
+SELECT * FROM v_natural WHERE id = 7;
