@@ -19,6 +19,11 @@ package struct KeyPlanner {
     var conjunct: Int
     /// Whether key order and the comparison agree on every value, so that the conjunct needs no second look.
     var isExact: Bool
+
+    /// Whether both are the same bound.
+    func repeats(_ other: Condition) -> Bool {
+      comparison != .equal && comparison == other.comparison && values[0].isSame(as: other.values[0])
+    }
   }
 
   /// The keys that a filter allows, and what remains to be tested for each row.
@@ -28,7 +33,9 @@ package struct KeyPlanner {
     var byColumn: [Int: [Condition]] = [:]
     for (index, conjunct) in conjuncts.enumerated() {
       let found = keyCondition(conjunct, index).map { [$0] } ?? impliedConditions(conjunct, index)
-      for (column, condition) in found { byColumn[column, default: []].append(condition) }
+      for (column, condition) in found where byColumn[column]?.contains(where: condition.repeats) != true {
+        byColumn[column, default: []].append(condition)
+      }
     }
 
     var plan = KeyPlan.whole

@@ -52,6 +52,9 @@ extension CommonTableSyntax {
       let clause = !query.orderBy.isEmpty ? "ORDER BY" : query.limit != nil ? "LIMIT" : "OFFSET"
       throw .unsupported("\(clause) in a recursive query", at: location)
     }
+    if let clause = query.locking.first {
+      throw .unsupported("\(clause.strength.clause) in a recursive query", at: location)
+    }
     if step.from.contains(where: { $0.readsOnNullableSide(name) }) {
       throw invalid("must not read itself on the nullable side of an outer join")
     }

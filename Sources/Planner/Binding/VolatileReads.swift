@@ -45,7 +45,7 @@ extension SelectPlan {
 extension SQLError {
   fileprivate static func readsOwnChanges(_ function: String, _ table: String) -> SQLError {
     .unsupported(
-      "calling the volatile function \(function), which reads \"\(table)\", while the statement changes that table",
+      "reading \"\(table)\" in the volatile function \(function) during a change of that table",
       hint: "Declare the function STABLE if it need not see these changes, or change one row in each statement.")
   }
 }

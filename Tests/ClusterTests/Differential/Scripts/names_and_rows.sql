@@ -57,3 +57,4 @@ SELECT has_table_privilege('missing', 'pair', 'select') -- fails
 SELECT has_table_privilege('pair', 'sel') -- fails
 SELECT has_column_privilege('pair', 'gone', 'select') -- fails
 SELECT has_sequence_privilege('pair', 'usage') -- fails
+WITH RECURSIVE x (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM x WHERE n < 3 FOR UPDATE) TABLE x -- fails
