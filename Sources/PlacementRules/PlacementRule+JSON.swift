@@ -122,7 +122,7 @@ private struct PlacementFields {
 
   init(_ value: JSONValue, path: PlacementPath, known: [String]) throws(PlacementFault) {
     guard case .object(let members) = value else {
-      throw path.fault(" must be a JSON object, not \(value.typeName) \(value)")
+      throw path.fault(" must be a JSON object, not \(JSONText.typeName(of: value.description)) \(value)")
     }
     var seen: Set<String> = []
     for member in members {
@@ -164,7 +164,7 @@ private struct PlacementFields {
   func array(_ name: String) throws(PlacementFault) -> [JSONValue] {
     guard let value = self[name] else { return [] }
     guard case .array(let elements) = value else {
-      throw path.field(name).fault(" must be an array, not \(value.typeName) \(value)")
+      throw path.field(name).fault(" must be an array, not \(JSONText.typeName(of: value.description)) \(value)")
     }
     return elements
   }
