@@ -123,7 +123,7 @@ struct MachineTests {
       try Data("\(used.compactMap { Int($0) }.reduce(0, +) * 512)".utf8).write(to: URL(filePath: data + ".quota"))
     }
     let client = try PostgresConnection(cluster.targets[0])
-    try client.execute("CREATE TABLE t (id int PRIMARY KEY, v text) SPLIT INTO 1 TABLETS")
+    try client.execute("CREATE TABLE t (id int PRIMARY KEY, v text) SPLIT AT VALUES ((100))")
     try client.execute("INSERT INTO t SELECT g, md5(g::text) FROM generate_series(1, 1000) g")
 
     // The log has room for a few more entries; the flush that a split needs has none.
