@@ -177,6 +177,11 @@ extension CatalogPlanner {
       plan.put(user)
     }
     for (user, check) in dependents.checks {
+      guard user.isTable else {
+        throw SQLError(
+          .featureNotSupported, "DROP … CASCADE of what a domain needs is not supported",
+          hint: "Drop constraint \(check.name) of domain \(user.name) first.")
+      }
       var user = try table(user.id, after: plan)
       user.checks.removeAll { $0.name == check.name }
       user.version += 1

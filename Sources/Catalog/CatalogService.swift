@@ -220,7 +220,7 @@ package actor CatalogService {
     if request.counter != object.storage {
       guard request.count == 0 else { return .failed(.changedMeanwhile(object.name)) }
       position = catalog.pending[object.id]?.formerValues.first?.position ?? position
-    } else if let unused = request.unused, position == .after(unused.last), !sequence.isCyclic {
+    } else if let unused = request.unused, position == .after(unused.last) {
       let (used, isOver) = unused.first.subtractingReportingOverflow(sequence.increment)
       let isInside = !isOver && (sequence.minimum...sequence.maximum).contains(used)
       let none = SequenceRange(first: unused.first, increment: sequence.increment, count: 0)

@@ -92,22 +92,6 @@ struct DefaultBuilder {
   }
 }
 
-extension BindingContext {
-  /// - Parameter name: as functions take it: `s`, `"S"` or `schema.s`.
-  /// - Throws: 42P01 where there is nothing of this name, 42809 where it is no sequence.
-  package func sequence(named name: String) throws(SQLError) -> TableDescriptor {
-    let parts = try QualifiedNameText.parts(of: name)
-    let relation = RelationSyntax(schema: parts.count > 1 ? parts[parts.count - 2] : nil, name: parts.last ?? "")
-    guard let found = object(relation) else {
-      throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
-    }
-    guard found.sequence != nil else {
-      throw SQLError(.wrongObjectType, "\"\(found.name)\" is not a sequence")
-    }
-    return found
-  }
-}
-
 extension ExpressionSyntax {
   /// Where the first column reference stands.
   var firstColumn: Int? {

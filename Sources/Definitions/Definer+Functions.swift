@@ -67,7 +67,7 @@ extension Definer {
       + users.indexes.compactMap { $0.indexedTable.flatMap { catalog.tables[$0] } }
     guard let table = tables.first else { return }
     throw .unsupported(
-      "another body for a function that the definition of table \"\(table.name)\" calls",
+      "another body for a function that the definition of \(table.shownKind) calls",
       hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
   }
 

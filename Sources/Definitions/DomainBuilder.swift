@@ -53,6 +53,8 @@ struct DomainBuilder {
     _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, of domain: DomainDescriptor
   ) throws(SQLError) -> CheckConstraint {
     let value = Scope(name: name, columns: [ScopeColumn(name: "value", type: domain.type)])
+    var context = context
+    context.calledFunctions = CalledFunctions()
     var binder = ExpressionBinder(
       context: context, scopes: Scopes([value]), parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "check constraints"
@@ -69,6 +71,6 @@ struct DomainBuilder {
       free = "\(name)_check\(number)"
     }
     let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
-    return CheckConstraint(name: constraint.name ?? free, expression: bound, sql: "CHECK (\(sql))")
+    return CheckConstraint(name: constraint.name ?? free, expression: binder.stored(bound), sql: "CHECK (\(sql))")
   }
 }

@@ -63,6 +63,8 @@ extension Sample {
     func partition(_ bound: Partition.Bound) -> ObjectKind {
       .partition(Partition(table: TableID(61), number: 2, bound: bound, condition: Example.condition))
     }
+    var withDefault = Partition(table: TableID(61), number: 2, bound: .others, condition: Example.condition)
+    withDefault.ownDefaults = [Partition.OwnDefault(column: 3, value: .nextValue(of: TableID(65)))]
     let view = ViewDefinition(
       sql: "SELECT 1", dependencies: [ViewDefinition.Dependency(relation: TableID(62), columns: [1, 3])])
     let function = FunctionDescriptor(
@@ -83,6 +85,7 @@ extension Sample {
       "function": .function(function), "list partition": partition(.values([.int4(1), .null])),
       "range partition": partition(.range(from: [.minimum, .minimum], to: [.value(.int4(5)), .maximum])),
       "hash partition": partition(.hash(modulus: 4, remainder: 3)), "default partition": partition(.others),
+      "partition with a default": .partition(withDefault),
     ]
     var materialized = Example.table([.int4])
     materialized.kind = .materializedView(view, isPopulated: true)

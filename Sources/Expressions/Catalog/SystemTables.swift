@@ -109,7 +109,7 @@ extension BuiltinFunction {
         id: .inHashPartition, name: "in_hash_partition", kind: .function, argumentTypes: [.int4, .int4],
         variadicType: .any, returnType: .boolean, isStrict: false, volatility: .immutable),
       FunctionSignature(
-        id: .withFunctions, name: "with_functions", kind: .function, argumentTypes: [.anyElement], variadicType: .oid,
+        id: .withFunctions, name: "with_functions", kind: .function, argumentTypes: [.anyElement], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .immutable),
       FunctionSignature(
         id: .record, name: "row", kind: .function, argumentTypes: [.textArray], variadicType: .any,

@@ -9,8 +9,15 @@ extension BindingContext {
   /// A partition as a view of its table.
   package func view(of object: TableDescriptor, _ partition: Partition) -> (TableDescriptor, ViewDefinition)? {
     guard let table = catalog.tables[partition.table] else { return nil }
-    let columns = table.visibleColumns
-    let list = columns.map { "t.\(Deparser.quoted($0.name))" }.joined(separator: ", ")
+    var columns = table.visibleColumns
+    var items = columns.map { "t.\(Deparser.quoted($0.name))" }
+    if table.column(named: "tableoid") == nil {
+      items.append(partition.partitioning == nil ? "'\(object.id.rawValue)'::oid" : "t.tableoid")
+      columns.append(
+        ColumnDescriptor(
+          id: table.nextColumnID, name: "tableoid", type: .oid, isNotNull: true, defaultValue: nil, isHidden: true))
+    }
+    let list = items.joined(separator: ", ")
     let numbers = numbers(of: object).map { "\($0)::int2" }
     let isOwn = numbers.count == 1 ? "= \(numbers[0])" : "IN (\(numbers.joined(separator: ", ")))"
     let sql = "SELECT \(list) FROM \"#\(table.id.rawValue)\" t WHERE t.\(Partitioning.columnName) \(isOwn)"

@@ -122,7 +122,8 @@ extension StatementBinder {
       let plan = try bindView(view, definition)
       let columns = zip(view.columns, plan.columns).enumerated().map { index, column in
         ScopeColumn(
-          name: column.0.name, type: column.1.type, tableOID: view.id.rawValue, attributeNumber: Int16(index + 1))
+          name: column.0.name, type: column.1.type, isHidden: column.0.isHidden, tableOID: view.id.rawValue,
+          attributeNumber: Int16(index + 1))
       }
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,

@@ -14,6 +14,7 @@ extension StatementBinder {
   mutating func bindInsert(_ syntax: InsertSyntax) throws(SQLError) -> (InsertPlan, [ResultColumn]?) {
     let table = try self.table(syntax.relation)
     let targets = try insertTargets(syntax, table)
+    let slotCount = parameters.slots.count
     let source: InsertPlan.Source
     if var select = syntax.source {
       if select.values.count == 1, select.values[0].contains(where: context.yieldsSet) {
@@ -32,6 +33,7 @@ extension StatementBinder {
     let subqueries = takeSubqueries()
     let returning = try bindReturning(
       syntax.returning, Scopes([scope]), over: table.columns.map(\.type), changing: [table])
+    try context.requireNoCurrentValue(among: parameters.slots.dropFirst(slotCount), of: source)
     return (
       InsertPlan(
         table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.expressions,

@@ -88,7 +88,15 @@ final class CopyLoader {
     if let condition = copy.filter {
       let scope = try Scope(table: table, alias: relation.alias, at: relation.location)
       var binder = binder.binder(Scopes([scope]), clause: "WHERE")
-      filter = try binder.bindCondition(condition)
+      let bound = try binder.bindCondition(condition)
+      for position in bound.columnsUsed.sorted() where table.columns.indices.contains(position) {
+        let column = table.columns[position]
+        guard column.isGenerated, !column.isHidden else { continue }
+        throw SQLError(
+          .invalidColumnReference, "generated columns are not supported in COPY FROM WHERE conditions",
+          detail: "Column \"\(column.name)\" is a generated column.")
+      }
+      filter = bound
     } else {
       filter = nil
     }

@@ -15,7 +15,7 @@ package struct Dependents {
   package var defaults: [(table: TableDescriptor, column: ColumnDescriptor)] {
     found.compactMap { if case .columnDefault(let table, let column) = $0.part { (table, column) } else { nil } }
   }
-  /// Checks of tables that stay, which call a function that goes.
+  /// Checks of tables and domains that stay, which call a function that goes.
   package var checks: [(table: TableDescriptor, check: CheckConstraint)] {
     found.compactMap { if case .check(let table, let check) = $0.part { (table, check) } else { nil } }
   }
@@ -43,7 +43,7 @@ package struct Dependents {
       switch self {
       case .object(let object): object.shownKind
       case .foreignKey(let table, let key): "constraint \(key.name) on table \(table.name)"
-      case .check(let table, let check): "constraint \(check.name) on table \(table.name)"
+      case .check(let table, let check): "constraint \(check.name)" + (table.isTable ? " on table \(table.name)" : "")
       case .columnDefault(let table, let column): "default value for column \(column.name) of table \(table.name)"
       case .column(let table, let column): "column \(column.name) of table \(table.name)"
       }
@@ -119,11 +119,11 @@ package struct Dependents {
           for column in catalog.shape(of: object).visibleColumns
           where partition.ownDefaults.contains(where: { $0.column == column.id }) { addDefault(of: column, in: object) }
         }
-        guard object.isTable else { continue }
-        for check in object.checks {
+        for check in object.domain?.checks ?? object.checks {
           let user = User(part: .check(object, check), order: (object.partIDs[.constraint(check.name)] ?? 0, 0))
           for function in check.expression.recordedFunctions { users[function, default: []].append(user) }
         }
+        guard object.isTable else { continue }
         for index in object.indexes {
           guard let relation = catalog.tables[index.relation] else { continue }
           let user = User(part: .object(relation), order: (relation.id.rawValue, 0))

@@ -166,3 +166,12 @@ CREATE OR REPLACE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SEL
 ----
 ?
 
+# An INSERT would see the value that the statement before it has taken.
+CREATE TABLE numbered (id serial, other int);
+----
+?
+
+INSERT INTO numbered DEFAULT VALUES RETURNING currval('numbered_id_seq');
+----
+?
+

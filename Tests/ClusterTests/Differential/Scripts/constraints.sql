@@ -70,6 +70,10 @@ DROP FUNCTION twice -- fails
 DROP FUNCTION twice CASCADE
 INSERT INTO calling VALUES (5), (1)
 SELECT *, to_regclass('calling_twice') IS NULL FROM calling
+CREATE FUNCTION is_fine(int) RETURNS bool LANGUAGE sql IMMUTABLE AS 'SELECT $1 > 0'
+CREATE DOMAIN fine_number AS int CHECK (is_fine(VALUE))
+SELECT 0::fine_number -- fails
+DROP FUNCTION is_fine -- fails
 -- Columns.
 CREATE TABLE bad (xmin int) -- fails
 ALTER TABLE calling RENAME c TO ctid -- fails
