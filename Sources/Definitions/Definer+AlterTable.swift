@@ -184,7 +184,8 @@ extension Definer {
       try await dropExpression(name, ifExists: isMissingFine, of: table, changes)
     case .alterConstraint(let name, let deferral): try await alterConstraint(name, deferral, of: table, changes)
     case .changeOwner(let role): if let role { try requireRole(role) }
-    case .tune: break
+    case .tune(let column):
+      if let column, table.syntaxType == .table { _ = try catalog.shape(of: table).requirePosition(of: column) }
     case .setTablespace(let name): try await setTablespace(of: table, to: try tablespace(named: name), changes)
     case .attachPartition(let relation, let bound):
       do throws(SQLError) {

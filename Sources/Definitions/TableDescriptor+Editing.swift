@@ -7,7 +7,7 @@ import Values
 
 extension TableDescriptor {
   /// - Throws: 42703 where it has no such column.
-  func requirePosition(of name: String) throws(SQLError) -> Int {
+  package func requirePosition(of name: String) throws(SQLError) -> Int {
     guard let position = position(ofColumnNamed: name), !columns[position].isHidden else {
       try SystemColumns.requireNone(name, in: self, at: nil)
       throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(self.name)\" does not exist")

@@ -45,6 +45,7 @@ package indirect enum StatementSyntax: Sendable {
   case deallocate(name: String?)
   case discard(DiscardTarget)
   /// `VACUUM` or `ANALYZE` of these tables (none: all).
+  /// The column aliases of a relation are the columns that the statement names.
   case maintain(command: String, analyzes: Bool, [RelationSyntax])
   case transaction(TransactionSyntax)
   case lockTables([RelationSyntax], mode: Int, isNoWait: Bool)
@@ -550,7 +551,7 @@ package enum AlterationSyntax: Sendable {
   case changeOwner(String?)
   case setTablespace(String)
   /// How PostgreSQL is to use its pages, and what its planner is to know: there is nothing like it here.
-  case tune
+  case tune(column: String?)
   /// `SPLIT INTO …`, or `SPLIT AT VALUES`, with its rows.
   case split(ShardingSyntax.Split, rows: [[ExpressionSyntax]])
   case attachPartition(RelationSyntax, PartitionSyntax.Bound)

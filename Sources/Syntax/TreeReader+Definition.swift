@@ -282,14 +282,15 @@ extension TreeReader {
       return .detachPartition(relation(partition["name"]))
     // What the rewriter has put in the place of SPLIT. Every table is logged.
     case "AT_SetLogged":
-      return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune
-    case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression", "AT_ClusterOn", "AT_DropCluster": return .tune
+      return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune(column: nil)
+    case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression": return .tune(column: name.isEmpty ? nil : name)
+    case "AT_ClusterOn", "AT_DropCluster": return .tune(column: nil)
     case "AT_SetRelOptions", "AT_ResetRelOptions":
       let isKnown = definition?["List"]?.list("items").allSatisfy { option in
         let name = option["DefElem"]?.string("defname") ?? ""
         return name == "fillfactor" || name.hasPrefix("autovacuum_") || name == "toast_tuple_target"
       }
-      return isKnown ?? false ? .tune : nil
+      return isKnown ?? false ? .tune(column: nil) : nil
     default: return nil
     }
   }

@@ -76,7 +76,11 @@ extension TreeReader {
       let analyzes = options.contains { $0.name == "analyze" }
       return .maintain(
         command: isVacuum ? "VACUUM" : "ANALYZE", analyzes: !isVacuum || analyzes,
-        body.list("rels").compactMap { $0["VacuumRelation"]?["relation"] }.map { relation($0) })
+        body.list("rels").compactMap { $0["VacuumRelation"] }.map { item in
+          var named = relation(item["relation"])
+          named.columnAliases = item.names("va_cols")
+          return named
+        })
     case "TransactionStmt": return transaction(body)
     case "LockStmt":
       return .lockTables(

@@ -51,7 +51,9 @@ extension SQLSession {
           _ = binder.context.replacePartition(&relation)
           // Nothing is kept of system views.
           if case .view = try binder.context.relation(relation) { continue }
-          tables.append(try binder.table(relation, orMaterializedView: true))
+          let table = try binder.table(relation, orMaterializedView: true)
+          for name in relation.columnAliases { _ = try table.requirePosition(of: name) }
+          tables.append(table)
         }
       } catch { throw error.located(in: execution.statement.text) }
       if analyzes { try await analyze(relations.isEmpty ? catalog.sortedTables : tables) }

@@ -84,3 +84,7 @@ CREATE TABLE fine (a int NOT NULL REFERENCES integers NOT DEFERRABLE, b int NULL
 DROP INDEX fine_pkey -- fails
 CREATE UNIQUE INDEX fine_descending ON fine (a DESC)
 ALTER TABLE fine ADD UNIQUE USING INDEX fine_descending -- fails
+ALTER TABLE fine ALTER a SET STATISTICS 5
+ALTER TABLE fine ALTER missing SET STATISTICS 5 -- fails
+ANALYZE fine (a)
+ANALYZE fine (missing) -- fails
