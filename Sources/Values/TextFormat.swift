@@ -196,7 +196,8 @@ package enum TextFormat {
       case .emptyInput, .error: break decoding
       }
     }
-    let expected = bytes[good...].first.map { $0 >= 0xf0 ? 4 : $0 >= 0xe0 ? 3 : $0 >= 0xc0 ? 2 : 1 } ?? 1
+    let expected =
+      bytes[good...].first.map { $0 >= 0xf8 ? 1 : $0 >= 0xf0 ? 4 : $0 >= 0xe0 ? 3 : $0 >= 0xc0 ? 2 : 1 } ?? 1
     let shown = bytes[good...].prefix(expected).map { byte in
       var hex: [UInt8] = []
       hex.appendHex(byte)

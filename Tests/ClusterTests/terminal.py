@@ -75,7 +75,7 @@ expect(r"apus'> ")
 expect(r"\^C\n", keys="\x03")  # Ctrl-C gives the statement up
 expect(r"apus=> ")
 type_keys("select nothing;\n")
-expect(r"ERROR:  .*\nLINE 1: select nothing\n               \^\n")
+expect(r"ERROR:  .*\nLINE 1: select nothing;\n               \^\n")
 expect(r"apus=> ")
 type_keys("\x1b[A\x1b[A\x1b[A\x1b[B\x1b[B\x05\x15select 40 + 2;\n")  # history up and down, the line cleared
 expect(r"       42\n\(1 row\)")

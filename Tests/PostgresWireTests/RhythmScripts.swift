@@ -41,6 +41,7 @@ import Testing
       < CommandComplete "COMMIT"
       < ReadyForQuery I
       < Notice S=NOTICE | V=NOTICE | C=00000 | M=hello
+      < --
       < CommandComplete "NOTICE"
       < ParameterStatus TimeZone=UTC
       < CommandComplete "SET"

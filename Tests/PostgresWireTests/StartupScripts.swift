@@ -132,7 +132,7 @@ import Testing
       isStarted: false,
       #"""
       > Hex 00000011000300007573657200ff650000
-      < Error S=FATAL | V=FATAL | C=22021 | M=invalid byte sequence for encoding "UTF8"
+      < Error S=FATAL | V=FATAL | C=22021 | M=invalid byte sequence for encoding "UTF8": 0xff
       < closed
       """#)
   }

@@ -86,7 +86,7 @@ import Testing
       #"""
       > Hex 5100000007ff6100
       > Query "rows 1"
-      < Error S=ERROR | V=ERROR | C=22021 | M=invalid byte sequence for encoding "UTF8"
+      < Error S=ERROR | V=ERROR | C=22021 | M=invalid byte sequence for encoding "UTF8": 0xff
       < ReadyForQuery I
       < RowDescription n:23/4@16384.1t label:1043/-1(24)@16384.2t
       < DataRow "0" "row 0"
@@ -96,7 +96,7 @@ import Testing
       > Hex 500000000aff0061000000
       > Execute "" 0
       > Sync
-      < Error S=ERROR | V=ERROR | C=22021 | M=invalid byte sequence for encoding "UTF8"
+      < Error S=ERROR | V=ERROR | C=22021 | M=invalid byte sequence for encoding "UTF8": 0xff
       < ReadyForQuery I
       """#)
   }

@@ -27,7 +27,7 @@ import Values
       let sink = TranscriptSink()
       try await session.bind(
         portal: "", statement: "u", parameters: [text("5"), text("3")], parameterFormats: [], resultFormats: [])
-      guard case .complete("UPDATE 1") = try await session.execute(portal: "", maxRows: 1, sink: sink) else {
+      guard case .complete("UPDATE 1") = try await session.execute(portal: "", maxRows: 2, sink: sink) else {
         Issue.record("not one row")
         return
       }

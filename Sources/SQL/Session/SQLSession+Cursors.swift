@@ -137,7 +137,7 @@ extension SQLSession {
 }
 
 extension DeclareCursorSyntax {
-  /// Without an option, PostgreSQL scrolls where its plan can run backwards. Those of joins, groups and locks cannot.
+  /// Without an option, PostgreSQL scrolls where its plan can run backwards. Those of joins, groups, locks and constants cannot.
   fileprivate func history() throws(SQLError) -> ScrolledRows.History {
     guard case .select(let select) = query else { return .none }
     let locks = !select.locking.isEmpty
@@ -148,7 +148,8 @@ extension DeclareCursorSyntax {
     }
     if let isScrolled { return isScrolled ? .all : .none }
     let joins = select.from.count > 1 || select.from.contains { if case .join = $0 { true } else { false } }
-    return locks || (select.orderBy.isEmpty && (joins || !select.groupBy.isEmpty)) ? .none : .recent
+    let readsNothing = select.from.isEmpty && select.values.isEmpty && select.setOperation == nil
+    return locks || (select.orderBy.isEmpty && (joins || readsNothing || !select.groupBy.isEmpty)) ? .none : .recent
   }
 }
 

@@ -14,7 +14,6 @@ extension ClusterTests {
       "-- one\rINSERT INTO t VALUES ('a');\rINSERT INTO t VALUES ('b');\r",
       "CREATE FUNCTION f(a int) RETURNS int LANGUAGE sql\nBEGIN ATOMIC\n SELECT CASE WHEN a > 0 THEN 1 END;\nEND;\nSELECT f(1);",
       "\\restrict key\n\\echo hidden\nSELECT 1;\n\\unrestrict other\n\\echo hidden\n\\unrestrict key\n\\echo shown",
-      "SELECT missing;\n\\set ON_ERROR_STOP on\nSELECT 1; SELECT missing; SELECT 2;\nSELECT 3;",
       "\\set v 'it''s'\nINSERT INTO t VALUES (:'v'); \\echo :v\nSELECT count(*) = 1 AS one FROM t \\gset\n"
         + "\\if :one\nSELECT 1\n\\elif true\nSELECT 2\n\\else\nSELECT 3;\n\\endif\n\\g\nSELECT 'SELECT 4' \\gexec",
       "\\copy (SELECT 'a to b' UNION ALL SELECT 'c') TO 'data file' CSV\n\\copy t(v) from 'data file' (FORMAT csv);\n"
@@ -57,6 +56,13 @@ extension ClusterTests {
       #expect(expected.output.contains("CREATE TABLE"))
       #expect(found.outcome == expected)
       #expect(found.status == (expected.failedLines.isEmpty ? 0 : 3))
+    }
+
+    @Test("end at an error once ON_ERROR_STOP is set")
+    func stopping() throws {
+      let script = "SELECT missing;\n\\set ON_ERROR_STOP on\n\\echo before\nSELECT missing; \\echo after\n\\echo after"
+      let done = try Program.run("/bin/sh", ["-c", try shell()], input: script)
+      #expect(done.status == 3 && done.text.contains("before\n") && !done.text.contains("after"), "\(done.text)")
     }
 
     @Test("do not run where they are not text", arguments: [String.Encoding.utf16, .utf16BigEndian, .utf8])

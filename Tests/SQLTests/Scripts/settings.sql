@@ -71,9 +71,9 @@ SHOW myapp.user;
 ERROR: 42601: syntax error at or near "user"
 POSITION: 12
 
-SET client_encoding = 'LATIN1';
+SET client_encoding = 'SJIS';
 ----
-ERROR: 0A000: the client encoding "LATIN1" is not supported
+ERROR: 0A000: the encoding "SJIS" is not supported
 HINT: Use UTF8.
 
 SET standard_conforming_strings = off;
