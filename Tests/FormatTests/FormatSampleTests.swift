@@ -10,16 +10,18 @@ struct FormatSampleTests {
     let samples = try Sample.all(of: format)
     #expect(!samples.isEmpty && Set(samples.map(\.name)).count == samples.count, "each sample needs a name of its own")
     if ProcessInfo.processInfo.environment["APUS_RECORD_FORMATS"] != nil { try Recording.record(samples, of: format) }
-    let recording = try #require(try Recording.all(of: format).last, "\(format) has no samples; record them")
-    try #require(recording.version == format.version, "version \(format.version) has no samples; record them")
-    let advice =
-      recording.release < Format.directory.version
-      ? "raise Format.\(format).version, and record" : "this version is not released, so record it again"
+    let recordings = try Recording.all(of: format).filter { $0.version == format.version }
     for sample in samples {
-      guard let recorded = recording.samples.first(where: { $0.name == sample.name })?.bytes else {
-        Issue.record("\"\(sample.name)\" is not recorded; run with APUS_RECORD_FORMATS=1")
+      let found = recordings.flatMap { recording in
+        recording.samples.filter { $0.name == sample.name }.map { (recording.release, $0.bytes) }
+      }
+      guard let (release, recorded) = found.first else {
+        Issue.record("\"\(sample.name)\" of version \(format.version) is not recorded; run with APUS_RECORD_FORMATS=1")
         continue
       }
+      let advice =
+        release < Format.directory.version
+        ? "raise Format.\(format).version, and record" : "this sample is not released, so record it again"
       #expect(
         Recording.hexadecimal(sample.bytes) == Recording.hexadecimal(recorded),
         "\"\(sample.name)\" has changed: \(advice)")
@@ -31,7 +33,7 @@ struct FormatSampleTests {
   func earlier(format: Format) throws {
     let samples = try Sample.all(of: format)
     let recordings = try Recording.all(of: format)
-    #expect(zip(recordings, recordings.dropFirst()).allSatisfy { $0.version < $1.version })
+    #expect(zip(recordings, recordings.dropFirst()).allSatisfy { $0.version <= $1.version })
     for recording in recordings {
       for (name, bytes) in recording.samples {
         let sample = try #require(samples.first { $0.name == name }, "the sample \"\(name)\" is gone")

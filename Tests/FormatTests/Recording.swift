@@ -1,14 +1,13 @@
 import Coding
 import Foundation
 
-/// The samples of one version of a format: the file `Samples/<release>/<format>.txt`.
+/// The samples of a format that one release has added or changed: the file `Samples/<release>/<format>.txt`.
 ///
 /// A release is named by its directory format. The first line has the version, and each other one a name and bytes in hexadecimal.
 struct Recording {
-  let format: Format
   let release: UInt8
-  var version: UInt8
-  var samples: [(name: String, bytes: [UInt8])]
+  let version: UInt8
+  let samples: [(name: String, bytes: [UInt8])]
 
   struct Unreadable: Error { var line: String }
 
@@ -25,7 +24,7 @@ struct Recording {
       guard let version = lines.first.flatMap({ UInt8($0.trimmingPrefix("version ")) }) else {
         throw Unreadable(line: file.path)
       }
-      return Recording(format: format, release: release, version: version, samples: try lines.dropFirst().map(sample))
+      return Recording(release: release, version: version, samples: try lines.dropFirst().map(sample))
     }
   }
 
@@ -45,18 +44,15 @@ struct Recording {
     bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
   }
 
-  /// Writes down today's samples. A version that an earlier release has written only gets those that it lacks.
+  /// Writes down today's samples, but for those that an earlier release has recorded under today's version.
   static func record(_ samples: [Sample], of format: Format) throws {
     let release = Format.directory.version
-    var recording = Recording(format: format, release: release, version: format.version, samples: [])
-    if let released = try all(of: format).last(where: { $0.release < release }), released.version == format.version {
-      recording = released
-    }
-    let names = Set(recording.samples.map(\.name))
-    recording.samples += samples.filter { !names.contains($0.name) }.map { ($0.name, $0.bytes) }
-    let lines = ["version \(recording.version)"] + recording.samples.map { "\($0.name): \(hexadecimal($0.bytes))" }
-    let file = file(of: format, in: recording.release)
+    let released = try all(of: format).filter { $0.release < release && $0.version == format.version }
+    let names = Set(released.flatMap(\.samples).map(\.name))
+    let lines = samples.filter { !names.contains($0.name) }.map { "\($0.name): \(hexadecimal($0.bytes))\n" }
+    if lines.isEmpty { return }
+    let file = file(of: format, in: release)
     try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
-    try (lines.joined(separator: "\n") + "\n").write(to: file, atomically: true, encoding: .utf8)
+    try ("version \(format.version)\n" + lines.joined()).write(to: file, atomically: true, encoding: .utf8)
   }
 }
