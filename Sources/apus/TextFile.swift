@@ -4,11 +4,14 @@ import Server
 /// A file that an operator wrote: UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it.
 enum TextFile {
   static func read(_ path: String) throws(ConfigurationError) -> String {
+    // By its descriptor, so that it may be a pipe.
+    let file = open(path, O_RDONLY | O_CLOEXEC)
+    guard file >= 0 else { throw ConfigurationError("\(path) cannot be read: \(String(cString: strerror(errno)))") }
     let bytes: Data
     do {
-      bytes = try Data(contentsOf: URL(fileURLWithPath: path))
+      bytes = try FileHandle(fileDescriptor: file, closeOnDealloc: true).readToEnd() ?? Data()
     } catch {
-      throw ConfigurationError("\(path) cannot be read: \(error.localizedDescription)")
+      throw ConfigurationError("\(path) cannot be read; is it a directory?")
     }
     if bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]),
       let text = String(data: bytes, encoding: .utf16)
