@@ -47,6 +47,11 @@ struct CopyFields: Sendable {
         throw error.in(reader.context(column: names[place], field, line: row.line))
       }
     }
+    // A bad value is reported before a missing one.
+    guard values.count == names.count else {
+      throw SQLError(.badCopyFileFormat, "missing data for column \"\(names[values.count])\"")
+        .in(reader.context(row.raw, line: row.line))
+    }
     return values
   }
 }

@@ -213,9 +213,6 @@ struct CopyReader {
     if fields.count > columns.count {
       throw SQLError(.badCopyFileFormat, "extra data after last expected column")
     }
-    if fields.count < columns.count {
-      throw SQLError(.badCopyFileFormat, "missing data for column \"\(columns[fields.count])\"")
-    }
     return fields
   }
 

@@ -113,7 +113,9 @@ extension ClusterTests {
       ]
       var steps = copy("", "") + copy("", "", "1\t", "", "a\n", "")
       for input in inputs { steps += copy("", input) }
-      for input in ["1,\"a\r\nb\"\n2,c\n", "1,a\n2,b\r3,c\n", "1,a\\.b\n"] { steps += copy("CSV", input) }
+      for input in ["1,\"a\r\nb\"\n2,c\n", "1,a\n2,b\r3,c\n", "1,a\\.b\n", "1\n", "1;a\n"] {
+        steps += copy("CSV", input)
+      }
       steps += copy("(ENCODING 'windows-1252')", "1\t\u{80}\u{fc}\n") + copy("(ENCODING 'win1252')", "1\t\u{81}\n")
       steps += [
         "COPY t (a) FROM STDIN (FORMAT csv, FORCE_NULL (b))", "COPY t (a, a) TO STDOUT",
