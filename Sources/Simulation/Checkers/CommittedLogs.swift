@@ -257,8 +257,10 @@ package struct CommittedLogs {
     guard let log = logs[tablet], let first = log.firstTime,
       log.lastTime.microseconds - first.microseconds < RetryTable.clientLifetimeMicroseconds
     else { return true }
-    var writer = ByteWriter()
-    log.retries.write(to: &writer)
+    var (writer, retries) = (ByteWriter(), log.retries)
+    // Each replica erases the rows of its answers at a time of its own.
+    retries.eraseRows(of: retries.answersWithRows)
+    retries.write(to: &writer)
     return writer.bytes == requests
   }
 
