@@ -2,7 +2,7 @@ import Values
 
 /// `json_to_recordset(…) AS t (a int, b text)` and its kin: a query over JSON objects that reads each column by its name.
 package struct JSONRecords {
-  package struct Column {
+  package struct Column: Sendable {
     package var name: String
     package var type: TypeNameSyntax
 

@@ -221,6 +221,8 @@ package struct SelectSyntax: Sendable {
   /// The first of its clauses that is not supported, as `UNION`.
   package var unsupportedClause: String?
   package var unsupportedLocation: Int?
+  /// The call with a column definition list that this query stands for (`JSONRecords`).
+  package var records: (call: FunctionCallSyntax, columns: [JSONRecords.Column])?
 
   package init(
     items: [TargetSyntax] = [], from: [FromSyntax] = [], filter: ExpressionSyntax? = nil,

@@ -219,8 +219,9 @@ extension TreeReader {
         guard case .call(let call)? = functions.first, let records = JSONRecords(call, "to", argument: 0),
           !body.bool("ordinality")
         else { return .unsupported("a column definition list", at: nil) }
-        let query = records.query(
-          definitions.map { JSONRecords.Column($0.string("colname") ?? "", typeName($0["typeName"])) })
+        let columns = definitions.map { JSONRecords.Column($0.string("colname") ?? "", typeName($0["typeName"])) }
+        var query = records.query(columns)
+        query.records = (call, columns)
         return .subquery(query, alias: name ?? call.name.last, columnAliases: [], isLateral: true)
       }
       return .functions(functions, hasOrdinality: body.bool("ordinality"), alias: name, columnAliases: columns)

@@ -85,6 +85,9 @@ extension Partition {
     switch type.kind {
     case .int2, .int4, .int8, .numeric, .float4, .float8: return text
     case .boolean: return text == "t" ? "true" : "false"
+    // `CatalogNames.naming` finds a label or an object's name by its type.
+    case let kind where (kind.element ?? kind).isObjectName:
+      return "\(Deparser.literal(text))::\(TypeCatalog.format(type))"
     default: return Deparser.literal(text)
     }
   }

@@ -75,7 +75,7 @@ extension ClusterTests {
         let query = Self.text("", "SELECT a FROM (", "SELECT a FROM u\(level + 1)", ") s", 200)
         try connection.execute("CREATE OR REPLACE VIEW u\(level) AS \(query)")
       }
-      #expect(try connection.execute("TABLE u9").rows == [["1"]])
+      #expect(try connection.execute("TABLE u13").rows == [["1"]])
       #expect(try state(of: "TABLE u0", connection) == "54001")
 
       try connection.execute("CREATE FUNCTION f(a int) RETURNS int LANGUAGE sql RETURN \(long)")

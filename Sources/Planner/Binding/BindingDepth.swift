@@ -7,13 +7,16 @@ import Values
 ///
 /// The parser bounds one text. A plan is deeper than that: it holds the views, functions and tables of WITH that it reads.
 final class BindingDepth: Sendable {
-  /// A level takes up to 9 KiB of a stack of 32 MiB.
   private static let levelsMax = 2_500
+  /// Half of a thread's stack. What a level takes depends on the build and on the kind of node, so binding measures it, too.
+  private static let stackBytesMax = 16 << 20
   static let levelsOfQuery = 2
 
   private struct State {
     var level = 0
     var deepest = 0
+    /// An address in the stack at the first level.
+    var stackStart = 0
     /// The levels of each table of WITH.
     var heights: [ObjectIdentifier: Int] = [:]
   }
@@ -22,7 +25,12 @@ final class BindingDepth: Sendable {
   /// - Throws: 54001, and then there is nothing to leave.
   func enter(_ levels: Int) throws(SQLError) {
     let fits = state.withLock { state in
-      guard state.level + levels <= Self.levelsMax else { return false }
+      var marker = 0
+      let address = withUnsafeMutablePointer(to: &marker) { Int(bitPattern: $0) }
+      if state.level == 0 { state.stackStart = address }
+      guard state.level + levels <= Self.levelsMax, state.stackStart - address <= Self.stackBytesMax else {
+        return false
+      }
       state.level += levels
       state.deepest = max(state.deepest, state.level)
       return true

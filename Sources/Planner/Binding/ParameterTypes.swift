@@ -35,7 +35,7 @@ package struct ParameterTypes {
 
   /// A column of a query around this one, as a parameter that has another value in each run of this query.
   package mutating func outerColumn(_ names: [String], _ type: SQLType, at location: Int?) -> Expression {
-    let known = outerReferences.first { if case .column(names, _) = $0.value { true } else { false } }
+    let known = outerReferences.first { if case .column(let own, _) = $0.value { own == names } else { false } }
     if let known { return .parameter(known.parameter, type) }
     return outerValue(.column(names, at: location), type)
   }

@@ -175,6 +175,10 @@ struct QueryWriter {
       // The relation keeps its name when a user's function or type gets another.
       return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name ?? functions.first?.columnName, columns)
     case .subquery(let query, let name, let columns, let isLateral):
+      if let records = query.records {
+        let definitions = records.columns.map { "\(Deparser.quoted($0.name)) \(type($0.type))" }
+        return call(records.call) + alias(name, []) + "(\(definitions.joined(separator: ", ")))"
+      }
       let inner = text(query, indent: margin.utf8.count + 11)
       return (isLateral ? "LATERAL " : "") + "(\(Substring(inner.utf8.dropFirst(margin.utf8.count + 11))))"
         + alias(name, columns)

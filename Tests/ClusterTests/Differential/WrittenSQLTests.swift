@@ -17,6 +17,7 @@ extension ClusterTests {
       "SELECT z FROM f3 WHERE EXISTS (SELECT * FROM f2 WHERE c = z)", "SELECT q FROM f5 w (p, o, q)",
       "SELECT j.z FROM (f3 JOIN f2 ON k = c) j", "SELECT c + 1 AS z FROM f2 GROUP BY z",
       "SELECT (SELECT max(c + z) FROM f2 f3) FROM f3", "SELECT ROW(f3.*)::text, (f3).z FROM f3",
+      "SELECT * FROM f3, json_to_record(json_build_object('n', z)) r (n int, s text[])",
       "SELECT u.a, r FROM f7a JOIN f2 USING (a) AS u", "SELECT count(f3) FROM f1 LEFT JOIN f3 ON k = a",
     ]
 

@@ -80,6 +80,9 @@ ALTER TABLE bee RENAME y TO why
 SET search_path = ''
 SELECT pg_get_viewdef('feature_views.counting')
 SET search_path = feature_views
+CREATE TABLE tempers (m temper) PARTITION BY LIST (m)
+CREATE TABLE blues PARTITION OF tempers FOR VALUES IN ('blue')
+SELECT pg_get_expr(relpartbound, oid) LIKE 'FOR VALUES IN (''blue''%' FROM pg_class WHERE oid = 'blues'::regclass
 -- A view that groups by a key depends on it.
 CREATE TABLE towns (id int PRIMARY KEY, name text)
 CREATE VIEW by_town AS SELECT id, name FROM towns GROUP BY id
