@@ -208,7 +208,7 @@ extension DateTimeParser {
     isZoneName = rule == nil
     guard let zone = rule ?? TimeZoneRule(zone: word) else { throw .syntax }
     rule = zone
-    return .zone
+    return isZoneName ? .zone : [.zone, .historicZone]
   }
 
   private mutating func read(_ keyword: DateTimeKeyword, before next: DateTimeToken.Kind?) throws(DateTimeFault)

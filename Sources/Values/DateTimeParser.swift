@@ -17,6 +17,7 @@ struct DateTimeParser {
     static let era = Parts(rawValue: 1 << 11)
     static let weekday = Parts(rawValue: 1 << 12)
     static let constant = Parts(rawValue: 1 << 13)
+    static let historicZone = Parts(rawValue: 1 << 14)
     static let date: Parts = [.year, .month, .day]
     static let time: Parts = [.hour, .minute, .second, .fraction]
   }

@@ -99,7 +99,7 @@ private struct TemplateReader {
     }
     if item.field.isNumber {
       try readNumber(item, endsByWidth: endsByWidth)
-      if item.ordinal != nil { for _ in 0..<2 { cursor.skipCodePoint() } }
+      if item.ordinal != nil, item.field != .zoneMinutes { for _ in 0..<2 { cursor.skipCodePoint() } }
     } else {
       try readWord(item, endsByWidth: endsByWidth)
     }
@@ -121,19 +121,19 @@ private struct TemplateReader {
     case .second: try set(\.second, value, item)
     case .secondsOfDay, .secondsOfDayShort: try set(\.secondOfDay, value, item)
     // These are digits behind a decimal point: `5` is a half.
-    case .millisecond: try set(\.millisecond, value * Int(powersOfTen[max(0, 3 - length)]), item)
+    case .millisecond: try set(\.millisecond, value, item) { $0 * Int(powersOfTen[max(0, 3 - length)]) }
     case .microsecond, .fraction1, .fraction2, .fraction3, .fraction4, .fraction5, .fraction6:
       if item.field != .microsecond { values.fractionDigits = item.field.width }
-      try set(\.microsecond, value * Int(powersOfTen[max(0, 6 - length)]), item)
+      try set(\.microsecond, value, item) { $0 * Int(powersOfTen[max(0, 6 - length)]) }
     case .year4, .isoYear4, .year3, .isoYear3, .year2, .isoYear2, .year1, .isoYear1:
       values.yearDigits = item.field.width
-      try set(\.year, item.field.width < 4 && length < 4 ? Self.yearNearest2020(value) : value, item)
+      try set(\.year, value, item) { item.field.width < 4 && length < 4 ? Self.yearNearest2020($0) : $0 }
     case .century: try set(\.century, value, item)
     case .month: try set(\.month, value, item)
     case .day: try set(\.day, value, item)
     case .dayOfYear, .isoDayOfYear: try set(\.dayOfYear, value, item)
     case .dayOfWeek: try set(\.weekday, value, item)
-    case .isoDay: try set(\.weekday, value >= 7 ? 1 : value + 1, item)
+    case .isoDay: try set(\.weekday, value, item) { $0 >= 7 ? 1 : $0 + 1 }
     case .weekOfYear, .isoWeek: try set(\.week, value, item)
     case .weekOfMonth: try set(\.weekOfMonth, value, item)
     case .julian: try set(\.julianDay, value, item)
@@ -172,8 +172,9 @@ private struct TemplateReader {
       try set(\.month, try place(among: DateTime.monthNames.map { $0.prefixOfBytes(3) }, item) + 1, item)
     // Backwards, so that III is not taken for I.
     case .romanMonth: try set(\.month, 12 - (try place(among: DateTimeTemplate.romanMonths.reversed(), item)), item)
-    case .dayName: try set(\.weekday, try place(among: DateTime.dayNames, item) + 1, item)
-    case .dayShort: try set(\.weekday, try place(among: DateTime.dayNames.map { $0.prefixOfBytes(3) }, item) + 1, item)
+    case .dayName: try set(\.weekday, try place(among: DateTime.dayNames, item), item) { $0 + 1 }
+    case .dayShort:
+      try set(\.weekday, try place(among: DateTime.dayNames.map { $0.prefixOfBytes(3) }, item), item) { $0 + 1 }
     case .zoneHours:
       // A separator of the template may have taken the sign.
       let isWest = cursor.take("-") || !cursor.take("+") && !cursor.take(" ") && surplus > 0 && followsMinus
@@ -184,13 +185,16 @@ private struct TemplateReader {
     }
   }
 
-  private mutating func set(_ slot: Slot, _ value: Int, _ item: DateTimeTemplate.Item) throws(SQLError) {
+  /// As in PostgreSQL, the value is compared with an earlier one before it is adjusted.
+  private mutating func set(_ slot: Slot, _ value: Int, _ item: DateTimeTemplate.Item, adjust: (Int) -> Int = { $0 })
+    throws(SQLError)
+  {
     guard values[keyPath: slot] == 0 || values[keyPath: slot] == value else {
       throw SQLError(
         .invalidDatetimeFormat, "conflicting values for \"\(item.spelling)\" field in formatting string",
         detail: "This value contradicts a previous setting for the same field type.")
     }
-    values[keyPath: slot] = value
+    values[keyPath: slot] = adjust(value)
   }
 
   private mutating func place(among names: [String], _ item: DateTimeTemplate.Item) throws(SQLError) -> Int {

@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 import Values
 
 extension NumberTemplate {
@@ -14,13 +14,18 @@ extension NumberTemplate {
   func format(_ number: Double, digitsMax: Int) throws(SQLError) -> String {
     if has(.roman) { return try formatRoman(Int(exactly: number.rounded(.toNearestOrEven)) ?? 0) }
     func printed(_ format: String, _ value: Double, fraction: Int) -> String {
-      value.isFinite
-        ? String(format: format, locale: Locale(identifier: "C"), fraction, value) : Numeric(value).description
+      guard value.isFinite else { return Numeric(value).description }
+      // A double has 309 digits before the point at most.
+      var bytes = [CChar](repeating: 0, count: fraction + 320)
+      let room = bytes.count
+      let count = withVaList([Int32(fraction), value]) { vsnprintf(&bytes, room, format, $0) }
+      return String(decoding: bytes.prefix(Int(count)).map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
     if isScientific {
       return number.isFinite ? printed("% .*e", number, fraction: fractionDigits) : try format(Numeric(number))
     }
-    let number = shift > 0 ? number * pow(10, Double(shift)) : number
+    let factor = pow(10, Double(shift))
+    let number = digitsMax == 6 ? Double(Float(number) * Float(factor)) : number * factor
     let wholeCount = printed("%.*f", number.magnitude, fraction: 0).utf8.count
     let fraction = max(0, min(fractionDigits, digitsMax - wholeCount))
     return try format(digits: printed("%.*f", number, fraction: fraction), fractionDigits: fraction)

@@ -83,15 +83,15 @@ extension FunctionCatalog.Tables {
       let value = try a.numeric()
       return value.isFinite ? .int4(Int32(value.minimumScale)) : .null
     }
-    unary("numeric_fac") { (a) throws(SQLError) -> Datum in
-      let count = try a.integer()
+    general("numeric_fac") { (arguments, context) throws(SQLError) -> Datum in
+      let count = try arguments.argument(0).integer()
       if count < 0 { throw SQLError(.numericValueOutOfRange, "factorial of a negative number is undefined") }
-      // 32,178! is beyond what a numeric holds; a product of some thousand digits at each step is costly, so the
-      // bound is far lower than PostgreSQL's.
-      if count > 1_000 { throw SQLError(.numericValueOutOfRange, "value overflows numeric format") }
+      guard count <= 32_177 else { throw Numeric.overflow }
       var product = Numeric.one
-      for factor in stride(from: Int64(2), through: count, by: 1) {
-        product = try product.multiplied(by: Numeric(Int64(factor)))
+      // Four such factors fit an integer.
+      for first in stride(from: Int64(2), through: count, by: 4) {
+        try context.checkCancellation()
+        product = try product.multiplied(by: Numeric((first...min(first + 3, count)).reduce(Int64(1), *)))
       }
       return .numeric(product)
     }

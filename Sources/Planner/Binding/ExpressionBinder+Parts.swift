@@ -40,31 +40,13 @@ extension ExpressionBinder {
     let new = try coerce(value, to: wanted, .assignment, at: location)
     if type.kind == .jsonb {
       var steps: [Expression] = []
-      for part in subscripts { steps.append(try step(part)) }
+      for part in subscripts { steps.append(try jsonStep(part)) }
       return .call(.withMember, [old, new] + steps, type)
     }
     if subscripts.contains(where: \.isSlice) { return .call(.withSlice, [old, new] + (try bounds(subscripts)), type) }
     var places: [Expression] = []
     for part in subscripts { places.append(try bound(part.upper)) }
     return .call(.withElement, [old, new] + places, type)
-  }
-
-  /// A name or a place in a jsonb.
-  private mutating func step(_ part: SubscriptSyntax) throws(SQLError) -> Expression {
-    guard !part.isSlice, let syntax = part.upper else {
-      throw SQLError(
-        .datatypeMismatch, "jsonb subscript does not support slices", at: part.upper?.location ?? part.lower?.location)
-    }
-    let bound = try bindUnsettled(syntax)
-    switch bound.type.kind {
-    case .int2, .int4: return try coerce(bound, to: .int4, .implicit, at: syntax.location)
-    case let kind where kind == .unknown || TypeCatalog.entry(kind).category == "S":
-      return try coerce(bound, to: .text, .implicit, at: syntax.location)
-    case let kind:
-      throw SQLError(
-        .datatypeMismatch, "subscript type \(TypeCatalog.format(SQLType(kind))) is not supported",
-        hint: "jsonb subscript must be coercible to either integer or text.", at: syntax.location)
-    }
   }
 }
 

@@ -16,17 +16,6 @@ extension ExpressionBinder {
     return (type, declared)
   }
 
-  /// The standard's `INTERVAL '3' DAY`; nil for any other cast.
-  mutating func intervalLiteral(_ operand: ExpressionSyntax, _ type: TypeNameSyntax) throws(SQLError) -> Expression? {
-    guard type.names.last == "interval", type.modifiers.count == 1, let unit = Self.intervalFields[type.modifiers[0]],
-      !type.isArray, case .constant(.string(let count), let at) = operand, Int(count) != nil
-    else { return nil }
-    return try coerce(.constant(.text("\(count) \(unit)"), .unknown), to: .interval, .explicit, at: at)
-  }
-
-  /// By their bits in the parser's mask.
-  private static let intervalFields = [2: "month", 4: "year", 8: "day", 1024: "hour", 2048: "minute", 4096: "second"]
-
   /// - Parameter madeByUser: finds a type that a user made; of a domain the type below it.
   /// - Throws: 42704 for an unknown type, 0A000 for one that PostgreSQL has and this database has not.
   package static func type(

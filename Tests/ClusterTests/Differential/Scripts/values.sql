@@ -58,6 +58,7 @@ SELECT regexp_match('abc01234xyz', '(?:(.*?)(\d+)(.*)){1,1}'), regexp_match('abc
 SELECT round(4.5e131071, -131071) = 5e131071, round(5e-16383, 16382) = 1e-16382, trunc(9.9e131071, -1000000), to_char(1.5e-16380, '9.9EEEE')
 SELECT round(5.5e131071, -131072) -- fails
 SELECT variance(9e70000 + x), trim_scale(var_pop(x * 1e-500 + 1e-16383) * 1e1000) FROM generate_series(1, 3) x
+SELECT factorial(0), factorial(7), md5(factorial(1502)::text)
 SELECT array_fill(1, ARRAY[[1, 2], [3, 4]]) -- fails
 SELECT sign('NaN'::float8), cot(0), sind(-360), cotd('-0'), json_typeof('"\u0000"'), json_array_length('["\u0000"]')
 SELECT date '5874897-12-31' < timestamp 'infinity', timestamp '294276-12-31' < date '5874897-12-31', 'é'::"char"::int, (-3)::"char"
