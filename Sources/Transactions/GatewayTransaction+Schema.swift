@@ -13,6 +13,8 @@ extension GatewayTransaction {
       let time = catalogTime(state, newest)
       guard state.changesSchema || time != nil else { return newest }
       if let view = state.view, view.version == newest.version { return view }
+      // A statement relies on its own changes until its next request tells it that they are lost.
+      if let view = state.view, state.phase == .active, !state.fenced.isEmpty, !hasChanges(in: newest) { return view }
       let view = if let time { newest.asOf(time) } else { newest.view(of: id) }
       state.view = view
       return view
@@ -47,6 +49,8 @@ extension GatewayTransaction {
     try requireActive()
     try await gateway.awaitUsers(before: change, by: self, deadline: deadline)
     try await joinCatalog(deadline: deadline)
+    let before = gateway.catalog
+    if hasLostChanges { throw .transactionLost }
     let outcome: CatalogChangeOutcome
     do throws(SQLError) {
       outcome = try await gateway.perform(change, for: self, deadline: deadline)
@@ -58,14 +62,32 @@ extension GatewayTransaction {
       router.runtime.faults.probe("a transaction hears from the catalog's leader that it was given up")
       throw .transactionLost
     }
-    try await fenceOwn(deadline: deadline)
+    let after = catalog
+    guard keepsChanges(of: before, in: gateway.catalog) else { throw .transactionLost }
+    // Either the change had nothing to do, or it is lost already.
+    if !hasChanges(in: after), after.version > outcome.version,
+      case .done(.status(.aborted))? = await gateway.step(.status, of: id, in: .catalog)
+    {
+      throw .transactionLost
+    }
+    try await fenceOwn(in: after, deadline: deadline)
     return outcome.result
+  }
+
+  private func hasChanges(in catalog: CatalogSnapshot) -> Bool { catalog.pending.values.contains { $0.owner == id } }
+
+  /// A leader of the catalog that has dropped the transaction's changes still takes later ones, which then stand alone.
+  private func keepsChanges(of before: CatalogSnapshot, in after: CatalogSnapshot) -> Bool {
+    before.pending.allSatisfy { object, earlier in
+      guard earlier.owner == id else { return true }
+      return after.pending[object].map { $0.owner == id && $0.states[0].statement == earlier.states[0].statement }
+        ?? false
+    }
   }
 
   /// Whether all that it had changed is gone, as a leader of the catalog was lost. Then it misses tables that it has made itself.
   private var hasLostChanges: Bool {
-    let pending = gateway.catalog.pending
-    return state.withLock { !$0.fenced.isEmpty } && !pending.values.contains { $0.owner == id }
+    state.withLock { !$0.fenced.isEmpty } && !hasChanges(in: gateway.catalog)
   }
 
   /// Makes the transaction known to the catalog's leader, where it will be decided. A leader that forgets it has decided
@@ -86,9 +108,9 @@ extension GatewayTransaction {
   }
 
   /// Others' transactions that wrote to what this one changes end; from here on they wait (`Gateway.awaitWritable`).
-  private func fenceOwn(deadline: Deadline?) async throws(SQLError) {
+  private func fenceOwn(in view: CatalogSnapshot, deadline: Deadline?) async throws(SQLError) {
     let catalog = gateway.catalog
-    let mine = catalog.pending.filter { $0.value.owner == id }.map(\.key).sorted()
+    let mine = view.pending.filter { $0.value.owner == id }.map(\.key).sorted()
     let fenced = state.withLock { $0.fenced }
     let tables = mine.filter { !fenced.contains($0) }.compactMap { catalog.tables[$0] }
     try await gateway.fence(tables, owner: id, deadline: deadline)
@@ -162,11 +184,11 @@ extension GatewayTransaction {
   ///   one has written to it, or seen its rows. (A snapshot that is only just younger than the plan to empty a table may have
   ///   found them yet.)
   func table(_ id: TableID, version: UInt32) throws(SQLError) -> TableDescriptor {
+    if hasLostChanges { throw .transactionLost }
     let table: TableDescriptor
     do throws(SQLError) {
       table = try gateway.table(id, version: version, in: catalog)
     } catch {
-      if hasLostChanges { throw .transactionLost }
       if error.state == .undefinedTable, !changesSchema, let newer = gateway.catalog.tables[id] {
         throw Self.tooNew(newer)
       }
