@@ -4,8 +4,9 @@ import Values
 
 /// What ANALYZE found, as PostgreSQL shows it.
 enum StatisticsView {
+  /// A node samples the values of confined tables while the catalog stays the same.
   static let columns = VirtualTable(
-    "pg_stats",
+    "pg_stats", from: .moment,
     [
       "schemaname", "tablename", "attname", "null_frac", "avg_width", "n_distinct", "most_common_vals",
       "most_common_freqs", "histogram_bounds",

@@ -86,11 +86,13 @@ struct ConfinementTests {
     }
 
     try client.execute("BEGIN; SET LOCAL work_mem = '256kB'")
-    try client.execute("DECLARE sorted CURSOR FOR SELECT k, v, pad FROM born ORDER BY v || k; FETCH 1 FROM sorted")
+    try client.execute(
+      "DECLARE sorted CURSOR FOR SELECT k, v, pad FROM born, generate_series(1, 5) g ORDER BY v || g; FETCH 1 FROM sorted"
+    )
     let spills = cluster.directory.appendingPathComponent("node1/spill").path
     #expect(try !FileManager.default.contentsOfDirectory(atPath: spills).isEmpty)
     #expect(try files(with: "born", on: 1, 2) == [])
-    #expect(try client.execute("FETCH ALL FROM sorted").rows.count == Self.rowCount - 1)
+    #expect(try client.execute("FETCH ALL FROM sorted").rows.count == 5 * Self.rowCount - 1)
     try client.execute("COMMIT")
     #expect(try !files(with: "born", on: 3).isEmpty)
   }
