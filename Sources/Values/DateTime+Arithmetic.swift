@@ -8,10 +8,8 @@ extension DateTime {
     var fields = DateTimeFields(timestamp: timestamp)
     try addMonths(interval.months, to: &fields)
     guard let moved = fields.timestamp else { throw .timestampOutOfRange }
-    let (dayPart, overflow) = Int64(interval.days).multipliedReportingOverflow(by: microsecondsPerDay)
-    let (withDays, carry) = moved.addingReportingOverflow(dayPart)
-    let (result, carry2) = withDays.addingReportingOverflow(interval.microseconds)
-    guard !overflow, !carry, !carry2, timestampRange.contains(result) else { throw .timestampOutOfRange }
+    let sum = Int128(moved) + Int128(interval.days) * Int128(microsecondsPerDay) + Int128(interval.microseconds)
+    guard let result = Int64(exactly: sum), timestampRange.contains(result) else { throw .timestampOutOfRange }
     return result
   }
 

@@ -29,10 +29,14 @@ extension Pattern {
   func firstMatch(in text: Scalars, from start: Int, steps: inout Int) throws(SQLError) -> PatternMatch? {
     var search = PatternSearch(self, text, steps: steps)
     defer { steps = search.steps }
-    var start = start
-    while start <= text.count, let range = try search.leftmost(from: start, takesAny: false) {
+    var (start, lastStart) = (start, text.count)
+    while start <= lastStart, let range = try search.leftmost(from: start, takesAny: false),
+      range.lowerBound <= lastStart
+    {
       start = range.lowerBound
       var ends = root.hasReferences ? try search.ends(of: root, in: start..<text.count) : [range.upperBound]
+      // PostgreSQL tries no match at the end of the text after a failed one that could end just before it.
+      if ends.min() == text.count - 1 { lastStart = text.count - 1 }
       while let end = ends.popLast() {
         if try search.divide(start..<end, among: root) {
           return PatternMatch(range: start..<end, groups: search.groups)

@@ -54,6 +54,7 @@ SELECT * FROM json_to_recordset('[1]') AS r (a int) -- fails
 SELECT substring('foobar' SIMILAR '%#"o_b#"%' ESCAPE '#'), substring('foobar' SIMILAR '#"o_b#"%' ESCAPE '#'), 'a1' SIMILAR TO 'a\d'
 SELECT substring('a' SIMILAR '#"a#"#"' ESCAPE '#') -- fails
 SELECT regexp_match('abc01234xyz', '(?:(.*?)(\d+)(.*)){1,1}'), regexp_match('abcd', '(a|ab)(c|bcd)(d*)'), regexp_substr('abc', 'b', 1, 1, '', 1)
+SELECT 'a' ~ '$()|^\1', 'ab' ~ '$()|^\1', timestamp '4713-01-01 BC' + interval '109203489 days'
 -- Decimals at their limits.
 SELECT round(4.5e131071, -131071) = 5e131071, round(5e-16383, 16382) = 1e-16382, trunc(9.9e131071, -1000000), to_char(1.5e-16380, '9.9EEEE')
 SELECT round(5.5e131071, -131072) -- fails
