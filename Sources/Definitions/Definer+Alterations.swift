@@ -123,8 +123,7 @@ extension Definer {
           let added = try changes.table(table.id).checks.first { $0.name == check.name }
           try await requireAll(table.id, added ?? check, changes)
         } catch {
-          await changes.takeBack(.dropCheck(check.name), of: table.id)
-          throw error
+          throw await changes.takeBack(.dropCheck(check.name), of: table.id, after: error)
         }
       case .foreignKey(let syntax):
         let key = try builder.foreignKey(constraint, syntax, column: column)
@@ -133,8 +132,7 @@ extension Definer {
         do throws(SQLError) {
           try await validateForeignKey(key.name, of: table.id, changes)
         } catch {
-          await changes.takeBack(.dropForeignKey(key.name), of: table.id)
-          throw error
+          throw await changes.takeBack(.dropForeignKey(key.name), of: table.id, after: error)
         }
       case .primaryKey(let names, let orders):
         try await addPrimaryKey(

@@ -74,8 +74,7 @@ struct IndexBuild {
       await next.rollback()
       try await setState(.ready, relation, of: table.id, readableFrom: readableFrom)
     } catch {
-      await changes.takeBack(.dropIndex(relation: relation), of: table.id)
-      throw error
+      throw await changes.takeBack(.dropIndex(relation: relation), of: table.id, after: error)
     }
     return true
   }

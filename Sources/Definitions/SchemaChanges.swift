@@ -147,11 +147,21 @@ package struct SchemaChanges: Sendable {
 
   /// Undoes a step of a statement that has failed; in a task of its own, as the statement's may be cancelled by now. A
   /// transaction is rolled back by its session.
-  func takeBack(_ alteration: TableAlteration, of table: TableID) async {
-    guard transaction == nil else { return }
+  /// - Returns: what the client is told: the statement's error, or 40003 where the step may stay.
+  func takeBack(_ alteration: TableAlteration, of table: TableID, after failure: SQLError) async -> SQLError {
+    guard transaction == nil else { return failure }
     let dataPlane = dataPlane
-    await Task(executorPreference: loop) {
-      _ = try? await dataPlane.change(.alterTable(table, alteration), deadline: nil)
+    return await Task(executorPreference: loop) { () -> SQLError in
+      do throws(SQLError) {
+        _ = try await dataPlane.change(.alterTable(table, alteration), deadline: nil)
+      } catch {
+        // Another statement has dropped it.
+        if error.state == .undefinedObject || error.state == .undefinedTable { return failure }
+        return SQLError(
+          .statementCompletionUnknown, "the statement has failed, and its constraint or index may still be listed",
+          detail: failure.message, hint: "Drop it if it is: the rows were not all checked.")
+      }
+      return failure
     }.value
   }
 
