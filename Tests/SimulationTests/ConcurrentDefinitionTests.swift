@@ -119,6 +119,9 @@ struct ConcurrentDefinitionTests {
       first: "CREATE VIEW w AS SELECT b FROM t", second: "ALTER TABLE t RENAME b TO c", query: "SELECT b::text FROM w",
       result: "2"),
     Story(
+      first: "DROP TABLE t; CREATE TABLE t (a int)", second: "INSERT INTO t VALUES (5)", query: "SELECT a::text FROM t",
+      result: "5"),
+    Story(
       first: "DROP TABLE t", second: "CREATE VIEW w AS SELECT b FROM t", error: "42P01", query: "TABLE w",
       result: "42P01"),
     Story(

@@ -32,6 +32,7 @@ extension SQLSession {
       let mark = data?.mark()
       data?.beginStatement()
       execution.executor.transaction = data
+      let catalogVersion = catalog.version
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
@@ -40,7 +41,11 @@ extension SQLSession {
         return result
       } catch {
         let isAlone = transaction?.phase == .implicit && transaction?.statementCount == 0
-        guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone,
+        // It has waited for a transaction that gave the name of its table to another one.
+        let isReplaced =
+          error.state == .undefinedTable && catalog.version != catalogVersion
+          && (try? plan(of: execution.statement)) != nil
+        guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone || isReplaced,
           restarts < RestartPolicy.restartsMax,
           await undo(data, to: mark)
         else { throw error }
