@@ -585,9 +585,9 @@ INSERT 0 100
 SELECT tableoid::regclass, count(*) FROM hashed GROUP BY 1 ORDER BY 1;
 ----
 tableoid:regclass|count:bigint
-hashed_0|58
-hashed_1|17
-hashed_3|25
+hashed_0|52
+hashed_1|31
+hashed_3|17
 SELECT 3
 
 SELECT v FROM hashed WHERE id = 42;
@@ -619,7 +619,7 @@ POSITION: 24
 
 CREATE TABLE t (a int, b int) PARTITION BY LIST (a, b);
 ----
-ERROR: 42P16: cannot use "list" partition strategy with more than one column
+ERROR: 42P17: cannot use "list" partition strategy with more than one column
 POSITION: 31
 
 CREATE TABLE t PARTITION OF nowhere FOR VALUES IN (1);
@@ -922,7 +922,7 @@ CREATE TABLE logs_1 PARTITION OF logs FOR VALUES FROM (0) TO (10);
 ----
 CREATE TABLE
 
-CREATE TABLE logs_2 (day int NOT NULL, body text);
+CREATE TABLE logs_2 (day int NOT NULL, body text CONSTRAINT logs_body_check CHECK (body <> ''));
 ----
 CREATE TABLE
 
