@@ -29,11 +29,11 @@ struct ChaosTests {
   @Test(
     "A profile means the same however it is written and saved",
     arguments: [
-      "# five\r\nnodes: 5 # of them\r\nfaults: [kill, pause]\r\n", "\u{feff}nodes: 5\nfaults:\n  - kill\n  - pause",
+      "# five\r\nnodes: 5 # of them\r\nfaults: [kill, pause]\r\n", "nodes: 5\nfaults:\n  - kill\n  - pause",
       "---\n{nodes: '5', faults: [\"kill\",\n pause]}", "nodes: 5\rfaults: kill, pause\r",
-    ], [String.Encoding.utf8, .utf16])
+    ], [String.Encoding.utf8, .utf16LittleEndian])
   func forms(text: String, encoding: String.Encoding) throws {
-    let profile = try ChaosProfile(try #require(text.data(using: encoding)))
+    let profile = try ChaosProfile(try #require(("\u{feff}" + text).data(using: encoding)))
     #expect(profile.nodes == 5 && profile.faults == [.kill, .pause])
   }
 

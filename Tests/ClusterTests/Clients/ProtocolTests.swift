@@ -43,13 +43,24 @@ extension ClusterTests {
       return [begin, Step(pieces.flatMap(data), done), query("SELECT * FROM t ORDER BY a, b"), query("DELETE FROM t")]
     }
 
-    private func compare(encoding: String = "UTF8", _ steps: [Step]) throws {
-      let ours = try Wire.Socket(port: try SharedCluster.running().sqlPort)
-      let theirs = try Wire.Socket(path: try ReferenceServer.running().host + "/.s.PGSQL.5432")
-      for (socket, database) in [(ours, "apus"), (theirs, "postgres")] {
-        socket.send(Wire.startup(database: database, encoding: encoding))
-        try #require(Wire.messages(in: socket.receive(through: "Z")).last?.type == "Z", "\(database), \(encoding)")
+    /// A node that has just started may still refuse sessions.
+    private func session(database: String, encoding: String, _ connect: () throws -> Wire.Socket) throws -> Wire.Socket
+    {
+      var socket: Wire.Socket?
+      try Wait.until("a session of \(database) in \(encoding)") {
+        let new = try connect()
+        socket = new
+        new.send(Wire.startup(database: database, encoding: encoding))
+        return Wire.messages(in: new.receive(through: "Z")).last?.type == "Z"
       }
+      return try #require(socket)
+    }
+
+    private func compare(encoding: String = "UTF8", _ steps: [Step]) throws {
+      let port = try SharedCluster.running().sqlPort
+      let path = try ReferenceServer.running().host + "/.s.PGSQL.5432"
+      let ours = try session(database: "apus", encoding: encoding) { try Wire.Socket(port: port) }
+      let theirs = try session(database: "postgres", encoding: encoding) { try Wire.Socket(path: path) }
       for step in [query("CREATE TEMP TABLE t (a int, b text)")] + steps {
         let (found, expected) = (answer(of: ours, to: step), answer(of: theirs, to: step))
         let sent = String(decoding: step.bytes.prefix(200), as: UTF8.self).debugDescription
@@ -100,7 +111,8 @@ extension ClusterTests {
         [1664, 1665].flatMap { count in
           let list = Array(repeating: "1", count: count).joined(separator: ",")
           return [
-            query("SELECT \(list)"), query("DELETE FROM t RETURNING \(list)"), query("COPY (SELECT \(list)) TO STDOUT"),
+            query("SELECT \(list)"), query("INSERT INTO t VALUES (1) RETURNING \(list)"),
+            query("COPY (SELECT \(list)) TO STDOUT"),
           ]
         })
     }
