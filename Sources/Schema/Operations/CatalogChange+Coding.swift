@@ -107,7 +107,7 @@ extension ByteWriter {
       write(UInt8(25))
       writeVarint(new.rawValue)
     case .upgrade(let version):
-      write(UInt8(40))
+      write(UInt8(41))
       writeFixed(version)
     case .balance(let isOn):
       write(UInt8(26))
@@ -213,7 +213,7 @@ extension ByteReader {
     case 23: return .mergeTablets(.plan(TabletID(try readVarint()), TabletID(try readVarint())))
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
-    case 40: return .upgrade(to: try readFixed())
+    case 41: return .upgrade(to: try readFixed())
     case 26: return .balance(isOn: try readBool())
     case 15: return .describe(try readTableID(), try readTableStatistics())
     default: throw .malformed(what: "catalog change")
