@@ -21,12 +21,12 @@ struct Matching: Sendable {
     }
   }
 
-  /// - Throws: 22025, 2201B for a bad pattern.
+  /// - Throws: 2201B for a bad pattern.
   func matcher(_ pattern: String) throws(SQLError) -> Matcher {
     switch kind {
     case .like:
       let text = ignoresCase ? lowercase(pattern) : pattern
-      return .like(try LikePattern(Array(text.utf8)), ignoresCase: ignoresCase)
+      return .like(LikePattern(Array(text.utf8)), ignoresCase: ignoresCase)
     case .regularExpression:
       return .regularExpression(try Pattern(pattern, options: Pattern.Options(ignoresCase: ignoresCase)))
     }

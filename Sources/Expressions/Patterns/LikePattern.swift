@@ -18,9 +18,10 @@ struct LikePattern: Sendable {
   private let shape: Shape
   /// Whether `_` is a byte (bytea) and not a code point.
   private let isBinary: Bool
+  /// Such a pattern matches nothing. As in PostgreSQL, it is an error for a text that reaches the escape character.
+  private var endsInEscape = false
 
-  /// - Throws: 22025 for a pattern that ends with the escape character.
-  init(_ pattern: [UInt8], isBinary: Bool = false) throws(SQLError) {
+  init(_ pattern: [UInt8], isBinary: Bool = false) {
     self.isBinary = isBinary
     var elements: [Element] = []
     var index = 0
@@ -29,7 +30,9 @@ struct LikePattern: Sendable {
       case UInt8(ascii: "\\"):
         index += 1
         guard index < pattern.count else {
-          throw SQLError("22025", "LIKE pattern must not end with escape character")
+          endsInEscape = true
+          elements += [.anyOne, .anyText]
+          break
         }
         elements.append(.byte(pattern[index]))
       case UInt8(ascii: "%"):
@@ -50,24 +53,25 @@ struct LikePattern: Sendable {
     }
   }
 
-  /// - Throws: 54000 where it would take too long.
+  /// - Throws: 54000 where it would take too long, 22025 for an escape character at the end.
   func matches(_ text: String) throws(SQLError) -> Bool {
     let answer =
       text.utf8.withContiguousStorageIfAvailable { matches($0) }
       ?? Array(text.utf8).withUnsafeBufferPointer { matches($0) }
-    return try Self.decided(answer)
+    return try decided(answer)
   }
 
   func matches(_ bytes: [UInt8]) throws(SQLError) -> Bool {
-    try Self.decided(bytes.withUnsafeBufferPointer { matches($0) })
+    try decided(bytes.withUnsafeBufferPointer { matches($0) })
   }
 
-  func matches(utf8 text: UnsafeBufferPointer<UInt8>) throws(SQLError) -> Bool { try Self.decided(matches(text)) }
+  func matches(utf8 text: UnsafeBufferPointer<UInt8>) throws(SQLError) -> Bool { try decided(matches(text)) }
 
-  private static func decided(_ answer: Bool?) throws(SQLError) -> Bool {
+  private func decided(_ answer: Bool?) throws(SQLError) -> Bool {
     guard let answer else {
       throw SQLError(.programLimitExceeded, "LIKE pattern takes too long to match", hint: "Use a shorter pattern.")
     }
+    if answer, endsInEscape { throw SQLError("22025", "LIKE pattern must not end with escape character") }
     return answer
   }
 
