@@ -115,6 +115,11 @@ struct AttachedTable {
     where relation.tablespace != given.tablespace {
       parts.append("tablespace of index \"\(relation.name)\"")
     }
+    let commented =
+      given.constraintNames.filter { given.comments[.constraint($0)] != nil }.sorted()
+      + given.indexes.filter { catalog.tables[$0.relation]?.comments[.whole] != nil }.map(\.name)
+    parts += commented.map { "comment on \"\($0)\"" }
+    if given.comments[.primaryKeyIndex] != nil { parts.append("comment on the primary key") }
     if given.skipsForeignKeys, !table.skipsForeignKeys { parts.append("DISABLE TRIGGER ALL") }
     return parts
   }
@@ -139,6 +144,7 @@ struct AttachedTable {
   private struct Key {
     var shown: String
     var keys: [Expression]
+    var descending: [Bool]
     var includes: [Expression] = []
     var predicate: [Expression] = []
     var isUnique = true
@@ -148,18 +154,22 @@ struct AttachedTable {
     static func all(of table: TableDescriptor, _ moved: (Expression) -> Expression) -> [Key] {
       func column(_ position: Int) -> Expression { moved(.column(position, table.columns[position].type)) }
       let primary = Key(
-        shown: "primary key \"\(table.primaryKey.constraintName)\"", keys: table.userKeyPositions.map(column))
+        shown: "primary key \"\(table.primaryKey.constraintName)\"", keys: table.userKeyPositions.map(column),
+        descending: table.primaryKey.columns.filter { $0.column != table.partitionPosition }.map(\.descending))
       return (table.hasUserKey ? [primary] : [])
         + table.indexes.map { index in
           Key(
             shown: "index \"\(index.name)\"", keys: index.userKeys(of: table).map { moved($0.expression) },
-            includes: index.includes.map(column), predicate: index.predicate.map { [moved($0.expression)] } ?? [],
+            descending: index.userKeys(of: table).map(\.isDescending), includes: index.includes.map(column),
+            predicate: index.predicate.map { [moved($0.expression)] } ?? [],
             isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual, deferral: index.deferral)
         }
     }
 
     func isSame(as other: Key) -> Bool {
-      (isUnique, nullsAreEqual, deferral) == (other.isUnique, other.nullsAreEqual, other.deferral)
+      (isUnique, nullsAreEqual, deferral, descending) == (
+        other.isUnique, other.nullsAreEqual, other.deferral, other.descending
+      )
         && zip([keys, includes, predicate], [other.keys, other.includes, other.predicate]).allSatisfy { own, others in
           own.elementsEqual(others) { $0.isSame(as: $1) }
         }
