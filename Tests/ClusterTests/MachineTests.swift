@@ -84,7 +84,7 @@ struct MachineTests {
     }
     #expect(
       idle.count > 100 && refusals.count == 1 && refusals.allSatisfy { $0.contains("too many clients") }, "\(refusals)")
-    #expect(try Wire.http(cluster.sqlPort + 3_000, "readyz").hasSuffix("\nready\n"))
+    #expect(try Wire.http(cluster.sqlPort + 3_000, "readyz").hasPrefix("HTTP/1.1 200"))
     var silent = try [0, 3_000].flatMap { offset in
       try (0..<50).map { _ in try Wire.Socket(port: cluster.sqlPort + offset) }
     }
