@@ -20,7 +20,10 @@ extension ParseNode {
         part += 1
         continue
       }
-      guard isImplied(entry, at: part) else { return "the clause \"\(name(at: part))\" in this place" }
+      guard isImplied(entry, at: part) else {
+        if let option = ParseNode(tree: tree, index: part).peek("defname")?.string { return "the option \"\(option)\"" }
+        return "the clause \"\(name(at: part))\" in this place"
+      }
       part = Int(entry.next)
     }
     return nil

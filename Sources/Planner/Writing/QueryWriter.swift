@@ -337,6 +337,7 @@ struct QueryWriter {
   private func call(_ call: FunctionCallSyntax) -> String {
     // `f(t)` for `t.f`.
     if let column = spelling.column(call.name, at: call.location) { return column.sql }
+    if call.name == ["grouping"] { return "GROUPING(\(list(call.arguments)))" }
     let name = (call.name.first == "pg_catalog" ? Array(call.name.dropFirst()) : call.name).map(Deparser.quoted)
     var arguments = call.arguments.enumerated().map { index, argument in
       let name = index < call.argumentNames.count ? call.argumentNames[index] : ""

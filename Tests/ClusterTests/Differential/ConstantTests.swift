@@ -15,7 +15,7 @@ extension ClusterTests {
       ["SELECT x FROM generate_series(-200, 200, 7) x WHERE x < @i OR x IN (@i, @i) OR x BETWEEN @i AND @i"],
       ["SELECT 7 - @i::numeric, 7.0*@n, ARRAY[@i, @i], CASE WHEN @i > @i THEN @t ELSE @t END"],
       ["SELECT (SELECT @i) AS a FROM generate_series(1, 2) GROUP BY (SELECT @i), 1 ORDER BY (SELECT @i)"],
-      ["SELECT ('[-9:-8]={1,2}'::int[])[@i], 12345.678::numeric(9, @d), 'abcdefghijk'::varchar(@p)"],
+      ["SELECT ('[-9:-8]={1,2}'::int[])[@i], 12345.678::numeric(9, @d), 'abcdefghijk'::pg_catalog.varchar(@p)"],
       ["SELECT x FROM generate_series(1, 20) x ORDER BY x LIMIT @i OFFSET @p"],
       ["SELECT x FROM generate_series(1, 20) x ORDER BY x FETCH FIRST @s ROWS ONLY"],
       ["SELECT sum(x) OVER (ORDER BY x ROWS @i PRECEDING) FROM generate_series(1, 5) x"],
@@ -84,7 +84,7 @@ private struct RandomConstant {
       case "i": text += expression(digits(), depth: random.below(4))
       case "n": text += expression(number(), depth: random.below(4))
       case "s": text += signed(digits())
-      case "d": text += signed("\(random.below(4))")
+      case "d": text += random.pick(["", "-"]) + gap() + "\(random.below(4))"
       case "p": text += "-\(gap())(\(gap())-\(gap())\(1 + random.below(9)))"
       default: text += string()
       }

@@ -110,10 +110,11 @@ extension ClusterTests {
           random.readsColumns = false
           let constant = random.text(2)
           random.readsColumns = true
-          try trial.execute([
+          let definitions = [
             "BEGIN", "CREATE TABLE e (\(Self.columns), x text GENERATED ALWAYS AS (\(value)) STORED, CHECK (\(test)))",
             "ALTER TABLE e ADD y text DEFAULT \(constant)", "CREATE INDEX ON e ((\(key))) WHERE \(test)",
-          ])
+          ]
+          for definition in definitions { try trial.servers.ours.execute(definition) }
           let isPretty = round.isMultiple(of: 2)
           let defaults = "SELECT pg_get_expr(adbin, adrelid, \(isPretty)) FROM pg_attrdef WHERE adrelid = 'e'::regclass"
           let index = "FROM pg_index WHERE indrelid = 'e'::regclass"
@@ -128,7 +129,7 @@ extension ClusterTests {
           ]
           let shown = try pairs.map { try trial.ourText($0.1) }
           let definition = try trial.ourText("SELECT pg_get_indexdef(indexrelid, 0, \(isPretty)) \(index)")
-          try trial.execute(["ROLLBACK"])
+          try trial.servers.ours.execute("ROLLBACK")
           for (pair, text) in zip(pairs, shown) {
             let queries = [pair.0, text].map { "SELECT (\($0))::text AS r FROM t" }
             try Self.expectSame(queries[0], queries[1], trial, "SEED=\(seed)\n\(pair.0)")
@@ -161,7 +162,7 @@ private struct RandomExpression {
       [
         "(# + #)", "(# * #)", "(- #)", "(@ #)", "abs(#)", "twice(#)", "nullif(#, #)", "coalesce(#, #)", "length(§)",
         "CASE WHEN ¶ THEN # END", "CASE # WHEN # THEN # ELSE # END", "greatest(#, #)", "(ARRAY[#, #])[2]",
-        "position(§ IN §)", "(#)::numeric(30, 1)", "num_nulls(VARIADIC ARRAY[#, #])",
+        "position(§ IN §)", "(#)::numeric(30, 1)", "num_nulls(#, #)",
       ])
   }
 
