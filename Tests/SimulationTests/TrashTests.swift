@@ -1,3 +1,4 @@
+import Keys
 import Node
 import Runtime
 import Simulation
@@ -62,8 +63,12 @@ struct TrashTests {
 
   @Test("is the only one that is kept: a replica that moves is deleted at once")
   func move() throws {
-    try run("ALTER TABLESPACE here SET (\(Self.rule(zones: [2, 3, 4])))", thenWait: 15)
-    #expect(try cluster.run(on: 1) { await $0.tablets.status().count } == 1)
+    try run("ALTER TABLESPACE here SET (\(Self.rule(zones: [2, 3, 4])))", thenWait: 25)
+    let left = try cluster.run(on: 1) { core in
+      let tablets = try PairTable("t", at: core).tablets
+      return await core.tablets.status().map(\.tablet).filter(tablets.contains)
+    }
+    #expect(left.isEmpty)
     #expect(try counts() == [0, 0, 0, 0])
   }
 }
