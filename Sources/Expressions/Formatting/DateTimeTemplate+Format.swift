@@ -38,7 +38,7 @@ struct ShownTime {
 extension DateTimeTemplate {
   /// NULL for an empty template.
   func format(_ time: ShownTime) throws(SQLError) -> Datum {
-    if elements.isEmpty { return .null }
+    if isEmpty { return .null }
     var out: [UInt8] = []
     for element in elements {
       switch element {

@@ -82,8 +82,11 @@ struct DateTimeTemplate {
   }
 
   private(set) var elements: [Element] = []
+  /// Whether its text is. That of `""` is not, though it has no elements.
+  let isEmpty: Bool
 
   init(_ text: String) throws(SQLError) {
+    isEmpty = text.isEmpty
     var scanner = try TemplateScanner(text)
     while !scanner.cursor.isAtEnd {
       let prefix = Self.prefixes.take(from: &scanner.cursor)?.keyword

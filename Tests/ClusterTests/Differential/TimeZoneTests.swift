@@ -52,7 +52,7 @@ extension ClusterTests {
           FROM generate_series(timestamp '\(year)-01-01', '\(year)-12-31', '1 day') d,
             generate_series(d - interval '3 hours', d + interval '8 hours', '30 minutes') t
           WHERE (d + interval '1 day')::timestamptz - (d - interval '1 day')::timestamptz <> '2 days' OR extract(doy FROM d) = 9
-          ORDER BY t
+          ORDER BY 1, 2
           """, zone)
       }
     }
