@@ -32,7 +32,7 @@ extension ClusterTests {
       let forms: [(String, String, String, String, Int)] = [
         ("SELECT ", "", "true", " between false and true isnull", 190_000),
         ("SELECT ", "", "1", " isnull", 400_000),
-        ("SELECT ", "", "1", " is distinct from case when true then 1 end isnull", 20_000),
+        ("SELECT ", "", "true", " = case when true then true end isnull", 20_000),
         ("SELECT ", "", "(a)", ".b[1]", 20_000), ("SELECT 1 FROM a", "", "", " CROSS JOIN a", 20_000),
         ("SELECT 1 FROM a", "", "", ", a", 20_000), ("SELECT", "", "", " UNION SELECT EXCEPT SELECT", 20_000),
         ("SELECT 1 GROUP BY ", "GROUPING SETS (", "1", ")", 2_000),
