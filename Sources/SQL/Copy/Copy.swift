@@ -78,8 +78,14 @@ extension SQLSession {
     var select = SelectSyntax()
     select.from = [.relation(relation)]
     var names = copy.columns
-    if case .table(let table) = try binder.context.relation(relation) {
-      names = try table.positions(copying: names).map { table.columns[$0].name }
+    let source: TableDescriptor? =
+      switch try binder.context.relation(relation) {
+      case .table(let table): table
+      case .query(let object, _) where object.partition != nil: binder.context.catalog.shape(of: object)
+      case .query, .view: nil
+      }
+    if let source {
+      names = try source.positions(copying: names).map { source.columns[$0].name }
     } else if names.isEmpty {
       select.items = [TargetSyntax(name: nil, value: .star([], at: nil), location: nil)]
     }
