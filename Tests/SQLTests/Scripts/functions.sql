@@ -221,7 +221,8 @@ SELECT 1
 drop function twice(numeric);
 ----
 ERROR: 2BP01: cannot drop function twice(numeric) because other objects depend on it
-DETAIL: view doubled depends on function twice(numeric)
+DETAIL: index items_twice_idx depends on function twice(numeric)
+view doubled depends on function twice(numeric)
 HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
 drop view doubled;

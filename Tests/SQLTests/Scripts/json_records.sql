@@ -5,7 +5,7 @@ CREATE TABLE
 
 SELECT * FROM jsonb_to_record('{"a": null, "b": "x", "c": [1, 2], "d": {"e": 1}, "f": null}') AS x (a jsonb, b varchar(3), c int[], d json, f text, g int);
 ----
-a:jsonb|b:character varying|c:integer[]|d:json|f:text|g:integer
+a:jsonb|b:character varying(3)|c:integer[]|d:json|f:text|g:integer
 ∅|x|{1,2}|{"e": 1}|∅|∅
 SELECT 1
 
@@ -27,7 +27,7 @@ SELECT 3
 
 SELECT * FROM jsonb_populate_record(NULL::parts, '{"name": "nut", "tags": "{c}"}') AS r (key);
 ----
-key:integer|name:character varying|tags:text[]|about:jsonb|price:numeric(6,2)
+key:integer|name:character varying(5)|tags:text[]|about:jsonb|price:numeric(6,2)
 ∅|nut|{c}|∅|∅
 SELECT 1
 
@@ -84,3 +84,4 @@ SELECT * FROM json_to_recordset('[{"a":1,"b":{"x":1}}]') AS r (a int, b json);
 a:integer|b:json
 1|{"x":1}
 SELECT 1
+

@@ -75,7 +75,7 @@ SELECT 2
 pg_get_viewdef:text
  SELECT scored.score
    FROM scored
-  ORDER BY score
+  ORDER BY scored.score
  OFFSET 1
  FETCH FIRST (2) ROWS WITH TIES;
 SELECT 1

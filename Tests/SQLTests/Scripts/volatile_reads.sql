@@ -9,45 +9,62 @@ CREATE FUNCTION
 
 INSERT INTO n VALUES (1, next_pos())
 ----
-?
+INSERT 0 1
 
 INSERT INTO n SELECT 2, next_pos() RETURNING pos
 ----
-?
+pos:integer
+2
+INSERT 0 1
 
 UPDATE n SET pos = next_pos() WHERE id = 1 RETURNING pos
 ----
-?
+pos:integer
+3
+UPDATE 1
 
 INSERT INTO n SELECT g, next_pos() FROM generate_series(3, 5) g
 ----
-?
+ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
 
 INSERT INTO n VALUES (3, next_pos()), (4, next_pos())
 ----
-?
+ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
 
 UPDATE n SET pos = next_pos()
 ----
-?
+ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
 
 INSERT INTO n VALUES (3, 9) RETURNING next_pos()
 ----
-?
+ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
+POSITION: 39
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
 
 WITH w AS (DELETE FROM n RETURNING id) SELECT next_pos() FROM w
 ----
-?
+ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
+POSITION: 47
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
 
 SELECT * FROM n ORDER BY id
 ----
-?
+id:integer|pos:integer
+1|3
+2|2
+SELECT 2
 
 ALTER FUNCTION next_pos STABLE
 ----
-?
+ALTER FUNCTION
 
 UPDATE n SET pos = next_pos() RETURNING pos
 ----
-?
+pos:integer
+4
+4
+UPDATE 2
 
