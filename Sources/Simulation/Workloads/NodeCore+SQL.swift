@@ -11,7 +11,14 @@ extension NodeCore {
   /// - Parameter timeout: the session's `statement_timeout`.
   /// - Returns: its rows.
   package func run(_ sql: String, timeout: String) async throws(SQLError) -> [Row] {
-    try await openSession(timeout: timeout).run(sql)
+    let session = try await openSession(timeout: timeout)
+    do throws(SQLError) {
+      return try await session.run(sql)
+    } catch {
+      // The client disconnects. A block that failed behind a savepoint would keep its transaction open.
+      await session.terminate()
+      throw error
+    }
   }
 
   package func openSession(timeout: String) async throws(SQLError) -> any Session {
