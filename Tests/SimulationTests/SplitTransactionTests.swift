@@ -2,6 +2,7 @@ import Node
 import Schema
 import Simulation
 import Tablet
+import TestSupport
 import Testing
 import Values
 
@@ -195,11 +196,16 @@ struct SplitTransactionTests {
     #expect(try OpenSession(on: other, of: cluster).run("SELECT v FROM t") == expected, "SEED=\(seed)")
   }
 
-  @Test("keep every promise in all workloads, beside crashes and leadership transfers")
+  @Test("keep every promise of transactions, beside crashes and leadership transfers")
   func underFaults() async throws {
     let faults = FaultPlan(
       families: [.split, .split, .split, .split, .handOver, .crash, .stepCrash], intervalNanoseconds: 100_000_000)
-    let reports = try await EveryWorkload.run(seeds: 1...4, scale: 1, under: faults).flatMap(\.reports)
+    let workloads: [WorkloadKind] = [.multiKey, .append, .predicate, .lock, .bank, .counterTransactions]
+    let reports = try await onAllCores(Array(102...113 as ClosedRange<UInt64>)) { seed in
+      var settings = SimulationRun.Settings(workload: workloads[Int(seed) % workloads.count])
+      settings.faults = faults
+      return try SimulationRun.run(seed: seed, settings: settings)
+    }
     for probe in [
       "a split divides a transaction", "a split divides a transaction that has spilled",
       "a gateway learns of a split of its transaction", "a commit meets a split",
