@@ -13,6 +13,8 @@ package struct SimulationRun {
   package struct Settings: Sendable {
     package var workload: WorkloadKind
     package var nodes = 3
+    /// Event loops of each node.
+    package var loops = 1
     /// How much the workload has to do.
     package var scale = 1
     /// Nil: drawn from the seed.
@@ -72,6 +74,7 @@ package struct SimulationRun {
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
+    cluster.loops = settings.loops
     let forgetsSoon = random.oneIn(3)
     cluster.tuneTablets = { tablets in
       tablets.splitPauseNanoseconds = 300_000_000

@@ -12,12 +12,13 @@ enum EveryWorkload {
   /// - Parameter faults: nil for those that each seed draws.
   /// - Throws: `Failure`, for the first run that broke a promise.
   static func run(
-    seeds: ClosedRange<UInt64>, scale: Int = 2, nodes: Int = 3, under faults: FaultPlan?
+    seeds: ClosedRange<UInt64>, scale: Int = 2, nodes: Int = 3, loops: Int = 1, under faults: FaultPlan?
   ) async throws -> [(workload: WorkloadKind, reports: [SimulationRun.Report])] {
     try await onAllCores(WorkloadKind.allCases) { workload in
       var settings = SimulationRun.Settings(workload: workload)
       settings.scale = scale
       settings.nodes = nodes
+      settings.loops = loops
       settings.faults = faults
       do {
         return (workload, try seeds.map { try SimulationRun.run(seed: $0, settings: settings) })
