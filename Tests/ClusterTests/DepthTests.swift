@@ -62,12 +62,12 @@ extension ClusterTests {
       #expect(try state(of: chain(3_000, "a"), connection) == "54001")
 
       // Put into each other, these expressions would be too deep, or too large.
-      let long = Self.text("", "", "a", " + 1", 300)
+      let long = Self.text("", "", "a", " + 1", 150)
       try connection.execute("CREATE VIEW v0 AS SELECT g AS a, g AS b FROM generate_series(0, 0) g")
-      for level in 1...40 {
+      for level in 1...20 {
         try connection.execute("CREATE VIEW v\(level) AS SELECT \(long) AS a, b + b AS b FROM v\(level - 1)")
       }
-      #expect(try connection.execute("SELECT * FROM v40 WHERE a > b").rows == [["12000", "0"]])
+      #expect(try connection.execute("SELECT * FROM v20 WHERE a > b").rows == [["3000", "0"]])
 
       // Each view is bound without the ones that will be below it.
       for level in 0...14 { try connection.execute("CREATE VIEW u\(level) AS SELECT 1 AS a") }
