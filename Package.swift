@@ -51,6 +51,7 @@ let package = Package(
     .systemLibrary(name: "CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
     .systemLibrary(name: "CLibPQ", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
+    .systemLibrary(name: "CLibSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
     .target(name: "CRocksDBFiles", linkerSettings: [.linkedLibrary("rocksdb")]),
     .target(name: "CCatalogData", exclude: ["tables"]),
     .target(name: "Coding", swiftSettings: strict),
@@ -63,9 +64,11 @@ let package = Package(
       name: "Runtime", dependencies: ["Mutants", nio, nioPosix, logging, deque, heap], swiftSettings: strict),
     .target(name: "PostgresClient", dependencies: ["CLibPQ", "Encodings"], swiftSettings: strict),
     .target(name: "Checkers", swiftSettings: strict),
+    .target(name: "Passwords", dependencies: ["COpenSSL"], swiftSettings: strict),
 
     // Floor 2
     .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
+    .target(name: "Security", dependencies: ["CLibSSL", "Passwords", "Runtime", nio, logging], swiftSettings: strict),
     .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
     .target(name: "Raft", dependencies: ["Mutants", "Coding", deque], swiftSettings: strict),
     .target(

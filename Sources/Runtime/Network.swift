@@ -47,6 +47,8 @@ package protocol Listener: Sendable {
 /// One ordered, reliable stream of bytes, until it breaks. All calls and callbacks are on the connection's loop.
 package protocol Connection: AnyObject, Sendable {
   var remote: Address { get }
+  /// Final once the first bytes have been delivered.
+  var proof: PeerProof { get }
   /// Starts delivery. `received` gets bytes in order, in pieces of any size; `closed` comes once, last.
   func start(
     received: @escaping @Sendable (ByteBuffer) -> Void, writable: @escaping @Sendable (Bool) -> Void,
@@ -57,4 +59,31 @@ package protocol Connection: AnyObject, Sendable {
   /// False while more than about 1 MiB waits to leave.
   var isWritable: Bool { get }
   func close()
+}
+
+extension Connection {
+  package var proof: PeerProof { .notAsked }
+}
+
+/// What the other side of a connection has proved about itself.
+package enum PeerProof: Hashable, Sendable {
+  /// The connection has no TLS, and this node does without.
+  case notAsked
+  /// It has shown no certificate.
+  case anonymous
+  case node(CertifiedNode)
+}
+
+/// The node that a certificate was issued for.
+package struct CertifiedNode: Hashable, Sendable, CustomStringConvertible {
+  /// 32 hexadecimal digits in lower case.
+  package var cluster: String
+  package var number: UInt32
+
+  package init(cluster: String, number: UInt32) {
+    self.cluster = cluster
+    self.number = number
+  }
+
+  package var description: String { "node \(number) of cluster \(cluster)" }
 }

@@ -18,6 +18,8 @@ extension RandomSource {
     Double(next() >> 11) * 0x1p-53
   }
 
+  package func bytes(count: Int) -> [UInt8] { (0..<count).map { _ in UInt8(truncatingIfNeeded: next() >> 32) } }
+
   /// True in one of `n` cases.
   package func oneIn(_ n: UInt64) -> Bool { below(n) == 0 }
 }

@@ -14,7 +14,7 @@ package enum RealRuntime {
     package var perturb: String?
     /// Added to the wall clock.
     package var wallSkewMicroseconds: Int64
-    /// The node behaves as a later release that knows this cluster version, too.
+    /// The node behaves as a release whose newest cluster version is this one.
     package var pretendedVersion: UInt32?
 
     package init(perturb: String? = nil, wallSkewMicroseconds: Int64 = 0) {
