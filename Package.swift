@@ -191,7 +191,8 @@ let package = Package(
     .target(
       name: "PostgresWire",
       dependencies: [
-        "Encodings", "Mutants", "Values", "Schema", "SessionState", "SQL", "Runtime", nio, nioPosix, logging,
+        "Encodings", "Mutants", "Passwords", "Security", "Values", "Schema", "SessionState", "SQL", "Runtime", nio,
+        nioPosix, logging,
       ],
       swiftSettings: strict),
 
@@ -201,7 +202,7 @@ let package = Package(
       dependencies: [
         "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
         "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "Executor", "SQL", "PostgresWire",
-        nio, nioPosix,
+        "Passwords", "Security", nio, nioPosix,
         nioHTTP,
         logging, .product(name: "Yams", package: "Yams"),
       ],
@@ -223,7 +224,7 @@ let package = Package(
     .executableTarget(
       name: "apus",
       dependencies: [
-        "Mutants", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads", logging,
+        "Mutants", "Security", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads", logging,
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ],
       swiftSettings: strict,

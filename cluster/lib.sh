@@ -22,16 +22,35 @@ parse_dir() {
 }
 
 # The cluster's own description: the greatest number of a node (nodes), those that it began with (founders), those that have
-# left for good (gone), sql_port, cluster.
+# left for good (gone), sql_port, cluster, secure.
 load_cluster() {
   [ -f "$dir/cluster.conf" ] || die "there is no cluster in $dir" "cluster/start makes one"
   # shellcheck disable=SC1091
   . "$dir/cluster.conf"
+  log_in
 }
 
+# In a secure cluster the scripts log in as the superuser, by its certificate.
+log_in() {
+  [ -z "${secure:-}" ] || export PGUSER=apus PGDATABASE=apus PGSSLMODE=verify-full PGSSLROOTCERT="$dir/certs/ca.crt" \
+    PGSSLCERT="$dir/certs/client.apus.crt" PGSSLKEY="$dir/certs/client.apus.key"
+}
+
+# The authority, and the superuser's password and certificate.
+make_secrets() {
+  local password
+  [ -f "$dir/certs/ca.crt" ] || "$(apus_binary)" cert authority --dir "$dir/certs" >/dev/null
+  "$(apus_binary)" cert client apus --dir "$dir/certs" >/dev/null
+  password=$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')
+  (umask 077 && echo "$password" >"$dir/certs/password")
+}
+
+# The port at which a new node asks a member to let it in.
+join_port_of() { if [ -n "${secure:-}" ]; then rpc_port_of "$1"; else sql_port_of "$1"; fi; }
+
 save_cluster() {
-  printf 'nodes=%s\nfounders=%s\ngone="%s"\nsql_port=%s\ncluster=%s\n' \
-    "$nodes" "${founders:-$nodes}" "${gone:-}" "$sql_port" "$cluster" >"$dir/cluster.conf.new"
+  printf 'nodes=%s\nfounders=%s\ngone="%s"\nsql_port=%s\ncluster=%s\nsecure=%s\n' \
+    "$nodes" "${founders:-$nodes}" "${gone:-}" "$sql_port" "$cluster" "${secure:-}" >"$dir/cluster.conf.new"
   mv "$dir/cluster.conf.new" "$dir/cluster.conf"
 }
 
@@ -67,6 +86,11 @@ sql_port: $(sql_port_of "$number")
 rpc_port: $(rpc_port_of "$number")
 http_port: $(http_port_of "$number")
 YAML
+  if [ -n "${secure:-}" ]; then
+    [ -f "$dir/certs/node$number/node.crt" ] ||
+      "$(apus_binary)" cert node "$number" --cluster "$cluster" --dir "$dir/certs" --out "$dir/certs/node$number" >/dev/null
+    set -- "$@" "certificates: \"$dir/certs/node$number\"" "admin_password_file: \"$dir/certs/password\""
+  fi
   printf '%s\n' "$@" >>"$dir/node$number/apus.yaml"
 }
 
@@ -107,8 +131,10 @@ start_node() { # number
 # know the node any more.
 wait_ready() { # number seconds
   local number=$1 deadline=$((SECONDS + $2)) url page
-  url="http://127.0.0.1:$(http_port_of "$1")/readyz"
-  while page=$(curl -s -m 2 -w '\n%{http_code}' "$url" 2>/dev/null) || true; [ "${page##*$'\n'}" != 200 ]; do
+  url=("http://127.0.0.1:$(http_port_of "$1")/readyz")
+  # Only a client that has logged in hears why a node is not ready.
+  [ -z "${secure:-}" ] || url=(--cacert "$PGSSLROOTCERT" --cert "$PGSSLCERT" --key "$PGSSLKEY" "https${url[0]#http}")
+  while page=$(curl -s -m 2 -w '\n%{http_code}' "${url[@]}" 2>/dev/null) || true; [ "${page##*$'\n'}" != 200 ]; do
     case $page in *"node $number was decommissioned"*) return 3 ;; esac
     if [ -z "$(pid_of "$number")" ]; then
       echo "error: node $number ended; the end of $dir/node$number/apus.log:" >&2
@@ -116,7 +142,7 @@ wait_ready() { # number seconds
       return 1
     fi
     if [ $SECONDS -ge $deadline ]; then
-      echo "error: node $number is not ready after $2 s: $(curl -s -m 2 "$url" | tr '\n' ' ')" >&2
+      echo "error: node $number is not ready after $2 s: $(curl -s -m 2 "${url[@]}" | tr '\n' ' ')" >&2
       echo "hint: see $dir/node$number/apus.log" >&2
       return 1
     fi

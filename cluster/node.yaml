@@ -7,7 +7,7 @@ cloud: local                   # where the node is: replicas of a tablet go to d
 region: local
 zone: a
 data_directory: .apus/node1    # one directory for each node, never shared
-sql_host: 127.0.0.1            # for SQL clients; there are no passwords yet, so keep it on loopback
+sql_host: 127.0.0.1            # for SQL clients; without certificates, only those on loopback get in
 sql_port: 5433
 rpc_host: 127.0.0.1            # for other nodes
 rpc_port: 7433
@@ -17,7 +17,13 @@ sql_advertise: ""              # where others reach each of these ports, as host
 rpc_advertise: ""              # behind a port mapping, under a name, or with 0.0.0.0 or "::" as the host
 http_advertise: ""
 members: ""                    # all nodes as "1=host:port,2=[::1]:port", the same on every node; empty: this node alone
-join: ""                       # in place of node, cluster and members: the SQL address of any node of a cluster to join
+join: ""                       # in place of node, cluster and members: host:rpc_port of a node of a cluster to join
+join_token: ""                 # for joining a secure cluster: what apus cert token has printed
+certificates: ""               # the directory with ca.crt, node.crt and node.key; it makes the node secure
+host_rules: ""                 # a file in the form of pg_hba.conf; without one: TLS, and a password or a certificate
+admin_password_file: ""        # a file whose first line is the password of the superuser apus
+rpc_tls: required              # or optional, while a running cluster is made secure node by node
+http_names: ""                 # further host names that requests to http_port may have
 link_delays_ms: ""             # messages to other nodes wait for this long, as 2=40,3=40: to imitate distances
 replication_factor: 3          # replicas of each tablet: 1, 3, 5 or 7
 node_dead_after: 900           # seconds of silence after which a node's replicas are replaced, if others may have them

@@ -52,6 +52,16 @@ extension CatalogPlanner {
     return plan
   }
 
+  /// The same request may come again, since its answer can be lost.
+  func spend(token: UInt64, by request: [UInt8]) throws(SQLError) -> Plan {
+    guard let earlier = catalog.drawn.tokens[token] else { return Plan(puts: [.spentToken(token, by: request)]) }
+    guard earlier == request else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "the token was used before", hint: "apus cert token makes another one.")
+    }
+    return Plan()
+  }
+
   /// A node leaves for good. Nothing may need it: it is never heard again.
   func remove(_ id: NodeID) throws(SQLError) -> Plan {
     var plan = Plan()

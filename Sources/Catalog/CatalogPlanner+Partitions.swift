@@ -10,16 +10,22 @@ extension CatalogPlanner {
       let last = table.partitioning?.lastNumber
     else { throw SQLError(.undefinedTable, "the partitioned table was dropped by another statement") }
     guard !table.isFrozen else { throw .beingRewritten(table.name) }
-    guard last < .max else {
+    // A partition that was rolled back leaves its tablets behind for a moment. Under the same number they would count again.
+    let relations = [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
+    let free = (last..<Int16.max).lazy.map { $0 + 1 }.first { number in
+      relations.compactMap { try? $0.keyRange(prefix: [.int2(number)], lower: nil, upper: nil) }
+        .flatMap(catalog.tablets(in:)).allSatisfy { $0.table == nil }
+    }
+    guard let free else {
       throw SQLError(.programLimitExceeded, "table \"\(table.name)\" had \(last) partitions, and cannot have another")
     }
-    partition.number = last + 1
+    partition.number = free
     object.kind = .partition(partition)
     table.partitioning?.lastNumber = partition.number
     table.setPartitions(catalog.partitions(of: table) + [object])
     table.version += 1
     plan.put(table)
-    for relation in [table] + table.indexes.compactMap({ catalog.tables[$0.relation] }) {
+    for relation in relations {
       try addTablets(of: [object], for: relation, to: &plan, counters: &counters)
     }
   }

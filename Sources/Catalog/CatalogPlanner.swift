@@ -73,6 +73,7 @@ package struct CatalogPlanner: Sendable {
     case .tablespace(let name, let change): plan = try self.change(tablespace: name, change, counters: &counters)
     case .node(let node, let isLeaving): plan = try self.change(node, isLeaving: isLeaving)
     case .joinNode(let node, let address): plan = try join(node, at: address)
+    case .spendToken(let id, let request): plan = try spend(token: id, by: request)
     case .removeNode(let node): plan = try remove(node)
     case .preferLeader(let tablet, let node): plan = prefer(node, asLeaderOf: tablet)
     case .splitTablet(let tablet, let step): plan = split(tablet, step, counters: &counters)

@@ -21,6 +21,7 @@ package enum CatalogRecord: Sendable {
   case statistics(TableID, TableStatistics)
   case balance(isOn: Bool)
   case clusterVersion(UInt32)
+  case spentToken(UInt64, by: [UInt8])
 
   package enum Key: Hashable, Sendable {
     case version
@@ -36,6 +37,7 @@ package enum CatalogRecord: Sendable {
     case statistics(TableID)
     case balance
     case clusterVersion
+    case spentToken(UInt64)
   }
 
   private static let prefix: [UInt8] = [0, 0, 0, 1]
@@ -55,6 +57,7 @@ package enum CatalogRecord: Sendable {
     case .statistics(let id, _): .statistics(id)
     case .balance: .balance
     case .clusterVersion: .clusterVersion
+    case .spentToken(let id, _): .spentToken(id)
     }
   }
 
@@ -78,6 +81,7 @@ package enum CatalogRecord: Sendable {
     case .statistics(_, let statistics): writer.write(statistics)
     case .balance(let isOn): writer.write(isOn)
     case .clusterVersion(let version): writer.writeFixed(version)
+    case .spentToken(_, let request): writer.write(request)
     }
     return writer.bytes
   }
@@ -102,6 +106,7 @@ package enum CatalogRecord: Sendable {
     case .statistics(let id): return .statistics(id, try reader.readTableStatistics())
     case .balance: return .balance(isOn: try reader.readBool())
     case .clusterVersion: return .clusterVersion(try reader.readFixed())
+    case .spentToken(let id): return .spentToken(id, by: try reader.readBytes())
     }
   }
 }
@@ -123,6 +128,7 @@ extension CatalogRecord.Key {
       case .nodeNumber(let id): (11, UInt64(id.rawValue))
       case .balance: (12, 0)
       case .clusterVersion: (20, 0)
+      case .spentToken(let id): (21, id)
       }
     return CatalogRecord.keyBytes(kind: kind, id: id)
   }
@@ -147,6 +153,7 @@ extension CatalogRecord.Key {
     case 11: self = .nodeNumber(NodeID(UInt32(truncatingIfNeeded: id)))
     case 12: self = .balance
     case 20: self = .clusterVersion
+    case 21: self = .spentToken(id)
     default: return nil
     }
   }

@@ -20,6 +20,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var retired: [StorageID: RetiredRelation] = [:]
     var nodeNumbers: [NodeID: NodeNumber] = [:]
     var statistics: [TableID: TableStatistics] = [:]
+    var spentTokens: [UInt64: [UInt8]] = [:]
     var isBalancing = true
     var clusterVersion = ClusterVersion.initial
     var revisions = Revisions()
@@ -96,7 +97,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     do {
       guard let value else {
         switch key {
-        case .version, .counters, .balance, .clusterVersion: break
+        case .version, .counters, .balance, .clusterVersion, .spentToken: break
         case .node(let id): state.nodes[id] = nil
         case .table(let id): state.tables[id] = nil
         case .tablet(let id): state.tablets[id] = nil
@@ -123,6 +124,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .statistics(let id, let statistics): state.statistics[id] = statistics
       case .balance(let isOn): state.isBalancing = isOn
       case .clusterVersion(let version): state.clusterVersion = version
+      case .spentToken(let id, let request): state.spentTokens[id] = request
       }
     } catch {
       // Going on would deny tables that exist. Other bytes than this program writes mean another version's data.
@@ -138,7 +140,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         tablespaces: state.tablespaces, pending: state.pending, retired: state.retired,
         drawn: DrawnIDs(
           table: state.counters.table, storage: state.counters.storage, tablet: state.counters.tablet,
-          nodes: state.nodeNumbers),
+          nodes: state.nodeNumbers, tokens: state.spentTokens),
         statistics: state.statistics, isBalancing: state.isBalancing, clusterVersion: state.clusterVersion,
         revisions: state.revisions)
       let version = state.version

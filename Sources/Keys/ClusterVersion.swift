@@ -5,6 +5,8 @@ import Coding
 package enum ClusterVersion {
   /// That of a catalog that has never been upgraded.
   package static let initial: UInt32 = 10
+  /// From here on the catalog records the join tokens that were used.
+  package static let joinTokens: UInt32 = 11
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -7,21 +7,6 @@ import Foundation
 /// Calls block the thread, so a workload gives each connection a thread of its own. Only the ``canceller`` may be used
 /// from another one.
 package final class PostgresConnection {
-  /// Where to connect to, and as whom.
-  package struct Target: Sendable, Equatable {
-    package var host: String
-    package var port: Int
-    package var user: String
-    package var database: String
-
-    package init(host: String = "127.0.0.1", port: Int = 5433, user: String = "apus", database: String = "apus") {
-      self.host = host
-      self.port = port
-      self.user = user
-      self.database = database
-    }
-  }
-
   package let target: Target
   let handle: OpaquePointer
   private let notices = Notices()
@@ -34,21 +19,19 @@ package final class PostgresConnection {
   ///   - encoding: the first `client_encoding`. Results are decoded by the current one; a `String` is sent as UTF-8.
   package init(_ target: Target, timeoutSeconds: Int = 5, encoding: String = "UTF8") throws(PostgresError) {
     self.target = target
-    let settings = [
-      ("host", target.host), ("port", "\(target.port)"), ("user", target.user), ("dbname", target.database),
-      ("connect_timeout", "\(timeoutSeconds)"), ("client_encoding", encoding), ("sslmode", "disable"),
-      ("gssencmode", "disable"), ("application_name", "apus sql"),
+    let defaults = [
+      "connect_timeout": "\(timeoutSeconds)", "gssencmode": "disable", "fallback_application_name": "apus sql",
     ]
-    let names = settings.map { strdup($0.0) }
-    let values = settings.map { strdup($0.1) }
-    defer { (names + values).forEach { free($0) } }
-    let made = PQconnectdbParams(
-      names.map { UnsafePointer($0) } + [nil], values.map { UnsafePointer($0) } + [nil], 0)
+    var settings = target.parameters.merging(defaults) { given, _ in given }
+    settings["client_encoding"] = encoding
+    let made = Target.passing(settings) { PQconnectdbParams($0, $1, 0) }
     guard let made else { throw PostgresError(message: "out of memory", severity: "FATAL") }
     handle = made
     guard PQstatus(made) == CONNECTION_OK else {
       let message = Self.text(PQerrorMessage(made))
-      throw PostgresError(message: message, severity: "FATAL")
+      var error = PostgresError(message: message, severity: "FATAL")
+      error.needsPassword = PQconnectionNeedsPassword(made) == 1
+      throw error
     }
     PQsetNoticeReceiver(
       made,

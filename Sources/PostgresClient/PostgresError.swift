@@ -13,6 +13,8 @@ package struct PostgresError: Error, Sendable, Equatable, CustomStringConvertibl
   package var position: Int?
   /// The whole of it as psql prints it, with the line of the statement and a caret under the place.
   package var report: String
+  /// The server has asked for a password, and libpq had none.
+  package var needsPassword = false
 
   package init(message: String, severity: String = "ERROR", sqlState: String? = nil) {
     self.message = message

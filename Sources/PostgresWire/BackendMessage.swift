@@ -8,6 +8,9 @@ import Values
 /// (PostgreSQL manual, 55.7 "Message Formats").
 package enum BackendMessage: Sendable {
   case authenticationOk
+  case saslMechanisms([String])
+  case saslChallenge([UInt8])
+  case saslOutcome([UInt8])
   /// Names the protocol options of the client that are not known here.
   case negotiateProtocolVersion(unknownOptions: [String])
   case parameterStatus(name: String, value: String)
@@ -42,6 +45,13 @@ extension BackendMessage {
   package func write(into out: inout ByteBuffer, encoding: ClientEncoding = .utf8) {
     switch self {
     case .authenticationOk: out.writeMessage("R") { $0.writeInteger(0 as Int32) }
+    case .saslMechanisms(let names):
+      out.writeMessage("R") { out in
+        out.writeInteger(10 as Int32)
+        for name in names + [""] { out.writeCString(name) }
+      }
+    case .saslChallenge(let bytes): out.writeMessage("R") { $0.writeBytes([0, 0, 0, 11] + bytes) }
+    case .saslOutcome(let bytes): out.writeMessage("R") { $0.writeBytes([0, 0, 0, 12] + bytes) }
     case .negotiateProtocolVersion(let unknownOptions):
       out.writeMessage("v") { out in
         out.writeInteger(0x0003_0000 as UInt32)

@@ -1,5 +1,6 @@
 import Glibc
 import NIOCore
+import Security
 import Synchronization
 
 /// A NIO channel as a connection sees it.
@@ -20,7 +21,7 @@ final class ChannelSocket: ClientSocket {
 
   var isWritable: Bool { queuedCount.load(ordering: .relaxed) == 0 || channel.isWritable || !channel.isActive }
 
-  /// Writes straight to the socket: the pipeline has no handler that changes bytes. The channel queues what the socket does not
+  /// Writes straight to the socket: the bytes are encrypted already, and no handler changes them. The channel queues what the socket does not
   /// take, and meets its errors.
   func send(_ bytes: ByteBuffer) {
     var sent = 0
@@ -72,7 +73,9 @@ extension ClientAddress {
     case .v4(let address):
       let first = UInt8(truncatingIfNeeded: UInt32(bigEndian: address.address.sin_addr.s_addr) >> 24)
       self.init(host: address.host, isLoopback: first == 127)
-    case .v6: self.init(host: address?.ipAddress ?? "", isLoopback: address?.ipAddress == "::1")
+    case .v6:
+      let host = address?.ipAddress ?? ""
+      self.init(host: host, isLoopback: IPAddress(host)?.isLoopback == true)
     case .unixDomainSocket: self.init(host: "", isLoopback: true)
     case nil: self.init(host: "", isLoopback: false)
     }

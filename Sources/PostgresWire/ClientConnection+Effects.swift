@@ -18,7 +18,7 @@ extension ClientConnection {
       case .request(let request): await answer(request)
       case .sync: await sync()
       case .ready: await reportReady()
-      case .send, .sendByte, .flush, .cancel, .close, .copyBytes, .copyEnd, .copyFail:
+      case .send, .sendByte, .flush, .startTLS, .cancel, .close, .copyBytes, .copyEnd, .copyFail:
         preconditionFailure("\(effect) never waits")
       }
     }
@@ -32,6 +32,9 @@ extension ClientConnection {
       case .send(let message): send(message)
       case .sendByte(let byte): out.writeInteger(byte)
       case .flush: flushSoon()
+      case .startTLS:
+        flush()
+        tls = services.gatekeeper?.accept(.sql)
       case .cancel(let key): cancel(key)
       case .close: close()
       case .request(let request): guard answerAtOnce(request) else { return false }
@@ -58,7 +61,8 @@ extension ClientConnection {
       case .send(let message): send(message)
       case .flush: flush()
       case .close: close()
-      case .sendByte, .cancel, .authenticate, .query, .request, .sync, .ready, .copyBytes, .copyEnd, .copyFail:
+      case .sendByte, .startTLS, .cancel, .authenticate, .query, .request, .sync, .ready, .copyBytes, .copyEnd,
+        .copyFail:
         preconditionFailure("\(effect) outside the main loop")
       }
     }
@@ -68,6 +72,8 @@ extension ClientConnection {
     guard !isOver else { return }
     flush()
     isOver = true
+    tls?.close()
+    if let output = tls?.takeOutput() { socket.send(output) }
     socket.close()
   }
 
@@ -208,68 +214,7 @@ extension ClientConnection {
 
   private func cancel(_ key: CancelKey) {
     counters.cancelRequests += 1
+    guard services.gatekeeper?.mayCancel(from: socket.peer.host) ?? true else { return }
     if services.cancelKeys.isOwn(key) { services.cancelKeys.cancel(key) } else { services.forwardCancel(key) }
-  }
-}
-
-// MARK: - Startup
-
-extension ClientConnection {
-  /// Until the first ReadyForQuery, or the end.
-  func serveStartup() async {
-    while !isOver, !isAuthenticated {
-      guard let packet = await nextStartupPacket() else { return }
-      machine.received(packet, bytesBehind: decoder.bufferedBytes, effects: &effects)
-      await carryOut()
-    }
-  }
-
-  private func authenticate(_ request: StartupRequest) async {
-    if let refusal { return machine.ended(refusal, effects: &effects) }
-    guard socket.peer.isLoopback else {
-      // Until passwords are asked for, only this machine's own users may come in.
-      let error = SQLError(
-        "28000", "connections from other hosts are not accepted",
-        hint: "Connect over the loopback interface of the node's machine.")
-      return machine.ended(error, effects: &effects)
-    }
-    let refusal = services.admit { [host = socket.peer.host] in $0.authenticate(from: host) }
-    if let refusal {
-      counters.connectionsRefused += 1
-      return machine.ended(refusal, effects: &effects)
-    }
-    isAuthenticated = true
-    machine.authenticated(effects: &effects)
-    await makeSession(request)
-  }
-
-  private func makeSession(_ request: StartupRequest) async {
-    let secret = UInt32(truncatingIfNeeded: services.random.next() >> 32)
-    guard let key = services.cancelKeys.reserve(secret: secret) else {
-      return machine.ended(SQLError(.tooManyConnections, "sorry, too many clients already"), effects: &effects)
-    }
-    self.key = key
-    do {
-      let session = try await services.factory.makeSession(
-        user: request.user, database: request.database, settings: request.settings.map { ($0.name, $0.value) },
-        processID: key.processID, loop: loop)
-      self.session = session
-      services.cancelKeys.attach(session, to: key)
-      var client = SessionClient(address: socket.peer.host.isEmpty ? nil : socket.peer.host) {
-        [weak self, loop] error in
-        guard let self else { return }
-        loop.execute { self.assumeIsolated { $0.end(error, urgently: true) } }
-      }
-      client.hear = { [weak self, loop] message in
-        guard let self else { return }
-        // What a client has said itself it hears before the end of its statement.
-        if loop.isCurrent { return self.assumeIsolated { $0.hear(message) } }
-        loop.execute { self.assumeIsolated { $0.hear(message) } }
-      }
-      await session.attach(client)
-      machine.started(key: key, reportedSettings: await session.reportedSettings(), effects: &effects)
-    } catch {
-      machine.ended(error, effects: &effects)
-    }
   }
 }

@@ -63,7 +63,7 @@ extension ClientConnection: ResultSink {
         case .copyBytes(let bytes): return bytes
         case .copyEnd: return nil
         case .copyFail(let error): throw error
-        case .send, .sendByte, .flush, .close, .cancel, .authenticate, .query, .request, .sync, .ready:
+        case .send, .sendByte, .startTLS, .flush, .close, .cancel, .authenticate, .query, .request, .sync, .ready:
           carryOutSending([effect])
         }
       }

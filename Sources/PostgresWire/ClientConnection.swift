@@ -4,6 +4,7 @@ import NIOCore
 import Runtime
 import SQL
 import Schema
+import Security
 import Values
 
 /// One client's connection: the shell around `ConnectionMachine`.
@@ -19,7 +20,12 @@ package actor ClientConnection {
   /// What the client is to hear in answer to its startup packet, where there is no room for it.
   let refusal: SQLError?
 
-  var machine = ConnectionMachine()
+  var machine: ConnectionMachine
+  /// All bytes pass through it, in `serve` and `flush`.
+  var tls: TLSSession?
+  /// The client began with TLS, without asking for it first.
+  var beganWithTLS = false
+  private var hasHeard = false
   var decoder: FrontendDecoder
   var session: (any Session)?
   /// The effects of the latest step, of which those before `nextEffect` are carried out. COPY steps the machine while an
@@ -65,6 +71,7 @@ package actor ClientConnection {
     unownedExecutor = loop.asUnownedSerialExecutor()
     self.services = services
     self.socket = socket
+    machine = ConnectionMachine(offersTLS: services.gatekeeper != nil)
     decoder = FrontendDecoder(settings: services.settings)
     inputMemory = MemoryShare(of: services.memory)
   }
@@ -154,7 +161,8 @@ extension ClientConnection {
   func serve(_ bytes: ByteBuffer) {
     guard !isOver else { return }
     counters.bytesReceived &+= bytes.readableBytes
-    decoder.append(bytes)
+    guard let data = decrypted(bytes) else { return }
+    decoder.append(data)
     let isMuch = decoder.bufferedBytes > services.settings.inputBytesSoftMax
     if isMuch || chargedBytes > 0, !chargeInput() {
       return end(SQLError(.outOfMemory, "too much memory is taken by incomplete messages"), urgently: true)
@@ -165,6 +173,26 @@ extension ClientConnection {
     }
     if isBetweenMessages, serveAtOnce(), !mustEnd, !isOver { return }
     inputWaiter.take()?.resume()
+  }
+
+  /// Nil where the bytes complete no data, or end the connection.
+  private func decrypted(_ bytes: ByteBuffer) -> ByteBuffer? {
+    if !exchange(&hasHeard, with: true), let gatekeeper = services.gatekeeper, TLSSession.begins(bytes) {
+      (tls, beganWithTLS) = (gatekeeper.accept(.sql), true)
+      machine.beganTLS()
+    }
+    guard let tls else { return bytes }
+    do throws(SecurityError) {
+      let data = try tls.decrypt(bytes)
+      if let output = tls.takeOutput() { socket.send(output) }
+      return data.readableBytes > 0 ? data : nil
+    } catch {
+      services.gatekeeper?.audit.refused(
+        "tls", ["address": "\(socket.peer.host)", "port": "sql", "reason": "\(error)"])
+      close()
+      disconnected()
+      return nil
+    }
   }
 
   func sendAnswers() {
@@ -277,10 +305,11 @@ extension ClientConnection {
     return nil
   }
 
-  func nextStartupPacket() async -> StartupPacket? {
+  /// The next piece that `take` finds before authentication, or nil when the connection is over.
+  func next<Piece>(_ take: (inout FrontendDecoder) throws(WireViolation) -> Piece?) async -> Piece? {
     while mayGoOn() {
       do {
-        if let packet = try decoder.nextStartup() { return packet }
+        if let piece = try take(&decoder) { return piece }
       } catch {
         violated(error)
         return nil
@@ -353,7 +382,12 @@ extension ClientConnection {
     guard !isOver, out.readableBytes > 0 else { return }
     counters.flushes += 1
     counters.bytesSent &+= out.readableBytes
-    socket.send(out)
+    if let tls {
+      tls.encrypt(out)
+      if let output = tls.takeOutput() { socket.send(output) }
+    } else {
+      socket.send(out)
+    }
     // Mostly the socket took it all and the storage is ours again; if not, this makes a new one.
     if out.storageCapacity > services.settings.flushBytes * 4 { out = ByteBuffer() } else { out.clear() }
   }

@@ -9,7 +9,7 @@ import Values
 /// back through `finished` or `failed`.
 package struct ConnectionMachine: Sendable {
   package enum Phase: Hashable, Sendable {
-    /// Holds the encryption requests that were answered with no: each may come once.
+    /// Holds the encryption requests that were answered: each may come once.
     case startup(refused: Set<StartupPacket.Encryption>)
     /// The startup packet is being checked, and proof of identity awaited where it is asked for.
     case authenticating
@@ -39,6 +39,8 @@ package struct ConnectionMachine: Sendable {
     case send(BackendMessage)
     /// What was sent so far must leave soon.
     case flush
+    /// What was sent so far leaves in plain text; everything after it, in both directions, goes through TLS.
+    case startTLS
     case cancel(CancelKey)
     /// Decide whether this client may come in; then `authenticated` or `refused`.
     indirect case authenticate(StartupRequest)
@@ -68,7 +70,9 @@ package struct ConnectionMachine: Sendable {
 
   package private(set) var phase: Phase = .startup(refused: [])
 
-  package init() {}
+  private let offersTLS: Bool
+
+  package init(offersTLS: Bool = false) { self.offersTLS = offersTLS }
 
   /// Whether a shutdown may end the connection without cutting anything short.
   package var isIdle: Bool {
@@ -102,6 +106,10 @@ extension ConnectionMachine {
         violated(WireViolation(SQLError(.protocolViolation, "repeated encryption request")), effects: &effects)
         return
       }
+      if offersTLS, encryption == .tls {
+        beganTLS()
+        return effects += [.sendByte(UInt8(ascii: "S")), .startTLS]
+      }
       phase = .startup(refused: refused)
       effects += [.sendByte(UInt8(ascii: "N")), .flush]
     case .cancel(let key):
@@ -116,6 +124,9 @@ extension ConnectionMachine {
       effects.append(.authenticate(request))
     }
   }
+
+  /// No further encryption request may follow.
+  package mutating func beganTLS() { phase = .startup(refused: [.tls, .gss]) }
 
   package mutating func authenticated(effects: inout [Effect]) {
     guard phase == .authenticating else { return }

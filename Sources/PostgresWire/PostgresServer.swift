@@ -3,6 +3,7 @@ import NIOCore
 import NIOPosix
 import Runtime
 import SQL
+import Security
 import Synchronization
 import Values
 
@@ -46,7 +47,7 @@ package final class PostgresServer: Sendable {
   package static func start(
     host: String, port: Int, loops: [any Loop], factory: any SessionFactory, random: any RandomSource,
     memory: MemoryBudget = .unlimited, settings: WireSettings = WireSettings(),
-    logger: Logger = Logger(label: "apus.wire"),
+    gatekeeper: Gatekeeper? = nil, logger: Logger = Logger(label: "apus.wire"),
     forwardCancel: @escaping @Sendable (CancelKey) -> Void = { _ in }
   ) async throws -> PostgresServer {
     precondition(!loops.isEmpty, "a server needs a loop")
@@ -55,7 +56,7 @@ package final class PostgresServer: Sendable {
       return loop
     }
     let services = WireServices(
-      settings: settings, factory: factory, random: random, memory: memory, logger: logger,
+      settings: settings, factory: factory, random: random, memory: memory, gatekeeper: gatekeeper, logger: logger,
       forwardCancel: forwardCancel)
     let server = PostgresServer(services: services, loops: loops)
     do {

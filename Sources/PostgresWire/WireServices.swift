@@ -1,6 +1,7 @@
 import Logging
 import Runtime
 import SQL
+import Security
 import Synchronization
 import Values
 
@@ -9,6 +10,8 @@ package final class WireServices: Sendable {
   package let settings: WireSettings
   let factory: any SessionFactory
   let random: any RandomSource
+  /// Nil on a node without security.
+  let gatekeeper: Gatekeeper?
   let logger: Logger
   /// Of the node.
   let memory: MemoryBudget
@@ -21,11 +24,13 @@ package final class WireServices: Sendable {
 
   package init(
     settings: WireSettings, factory: any SessionFactory, random: any RandomSource, memory: MemoryBudget = .unlimited,
-    logger: Logger = Logger(label: "apus.wire"), forwardCancel: @escaping @Sendable (CancelKey) -> Void = { _ in }
+    gatekeeper: Gatekeeper? = nil, logger: Logger = Logger(label: "apus.wire"),
+    forwardCancel: @escaping @Sendable (CancelKey) -> Void = { _ in }
   ) {
     self.settings = settings
     self.factory = factory
     self.random = random
+    self.gatekeeper = gatekeeper
     self.logger = logger
     self.memory = memory
     self.forwardCancel = forwardCancel

@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import Values
 
 /// A node's number that the cluster has given out, and whose node is not among those that it has: it is awaited, or it has left
 /// for good. No number is given out twice, since a node's replica of the catalog goes by it.
@@ -40,5 +41,19 @@ extension ByteReader {
     let address = try readString()
     guard let state = NodeNumber.State(rawValue: try readByte()) else { throw .malformed(what: "state of a node") }
     return NodeNumber(id: id, rpcAddress: address, state: state)
+  }
+}
+
+extension CatalogSnapshot {
+  /// What a node learns after `CatalogChange.joinNode`: its number, and all members as its settings have them.
+  package func admission(of wanted: NodeID?, at address: String) throws(SQLError) -> (node: NodeID, members: String) {
+    var members = nodes.mapValues(\.rpcAddress)
+    let awaited = drawn.nodes.values.filter { $0.state == .awaited && $0.rpcAddress == address }
+    let known = nodes.values.filter { $0.rpcAddress == address }
+    guard let node = wanted ?? known.map(\.id).min() ?? awaited.map(\.id).min() else {
+      throw SQLError(.objectNotInPrerequisiteState, "the node was removed again", hint: "Try again.")
+    }
+    members[node] = address
+    return (node, members.sorted { $0.key < $1.key }.map { "\($0.key.rawValue)=\($0.value)" }.joined(separator: ","))
   }
 }

@@ -25,7 +25,13 @@ package struct DrawnIDs: Hashable, Sendable {
   package var tablet: UInt64
   /// Numbers of nodes that have not come yet, or left for good.
   package var nodes: [NodeID: NodeNumber]
-  package init(table: UInt32 = 0, storage: UInt32 = 0, tablet: UInt64 = 0, nodes: [NodeID: NodeNumber] = [:]) {
+  /// The join tokens that were used, by id: a digest of the request that used each.
+  package var tokens: [UInt64: [UInt8]]
+  package init(
+    table: UInt32 = 0, storage: UInt32 = 0, tablet: UInt64 = 0, nodes: [NodeID: NodeNumber] = [:],
+    tokens: [UInt64: [UInt8]] = [:]
+  ) {
+    self.tokens = tokens
     self.tablet = tablet
     self.table = table
     self.storage = storage

@@ -71,6 +71,13 @@ package final class Credentials: Sendable {
     adminPassword = try settings.adminPassword.map { path throws(SecurityError) in try Self.password(in: path) }
   }
 
+  package func verifyNode(_ chain: [Certificate], for purpose: Trust.Purpose) throws(SecurityError) {
+    try nodeTrust.verify(chain, for: purpose)
+    guard chain[0].node != nil else {
+      throw SecurityError("the certificate of \"\(chain[0].commonName ?? "")\" is not a node's")
+    }
+  }
+
   /// The first line: a password, or its verifier.
   private static func password(in path: String) throws(SecurityError) -> ScramVerifier {
     guard let line = try SecretFile.lines(of: try SecretFile.require(path, isPrivate: true), from: path).first,

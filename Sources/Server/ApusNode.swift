@@ -6,6 +6,7 @@ import Node
 import PostgresWire
 import Runtime
 import SQL
+import Security
 import Storage
 
 #if canImport(Glibc)
@@ -21,7 +22,14 @@ package final class ApusNode: Sendable {
   let http: HTTPServer
   let runtime: Runtime
 
-  private init(core: NodeCore, sql: PostgresServer, http: HTTPServer, runtime: Runtime) {
+  private let httpGuard: HTTPGuard
+  private let files: SecurityFiles?
+
+  private init(
+    core: NodeCore, sql: PostgresServer, http: HTTPServer, httpGuard: HTTPGuard, files: SecurityFiles?, runtime: Runtime
+  ) {
+    self.httpGuard = httpGuard
+    self.files = files
     self.core = core
     self.sql = sql
     self.http = http
@@ -38,13 +46,20 @@ package final class ApusNode: Sendable {
     _ configuration: NodeConfiguration, absoluteDataDirectory: String, logger: Logger
   ) async throws -> ApusNode {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
+    let files = try configuration.securityFiles()
     let standstills = Standstills(logger: logger)
     let memory = MemoryBudget(
       of: "the node",
       bytesMax: configuration.memoryMebibytes > 0
         ? configuration.memoryMebibytes << 20 : ProcessFacts.memoryBytesMax / 4)
-    let runtime = RealRuntime.make(loops: max(1, configuration.loops), queries: 2, memory: memory) {
+    var runtime = RealRuntime.make(loops: max(1, configuration.loops), queries: 2, memory: memory) {
       standstills.add($0)
+    }
+    let audit = AuditLog(logger: logger, clock: runtime.clock)
+    if let files {
+      runtime.network = SecureNetwork(
+        runtime.network, files: files, audit: audit, allowsPlainText: !configuration.requiresNodeTLS)
+      files.watch(on: runtime, audit: audit)
     }
     var members = try configuration.memberAddresses()
     let advertised = configuration.advertisedAddresses(listedAs: members[NodeID(configuration.node)])
@@ -84,6 +99,15 @@ package final class ApusNode: Sendable {
         _exit(fatalExitStatus)
       }
     }
+    let joins = JoinService(node: node, files: files, audit: audit)
+    node.transport.handleJoins { await joins.answer($0, proof: $1, from: $2).encoded }
+    let roles = CatalogRoles(node: node)
+    let gatekeeper = files.map { Gatekeeper(files: $0, roles: roles, audit: audit, clock: runtime.clock) }
+    let security = SecurityStatus(insecureListeners: configuration.insecureListeners, gatekeeper: gatekeeper)
+    for alarm in security.alarms(now: Int64(runtime.clock.wallMicroseconds() / 1_000_000)) {
+      logger.warning("\(alarm)")
+    }
+
     var wire = WireSettings()
     wire.nodeNumber = UInt16(truncatingIfNeeded: configuration.node)
     wire.connectionsMax = configuration.connectionsMax
@@ -97,26 +121,27 @@ package final class ApusNode: Sendable {
     let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
       try await PostgresServer.start(
         host: configuration.sqlHost, port: configuration.sqlPort, loops: runtime.loops, factory: factory,
-        random: runtime.random, memory: runtime.memory, settings: wire, logger: logger,
+        random: runtime.random, memory: runtime.memory, settings: wire, gatekeeper: gatekeeper, logger: logger,
         forwardCancel: { SessionServices.forward($0, from: node) })
     }
     SessionServices.serve(sessions.registry, of: sql, on: node)
     let status = StatusPages(
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
-      spillSpace: limits.execution.spillSpace,
+      spillSpace: limits.execution.spillSpace, security: security,
       started: runtime.clock.wallMicroseconds())
+    let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, roles: roles, runtime: runtime)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
       try await HTTPServer.start(
-        host: configuration.httpHost, port: configuration.httpPort, loop: runtime.loops[0], logger: logger
-      ) { await status.respond(to: $0) }
+        host: configuration.httpHost, port: configuration.httpPort, loop: runtime.loops[0], gatekeeper: gatekeeper
+      ) { await httpGuard.respond(to: $0, page: status.respond) }
     }
     logger.notice(
       "serving",
       metadata: [
         "sql": "\(sqlAddress)", "rpc": "\(rpc)", "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
-        "open_files_max": "\(FileDescriptors.limit)",
+        "secure": "\(files != nil)", "open_files_max": "\(FileDescriptors.limit)",
       ])
-    return ApusNode(core: node, sql: sql, http: http, runtime: runtime)
+    return ApusNode(core: node, sql: sql, http: http, httpGuard: httpGuard, files: files, runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -141,6 +166,8 @@ package final class ApusNode: Sendable {
   package func stop() async {
     await sql.stop(gracefully: true)
     await http.stop()
+    httpGuard.stop()
+    files?.stop()
     await core.stop()
     await runtime.shutdown()
   }

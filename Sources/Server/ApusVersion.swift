@@ -7,6 +7,8 @@ package enum ApusVersion {
 
   /// The cluster versions that it knows, or pretends to for a test of upgrades.
   package static let clusterVersions =
-    ClusterVersion.known
-    .lowerBound...max(ClusterVersion.known.upperBound, RealRuntime.Disturbance.fromEnvironment().pretendedVersion ?? 0)
+    ClusterVersion
+    .initial...max(
+      ClusterVersion.initial,
+      RealRuntime.Disturbance.fromEnvironment().pretendedVersion ?? ClusterVersion.known.upperBound)
 }

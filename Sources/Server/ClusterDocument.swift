@@ -175,6 +175,7 @@ extension ClusterDocument {
     if let problem = status.problem {
       alarms.append(Alarm(level: .critical, text: "node \(status.node) cannot serve: \(problem)"))
     }
+    alarms += (status.alarms ?? []).map { Alarm(level: .warning, text: "node \(status.node): \($0)") }
     let headless = status.tablets.filter { $0.leader == nil }.map(\.id)
     if !headless.isEmpty {
       let names = headless.prefix(10).map { "\($0)" }.joined(separator: ", ") + (headless.count > 10 ? ", …" : "")

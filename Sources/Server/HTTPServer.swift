@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Runtime
+import Security
 import Synchronization
 
 /// A request as the status pages see it.
@@ -11,6 +12,13 @@ package struct HTTPRequest: Sendable {
   package var path: String
   /// As in `?verbose&level=tablet`; a key without a value has "".
   package var query: [String: String]
+
+  /// The headers of these names.
+  var host: String?
+  var authorization: String?
+  /// The client's IP address.
+  var address = ""
+  var tls: TLSFacts?
 
   init(uri: String) {
     let parts = uri.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
@@ -47,7 +55,7 @@ package final class HTTPServer: Sendable {
   private static let connectionsMin = 8
 
   package static func start(
-    host: String, port: Int, loop: any Loop, logger: Logger,
+    host: String, port: Int, loop: any Loop, gatekeeper: Gatekeeper?,
     respond: @escaping @Sendable (HTTPRequest) async -> HTTPResponse
   ) async throws -> HTTPServer {
     guard let real = loop as? NIOLoop else { throw NotARealLoop() }
@@ -61,10 +69,12 @@ package final class HTTPServer: Sendable {
           let others = open.count.add(1, ordering: .relaxed).oldValue
           channel.closeFuture.whenComplete { _ in open.count.subtract(1, ordering: .relaxed) }
           guard others < connectionsMin || FileDescriptors.supply != .reserved else { throw NoDescriptors() }
+          let tls = gatekeeper.map { gatekeeper in TLSHandler(server: { gatekeeper.accept(.http) }) }
+          if let tls { try channel.pipeline.syncOperations.addHandler(tls) }
           try channel.pipeline.syncOperations.configureHTTPServerPipeline(withErrorHandling: true)
           try channel.pipeline.syncOperations.addHandlers([
             IdleStateHandler(readTimeout: .seconds(idleSeconds)),
-            HTTPHandler(loop: real, respond: respond),
+            HTTPHandler(loop: real, tls: tls, audit: gatekeeper?.audit, respond: respond),
           ])
         }
       }
@@ -91,8 +101,15 @@ private final class HTTPHandler: ChannelInboundHandler {
   private let respond: @Sendable (HTTPRequest) async -> HTTPResponse
   private var head: HTTPRequestHead?
 
-  init(loop: NIOLoop, respond: @escaping @Sendable (HTTPRequest) async -> HTTPResponse) {
+  private let tls: TLSHandler?
+  private let audit: AuditLog?
+
+  init(
+    loop: NIOLoop, tls: TLSHandler?, audit: AuditLog?, respond: @escaping @Sendable (HTTPRequest) async -> HTTPResponse
+  ) {
     self.loop = loop
+    self.tls = tls
+    self.audit = audit
     self.respond = respond
   }
 
@@ -110,9 +127,13 @@ private final class HTTPHandler: ChannelInboundHandler {
       let channel = context.channel
       let isHead = head.method == .HEAD
       let keepAlive = head.isKeepAlive
-      let request = HTTPRequest(uri: head.uri)
+      var request = HTTPRequest(uri: head.uri)
+      (request.host, request.authorization) = (
+        head.headers.first(name: "Host"), head.headers.first(name: "Authorization")
+      )
+      (request.address, request.tls) = (channel.remoteAddress?.ipAddress ?? "", tls?.session?.facts)
       let respond = respond
-      loop.spawn {
+      loop.spawn { [request] in
         let response = await respond(request)
         HTTPHandler.write(response, to: channel, isHead: isHead, keepAlive: keepAlive)
       }
@@ -124,6 +145,11 @@ private final class HTTPHandler: ChannelInboundHandler {
     headers.add(name: "Content-Type", value: response.contentType)
     headers.add(name: "Content-Length", value: "\(response.body.utf8.count)")
     headers.add(name: "Cache-Control", value: "no-store")
+    headers.add(name: "X-Content-Type-Options", value: "nosniff")
+    if response.status == 401 {
+      headers.add(name: "WWW-Authenticate", value: "Basic realm=\"Apus\", charset=\"UTF-8\"")
+    }
+    if response.status == 426 { headers.add(name: "Upgrade", value: "TLS/1.2, HTTP/1.1") }
     if !keepAlive { headers.add(name: "Connection", value: "close") }
     let status = HTTPResponseStatus(statusCode: response.status)
     channel.write(
@@ -139,5 +165,11 @@ private final class HTTPHandler: ChannelInboundHandler {
     if event is IdleStateHandler.IdleStateEvent { context.close(promise: nil) }
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+  func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    if error is SecurityError {
+      audit?.refused(
+        "tls", ["address": "\(context.remoteAddress?.ipAddress ?? "")", "port": "http", "reason": "\(error)"])
+    }
+    context.close(promise: nil)
+  }
 }

@@ -11,6 +11,7 @@ struct MetricsPage {
   var sql: PostgresServer
   var sessions: SessionRegistry
   var standstills: (count: Int, nanoseconds: UInt64)
+  var security: SecurityStatus
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
@@ -46,6 +47,22 @@ struct MetricsPage {
       "apus_raft_frames_total", "Frames of Raft messages to other nodes.", Double(tablets.reduce(0) { $0 + $1.frames }))
     page.counter(
       "apus_raft_messages_total", "Raft messages to other nodes.", Double(tablets.reduce(0) { $0 + $1.messages }))
+    page.gauge(
+      "apus_insecure_listeners", "Ports that listen beyond loopback and ask for no certificate.",
+      Double(security.insecureListeners.count))
+    if let gatekeeper = security.gatekeeper {
+      page.begin("apus_certificate_expiry_timestamp_seconds", "When a certificate in force stops being valid.", "gauge")
+      for (file, expiry) in gatekeeper.files.current.expiries {
+        page.sample("apus_certificate_expiry_timestamp_seconds", Double(expiry), [("file", file)])
+      }
+      page.gauge(
+        "apus_security_files_invalid", "Whether the certificates or rules on the disk cannot be used.",
+        gatekeeper.files.problem == nil ? 0 : 1)
+      page.counter(
+        "apus_logins_refused_total", "Logins, handshakes and joins that were refused.",
+        Double(gatekeeper.audit.refusalCount))
+    }
+
     let wire = sql.counters
     page.gauge("apus_sql_connections", "SQL connections open.", Double(wire.connectionsOpen))
     page.counter("apus_sql_connections_accepted_total", "SQL connections accepted.", Double(wire.connectionsAccepted))

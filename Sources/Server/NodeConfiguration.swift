@@ -31,8 +31,20 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var httpAdvertise = ""
   /// Every node of the cluster, as `number=host:port`, this one included. Empty: this node alone.
   package var members: [String] = []
-  /// The SQL address of any node of a running cluster, as `host:port`: this one joins it. Empty: `members` says who belongs.
+  /// The node port of a node of a running cluster, as `host:port`: this one joins it. Without security its SQL port on loopback
+  /// does, too. Empty: `members` says who belongs.
   package var join = ""
+  /// What `apus cert token` has printed.
+  package var joinToken = ""
+  /// The directory with the node's certificates. Empty: the node has no security, unless it has joined with a token.
+  package var certificates = ""
+  /// Files of a secure node; empty for none.
+  package var hostRules = ""
+  package var adminPasswordFile = ""
+  /// Whether a secure node refuses nodes without TLS.
+  package var requiresNodeTLS = true
+  /// Further names by which browsers and tools reach the HTTP port.
+  package var httpNames: [String] = []
   /// Whether `node`, `cluster` and `members` came from the cluster, when this node joined it.
   package var hasJoined = false
   /// How long messages to other nodes wait before they leave, as `number=milliseconds`: to imitate distances.
@@ -110,8 +122,26 @@ extension NodeConfiguration {
       $0.httpAdvertise = $1
     },
     optional("members", "All nodes, as 1=host:port,2=host:port,….") { $0.members = items(of: $1) },
-    optional("join", "A running cluster that this node joins: the SQL address of any of its nodes, host:port.") {
-      $0.join = $1
+    optional("join", "A running cluster that this node joins: host:rpc_port of one of its nodes.") { $0.join = $1 },
+    optional("join_token", "For joining a secure cluster: what apus cert token has printed.") { $0.joinToken = $1 },
+    optional("certificates", "The directory with the node's certificates; it makes the node secure.") {
+      $0.certificates = $1
+    },
+    optional("host_rules", "A file in the form of pg_hba.conf; without one, TLS and a password or certificate.") {
+      $0.hostRules = $1
+    },
+    optional("admin_password_file", "A file whose first line is the password of the superuser apus.") {
+      $0.adminPasswordFile = $1
+    },
+    Key(name: "rpc_tls", help: "required, or optional while a running cluster is made secure.") {
+      configuration, value throws(ConfigurationError) in
+      guard value == "required" || value == "optional" else {
+        throw ConfigurationError("rpc_tls is \"\(value)\"; it must be required or optional")
+      }
+      configuration.requiresNodeTLS = value == "required"
+    },
+    optional("http_names", "Further host names that requests to http_port may have, with commas.") {
+      $0.httpNames = items(of: $1)
     },
     optional("link_delays_ms", "Messages to other nodes wait for this long, as 2=40,3=40: to imitate distances.") {
       $0.linkDelays = items(of: $1)
@@ -271,6 +301,7 @@ extension NodeConfiguration {
     } else if try memberAddresses()[NodeID(node)] == nil {
       throw ConfigurationError("members does not list this node, number \(node)")
     }
+    guard joinToken.isEmpty || !join.isEmpty else { throw ConfigurationError("join_token is set, and join is not") }
     _ = try linkDelaysNanoseconds()
     for (name, text) in [("sql", sqlAdvertise), ("rpc", rpcAdvertise), ("http", httpAdvertise)] where !text.isEmpty {
       guard Self.address(text, port: 1)?.isWildcard == false else {

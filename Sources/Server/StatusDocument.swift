@@ -112,6 +112,8 @@ package struct StatusDocument: Codable, Sendable {
   package var catalogVersion: UInt64
   /// Why this node cannot serve, and for whom it waits; nil if it can.
   package var problem: String?
+  /// What the operator has to mend on this node, though it serves. Earlier releases leave it out.
+  package var alarms: [String]?
   /// How many replicas a tablet has where no rule says another number.
   package var replicationFactor: Int
   /// Whether replicas and leaders move for balance.

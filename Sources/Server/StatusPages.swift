@@ -15,6 +15,7 @@ struct StatusPages: Sendable {
   var sessions: SessionRegistry
   var standstills: Standstills
   var spillSpace: SpillSpace?
+  var security: SecurityStatus
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
@@ -30,7 +31,8 @@ struct StatusPages: Sendable {
       return HTTPResponse(
         status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8",
         body: await MetricsPage(
-          node: node, sql: sql, sessions: sessions, standstills: standstills.counts, started: started
+          node: node, sql: sql, sessions: sessions, standstills: standstills.counts, security: security,
+          started: started
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
     case "/status": return json(await statusDocument())
@@ -105,6 +107,7 @@ struct StatusPages: Sendable {
     var document = StatusDocument(
       cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
       replicationFactor: node.configuration.replicationFactor)
+    document.alarms = security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
     let (isReady, reason) = node.readiness
     if !isReady {
       document.problem = reason

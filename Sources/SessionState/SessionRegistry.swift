@@ -119,6 +119,11 @@ package final class SessionRegistry: Sendable {
     entries.withLock { $0[activity.processID] = Entry(activity: activity, cancel: cancel) }
   }
 
+  /// Nil for a session without TLS.
+  package func tls(of processID: Int32) -> (version: String, cipher: String)? {
+    entries.withLock { $0[processID]?.client?.tls }
+  }
+
   package func attach(_ client: SessionClient, to processID: Int32) {
     entries.withLock { entries in
       entries[processID]?.client = client
@@ -184,6 +189,9 @@ package struct SessionClient: Sendable {
   package var end: @Sendable (SQLError) -> Void
   /// Tells it, between its transactions, what came by a channel that it listens to. From any thread.
   package var hear: @Sendable (ChannelMessage) -> Void = { _ in }
+  /// Nil without TLS.
+  package var tls: (version: String, cipher: String)?
+
   package init(address: String?, end: @escaping @Sendable (SQLError) -> Void) {
     self.address = address
     self.end = end

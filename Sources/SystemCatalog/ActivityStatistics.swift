@@ -58,8 +58,14 @@ enum ActivityStatistics {
     "pg_stat_archiver", from: .program, ["archived_count", "failed_count", "stats_reset"]
   ) { input in [[count(0), count(0), ActivityView.time(input.facts.nodeStart)]] }
 
-  private static let encryption = VirtualTable("pg_stat_ssl", from: .moment, ["pid", "ssl"]) { input in
-    input.registry.statuses.map { [.int4($0.processID), .bool(false)] }
+  private static let encryption = VirtualTable("pg_stat_ssl", from: .moment, ["pid", "ssl", "version", "cipher"]) {
+    input in
+    input.registry.statuses.map { status in
+      guard let tls = input.registry.tls(of: status.processID) else {
+        return [.int4(status.processID), .bool(false), .null, .null]
+      }
+      return [.int4(status.processID), .bool(true), .text(tls.version), .text(tls.cipher)]
+    }
   }
 
   // MARK: - Tables and indexes

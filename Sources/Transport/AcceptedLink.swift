@@ -8,6 +8,8 @@ final class AcceptedLink: @unchecked Sendable {
   private enum Phase {
     /// The other side has not said who it is.
     case stranger(timeout: (any ScheduledWork)?)
+    /// It has asked to join, and waits for the answer.
+    case joining
     case ready(NodeIdentity, PeerMeter?)
     case over
   }
@@ -62,11 +64,25 @@ final class AcceptedLink: @unchecked Sendable {
     switch phase {
     case .stranger(let timeout):
       timeout?.cancel()
-      greeted(frame)
+      if frame.kind == .join { answerJoin(frame) } else { greeted(frame) }
     case .ready(let identity, let meter):
       if frame.kind == .ping { _ = core.folders.heard(identity, frame.argument) }
       handle(frame, from: identity.node, meter)
+    case .joining: stream.close(because: "a \(frame.kind) behind a request to join")
     case .over: break
+    }
+  }
+
+  private func answerJoin(_ frame: Frame) {
+    guard let handler = core.joinHandler.withLock({ $0 }) else { return stream.close(because: "the node is starting") }
+    phase = .joining
+    let (proof, remote, core) = (stream.proof, stream.remote, core)
+    core.loop.spawn { [self] in
+      let answer = await handler(frame.payload, proof, remote)
+      core.onLoop {
+        self.stream.send(Frame(kind: .response, time: .zero, payload: answer))
+        self.stream.close(because: "a request to join is answered")
+      }
     }
   }
 
@@ -83,7 +99,7 @@ final class AcceptedLink: @unchecked Sendable {
       stream.send(Frame(kind: .refusal, selector: selector, time: core.clock.now(), payload: payload))
       stream.close(because: reason)
     }
-    if let objection = core.objection(to: introduction, expecting: nil) {
+    if let objection = core.objection(to: introduction, stream.proof, expecting: nil) {
       return refuse(because: objection, Array(objection.utf8.prefix(512)))
     }
     let heard = core.folders.heard(peer, introduction.progress)
@@ -117,7 +133,7 @@ final class AcceptedLink: @unchecked Sendable {
       _ = core.admit(frame.time, from: node, meter)
       let wall = core.runtime.clock.wallMicroseconds()
       stream.send(Frame(kind: .pong, id: frame.id, time: core.clock.now(), argument: wall))
-    case .hello, .welcome, .refusal, .pong, .response:
+    case .hello, .join, .welcome, .refusal, .pong, .response:
       stream.close(because: "a \(frame.kind) on a connection that \(node) dialed")
     }
   }

@@ -8,6 +8,8 @@ package struct Frame: Hashable, Sendable {
     case hello = 1
     case welcome = 2
     case refusal = 3
+    /// In place of `hello`: a new node asks to join. A `response` follows, and the connection ends.
+    case join = 6
     // Is anybody there?
     case ping = 4
     case pong = 5

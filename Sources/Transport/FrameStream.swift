@@ -51,6 +51,7 @@ final class FrameStream: @unchecked Sendable {
   }
 
   var remote: Address { connection.remote }
+  var proof: PeerProof { connection.proof }
   /// Bytes that wait because the connection takes no more.
   var backlogBytes: Int { waitingBytes + outgoing.readableBytes }
   var isWritable: Bool { isOpen && connection.isWritable }

@@ -189,7 +189,7 @@ final class PeerLink: @unchecked Sendable {
       } catch {
         return stream.close(because: "a handshake that cannot be read: \(error)")
       }
-      if let objection = core.objection(to: introduction, expecting: node) {
+      if let objection = core.objection(to: introduction, stream.proof, expecting: node) {
         core.report("\(node)/handshake", "refused \(node)", ["reason": "\(objection)"])
         return stream.close(because: "refused: \(objection)")
       }
@@ -201,7 +201,8 @@ final class PeerLink: @unchecked Sendable {
     case .refusal where frame.selector == Introduction.olderCopy:
       stream.close(because: "\(node) refused: this data directory is an older copy")
       // Only from a node of the cluster, and only if it is so.
-      guard let known = try? Introduction(decoding: frame.payload), core.objection(to: known, expecting: node) == nil,
+      guard let known = try? Introduction(decoding: frame.payload),
+        core.objection(to: known, stream.proof, expecting: node) == nil,
         known.progress > core.folders.own()
       else { return }
       core.folders.isOlderCopy()
@@ -209,7 +210,7 @@ final class PeerLink: @unchecked Sendable {
       let reason = String(decoding: frame.payload.prefix(Introduction.bytesMax), as: UTF8.self)
       core.report("\(node)/handshake", "\(node) refused this node", ["reason": "\(reason)"])
       stream.close(because: "\(node) refused: \(reason)")
-    case .hello, .ping, .pong, .post, .request, .response, .cancel:
+    case .hello, .join, .ping, .pong, .post, .request, .response, .cancel:
       stream.close(because: "a \(frame.kind) in place of a handshake")
     }
   }
@@ -245,7 +246,7 @@ final class PeerLink: @unchecked Sendable {
       failures = 0
       _ = core.admit(frame.time, from: node, meter)
       measure(frame, on: stream)
-    case .hello, .welcome, .refusal, .ping, .post, .request, .cancel:
+    case .hello, .join, .welcome, .refusal, .ping, .post, .request, .cancel:
       stream.close(because: "a \(frame.kind) on a connection that this node dialed")
     }
   }

@@ -200,6 +200,9 @@ package final class Transport: @unchecked Sendable {
     core.handlers.set(service, Handlers.Request(loop: loop, body: handler, atOnce: atOnce))
   }
 
+  /// Answers new nodes that ask to join.
+  package func handleJoins(_ handler: @escaping JoinHandler) { core.joinHandler.withLock { $0 = handler } }
+
   // MARK: Peers
 
   package var versions: NodeVersions { core.versions() }

@@ -21,6 +21,7 @@ final class TransportCore: @unchecked Sendable {
   let peerSaidAddress: @Sendable (NodeID, Address) -> Void
   let folders: FolderProgress
   let versions: @Sendable () -> NodeVersions
+  let joinHandler = Mutex<JoinHandler?>(nil)
   private let observers = Mutex<[@Sendable (NodeID, PeerChange) -> Void]>([])
   private let meters = Mutex<[NodeID: PeerMeter]>([:])
   private var limiter = LogLimiter()
@@ -57,7 +58,13 @@ final class TransportCore: @unchecked Sendable {
 
   /// Why the node must not be talked to; nil if it may.
   /// - Parameter expected: who was dialed; nil for an accepted connection.
-  func objection(to introduction: Introduction, expecting expected: NodeID?) -> String? {
+  func objection(to introduction: Introduction, _ proof: PeerProof, expecting expected: NodeID?) -> String? {
+    let said = CertifiedNode(cluster: "\(introduction.identity.cluster)", number: introduction.identity.node.rawValue)
+    switch proof {
+    case .notAsked, .node(said): break
+    case .anonymous: return "a node needs a certificate"
+    case .node(let certified): return "the certificate is for \(certified), and not for \(said)"
+    }
     if let objection = introduction.objection(from: identity) { return objection }
     let peer = introduction.identity
     if let expected, peer.node != expected { return "\(expected) was dialed, and \(peer.node) answered" }

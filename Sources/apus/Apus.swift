@@ -10,6 +10,6 @@ struct Apus: AsyncParsableCommand {
     subcommands: [
       StartCommand.self, SQLCommand.self, StatusCommand.self, TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
-      TabletCommand.self, BalanceCommand.self, UpgradeCommand.self,
+      TabletCommand.self, BalanceCommand.self, UpgradeCommand.self, CertCommand.self,
     ])
 }

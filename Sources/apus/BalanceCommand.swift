@@ -13,7 +13,7 @@ struct BalanceCommand: ParsableCommand {
 
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Show replicas, leaders and load of each node.")
-    @OptionGroup var server: PlacementCommand.Server
+    @OptionGroup var server: NodePages
 
     func run() async throws {
       let status = try await server.status()
@@ -37,21 +37,22 @@ struct BalanceCommand: ParsableCommand {
 
   struct On: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Let replicas and leaders move for balance.")
-    @OptionGroup var server: PlacementCommand.Server
+    @OptionGroup var server: NodePages
 
     func run() async throws { try await BalanceCommand.set(true, at: server) }
   }
 
   struct Off: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Begin no more moves for balance.")
-    @OptionGroup var server: PlacementCommand.Server
+    @OptionGroup var server: NodePages
 
     func run() async throws { try await BalanceCommand.set(false, at: server) }
   }
 
-  private static func set(_ isOn: Bool, at server: PlacementCommand.Server) async throws {
-    try await server.status().execute(
-      "SELECT apus_set_balance(\(isOn))", hint: "apus balance status shows how it is now")
+  private static func set(_ isOn: Bool, at server: NodePages) async throws {
+    try server.execute(
+      "SELECT apus_set_balance(\(isOn))", at: try await server.status(), hint: "apus balance status shows how it is now"
+    )
     print("balancing is \(isOn ? "on" : "off")")
   }
 }

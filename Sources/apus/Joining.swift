@@ -4,6 +4,7 @@ import Logging
 import Node
 import PostgresClient
 import Runtime
+import Security
 import Server
 
 /// A node that joins a running cluster learns from it which number it has, and who the members are. Its data directory keeps
@@ -13,7 +14,7 @@ struct Joining {
   var directory: String
 
   /// Puts what the node has to know into its settings, if it joins or has joined.
-  func complete(_ configuration: inout NodeConfiguration, logger: Logger) throws {
+  func complete(_ configuration: inout NodeConfiguration, logger: Logger) async throws {
     guard configuration.members.isEmpty else { return }
     let file = try NodeIdentityFile.read(
       from: directory, versions: ApusVersion.clusterVersions, files: PosixFileSystem())
@@ -38,40 +39,74 @@ struct Joining {
         "rpc_host is \(configuration.rpcHost), where no other node reaches this one",
         hint: "Set it, or rpc_advertise, to an address of this machine.")
     }
-    let answer = try ask(configuration, own: "\(own)", logger: logger)
-    let words = answer.split(separator: " ").map(String.init)
-    guard words.count == 3, let node = UInt32(words[0]) else {
-      throw NodeStartError("what answers on \(configuration.join) is not a node of this version: \(answer)")
-    }
+    let (node, cluster, members) = try await ask(configuration, own: "\(own)", logger: logger)
     configuration.node = node
-    configuration.cluster = words[1]
-    configuration.members = words[2].split(separator: ",").map(String.init)
-    logger.notice("joining a cluster", metadata: ["node": "\(node)", "members": "\(words[2])"])
+    configuration.cluster = cluster
+    configuration.members = members.split(separator: ",").map(String.init)
+    logger.notice("joining a cluster", metadata: ["node": "\(node)", "members": "\(members)"])
   }
 
-  /// The cluster's answer. Waits while nobody answers: this node may have been started first.
-  private func ask(_ configuration: NodeConfiguration, own: String, logger: Logger) throws -> String {
-    guard let door = Address(configuration.join) else {
+  /// The cluster's answer. Waits while no node answers: this one may have been started first.
+  private func ask(_ configuration: NodeConfiguration, own: String, logger: Logger) async throws -> (
+    UInt32, String, String
+  ) {
+    guard let member = Address(configuration.join) else {
       throw NodeStartError("join is \"\(configuration.join)\"; host:port is expected")
     }
+    var asking = configuration
+    asking.hasJoined = false
+    let (client, runtime) = (try JoinClient(asking), RealRuntime.make(loops: 1))
     var complaint = ""
     while true {
-      do throws(PostgresError) {
-        let connection = try PostgresConnection(.init(host: door.host, port: door.port))
-        let number = configuration.nodeIsGiven ? "\(configuration.node)" : nil
-        let rows = try connection.execute("SELECT apus_join_node($1, $2)", [own, number], timeout: .seconds(60)).rows
-        return rows.first?.first.flatMap { $0 } ?? ""
+      var answer = configuration.certificateDirectory == nil ? try askOverSQL(member, configuration, own: own) : nil
+      do {
+        if answer == nil { answer = try await client.ask(member, on: runtime) }
+      } catch let error as SecurityError {
+        throw NodeStartError("this node cannot join through \(member): \(error)")
       } catch {
-        // 57P03 and its like pass; so does a node that is not there yet.
-        let mayPass = error.sqlState.map { $0.hasPrefix("57") || $0.hasPrefix("08") } ?? true
-        guard mayPass else { throw NodeStartError(error.message, hint: error.hint) }
-        if error.message != complaint {
-          complaint = error.message
-          logger.notice(
-            "waiting for the cluster", metadata: ["address": "\(door)", "reason": "\(complaint)"])
-        }
-        Thread.sleep(forTimeInterval: 1)
+        answer = .refused("\(error); is this a node's rpc_port, and are both nodes secure or neither?", mayPass: true)
       }
+      if case .admitted(let node, let cluster, let members, _, _) = answer {
+        await runtime.shutdown()
+        return (node, cluster, members)
+      }
+      if case .refused(let reason, let mayPass) = answer {
+        guard mayPass else { throw NodeStartError(reason) }
+        if reason != complaint {
+          logger.notice("waiting for the cluster", metadata: ["address": "\(member)", "reason": "\(reason)"])
+        }
+        complaint = reason
+      }
+      await runtime.sleep(nanoseconds: 1_000_000_000)
+    }
+  }
+
+  /// A cluster without security also answers on the SQL port. Nil where that is not what the address is.
+  private func askOverSQL(_ member: Address, _ configuration: NodeConfiguration, own: String) throws -> JoinAnswer? {
+    do throws(PostgresError) {
+      var target = PostgresConnection.Target(host: member.host, port: member.port)
+      target.parameters["sslmode"] = "disable"
+      let number = configuration.nodeIsGiven ? "\(configuration.node)" : nil
+      let rows = try PostgresConnection(target).execute(
+        "SELECT apus_join_node($1, $2)", [own, number], timeout: .seconds(60)
+      ).rows
+      let words = (rows.first?.first.flatMap { $0 } ?? "").split(separator: " ").map(String.init)
+      guard words.count == 3, let node = UInt32(words[0]) else {
+        return .refused("what answers on \(member) is not a node of this version", mayPass: false)
+      }
+      return .admitted(node: node, cluster: words[1], members: words[2], certificate: [], authorities: [])
+    } catch {
+      if let state = error.sqlState {
+        let reason = error.message + (error.hint.map { "\nhint: \($0)" } ?? "")
+        return .refused(reason, mayPass: state.hasPrefix("57") || state.hasPrefix("08"))
+      }
+      // libpq gives no SQLSTATE for a refused login.
+      guard error.message.contains("FATAL:") else { return nil }
+      let isForGood = error.message.contains("other hosts") || error.message.contains("requires TLS")
+      return .refused(
+        isForGood
+          ? "\(member) is a SQL port\nhint: Name that node's rpc_port, and for a secure one a token." : error.message,
+        mayPass: !isForGood)
     }
   }
 }

@@ -10,30 +10,11 @@ struct NodeCommand: ParsableCommand {
     discussion: "A new node joins by itself: apus start --join HOST:PORT.",
     subcommands: [List.self, Drain.self, Decommission.self, Recommission.self])
 
-  struct Server: ParsableArguments {
-    @Option(name: [.long, .customShort("H")], help: "The host of any node.")
-    var host = "127.0.0.1"
-
-    @Option(name: .shortAndLong, help: "Its SQL port.")
-    var port = 5433
-
-    func run(_ statement: String) throws {
-      let status = Shell(.init(host: host, port: port)).run(commands: [statement])
-      if status != Shell.ExitStatus.good { throw ExitCode(status) }
-    }
-
-    /// - Returns: the first row.
-    func ask(_ statement: String) throws(PostgresError) -> [String?] {
-      let connection = try PostgresConnection(.init(host: host, port: port))
-      return try connection.execute(statement, timeout: .seconds(60)).rows.first ?? []
-    }
-  }
-
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Show where nodes are, and what they hold.",
       discussion: "Each node has a copy of the catalog, which counts as a replica.")
-    @OptionGroup var server: Server
+    @OptionGroup var server: ConnectionOptions
 
     func run() throws {
       try server.run(
@@ -55,7 +36,7 @@ struct NodeCommand: ParsableCommand {
         """)
     @Argument(help: "The node's number.") var node: UInt16
     @Flag(name: .long, help: "Do not wait until the node is empty.") var noWait = false
-    @OptionGroup var server: Server
+    @OptionGroup var server: ConnectionOptions
 
     func run() throws {
       var progress = Progress()
@@ -91,7 +72,7 @@ struct NodeCommand: ParsableCommand {
         `apus node recommission`.
         """)
     @Argument(help: "The node's number.") var node: UInt16
-    @OptionGroup var server: Server
+    @OptionGroup var server: ConnectionOptions
 
     func run() throws {
       var progress = Progress()
@@ -113,7 +94,7 @@ struct NodeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Let a node that was drained have replicas again.", aliases: ["undrain"])
     @Argument(help: "The node's number.") var node: UInt16
-    @OptionGroup var server: Server
+    @OptionGroup var server: ConnectionOptions
 
     func run() throws {
       var progress = Progress()
@@ -122,6 +103,19 @@ struct NodeCommand: ParsableCommand {
         return "node \(node) may have replicas again"
       }
     }
+  }
+}
+
+extension ConnectionOptions {
+  func run(_ statement: String) throws {
+    let status = Shell(try targetWithPassword()).run(commands: [statement])
+    if status != Shell.ExitStatus.good { throw ExitCode(status) }
+  }
+
+  /// - Returns: the first row.
+  func ask(_ statement: String) throws(PostgresError) -> [String?] {
+    guard let target = try? targetWithPassword() else { throw PostgresError(message: "the options cannot be used") }
+    return try PostgresConnection(target).execute(statement, timeout: .seconds(60)).rows.first ?? []
   }
 }
 

@@ -13,7 +13,7 @@ extension PlacementCommand {
         interrupted at any time: the cluster goes on moving, and running it again does what is left.
         """)
     @OptionGroup var file: File
-    @OptionGroup var server: Server
+    @OptionGroup var server: NodePages
     @Flag(name: .long, help: "Do not wait for the replicas.")
     var noWait = false
 
@@ -34,7 +34,7 @@ extension PlacementCommand {
       for (position, statement) in statements.enumerated() {
         say(statement)
         let left = "\(statements.count - position) of \(statements.count) statements are left"
-        try status.execute(statement, hint: "\(left); mend the cause and run the command again")
+        try server.execute(statement, at: status, hint: "\(left); mend the cause and run the command again")
       }
     }
 
@@ -69,19 +69,5 @@ extension PlacementCommand {
 
     /// Written at once, also into a pipe.
     private func say(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
-  }
-}
-
-extension StatusDocument {
-  /// Runs a statement on the node that this status is from.
-  /// - Parameter hint: for the user, where it fails.
-  func execute(_ statement: String, hint: String) throws {
-    guard let text = (nodes.first { $0.id == node } ?? nodes.first(where: \.live))?.sql, let address = Address(text)
-    else { throw CleanExit.failure("error: no node serves SQL\nhint: apus status shows the nodes") }
-    do throws(PostgresError) {
-      try PostgresConnection(.init(host: address.host, port: address.port)).execute(statement)
-    } catch {
-      throw CleanExit.failure("\(error.report)\nhint: \(hint)")
-    }
   }
 }

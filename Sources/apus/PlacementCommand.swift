@@ -15,19 +15,6 @@ struct PlacementCommand: ParsableCommand {
       Validate.self, Show.self, Plan.self, Apply.self, Explain.self, Audit.self,
     ])
 
-  struct Server: ParsableArguments {
-    @Option(name: .long, help: "The HTTP address of any node.")
-    var http = "127.0.0.1:8433"
-
-    func status() async throws -> StatusDocument {
-      let bytes = try await NodePage.get("status", from: http)
-      guard let document = try? JSONDecoder().decode(StatusDocument.self, from: bytes) else {
-        throw CleanExit.failure("error: what answers on \(http) is not a node of this version")
-      }
-      return document
-    }
-  }
-
   struct File: ParsableArguments {
     @Argument(help: "The YAML file.")
     var file: String
@@ -65,7 +52,7 @@ struct PlacementCommand: ParsableCommand {
 
   struct Show: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Print a cluster's placement as a file.")
-    @OptionGroup var server: Server
+    @OptionGroup var server: NodePages
 
     func run() async throws { print(try await server.status().file.yaml, terminator: "") }
   }
@@ -75,7 +62,7 @@ struct PlacementCommand: ParsableCommand {
       abstract: "Show what a file would change: statements, replicas, leaders, bytes, and what the data survives.",
       discussion: "Nothing is changed. Where several nodes are as good, replicas may go to others than it says.")
     @OptionGroup var file: File
-    @OptionGroup var server: Server
+    @OptionGroup var server: NodePages
 
     func run() async throws {
       let placement = try file.read()
@@ -87,7 +74,7 @@ struct PlacementCommand: ParsableCommand {
   struct Explain: AsyncParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Say why a table's replicas are where they are.")
     @Argument(help: "The table or index, with its schema if that is not public.") var table: String
-    @OptionGroup var server: Server
+    @OptionGroup var server: NodePages
 
     func run() async throws {
       let status = try await server.status()
@@ -107,7 +94,7 @@ struct PlacementCommand: ParsableCommand {
         rows in the catalog. Where nodes are erasing files, it waits for them for up to 30 s. The exit status is 1 where a \
         node has data that its rule forbids there, lacks a replica, or does not answer.
         """)
-    @OptionGroup var server: Server
+    @OptionGroup var server: NodePages
 
     func run() async throws {
       let end = ContinuousClock.now + .seconds(30)
@@ -124,7 +111,7 @@ struct PlacementCommand: ParsableCommand {
       let status = try await server.status()
       var folders: [FolderDocument] = []
       for node in status.nodes {
-        if let folder: FolderDocument = await NodePage.find("folder", of: node.http) { folders.append(folder) }
+        if let folder: FolderDocument = await server.find("folder", of: node.http) { folders.append(folder) }
       }
       return (status, PlacementAudit(status, folders: folders))
     }

@@ -28,7 +28,7 @@ struct StartCommand: AsyncParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Join a running cluster: the SQL address of any of its nodes. The data directory remembers it.",
+      "Join a running cluster: host:rpc_port of one of its nodes. The data directory remembers it.",
       valueName: "host:port"))
   var join: String?
 
@@ -38,6 +38,11 @@ struct StartCommand: AsyncParsableCommand {
   func run() async throws {
     var configuration = try load()
     if check {
+      do {
+        if configuration.joinToken.isEmpty { _ = try configuration.securityFiles() }
+      } catch {
+        throw CleanExit.failure("error: \(error)")
+      }
       let address = Address(host: configuration.sqlHost, port: configuration.sqlPort)
       print("the settings are good; node \(configuration.node) would serve SQL on \(address)")
       return
@@ -49,10 +54,17 @@ struct StartCommand: AsyncParsableCommand {
       return handler
     }
     FileDescriptors.raiseLimit()
+    if configuration.certificateDirectory != nil {
+      // Operators send this after they have replaced a certificate; the node notices that by itself.
+      signal(SIGHUP, SIG_IGN)
+      // A core dump would hold keys and rows.
+      var none = rlimit()
+      setrlimit(Int32(RLIMIT_CORE.rawValue), &none)
+    }
     let directory = URL(fileURLWithPath: configuration.dataDirectory).standardizedFileURL.path
     do {
       var logger = Logger(label: "apus")
-      try Joining(directory: directory).complete(&configuration, logger: logger)
+      try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
       let node = try await ApusNode.start(configuration, absoluteDataDirectory: directory, logger: logger)
       await TerminationSignal.wait()

@@ -8,7 +8,7 @@ struct TabletCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Show what lies in which tablet, and where.")
-    @OptionGroup var server: NodeCommand.Server
+    @OptionGroup var server: ConnectionOptions
 
     func run() throws {
       try server.run(
@@ -31,7 +31,7 @@ struct TabletCommand: ParsableCommand {
         """)
     @Argument(help: "The number of a tablet; with --at, the name of a table.") var tablet: String
     @Option(name: .long, help: "Keys of the table.") var at: String?
-    @OptionGroup var server: NodeCommand.Server
+    @OptionGroup var server: ConnectionOptions
 
     func validate() throws {
       if at == nil, Int64(tablet) == nil {
@@ -56,7 +56,7 @@ struct TabletCommand: ParsableCommand {
           apus tablet merge notes    all tablets of a table
         """)
     @Argument(help: "The number of a tablet, or the name of a table.") var tablet: String
-    @OptionGroup var server: NodeCommand.Server
+    @OptionGroup var server: ConnectionOptions
 
     func run() throws {
       let name = tablet.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "''")

@@ -12,8 +12,7 @@ struct TransactionsCommand: AsyncParsableCommand {
       sys.transactions and pg_locks.
       """)
 
-  @Option(name: .long, help: "The HTTP address of any node.")
-  var http = "127.0.0.1:8433"
+  @OptionGroup var server: NodePages
 
   @Flag(name: .long, help: "Print the JSON as it came.")
   var json = false
@@ -22,14 +21,12 @@ struct TransactionsCommand: AsyncParsableCommand {
   var waiting = false
 
   func run() async throws {
-    let bytes = try await NodePage.get("transactions", from: http)
+    let bytes = try await server.get("transactions")
     if json {
       FileHandle.standardOutput.write(bytes)
       return
     }
-    guard let document = try? JSONDecoder().decode(TransactionsDocument.self, from: bytes) else {
-      throw CleanExit.failure("error: what answers on \(http) is not a node of this version")
-    }
+    let document: TransactionsDocument = try server.document(in: bytes)
     print(Self.text(document, waitingOnly: waiting), terminator: "")
   }
 

@@ -16,7 +16,7 @@ struct UpgradeCommand: ParsableCommand {
   struct Status: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Show the cluster version, and which versions each node knows.")
-    @OptionGroup var server: PlacementCommand.Server
+    @OptionGroup var server: NodePages
 
     func run() async throws {
       let status = try await UpgradeCommand.status(at: server)
@@ -42,24 +42,23 @@ struct UpgradeCommand: ParsableCommand {
   struct Finalize: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Raise the cluster version, once all nodes run the new release. This cannot be undone.")
-    @OptionGroup var server: PlacementCommand.Server
+    @OptionGroup var server: NodePages
 
     func run() async throws {
       let status = try await UpgradeCommand.status(at: server)
       guard status.target > status.clusterVersion else {
         return print("the cluster is at version \(status.clusterVersion); there is nothing to finalize")
       }
-      try await server.status().execute(
-        "SELECT apus_finalize_upgrade(\(status.target))", hint: "apus upgrade status shows the nodes")
+      try server.execute(
+        "SELECT apus_finalize_upgrade(\(status.target))", at: try await server.status(),
+        hint: "apus upgrade status shows the nodes")
       print("the cluster is at version \(status.target)")
     }
   }
 
-  private static func status(at server: PlacementCommand.Server) async throws -> UpgradeStatus {
-    let bytes = try await NodePage.get("upgrade", from: server.http)
-    guard let status = try? JSONDecoder().decode(UpgradeStatus.self, from: bytes) else {
-      throw CleanExit.failure("error: what answers on \(server.http) is not a node that has a cluster version")
-    }
+  private static func status(at server: NodePages) async throws -> UpgradeStatus {
+    let bytes = try await server.get("upgrade")
+    let status: UpgradeStatus = try server.document(in: bytes)
     return status
   }
 }

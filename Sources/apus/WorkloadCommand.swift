@@ -21,8 +21,7 @@ struct WorkloadCommand: ParsableCommand {
   @Option(help: "The nodes' SQL ports, with commas.")
   var ports = "5433,5434,5435"
 
-  @Option(help: "The nodes' host.")
-  var host = "127.0.0.1"
+  @OptionGroup var server: ConnectionOptions
 
   @Option(help: "How long, in seconds.")
   var seconds = 20
@@ -39,8 +38,14 @@ struct WorkloadCommand: ParsableCommand {
     let seed = seed ?? UInt64.random(in: 1...999_999)
     print("seed \(seed)")
     let kinds = workloads.isEmpty ? WorkloadKind.allCases : workloads
+    let first = try server.target()
+    let targets = (server.port.map { [$0] } ?? numbers).map { port in
+      var target = first
+      target.port = port
+      return target
+    }
     let run = WorkloadRun(
-      WorkloadOptions(targets: numbers.map { .init(host: host, port: $0) }, seed: seed, kinds: kinds))
+      WorkloadOptions(targets: targets, seed: seed, kinds: kinds))
     do throws(PostgresError) {
       try run.start()
     } catch {

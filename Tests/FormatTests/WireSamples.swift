@@ -126,7 +126,8 @@ extension Sample {
       "remove node": .removeNode(NodeID(2)), "prefer leader": .preferLeader(of: TabletID(1_005), NodeID(2)),
       "plan split": .splitTablet(TabletID(1_005), .plan(key: [7], isAutomatic: true)),
       "plan merge": .mergeTablets(.plan(TabletID(1_005), TabletID(1_006))), "balance": .balance(isOn: true),
-      "upgrade": .upgrade(to: 11), "made from": .made(.balance(isOn: true), from: 5),
+      "upgrade": .upgrade(to: 11), "spend token": .spendToken(7, by: [1, 2]),
+      "made from": .made(.balance(isOn: true), from: 5),
     ]
     let owner = CatalogChangeRequest.Owner(transaction: Example.transaction, statement: 7)
     let requests = changes.map { name, change in

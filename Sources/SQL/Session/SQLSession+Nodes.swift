@@ -62,15 +62,7 @@ extension SQLSession {
       throw SQLError(.invalidParameterValue, "\"\(address)\" is not an address; host:port is expected")
     }
     try await make(.joinNode(wanted, rpcAddress: address))
-    let catalog = dataPlane.catalog
-    var members = catalog.nodes.mapValues(\.rpcAddress)
-    let awaited = catalog.drawn.nodes.values.filter { $0.state == .awaited && $0.rpcAddress == address }
-    let known = catalog.nodes.values.filter { $0.rpcAddress == address }
-    guard let node = wanted ?? known.map(\.id).min() ?? awaited.map(\.id).min() else {
-      throw SQLError(.objectNotInPrerequisiteState, "the node was removed again", hint: "Run the statement again.")
-    }
-    members[node] = address
-    let list = members.sorted { $0.key < $1.key }.map { "\($0.key.rawValue)=\($0.value)" }
-    return "\(node.rawValue) \(await dataPlane.clusterStatus().cluster) \(list.joined(separator: ","))"
+    let (node, members) = try dataPlane.catalog.admission(of: wanted, at: address)
+    return "\(node.rawValue) \(await dataPlane.clusterStatus().cluster) \(members)"
   }
 }

@@ -106,6 +106,10 @@ extension ByteWriter {
     case .mergeTablets(.giveUp(let new)):
       write(UInt8(25))
       writeVarint(new.rawValue)
+    case .spendToken(let id, let request):
+      write(UInt8(42))
+      writeFixed(id)
+      write(request)
     case .upgrade(let version):
       write(UInt8(41))
       writeFixed(version)
@@ -213,6 +217,7 @@ extension ByteReader {
     case 23: return .mergeTablets(.plan(TabletID(try readVarint()), TabletID(try readVarint())))
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
+    case 42: return .spendToken(try readFixed(), by: try readBytes())
     case 41: return .upgrade(to: try readFixed())
     case 26: return .balance(isOn: try readBool())
     case 15: return .describe(try readTableID(), try readTableStatistics())

@@ -29,6 +29,8 @@ package enum CatalogChange: Sendable {
   /// Gives a number to a node that wants to join, and lets it in. Nil: the next that no node ever had, or the one of the node
   /// that was at the same address and is not heard any more.
   case joinNode(NodeID?, rpcAddress: String)
+  /// Records that a request has used a join token. Refused if another request has.
+  case spendToken(UInt64, by: [UInt8])
   /// A node that has nothing left leaves the cluster for good.
   case removeNode(NodeID)
   /// Makes a view, a sequence or a schema; its id is chosen by the placement service.
@@ -68,7 +70,7 @@ package enum CatalogChange: Sendable {
     case .made(let change, _): change.changedTable
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade:
+      .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken:
       nil
     }
   }

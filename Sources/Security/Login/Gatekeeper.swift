@@ -36,13 +36,13 @@ package struct LoginAttempt: Sendable {
   let tlsVersion: String?
   let certificate: Certificate?
 
-  /// - Parameter tls: a session that `Gatekeeper.accept` has made.
-  package init(user: String, database: String?, address: String, tls: TLSSession?) {
+  /// - Parameter tls: of a session that `Gatekeeper.accept` has made.
+  package init(user: String, database: String?, address: String, tls: TLSFacts?) {
     self.user = user
     self.database = database
     self.address = address
     tlsVersion = tls?.version
-    certificate = tls?.peer.first
+    certificate = tls?.certificate
   }
 }
 
@@ -66,6 +66,8 @@ package final class Gatekeeper: Sendable {
   package let audit: AuditLog
   private let clock: any Clock
   private let throttle = Mutex(Throttle())
+  private let cancels = Mutex<(second: UInt64, counts: [[UInt8]: Int])>((0, [:]))
+  private static let cancelsPerSecondMax = 200
 
   package init(files: SecurityFiles, roles: any RoleSource, audit: AuditLog, clock: any Clock) {
     self.files = files
@@ -108,6 +110,16 @@ package final class Gatekeeper: Sendable {
     case .trust: admit(attempt, by: "trust")
     case .certificate: admit(attempt, by: "certificate")
     case .password: .ask(password(of: attempt.user).verifier)
+    }
+  }
+
+  /// Bounds the guessing of cancel keys, which have 32 bits.
+  package func mayCancel(from address: String) -> Bool {
+    let (second, origin) = (clock.monotonicNanoseconds() / 1_000_000_000, IPAddress(address)?.origin ?? [])
+    return cancels.withLock { cancels in
+      if cancels.second != second { cancels = (second, [:]) }
+      cancels.counts[origin, default: 0] += 1
+      return cancels.counts[origin, default: 0] <= Self.cancelsPerSecondMax
     }
   }
 

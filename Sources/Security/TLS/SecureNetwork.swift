@@ -70,9 +70,6 @@ package final class SecureNetwork: Network {
   {
     // A new node has no certificate yet. The transport lets it ask to join, and nothing else.
     if chain.isEmpty, purpose == .client { return }
-    try credentials.nodeTrust.verify(chain, for: purpose)
-    guard chain[0].node != nil else {
-      throw SecurityError("the certificate of \"\(chain[0].commonName ?? "")\" is not a node's")
-    }
+    try credentials.verifyNode(chain, for: purpose)
   }
 }

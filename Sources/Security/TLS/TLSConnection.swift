@@ -8,7 +8,7 @@ package final class TLSConnection: Connection, @unchecked Sendable {
   private var session: TLSSession?
   /// Of an accepted connection: makes its session once the first bytes are there, or says that it goes on without.
   private var begin: ((_ isTLS: Bool) throws(SecurityError) -> TLSSession?)?
-  private var failure: SecurityError?
+  package private(set) var failure: SecurityError?
   private var hasHeard = false
   /// Runs before each piece of data is delivered.
   var check: (TLSSession) throws(SecurityError) -> Void = { _ in }

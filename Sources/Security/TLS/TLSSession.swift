@@ -128,9 +128,21 @@ package final class TLSSession {
     return count > 0
   }
 
-  package var version: String { String(cString: SSL_get_version(handle)) }
-  package var cipher: String { String(cString: SSL_CIPHER_get_name(SSL_get_current_cipher(handle))) }
+  /// Once the handshake is over.
+  package var facts: TLSFacts {
+    TLSFacts(
+      version: String(cString: SSL_get_version(handle)),
+      cipher: String(cString: SSL_CIPHER_get_name(SSL_get_current_cipher(handle))), certificate: peer.first)
+  }
+
   package var channelBinding: [UInt8]? { context.channelBinding }
+}
+
+/// What the two sides of a connection have agreed on, and the peer's certificate, which has been verified.
+package struct TLSFacts: Sendable {
+  package let version: String
+  package let cipher: String
+  package let certificate: Certificate?
 }
 
 /// The encrypted bytes, as a BIO. OpenSSL's own memory BIO would keep its largest size for as long as the connection lives.

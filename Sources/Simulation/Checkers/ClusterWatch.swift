@@ -216,6 +216,7 @@ package final class ClusterWatch {
 
   /// Holds every store against the committed log, and the replicas' catalogs against each other. Call after `settle`.
   package func checkStores() throws {
+    try awaitRemovalOfForeignIntents()
     try takeIn()
     var unseen: [TabletID: StoreCopy] = [:]
     for node in cluster.members {
@@ -252,6 +253,25 @@ package final class ClusterWatch {
       }
     }
     try checkCatalogs()
+  }
+
+  /// After a split each store has the other tablet's intents, too, until it is trimmed.
+  private func awaitRemovalOfForeignIntents() throws {
+    let end = cluster.world.nowNanoseconds + 120_000_000_000
+    func hasSome(_ node: Int) throws -> Bool {
+      try cluster.run(on: node) { core in
+        for host in core.tablets.hosts {
+          for tablet in await host.tabletsWithForeignRows where try await host.intentCount(of: tablet) > 0 {
+            return true
+          }
+        }
+        return false
+      }
+    }
+    while cluster.world.nowNanoseconds < end, try cluster.members.contains(where: hasSome) {
+      cluster.world.advance(nanoseconds: 500_000_000)
+      try settle()
+    }
   }
 
   private func checkCatalogs() throws {

@@ -1,0 +1,141 @@
+import Passwords
+import Runtime
+import SQL
+import Security
+import SessionState
+import Values
+
+// From the first byte to the first ReadyForQuery.
+
+extension ClientConnection {
+  /// Until the first ReadyForQuery, or the end.
+  func serveStartup() async {
+    while !isOver, !isAuthenticated {
+      guard let packet = await next({ decoder throws(WireViolation) in try decoder.nextStartup() }) else { return }
+      // Without ALPN, an attacker could have sent a client of another protocol here.
+      if beganWithTLS, tls?.hasAgreedOnProtocol != true { return close() }
+      machine.received(packet, bytesBehind: decoder.bufferedBytes, effects: &effects)
+      await carryOut()
+    }
+  }
+
+  func authenticate(_ request: StartupRequest) async {
+    do throws(SQLError) {
+      if let refusal { throw refusal }
+      if let gatekeeper = services.gatekeeper {
+        guard try await logIn(request, at: gatekeeper) else { return }
+      } else if !socket.peer.isLoopback {
+        throw SQLError(
+          "28000", "connections from other hosts are not accepted",
+          hint: "Connect over loopback, or give the node certificates: see the manual's page on security.")
+      }
+      if let refusal = services.admit({ [host = socket.peer.host] in $0.authenticate(from: host) }) {
+        counters.connectionsRefused += 1
+        throw refusal
+      }
+    } catch {
+      return machine.ended(error, effects: &effects)
+    }
+    isAuthenticated = true
+    machine.authenticated(effects: &effects)
+    await makeSession(request)
+  }
+
+  /// - Returns: false where the connection is over.
+  private func logIn(_ request: StartupRequest, at gatekeeper: Gatekeeper) async throws(SQLError) -> Bool {
+    // The built-in superuser has to get into a node that has lost its cluster, too.
+    if request.user != Gatekeeper.admin, await !gatekeeper.roles.awaitCurrent() {
+      throw SQLError(.cannotConnectNow, "the database system is not accepting connections", hint: "Try another node.")
+    }
+    let attempt = LoginAttempt(
+      user: request.user, database: request.database, address: socket.peer.host, tls: tls?.facts)
+    switch gatekeeper.verdict(on: attempt) {
+    case .admit: return !isOver
+    case .refuse(let refusal): throw refusal.error(for: attempt)
+    case .ask(let verifier): return try await checkPassword(of: attempt, against: verifier, at: gatekeeper)
+    }
+  }
+
+  private func checkPassword(of attempt: LoginAttempt, against verifier: ScramVerifier, at gatekeeper: Gatekeeper)
+    async throws(SQLError) -> Bool
+  {
+    var exchange = ScramExchange(
+      verifier: verifier, channelBinding: tls?.channelBinding,
+      nonce: services.random.bytes(count: ScramExchange.nonceByteCount))
+    var outcome: [UInt8]?
+    do throws(ScramExchange.Failure) {
+      guard let first = await ask(.saslMechanisms(exchange.mechanisms)) else { return false }
+      // The mechanism, a NUL, four bytes of length, and the message.
+      let name = first.prefix { $0 != 0 }
+      let challenge = try exchange.begin(
+        mechanism: String(decoding: name, as: UTF8.self), message: Array(first.dropFirst(name.count + 5)))
+      guard let last = await ask(.saslChallenge(challenge)) else { return false }
+      outcome = try exchange.finish(message: last)
+    } catch {
+      if case .malformed(let reason) = error {
+        gatekeeper.audit.refused(
+          "login", ["address": "\(attempt.address)", "port": "sql", "reason": "SCRAM: \(reason)"])
+        throw SQLError(.protocolViolation, "malformed SCRAM message", detail: "In this login, \(reason).")
+      }
+    }
+    if let refusal = gatekeeper.conclude(attempt, proved: outcome.map { _ in verifier }) {
+      throw refusal.error(for: attempt)
+    }
+    send(.saslOutcome(outcome ?? []))
+    return true
+  }
+
+  private func ask(_ question: BackendMessage) async -> [UInt8]? {
+    send(question)
+    flush()
+    let answer = await next { decoder throws(WireViolation) in try decoder.nextUnauthenticated() }
+    return if case .password(let bytes) = answer { bytes } else { nil }
+  }
+
+  private func makeSession(_ request: StartupRequest) async {
+    let secret = UInt32(truncatingIfNeeded: services.random.next() >> 32)
+    guard let key = services.cancelKeys.reserve(secret: secret) else {
+      return machine.ended(SQLError(.tooManyConnections, "sorry, too many clients already"), effects: &effects)
+    }
+    self.key = key
+    do {
+      let session = try await services.factory.makeSession(
+        user: request.user, database: request.database, settings: request.settings.map { ($0.name, $0.value) },
+        processID: key.processID, loop: loop)
+      self.session = session
+      services.cancelKeys.attach(session, to: key)
+      var client = SessionClient(address: socket.peer.host.isEmpty ? nil : socket.peer.host) {
+        [weak self, loop] error in
+        guard let self else { return }
+        loop.execute { self.assumeIsolated { $0.end(error, urgently: true) } }
+      }
+      client.tls = tls.map { ($0.facts.version, $0.facts.cipher) }
+      client.hear = { [weak self, loop] message in
+        guard let self else { return }
+        // What a client has said itself it hears before the end of its statement.
+        if loop.isCurrent { return self.assumeIsolated { $0.hear(message) } }
+        loop.execute { self.assumeIsolated { $0.hear(message) } }
+      }
+      await session.attach(client)
+      machine.started(key: key, reportedSettings: await session.reportedSettings(), effects: &effects)
+    } catch {
+      machine.ended(error, effects: &effects)
+    }
+  }
+}
+
+extension Gatekeeper.Refusal {
+  fileprivate func error(for attempt: LoginAttempt) -> SQLError {
+    switch self {
+    case .needsTLS: SQLError("28000", "this server requires TLS", hint: "Connect with sslmode=verify-full.")
+    case .hostRule:
+      SQLError(
+        "28000",
+        "no host rule admits host \"\(attempt.address)\", user \"\(attempt.user)\", database \"\(attempt.database ?? "")\""
+      )
+    case .certificate: SQLError("28000", "certificate authentication failed for user \"\(attempt.user)\"")
+    case .password: SQLError("28P01", "password authentication failed for user \"\(attempt.user)\"")
+    case .tooManyFailures: SQLError("28000", "too many logins have failed", hint: "Try again in a minute.")
+    }
+  }
+}

@@ -1,0 +1,97 @@
+import Keys
+import Node
+import Passwords
+import Runtime
+import Schema
+import Security
+import Values
+
+/// Lets new nodes into the cluster. A secure node wants a node's certificate, or a token; for a token it issues the certificate.
+struct JoinService: Sendable {
+  var node: NodeCore
+  var files: SecurityFiles?
+  var audit: AuditLog
+
+  private struct Refusal: Error {
+    var reason: String
+    /// Only a client that has proved something hears the reason.
+    var isSecret = false
+    var mayPass = false
+  }
+
+  private var cluster: String { "\(node.identity.cluster)" }
+
+  func answer(_ bytes: [UInt8], proof: PeerProof, from remote: Address) async -> JoinAnswer {
+    let refusal: Refusal
+    do {
+      return try await admit(try JoinRequest(decoding: bytes), proof: proof)
+    } catch let error as Refusal {
+      refusal = error
+    } catch let error as SQLError {
+      let mayPass = error.state.code.hasPrefix("57") || error.state.code.hasPrefix("40")
+      refusal = Refusal(reason: error.message + (error.hint.map { "\nhint: \($0)" } ?? ""), mayPass: mayPass)
+    } catch {
+      refusal = Refusal(reason: "\(error)", isSecret: true)
+    }
+    audit.refused("join", ["address": "\(remote.host)", "reason": "\(refusal.reason)"])
+    return .refused(
+      refusal.isSecret ? "the request is refused; the log of the node that was asked says why" : refusal.reason,
+      mayPass: refusal.mayPass)
+  }
+
+  private func admit(_ request: JoinRequest, proof: PeerProof) async throws -> JoinAnswer {
+    guard request.address.utf8.count <= 300, Address(request.address) != nil, !request.address.contains(",") else {
+      throw Refusal(reason: "the new node has named no address", isSecret: true)
+    }
+    var wanted = request.wantedNumber
+    var issuer: (authority: Authority, key: Key)?
+    if case .node(let certified) = proof {
+      guard certified.cluster == cluster else { throw Refusal(reason: "the certificate is for another cluster") }
+      wanted = certified.number
+    } else if let files {
+      issuer = try await redeem(request, files.current)
+    }
+    let number = wanted.map { NodeID($0) }
+    try await change(.joinNode(number, rpcAddress: request.address))
+    let (admitted, members) = try node.catalog.current.admission(of: number, at: request.address)
+    let certificate = try issuer.map { authority, key in
+      try authority.issue(
+        node: CertifiedNode(cluster: cluster, number: admitted.rawValue), hosts: request.hosts, for: key,
+        days: Authority.defaultDays.node)
+    }
+    audit.record("join", "admitted a node", ["new": "\(admitted.rawValue)", "address": "\(request.address)"])
+    let authorities = issuer == nil ? [] : files?.current.nodeTrust.authorities ?? []
+    return .admitted(
+      node: admitted.rawValue, cluster: cluster, members: members, certificate: certificate?.pem ?? [],
+      authorities: authorities.flatMap(\.pem))
+  }
+
+  /// Checks the token, and records that this request has used it.
+  private func redeem(_ request: JoinRequest, _ credentials: Credentials) async throws -> (Authority, Key) {
+    guard let token = JoinToken(bytes: request.token) else {
+      throw Refusal(reason: "the new node has neither a certificate nor a token", isSecret: true)
+    }
+    guard let authority = credentials.authority else {
+      throw Refusal(reason: "this node has no ca.key, so it cannot take a token", isSecret: true)
+    }
+    guard token.isSigned(by: authority, cluster: cluster) else {
+      throw Refusal(reason: "the token is not from this cluster's authority", isSecret: true)
+    }
+    guard node.runtime.clock.wallMicroseconds() / 1_000_000 < token.expiry else {
+      throw Refusal(reason: "the token has expired\nhint: apus cert token makes another one.")
+    }
+    guard node.readiness.isReady else { throw Refusal(reason: "the node is starting", mayPass: true) }
+    guard node.catalog.current.clusterVersion >= ClusterVersion.joinTokens else {
+      throw Refusal(
+        reason: "tokens need cluster version \(ClusterVersion.joinTokens)\nhint: Run apus upgrade finalize.")
+    }
+    let key = try Key.read(publicDER: request.publicKey)
+    try await change(.spendToken(token.id, by: Digest.sha256(request.encoded)))
+    return (authority, key)
+  }
+
+  private func change(_ change: CatalogChange) async throws {
+    guard node.readiness.isReady else { throw Refusal(reason: "the node is starting", mayPass: true) }
+    _ = try await node.gateway.change(change, deadline: nil)
+  }
+}

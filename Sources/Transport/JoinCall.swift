@@ -1,0 +1,37 @@
+import Keys
+import Runtime
+
+/// Gets a request of at most 1 KiB, what its sender has proved, and where it came from; returns the answer.
+package typealias JoinHandler = @Sendable ([UInt8], PeerProof, Address) async -> [UInt8]
+
+/// The one request of a node that has no transport yet.
+package final class JoinCall: @unchecked Sendable {
+  // `@unchecked`: confined to the connection's loop.
+  package struct NoAnswer: Error, CustomStringConvertible {
+    package var description: String
+  }
+
+  private var waiter: CheckedContinuation<Result<[UInt8], NoAnswer>, Never>?
+  private static let timeoutNanoseconds: UInt64 = 60_000_000_000
+
+  package static func send(_ request: [UInt8], over connection: any Connection, on loop: any Loop, clock: any Clock)
+    async throws(NoAnswer) -> [UInt8]
+  {
+    try await withCheckedContinuation { waiter in
+      loop.execute {
+        let (call, stream) = (JoinCall(), FrameStream(connection, loop: loop, clock: clock))
+        call.waiter = waiter
+        let timeout = loop.schedule(after: timeoutNanoseconds) { stream.close(because: "no answer in time") }
+        stream.admitPayloads(upTo: 1 << 20)
+        stream.start { frame in
+          if frame.kind == .response { call.waiter.take()?.resume(returning: .success(frame.payload)) }
+          stream.close(because: "a \(frame.kind) in place of an answer")
+        } onEnd: { reason in
+          timeout.cancel()
+          call.waiter.take()?.resume(returning: .failure(NoAnswer(description: reason)))
+        }
+        stream.send(Frame(kind: .join, time: .zero, payload: request))
+      }
+    }.get()
+  }
+}

@@ -1,0 +1,105 @@
+import ArgumentParser
+import Foundation
+import PostgresClient
+import Runtime
+import Security
+import Server
+
+/// How a command reaches the HTTP pages of a node. It logs in there as it would over SQL.
+struct NodePages: ParsableArguments {
+  @Option(name: .long, help: "The HTTP address of any node. (default: port 8433 of the host)")
+  var http: String?
+
+  @OptionGroup var connection: ConnectionOptions
+
+  func address() throws -> Address {
+    guard let http else {
+      let target = try connection.target()
+      return Address(host: target.host.isEmpty ? target.resolved.host : target.host, port: 8433)
+    }
+    guard let address = Address(http.trimmingPrefix(/https?:\/\//).prefix { $0 != "/" }) else {
+      throw ValidationError("--http \(http): host:port is expected")
+    }
+    return address
+  }
+
+  func get(_ page: String) async throws -> Data {
+    let address = try address()
+    do {
+      return try await fetch(page, from: address)
+    } catch let error as SecurityError {
+      throw CleanExit.failure("error: \(address): \(error)")
+    } catch let error as ExitCode {
+      throw error
+    } catch {
+      throw CleanExit.failure(
+        "error: no node answers on \(address)\nhint: start the cluster, or name another node with --http")
+    }
+  }
+
+  func document<Document: Decodable>(in bytes: Data) throws -> Document {
+    guard let document = try? JSONDecoder().decode(Document.self, from: bytes) else {
+      throw CleanExit.failure("error: what answers on \(try address()) is not a node of this version")
+    }
+    return document
+  }
+
+  func status() async throws -> StatusDocument { try document(in: try await get("status")) }
+
+  /// For one page of several: nil where the node does not answer.
+  func find<Document: Decodable>(_ page: String, of node: String) async -> Document? {
+    guard let address = Address(node), let bytes = try? await fetch(page, from: address) else { return nil }
+    return try? JSONDecoder().decode(Document.self, from: bytes)
+  }
+
+  /// Runs a statement on the node that a status is from, unless the options name a SQL port.
+  /// - Parameter hint: for the user, where it fails.
+  func execute(_ statement: String, at status: StatusDocument, hint: String) throws {
+    var target = try connection.target()
+    if connection.port == nil {
+      let own = status.nodes.first { $0.id == status.node } ?? status.nodes.first(where: \.live)
+      guard let sql = own.flatMap({ Address($0.sql) }) else {
+        throw CleanExit.failure("error: no node serves SQL\nhint: apus status shows the nodes")
+      }
+      (target.host, target.port) = (sql.isWildcard ? try address().host : sql.host, sql.port)
+    }
+    do throws(PostgresError) {
+      try PostgresConnection(target).execute(statement)
+    } catch {
+      throw CleanExit.failure("\(error.report)\nhint: \(hint)")
+    }
+  }
+
+  private func fetch(_ page: String, from address: Address) async throws -> Data {
+    let mode = try connection.target().parameters["sslmode"] ?? ProcessInfo.processInfo.environment["PGSSLMODE"] ?? ""
+    let needsTLS = ["require", "verify-ca", "verify-full"].contains(mode) || http?.hasPrefix("https://") == true
+    var answer = try await HTTPClient.get("/\(page)", from: address, as: needsTLS ? try login() : nil)
+    if answer.status == 426 { answer = try await HTTPClient.get("/\(page)", from: address, as: try login()) }
+    if answer.status == 401, try connection.askForPassword() {
+      answer = try await HTTPClient.get("/\(page)", from: address, as: try login())
+    }
+    guard [401, 403, 421, 429].contains(answer.status) else { return Data(answer.body) }
+    let hint = answer.status == 401 ? "\nhint: set PGUSER, and PGPASSWORD or PGSSLCERT and PGSSLKEY" : ""
+    throw SecurityError(String(decoding: answer.body.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self) + hint)
+  }
+
+  private func login() throws -> HTTPClient.Login {
+    let parameters = try connection.target().resolved.parameters
+    func path(_ name: String, or file: String) -> String {
+      parameters[name] ?? "\(NSHomeDirectory())/.postgresql/\(file)"
+    }
+    let root = path("sslrootcert", or: "root.crt")
+    guard let pem = try SecretFile.read(root) else {
+      throw SecurityError(
+        "the node is secure, and there is no \(root)\nhint: set PGSSLROOTCERT to the cluster's ca.crt")
+    }
+    var login = HTTPClient.Login(
+      trust: try Trust(try Certificate.read(pem: pem, from: root)), user: parameters["user"] ?? "")
+    (login.password, login.checksName) = (parameters["password"], parameters["sslmode"] != "verify-ca")
+    let certificate = path("sslcert", or: "postgresql.crt")
+    if FileManager.default.fileExists(atPath: certificate) {
+      login.identity = try TLSIdentity(certificate: certificate, key: path("sslkey", or: "postgresql.key"))
+    }
+    return login
+  }
+}
