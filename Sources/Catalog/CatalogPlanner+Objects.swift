@@ -19,14 +19,14 @@ extension CatalogPlanner {
 
   func create(_ object: TableDescriptor, counters: inout CatalogCounters) throws(SQLError) -> Plan {
     try requireFree(object.name, in: object.schema)
-    if !object.isSchema { try requireSchema(object.schema) }
+    if !object.isSchema, !object.isShared { try requireSchema(object.schema) }
     var object = object
     if object.isSchema, object.name == TableDescriptor.publicSchema.name,
       catalog.tables[TableDescriptor.publicSchema.id]?.name.isEmpty ?? false
     {
       object.id = TableDescriptor.publicSchema.id
       object.version = (catalog.tables[object.id]?.version ?? 0) + 1
-    } else {
+    } else if !TableDescriptor.builtInRoles.contains(where: { object.role != nil && $0.id == object.id }) {
       counters.table += 1
       object.id = TableID(counters.table)
     }
@@ -41,7 +41,8 @@ extension CatalogPlanner {
 
   /// Makes the sequence of a column, and has the column take values of it.
   func add(
-    _ new: NewSequence, to table: inout TableDescriptor, plan: inout Plan, counters: inout CatalogCounters
+    _ new: NewSequence, to table: inout TableDescriptor, access: ObjectAccess, plan: inout Plan,
+    counters: inout CatalogCounters
   ) throws(SQLError) {
     guard let position = table.position(ofColumn: new.column), let value = table.columns[position].defaultValue else {
       throw SQLError(.internalError, "sequence \"\(new.name)\" is for a column that does not take its values")
@@ -49,7 +50,9 @@ extension CatalogPlanner {
     try requireFree(new.name, in: table.schema)
     counters.table += 1
     let id = TableID(counters.table)
-    plan.put(new.descriptor(id, of: table.id, schema: table.schema, isIdentity: value.isIdentity))
+    var sequence = new.descriptor(id, of: table.id, schema: table.schema, isIdentity: value.isIdentity)
+    sequence.access = access
+    plan.put(sequence)
     plan.puts.append(.sequence(id, .before(new.sequence.start)))
     table.columns[position].defaultValue = value.taking(from: id)
   }
@@ -89,7 +92,7 @@ extension CatalogPlanner {
         throw SQLError(.duplicateTable, "relation \"\(new.name)\" already exists in schema \"\(new.schema)\"")
       }
       try requireFree(new.name, in: new.schema)
-      if !new.isSchema { try requireSchema(new.schema) }
+      if !new.isSchema, !new.isShared { try requireSchema(new.schema) }
     }
     new.version += 1
     plan.put(new)

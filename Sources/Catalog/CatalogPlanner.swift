@@ -121,9 +121,12 @@ package struct CatalogPlanner: Sendable {
       primaryKey: new.primaryKey, checks: new.checks, storage: storage, sequences: [])
     table.tablespace = new.tablespace
     table.comments = new.comments
+    table.access = new.access
     table.partitioning = new.partitioning
     try addTablets(for: table, of: table, new.sharding, to: &plan, counters: &counters)
-    for sequence in new.sequences { try add(sequence, to: &table, plan: &plan, counters: &counters) }
+    for sequence in new.sequences {
+      try add(sequence, to: &table, access: new.sequenceAccess, plan: &plan, counters: &counters)
+    }
     for index in new.indexes {
       try addIndex(index, to: &table, state: .ready, plan: &plan, counters: &counters)
     }
@@ -383,6 +386,7 @@ package struct CatalogPlanner: Sendable {
     rewritten.version = max(table.version, replacement.version) + 1
     rewritten.partIDs = table.partIDs
     rewritten.comments = table.comments
+    rewritten.access = table.access
     rewritten.skipsForeignKeys = table.skipsForeignKeys
     // Its rows are all newer than earlier snapshots.
     if !isForTransaction { rewritten.readableFrom = time }

@@ -256,7 +256,7 @@ extension TableDescriptor {
     case .view: .view
     case .materializedView: .materializedView
     case .sequence: .sequence
-    case .schema: .schema
+    case .schema, .shared: .schema
     case .enumeration: .type
     case .partition: .table
     case .domain: .domain

@@ -38,6 +38,12 @@ package struct FunctionDescriptor: Sendable {
   package var dependencies: [ViewDefinition.Dependency]?
   package var isStrict: Bool
   package var volatility: Volatility
+  /// Whether its body runs with the privileges of its owner.
+  package var isSecurityDefiner = false
+  /// `SET search_path`: where its body looks names up.
+  package var searchPath: [String]?
+
+  package var hasOwnContext: Bool { isSecurityDefiner || searchPath != nil }
 
   package init(
     name: String, parameters: [Parameter], result: SQLType, returnsSet: Bool, columns: [Parameter], body: String,

@@ -34,9 +34,16 @@ extension ByteWriter {
       write(UInt8(8))
       write(domain)
     case .function(let function):
-      write(UInt8(function.dependencies == nil ? 9 : 12))
+      let tags: (plain: UInt8, stored: UInt8) = function.hasOwnContext ? (21, 22) : (9, 12)
+      write(function.dependencies == nil ? tags.plain : tags.stored)
       write(function)
       if let dependencies = function.dependencies { write(dependencies, withNames: true) }
+      guard function.hasOwnContext else { return }
+      write(function.isSecurityDefiner)
+      writeOptional(function.searchPath) { $0.writeArray($1) { $0.write($1) } }
+    case .shared(let shared):
+      write(UInt8(20))
+      write(shared)
     }
   }
 
@@ -119,6 +126,16 @@ extension ByteReader {
     case 12:
       var function = try readFunctionDescriptor()
       function.dependencies = try readDependencies(hasNames: true)
+      return .function(function)
+    case 20: return .shared(try readSharedObject())
+    // 9 and 12 with the function's own role or search path.
+    case let tag where tag == 21 || tag == 22:
+      var function = try readFunctionDescriptor()
+      if tag == 22 { function.dependencies = try readDependencies(hasNames: true) }
+      function.isSecurityDefiner = try readBool()
+      function.searchPath = try readOptional { reader throws(CodingError) in
+        try reader.readArray { reader throws(CodingError) in try reader.readString() }
+      }
       return .function(function)
     default: throw .malformed(what: "kind of an object")
     }

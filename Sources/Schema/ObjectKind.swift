@@ -19,6 +19,8 @@ package enum ObjectKind: Sendable {
   case partition(Partition)
   case domain(DomainDescriptor)
   case function(FunctionDescriptor)
+  /// A role, or the access to a database or a tablespace.
+  case shared(SharedObject)
 }
 
 /// The query of a view.
@@ -172,7 +174,7 @@ extension TableDescriptor {
     switch kind {
     case .view, .materializedView: return [.rowType, .rowArrayType, .viewRule]
     case .partition: return [.rowType, .rowArrayType]
-    case .sequence, .schema, .enumeration, .function: return []
+    case .sequence, .schema, .enumeration, .function, .shared: return []
     case .domain(let domain): return domain.checks.map { .constraint($0.name) } + [.rowArrayType]
     case .table where isIndex: return []
     case .table:

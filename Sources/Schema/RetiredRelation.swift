@@ -100,9 +100,23 @@ extension CatalogSnapshot {
     // What took the name of one of them is newer than the snapshot.
     let names = Set(objects.map { QualifiedName(schema: $0.schema, name: $0.name) })
     var tables = tables.filter { !names.contains(QualifiedName(schema: $0.value.schema, name: $0.value.name)) }
-    for object in objects { tables[object.id] = object }
+    for var object in objects {
+      // Privileges are today's, also for a read of the past; of a dropped relation, its last ones.
+      let newest = self.tables[object.id] ?? lastState(object.id)
+      object.storedAccess = newest?.storedAccess
+      tables[object.id] = object
+    }
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
       retired: retired, drawn: drawn, statistics: statistics)
+  }
+}
+
+extension CatalogSnapshot {
+  fileprivate func lastState(_ id: TableID) -> TableDescriptor? {
+    let states = retired.values.compactMap { retired in
+      ([retired.relation] + retired.partitions).first { $0.id == id }.map { (object: $0, until: retired.until) }
+    }
+    return states.max { $0.until < $1.until }?.object
   }
 }

@@ -37,7 +37,9 @@ extension ByteWriter {
     writeParts(table.partIDs) { $0.writeFixed($1) }
     writeParts(table.comments) { $0.write($1) }
     writeOptional(table.partitioning) { $0.write($1) }
-    write(table.skipsForeignKeys)
+    // Directory format 9 has only the first of these bits.
+    write(UInt8((table.skipsForeignKeys ? 1 : 0) | (table.storedAccess == nil ? 0 : 2)))
+    if let access = table.storedAccess { write(access) }
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -126,7 +128,10 @@ extension ByteReader {
     table.partIDs = try readParts { reader throws(CodingError) in try reader.readFixed() }
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
-    table.skipsForeignKeys = try readBool()
+    let flags = try readByte()
+    guard flags < 4 else { throw .malformed(what: "flags of a table") }
+    table.skipsForeignKeys = flags & 1 != 0
+    if flags & 2 != 0 { table.storedAccess = try readObjectAccess() }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")

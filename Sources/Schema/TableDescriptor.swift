@@ -130,6 +130,15 @@ package struct TableDescriptor: Sendable {
     }
   }
 
+  /// Nil in a descriptor that has the standard (see `access`).
+  package var storedAccess: ObjectAccess? {
+    get { details.access }
+    _modify {
+      own()
+      yield &details.access
+    }
+  }
+
   package init(
     id: TableID, schema: String, name: String, version: UInt32, columns: [ColumnDescriptor], primaryKey: PrimaryKey,
     checks: [CheckConstraint], storage: StorageID, sequences: [SequenceDescriptor], isFrozen: Bool = false,
@@ -168,6 +177,7 @@ package struct TableDescriptor: Sendable {
     var partitioning: Partitioning?
     var partIDs: [ObjectPart: UInt32] = [:]
     var comments: [ObjectPart: String] = [:]
+    var access: ObjectAccess?
 
     init(schema: String, name: String, columns: [ColumnDescriptor], primaryKey: PrimaryKey) {
       self.schema = schema
@@ -181,6 +191,7 @@ package struct TableDescriptor: Sendable {
       (copy.checks, copy.sequences, copy.indexes, copy.foreignKeys) = (checks, sequences, indexes, foreignKeys)
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
       (copy.partitioning, copy.partIDs, copy.comments) = (partitioning, partIDs, comments)
+      copy.access = access
       return copy
     }
   }

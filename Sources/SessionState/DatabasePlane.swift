@@ -23,6 +23,7 @@ package struct DatabaseName: Hashable, Sendable {
   package func outer(_ schema: String) -> String { schema == "sys" ? schema : prefix + schema }
 
   package func outer(_ object: TableDescriptor) -> TableDescriptor {
+    if object.isShared { return object }
     var outer = object
     if object.isSchema { outer.name = prefix + object.name } else { outer.schema = self.outer(object.schema) }
     return outer
@@ -50,6 +51,7 @@ package struct DatabaseName: Hashable, Sendable {
     let prefix = prefix
     var tables: [TableID: TableDescriptor] = [:]
     for (id, object) in catalog.tables {
+      if object.isShared { tables[id] = object }
       let name = object.isSchema ? object.name : object.schema
       guard name.utf8.starts(with: prefix.utf8) || name == "sys" else { continue }
       let plain = name == "sys" ? name : String(decoding: name.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)

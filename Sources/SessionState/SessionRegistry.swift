@@ -1,6 +1,7 @@
 import Keys
 import Schema
 import Synchronization
+import Syntax
 import Values
 
 /// What a session does right now, for `pg_stat_activity`. Written by the session, read by any other.
@@ -45,12 +46,8 @@ package final class SessionActivity: Sendable {
     (status.transactionStart, status.queryStart) = (now.transactionStart, now.queryStart)
     (status.stateChange, status.state) = (now.stateChange, now.state.rawValue)
     status.changedTable = now.changedTable
-    let query = now.query.utf8
-    if query.count <= SessionStatus.queryBytesMax {
-      status.query = now.query
-    } else {
-      status.query = String(decoding: query.prefix(SessionStatus.queryBytesMax), as: UTF8.self)
-    }
+    status.query = SQLParser.redacted(
+      String(decoding: now.query.utf8.prefix(SessionStatus.queryBytesMax), as: UTF8.self))
     return status
   }
 

@@ -94,7 +94,7 @@ enum RelationCatalog {
             + rest(
               method: 2, type: type, file: oid, tablespace: object.tablespace,
               partitionBound: partition.shownBound(key.map { table.columns[$0].type })))
-      case .schema, .enumeration, .domain, .function: break
+      case .schema, .enumeration, .domain, .function, .shared: break
       }
     }
     return rows
@@ -274,7 +274,7 @@ extension DefaultValue {
 
 extension TableDescriptor {
   /// Whether `pg_class` has it.
-  package var isRelation: Bool { !isSchema && !isType && function == nil }
+  package var isRelation: Bool { !isSchema && !isShared && !isType && function == nil }
 
   /// `pg_class.relfilenode`, of what has rows of its own: those of a partitioned table are its partitions'.
   var fileNumber: UInt32? {

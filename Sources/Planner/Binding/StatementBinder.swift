@@ -316,7 +316,7 @@ extension BindingContext {
     case .sequence:
       let (view, definition) = SessionViews.view(ofSequence: found)
       return .query(view, definition)
-    case .enumeration, .domain, .function:
+    case .enumeration, .domain, .function, .shared:
       throw SQLError(.undefinedTable, "relation \"\(syntax.name)\" does not exist", at: syntax.location)
     case .table, .schema:
       throw SQLError(

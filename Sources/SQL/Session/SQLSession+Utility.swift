@@ -15,7 +15,9 @@ extension SQLSession {
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
       .dropFunctions, .changeOwner, .dropObjects, .rename, .moveToSchema, .comment, .privileges, .dropRoles, .reindex:
-      return .command(tag: try await definer(execution, sink: sink).define(syntax))
+      let tag = try await definer(execution, sink: sink).define(syntax)
+      limits.audit?(facts.user, facts.database, tag, SQLParser.redacted(execution.statement.statement.text))
+      return .command(tag: tag)
     case .copy(let copy):
       let count = try await runCopy(copy, execution, sink: sink)
       return .command(tag: "COPY \(count)")

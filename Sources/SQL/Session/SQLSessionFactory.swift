@@ -16,6 +16,10 @@ package struct SessionLimits: Sendable {
   package var databases: Set<String> = ["apus", "postgres", "yugabyte"]
   /// How many clients the node serves at a time; here only to be shown.
   package var connectionsMax = 100
+  /// Whether a name that is no role stands for the superuser, as in a cluster without security.
+  package var trustsAnyName = true
+  /// Called for each statement that has changed a definition, a role or a privilege. The text has no passwords.
+  package var audit: (@Sendable (_ user: String, _ database: String, _ tag: String, _ redactedText: String) -> Void)?
   package init() {}
 
   /// A session may have a quarter of what the node has for all.

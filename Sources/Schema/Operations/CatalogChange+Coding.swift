@@ -10,8 +10,10 @@ extension ByteWriter {
       writeVarint(version)
       write(change.unwrapped)
     case .createTable(let table, let ifNotExists):
-      write(UInt8(1))
+      let hasAccess = table.access != .standard || table.sequenceAccess != .standard
+      write(UInt8(hasAccess ? 50 : 1))
       write(table)
+      if hasAccess { for access in [table.access, table.sequenceAccess] { write(access) } }
       write(ifNotExists)
     case .dropTables(let names, let ifExists, let cascade):
       write(UInt8(2))
@@ -180,6 +182,10 @@ extension ByteReader {
   private mutating func readCatalogChange(_ kind: UInt8) throws(CodingError) -> CatalogChange {
     switch kind {
     case 1: return .createTable(try readNewTable(), ifNotExists: try readBool())
+    case 50:
+      var table = try readNewTable()
+      (table.access, table.sequenceAccess) = (try readObjectAccess(), try readObjectAccess())
+      return .createTable(table, ifNotExists: try readBool())
     case 2:
       return .dropTables(try readTableNames(), ifExists: try readBool(), cascade: try readBool())
     case 3:

@@ -123,6 +123,9 @@ package struct NewTable: Sendable {
   package var tablespace: TableID
   package var comments: [ObjectPart: String] = [:]
   package var partitioning: Partitioning?
+  package var access = ObjectAccess.standard
+  /// Of each of `sequences`.
+  package var sequenceAccess = ObjectAccess.standard
 
   package enum Sharding: Sendable {
     /// As many tablets as suit the cluster (`nil`), or this many; hash-sharded tables only.

@@ -197,15 +197,6 @@ extension TableDescriptor {
     let isPlain =
       schema.isEmpty || schema == TableDescriptor.publicSchema.name || TemporarySchema.processID(of: schema) != nil
     let name = isPlain ? name : "\(schema).\(name)"
-    return switch kind {
-    case .table: isIndex ? "index \(name)" : "table \(name)"
-    case .partition: "table \(name)"
-    case .view: "view \(name)"
-    case .materializedView: "materialized view \(name)"
-    case .sequence: "sequence \(name)"
-    case .schema: "schema \(name)"
-    case .enumeration, .domain: "type \(name)"
-    case .function: "function \(name)"
-    }
+    return "\(kindName) \(isShared ? self.name : name)"
   }
 }

@@ -1,0 +1,134 @@
+import Coding
+import Keys
+import Values
+
+// Owners, grants and shared objects, with the conventions of descriptors. They came with directory format 10.
+
+extension ByteWriter {
+  mutating func write(_ access: ObjectAccess) {
+    writeID(access.owner)
+    writeOptional(access.grants) { $0.write($1) }
+    writeArray(access.columns.sorted { $0.key < $1.key }) { writer, column in
+      writer.writeVarint(UInt64(column.key))
+      writer.write(column.value)
+    }
+  }
+
+  mutating func write(_ shared: SharedObject) {
+    switch shared {
+    case .role(let role):
+      write(UInt8(1))
+      for flag in [
+        role.isSuperuser, role.inherits, role.createsRoles, role.createsDatabases, role.canLogin, role.replicates,
+        role.bypassesRowSecurity,
+      ] { write(flag) }
+      writeSigned(Int64(role.connectionLimit))
+      writeOptional(role.passwordVerifier) { $0.write($1) }
+      writeOptional(role.validUntilMicroseconds) { $0.writeSigned($1) }
+      writeArray(role.memberships) { writer, membership in
+        writer.writeID(membership.role)
+        writer.writeID(membership.grantor)
+        writer.write(membership.isAdmin)
+      }
+      write(role.settings)
+    case .database(let database):
+      write(UInt8(2))
+      writeSigned(Int64(database.connectionLimit))
+      write(database.settings)
+      writeArray(database.defaults) { writer, defaults in
+        writer.writeID(defaults.creator)
+        writer.writeOptional(defaults.schema) { $0.writeID($1) }
+        writer.write(defaults.objects.rawValue)
+        writer.write(defaults.grants)
+      }
+    case .tablespace(let id):
+      write(UInt8(3))
+      writeID(id)
+    }
+  }
+
+  private mutating func writeID(_ id: TableID) { writeVarint(UInt64(id.rawValue)) }
+
+  private mutating func write(_ grants: [Grant]) {
+    writeArray(grants) { writer, grant in
+      writer.writeVarint(UInt64(grant.privileges.rawValue))
+      writer.writeVarint(UInt64(grant.options.rawValue))
+      writer.writeID(grant.grantee)
+      writer.writeID(grant.grantor)
+    }
+  }
+
+  private mutating func write(_ settings: [StoredSetting]) {
+    writeArray(settings) { writer, setting in
+      writer.writeID(setting.role)
+      writer.write(setting.name)
+      writer.write(setting.value)
+    }
+  }
+}
+
+extension ByteReader {
+  mutating func readObjectAccess() throws(CodingError) -> ObjectAccess {
+    var access = ObjectAccess(
+      owner: try readTableID(), grants: try readOptional { reader throws(CodingError) in try reader.readGrants() })
+    let columns = try readArray { reader throws(CodingError) -> (UInt16, [Grant]) in
+      (try reader.readNarrow(), try reader.readGrants())
+    }
+    for (id, grants) in columns { access.columns[id] = grants }
+    return access
+  }
+
+  mutating func readSharedObject() throws(CodingError) -> SharedObject {
+    switch try readByte() {
+    case 1:
+      var role = RoleDescriptor()
+      (role.isSuperuser, role.inherits, role.createsRoles) = (try readBool(), try readBool(), try readBool())
+      (role.createsDatabases, role.canLogin, role.replicates) = (try readBool(), try readBool(), try readBool())
+      role.bypassesRowSecurity = try readBool()
+      role.connectionLimit = try readLimit()
+      role.passwordVerifier = try readOptional { reader throws(CodingError) in try reader.readString() }
+      role.validUntilMicroseconds = try readOptional { reader throws(CodingError) in try reader.readSigned() }
+      role.memberships = try readArray { reader throws(CodingError) in
+        RoleDescriptor.Membership(
+          role: try reader.readTableID(), grantor: try reader.readTableID(), isAdmin: try reader.readBool())
+      }
+      role.settings = try readSettings()
+      return .role(role)
+    case 2:
+      var database = DatabaseDescriptor()
+      database.connectionLimit = try readLimit()
+      database.settings = try readSettings()
+      database.defaults = try readArray { reader throws(CodingError) in
+        let creator = try reader.readTableID()
+        let schema = try reader.readOptional { reader throws(CodingError) in try reader.readTableID() }
+        guard let objects = AccessClass(rawValue: try reader.readString()) else {
+          throw .malformed(what: "class of default privileges")
+        }
+        return DatabaseDescriptor.DefaultGrants(
+          creator: creator, schema: schema, objects: objects, grants: try reader.readGrants())
+      }
+      return .database(database)
+    case 3: return .tablespace(try readTableID())
+    default: throw .malformed(what: "kind of a shared object")
+    }
+  }
+
+  private mutating func readLimit() throws(CodingError) -> Int32 {
+    guard let limit = Int32(exactly: try readSigned()) else { throw .malformed(what: "connection limit") }
+    return limit
+  }
+
+  private mutating func readGrants() throws(CodingError) -> [Grant] {
+    try readArray { reader throws(CodingError) in
+      Grant(
+        Privileges(rawValue: try reader.readNarrow()), options: Privileges(rawValue: try reader.readNarrow()),
+        to: try reader.readTableID(), by: try reader.readTableID())
+    }
+  }
+
+  private mutating func readSettings() throws(CodingError) -> [StoredSetting] {
+    try readArray { reader throws(CodingError) in
+      StoredSetting(role: try reader.readTableID(), name: try reader.readString(), value: try reader.readString())
+    }
+  }
+}

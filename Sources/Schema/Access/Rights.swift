@@ -1,0 +1,135 @@
+import Keys
+import Values
+
+/// What one role may do in one database, by one version of the catalog. A role that was dropped may do nothing.
+package struct Rights: Sendable {
+  package let role: RoleID
+  package let isSuperuser: Bool
+  /// The role and those whose privileges it inherits, the nearest first. Empty for a superuser, which needs none.
+  package let inherited: [RoleID]
+  private let catalog: CatalogSnapshot
+  private let database: String
+
+  /// - Parameter database: the name of its record.
+  package init(_ role: RoleID, in catalog: CatalogSnapshot, database: String) {
+    self.role = role
+    self.catalog = catalog
+    self.database = database
+    isSuperuser = role == .superuser || catalog.tables[role]?.role?.isSuperuser == true
+    inherited = isSuperuser ? [] : Self.roles(of: role, in: catalog, database, inheritedOnly: true)
+  }
+
+  /// The database's owner is the one member of `pg_database_owner`.
+  private static func roles(of role: RoleID, in catalog: CatalogSnapshot, _ database: String, inheritedOnly: Bool)
+    -> [RoleID]
+  {
+    let found = catalog.roles(of: role, inheritedOnly: inheritedOnly)
+    let owner = catalog.databaseObject(named: database).access.owner
+    let isOwner = found.contains(owner) && (!inheritedOnly || catalog.roleObject(owner)?.role?.inherits == true)
+    return isOwner ? found + [.databaseOwner] : found
+  }
+
+  /// The same for another role.
+  package func of(_ other: RoleID) -> Rights {
+    other == role ? self : Rights(other, in: catalog, database: database)
+  }
+
+  package var attributes: RoleDescriptor { catalog.roleObject(role)?.role ?? RoleDescriptor() }
+  package var managesRoles: Bool { isSuperuser || attributes.createsRoles }
+
+  // MARK: Roles
+
+  package func hasPrivileges(of other: RoleID) -> Bool { isSuperuser || inherited.contains(other) }
+
+  package func isMember(of other: RoleID) -> Bool {
+    isSuperuser || Self.roles(of: role, in: catalog, database, inheritedOnly: false).contains(other)
+  }
+
+  package func isAdmin(of other: RoleID) -> Bool {
+    isSuperuser
+      || catalog.roles(of: role, inheritedOnly: false).contains { member in
+        catalog.roleObject(member)?.role?.memberships.contains { $0.role == other && $0.isAdmin } ?? false
+      }
+  }
+
+  // MARK: Objects
+
+  package func owns(_ object: TableDescriptor) -> Bool {
+    isSuperuser || inherited.contains(catalog.owningRole(of: object))
+  }
+
+  /// On the whole object, or on one of its columns.
+  package func privileges(on object: TableDescriptor, column: UInt16? = nil) -> Privileges {
+    let all = object.accessClass.privileges
+    if isSuperuser { return all }
+    var held = applying(object.grants + (column.flatMap { object.access.columns[$0] } ?? []), \.privileges)
+    let (reads, writes) = (inherited.contains(.readAllData), inherited.contains(.writeAllData))
+    if object.isSchema {
+      if reads || writes { held.insert(.usage) }
+    } else {
+      if reads { held.insert(.select) }
+      if writes { held.formUnion([.insert, .update, .delete]) }
+    }
+    return held.intersection(all)
+  }
+
+  /// The privileges that it may grant. An owner may grant all, even those that it has revoked from itself.
+  package func options(on object: TableDescriptor, column: UInt16? = nil) -> Privileges {
+    if owns(object) { return object.accessClass.privileges }
+    return options(in: object.grants + (column.flatMap { object.access.columns[$0] } ?? []))
+  }
+
+  package func options(in grants: [Grant]) -> Privileges { applying(grants, \.options) }
+
+  private func applying(_ grants: [Grant], _ part: KeyPath<Grant, Privileges>) -> Privileges {
+    // `everyone` itself is no role in the catalog.
+    if inherited.isEmpty, role != .everyone { return [] }
+    return grants.reduce(into: []) { held, grant in
+      if grant.grantee == .everyone || inherited.contains(grant.grantee) { held.formUnion(grant[keyPath: part]) }
+    }
+  }
+
+  /// Whether it has at least one of the privileges.
+  package func has(_ wanted: Privileges, on object: TableDescriptor, column: UInt16? = nil) -> Bool {
+    isSuperuser || !privileges(on: object, column: column).isDisjoint(with: wanted)
+  }
+
+  package func has(_ wanted: Privileges, onAnyColumnOf object: TableDescriptor) -> Bool {
+    has(wanted, on: object)
+      || catalog.shape(of: object).visibleColumns.contains { has(wanted, on: object, column: $0.id) }
+  }
+
+  /// - Throws: 42501 unless it has at least one of the privileges.
+  package func require(_ wanted: Privileges, on object: TableDescriptor) throws(SQLError) {
+    guard has(wanted, on: object) else { throw .permissionDenied(for: object) }
+  }
+
+  package func requireOwnership(of object: TableDescriptor) throws(SQLError) {
+    guard !owns(object) else { return }
+    throw SQLError(
+      .insufficientPrivilege, "must be owner of \(object.kindName) \(object.function?.name ?? object.name)")
+  }
+
+  /// - Parameter action: completes "must be superuser to".
+  package func requireSuperuser(to action: String) throws(SQLError) {
+    guard isSuperuser else { throw SQLError(.insufficientPrivilege, "must be superuser to \(action)") }
+  }
+
+  /// The access of an object that the role creates, by its default privileges.
+  package func access(ofNew objects: AccessClass, in schema: TableID?) -> ObjectAccess {
+    let defaults = (catalog.databaseObject(named: database).database?.defaults ?? []).filter {
+      $0.creator == role && $0.objects == objects
+    }
+    let standard = objects.standardGrants(owner: role)
+    var grants = defaults.first { $0.schema == nil }?.grants ?? standard
+    for grant in defaults.first(where: { $0.schema != nil && $0.schema == schema })?.grants ?? [] { grants.add(grant) }
+    grants.sort { $0.grantee < $1.grantee }
+    return ObjectAccess(owner: role, grants: grants == standard ? nil : grants)
+  }
+}
+
+extension SQLError {
+  package static func permissionDenied(for object: TableDescriptor) -> SQLError {
+    SQLError(.insufficientPrivilege, "permission denied for \(object.kindName) \(object.function?.name ?? object.name)")
+  }
+}

@@ -1,0 +1,62 @@
+extension SQLParser {
+  /// The text without passwords, for whatever shows or logs it. The text need not be valid SQL.
+  ///
+  /// In a statement about a role, user or group, all from `PASSWORD` to the statement's end is hidden but for the key words of
+  /// other options. A string that holds such a statement, as the body of a function does, is hidden whole.
+  package static func redacted(_ sql: String) -> String {
+    guard sql.utf8.hasPasswordWord else { return sql }
+    let bytes = Array(sql.utf8)
+    let tokens = Lexer.tokens(of: bytes)
+    var (start, isOfRole, isHiding) = (0, false, false)
+    return bytes.replacingTokens(tokens) { index in
+      let token = tokens[index]
+      if token.kind == .mark(UInt8(ascii: ";")) {
+        (start, isOfRole, isHiding) = (index + 1, false, false)
+        return nil
+      }
+      if isHiding { return optionWords.contains { bytes.isWord(token, $0) } ? nil : hidden }
+      if token.kind == .string {
+        let followsWord = index > 0 && bytes.isWord(tokens[index - 1], "password")
+        return followsWord || holdsPassword(bytes[token.start..<token.end]) ? hidden : nil
+      }
+      if index - start < 4, roleWords.contains(where: { bytes.isWord(token, $0) }) {
+        isOfRole = !queryWords.contains { bytes.isWord(tokens[start], $0) }
+      }
+      isHiding = isOfRole && bytes.isWord(token, "password")
+      return nil
+    }
+  }
+
+  private static let hidden = "'********'"
+  private static let roleWords: [StaticString] = ["role", "user", "group"]
+  /// A statement that begins so may well have columns called `role` and `password`.
+  private static let queryWords: [StaticString] = ["select", "insert", "update", "delete", "with", "copy", "explain"]
+  private static let optionWords: [StaticString] = [
+    "null", "superuser", "nosuperuser", "createdb", "nocreatedb", "createrole", "nocreaterole", "inherit", "noinherit",
+    "login", "nologin", "replication", "noreplication", "bypassrls", "nobypassrls", "connection", "limit", "valid",
+    "until",
+  ]
+
+  private static func holdsPassword(_ string: ArraySlice<UInt8>) -> Bool {
+    guard string.hasPasswordWord else { return false }
+    let words = string.lazy.map { $0 | 0x20 }.split { !(0x61...0x7a).contains($0) }.map {
+      String(decoding: $0, as: UTF8.self)
+    }
+    return zip(words, words.dropFirst()).contains {
+      ["create", "alter"].contains($0) && ["role", "user", "group"].contains($1)
+    }
+  }
+}
+
+extension Sequence<UInt8> {
+  /// In any case. One pass, since every statement that is shown comes by here.
+  fileprivate var hasPasswordWord: Bool {
+    let word: UInt64 = 0x7061_7373_776f_7264
+    var last: UInt64 = 0
+    for byte in self {
+      last = last << 8 | UInt64(byte | 0x20)
+      if last == word { return true }
+    }
+    return false
+  }
+}
