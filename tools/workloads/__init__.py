@@ -1,0 +1,1 @@
+"""The schemas, rows and pgbench scripts of `tools/bench app`."""
