@@ -238,7 +238,9 @@ package final class ClusterWatch {
           continue
         }
         guard copy.intentCount == 0 else {
-          throw cluster.failed("\(copy.tablet) on node \(node) has kept \(copy.intentCount) intents (I-TXN)")
+          let tablet = cluster.registry.core(of: node)?.catalog.current.tablets[copy.tablet]
+          throw cluster.failed(
+            "\(copy.tablet) on node \(node) has kept \(copy.intentCount) intents (I-TXN): \(String(describing: tablet))")
         }
         guard logs.remembers(copy.requests, of: copy.tablet) else {
           throw cluster.failed("\(copy.tablet) on node \(node) remembers other requests than the log has (I-ONCE)")
