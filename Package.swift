@@ -238,7 +238,8 @@ let package = Package(
     .testTarget(name: "ValuesTests", dependencies: ["Values", "Coding"], swiftSettings: tests),
     .testTarget(name: "CheckersTests", dependencies: ["Checkers"], swiftSettings: strict),
     .testTarget(
-      name: "SecurityTests", dependencies: ["Security", "Passwords", "Runtime", "TestSupport", nio], swiftSettings: tests),
+      name: "SecurityTests", dependencies: ["Security", "Passwords", "Runtime", "TestSupport", nio],
+      swiftSettings: tests),
     .testTarget(name: "RuntimeTests", dependencies: ["Runtime"], swiftSettings: tests),
     .testTarget(name: "KeysTests", dependencies: ["Keys", "Values", "TestSupport"], swiftSettings: strict),
     .testTarget(

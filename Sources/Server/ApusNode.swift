@@ -113,6 +113,12 @@ package final class ApusNode: Sendable {
     wire.connectionsMax = configuration.connectionsMax
     var limits = SessionLimits()
     limits.analyzesByItself = true
+    if files != nil {
+      limits.trustsAnyName = false
+      limits.audit = { user, database, tag, text in
+        audit.record("statement", "\(tag)", ["user": "\(user)", "database": "\(database)", "text": "\(text)"])
+      }
+    }
     limits.connectionsMax = configuration.connectionsMax
     limits.execution.spillSpace = SpillSpace(
       absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking, loop: runtime.loops[0])

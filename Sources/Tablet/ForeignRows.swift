@@ -5,6 +5,11 @@ import Storage
 // After a split the stores of both tablets have all rows. Those of the other tablet are *foreign*: they may follow another rule
 // by now, so they are removed soon, and no checkpoint takes them to another node.
 
+extension KeyRange {
+  /// No key of a relation lies before it.
+  static let firstRow: [UInt8] = [0, 0, 0, 1]
+}
+
 extension Store {
   func firstDocument(in range: KeyRange) throws(StorageError) -> [UInt8]? {
     if range.isEmpty { return nil }
@@ -21,7 +26,8 @@ extension Store {
   /// The ranges before and behind a tablet's keys in which there are rows or intents.
   fileprivate func foreignRanges(beside bounds: KeyRange) -> [KeyRange] {
     // What lies before all rows is the tablet's own.
-    [KeyRange(lower: [0, 0, 0, 1], upper: bounds.lower), KeyRange(lower: bounds.upper, upper: [0xff])]
+    let end = KeyRange.isLess(bounds.upper, KeyRange.firstRow) ? KeyRange.firstRow : bounds.upper
+    return [KeyRange(lower: KeyRange.firstRow, upper: bounds.lower), KeyRange(lower: end, upper: [0xff])]
       .filter { (try? firstDocument(in: $0)) != nil || (try? hasIntents(in: $0)) == true }
   }
 

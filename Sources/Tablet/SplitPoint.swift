@@ -18,6 +18,8 @@ package struct SplitPoint: Sendable {
   package func key(ifAtLeast bytesMin: Int) throws(StorageError) -> [UInt8]? {
     let total = size(before: bounds.upper)
     guard total > 0, total >= bytesMin, let middle = try middle(of: total) else { return nil }
+    // The tablet has little but its schema fences, which lie before all rows.
+    if KeyRange.isLess(middle, KeyRange.firstRow) { return nil }
     func share(before key: [UInt8]) -> Double { Double(size(before: key)) / Double(total) }
     // A table with its indexes, then one of them.
     for count in [4, 8] {

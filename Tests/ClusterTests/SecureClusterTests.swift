@@ -9,7 +9,9 @@ private struct SecureCluster {
   var address = ""
 
   var certificates: String { cluster.directory.path + "/certs" }
-  var password: String { ((try? String(contentsOfFile: certificates + "/password", encoding: .utf8)) ?? "").filter(\.isHexDigit) }
+  var password: String {
+    ((try? String(contentsOfFile: certificates + "/password", encoding: .utf8)) ?? "").filter(\.isHexDigit)
+  }
   var log: String { log(of: "node1") }
 
   func log(of node: String) -> String {
@@ -20,7 +22,8 @@ private struct SecureCluster {
   @discardableResult
   func run(_ script: String) throws -> String {
     let variables = [
-      "PGHOST": "127.0.0.1", "PGPORT": "\(cluster.sqlPort)", "PGUSER": "apus", "PGDATABASE": "apus", "PGSSLROOTCERT": "ca.crt",
+      "PGHOST": "127.0.0.1", "PGPORT": "\(cluster.sqlPort)", "PGUSER": "apus", "PGDATABASE": "apus",
+      "PGSSLROOTCERT": "ca.crt",
       "PASSWORD": password, "RPC": "127.0.0.1:\(cluster.sqlPort + 2000)", "HTTP": "127.0.0.1:\(cluster.sqlPort + 3000)",
       "APUS": cluster.binary.path,
     ]
@@ -29,7 +32,9 @@ private struct SecureCluster {
   }
 
   /// The script's output has the text, and the log of node 1 gets the cause.
-  func expect(_ script: String, _ text: String, cause: String? = nil, at place: SourceLocation = #_sourceLocation) throws {
+  func expect(_ script: String, _ text: String, cause: String? = nil, at place: SourceLocation = #_sourceLocation)
+    throws
+  {
     let output = try run(script)
     #expect(text.isEmpty || output.contains(text), "\(script): \(output)", sourceLocation: place)
     if let cause { try Wait.until("the log says \"\(cause)\"") { log.contains(cause) } }
@@ -37,7 +42,9 @@ private struct SecureCluster {
 }
 
 extension ClusterTests {
-  private func secureCluster(_ name: String, nodes: Int, rules: String? = nil, _ body: (SecureCluster) throws -> Void) throws {
+  private func secureCluster(_ name: String, nodes: Int, rules: String? = nil, _ body: (SecureCluster) throws -> Void)
+    throws
+  {
     var secure = SecureCluster(cluster: try scratchCluster(name, 14_000))
     secure.cluster.nodes = nodes
     defer { try? FileManager.default.removeItem(at: secure.cluster.directory) }
@@ -59,14 +66,18 @@ extension ClusterTests {
   func logins() throws {
     try secureCluster("logins", nodes: 1) { secure in
       let certificate = "sslcert=client.apus.crt sslkey=client.apus.key"
-      try secure.expect("sql '\(secure.address)' 'SELECT version FROM pg_stat_ssl'", "TLSv1.3", cause: "method=password")
+      try secure.expect(
+        "sql '\(secure.address)' 'SELECT version FROM pg_stat_ssl'", "TLSv1.3", cause: "method=password")
       try secure.expect("apus sql -d '\(secure.address)' -c 'SELECT 6 * 7'", "42")
-      try secure.expect(#"sql "password=$PASSWORD channel_binding=require ssl_max_protocol_version=TLSv1.2" 'SELECT 6 * 7'"#, "42")
+      try secure.expect(
+        #"sql "password=$PASSWORD channel_binding=require ssl_max_protocol_version=TLSv1.2" 'SELECT 6 * 7'"#, "42")
       try secure.expect(#"sql "password=$PASSWORD channel_binding=disable" 'SELECT 6 * 7'"#, "42")
-      try secure.expect("sql '\(certificate)' 'SELECT length(repeat(chr(120), 3000000)), repeat(chr(120), 3000000)' | wc -c", "3000009")
+      try secure.expect(
+        "sql '\(certificate)' 'SELECT length(repeat(chr(120), 3000000)), repeat(chr(120), 3000000)' | wc -c", "3000009")
       try secure.expect(#"sql "password=$PASSWORD sslmode=disable""#, "requires TLS", cause: "does not use TLS")
       try secure.expect("sql password=wrong", "password authentication failed", cause: "the password is wrong")
-      try secure.expect("sql 'user=ghost password=x \(certificate)'", "password authentication failed", cause: "no such role")
+      try secure.expect(
+        "sql 'user=ghost password=x \(certificate)'", "password authentication failed", cause: "no such role")
       try secure.expect("sql 'sslcert=node1/node.crt sslkey=node1/node.key'", "error", cause: "and no client's")
       try secure.expect("for n in 1 2 3 4 5 6 7; do sql 'user=ann password=x'; done", "too many logins have failed")
       try secure.expect("pg_isready", "accepting connections")
@@ -77,11 +88,13 @@ extension ClusterTests {
       try secure.expect("openssl s_client -connect $RPC -tls1_2", "alert protocol version")
       // A query behind the request for TLS was not sent by the client that owns the connection.
       try secure.expect(
-        #"exec 3<>/dev/tcp/$PGHOST/$PGPORT; env printf '\0\0\0\10\4\322\26\57Q' >&3; tr -d '\0' <&3"#, "unencrypted data")
+        #"exec 3<>/dev/tcp/$PGHOST/$PGPORT; env printf '\0\0\0\10\4\322\26\57Q' >&3; tr -d '\0' <&3"#,
+        "unencrypted data")
 
       let get = "curl -s --cacert ca.crt -w ' %{http_code}'"
       for page in ["", "status", "metrics", "cluster", "folder", "transactions", "upgrade", "nothing"] {
-        try secure.expect("\(get) http://$HTTP/\(page); \(get) https://$HTTP/\(page)", " 426this page needs a login\n 401")
+        try secure.expect(
+          "\(get) http://$HTTP/\(page); \(get) https://$HTTP/\(page)", " 426this page needs a login\n 401")
       }
       try secure.expect("\(get) http://$HTTP/livez; \(get) http://$HTTP/readyz?verbose", "ok\n 200ready\n 200")
       try secure.expect("\(get) -u apus:wrong https://$HTTP/metrics", " 401")
@@ -101,7 +114,8 @@ extension ClusterTests {
   @Test("Host rules decide, and are read again")
   func hostRules() throws {
     try secureCluster("rules", nodes: 1, rules: "hostssl all apus 127.0.0.1/32 cert\r\n") { secure in
-      try secure.expect(#"sql "password=$PASSWORD""#, "certificate authentication failed", cause: "line 1 needs a certificate")
+      try secure.expect(
+        #"sql "password=$PASSWORD""#, "certificate authentication failed", cause: "line 1 needs a certificate")
       try secure.expect("sql user=ann", "no host rule admits", cause: "no host rule matches")
       try secure.expect("echo 'host all all all ldap' >rules", "", cause: "rules, line 1: the method")
       try secure.expect("sql 'sslcert=client.apus.crt sslkey=client.apus.key' 'SELECT 6 * 7'", "42")
@@ -115,8 +129,11 @@ extension ClusterTests {
   func secureJoins() throws {
     try secureCluster("joins", nodes: 1) { secure in
       func start(_ name: String, port: Int, _ options: String) -> String {
-        let ports = zip(["sql", "rpc", "http"], [0, 2000, 3000]).map { "--set \($0)_port=\(secure.cluster.sqlPort + port + $1)" }
-        return "mkdir -p ../\(name); \"$APUS\" start --set data_directory=../\(name) \(ports.joined(separator: " ")) \(options)"
+        let ports = zip(["sql", "rpc", "http"], [0, 2000, 3000]).map {
+          "--set \($0)_port=\(secure.cluster.sqlPort + port + $1)"
+        }
+        return
+          "mkdir -p ../\(name); \"$APUS\" start --set data_directory=../\(name) \(ports.joined(separator: " ")) \(options)"
       }
       let joining = start("late", port: 6, "--join $RPC")
       try secure.run("apus cert authority --dir other; apus cert node 1 --dir other --out other")
@@ -126,7 +143,9 @@ extension ClusterTests {
       try secure.expect("export APUS_JOIN_TOKEN=$(apus cert token --dir other); \(joining)", "another authority")
       try secure.expect("export APUS_JOIN_TOKEN=$(cut -c-50 token); \(joining)", "not a whole token")
 
-      try secure.run("export APUS_JOIN_TOKEN=$(cat token); \(start("new", port: 5, "--join $RPC")) >../new/apus.log 2>&1 & echo $! >pid")
+      try secure.run(
+        "export APUS_JOIN_TOKEN=$(cat token); \(start("new", port: 5, "--join $RPC")) >../new/apus.log 2>&1 & echo $! >pid"
+      )
       defer { _ = try? secure.run("kill -9 $(cat pid)") }
       try Wait.until("the new node serves", seconds: 60) {
         try secure.run(

@@ -44,7 +44,7 @@ extension Sample {
     let sample = try file("identity") { directory, isNew in
       var file = try NodeIdentityFile.open(
         directory: directory.path, cluster: ClusterID(high: 8, low: 9), node: NodeID(2), members: isNew ? members : [:],
-        runtime: directory.runtime)
+        versions: ClusterVersion.known.upperBound...ClusterVersion.known.upperBound, runtime: directory.runtime)
       if isNew { try file.join(founders, files: directory.runtime.files) }
       #expect(file.members == members && file.founders == founders && file.format == Format.directory.version)
     }

@@ -9,14 +9,17 @@ struct CertificateTests {
   private func pair(_ credentials: Credentials, client: TLSIdentity?) throws -> (TLSSession, TLSSession) {
     (
       TLSSession(try TLSContext(.nodes, isServer: false, identity: client)) { _ in },
-      TLSSession(credentials.acceptingNodes) { chain throws(SecurityError) in try credentials.verifyNode(chain, for: .client) }
+      TLSSession(credentials.acceptingNodes) { chain throws(SecurityError) in
+        try credentials.verifyNode(chain, for: .client)
+      }
     )
   }
 
   @Test("Data arrives whole, in pieces of any size", arguments: [1, 1000, Int.max])
   func data(pieceBytes: Int) throws {
     let own = try Certificates()
-    let (client, server) = try pair(try Credentials(.init(directory: own.directory)), client: try own.issueNode(2, as: "two"))
+    let (client, server) = try pair(
+      try Credentials(.init(directory: own.directory)), client: try own.issueNode(2, as: "two"))
     let data = ByteBuffer(bytes: (0..<40_000).map { UInt8(truncatingIfNeeded: $0 * 7) })
     client.encrypt(data)
     #expect(try converse(client, server, pieceBytes: pieceBytes) == data)
@@ -29,7 +32,8 @@ struct CertificateTests {
     let revoked = try own.issueNode(3, as: "three")
     try SecretFile.write(try own.authority.revoke(revoked.chain[0], in: []), to: own.directory.file("ca.crl"))
     let cases: [(TLSIdentity?, String)] = [
-      (nil, "no certificate"), (try own.issueClient("apus"), "not a node's"), (try foreign.issueNode(2), "another authority"),
+      (nil, "no certificate"), (try own.issueClient("apus"), "not a node's"),
+      (try foreign.issueNode(2), "another authority"),
       (try own.issueNode(2, as: "two", days: -1), "expired"), (revoked, "revoked"),
     ]
     for (identity, cause) in cases {
@@ -84,12 +88,19 @@ struct CertificateTests {
     let token = try JoinToken(by: own.authority, cluster: Certificates.cluster, expiry: 77)
     #expect(JoinToken(" \(token.text)\r\n")?.expiry == 77)
     #expect(token.isSigned(by: try own.directory.authority(), cluster: Certificates.cluster))
-    #expect(!token.isSigned(by: own.authority, cluster: "b") && !token.isSigned(by: foreign.authority, cluster: Certificates.cluster))
+    #expect(
+      !token.isSigned(by: own.authority, cluster: "b")
+        && !token.isSigned(by: foreign.authority, cluster: Certificates.cluster))
     try token.verify(try own.issueNode(1).chain + [own.authority.certificate])
-    #expect(throws: SecurityError.self) { try token.verify(try foreign.issueNode(1).chain + [own.authority.certificate]) }
+    #expect(throws: SecurityError.self) {
+      try token.verify(try foreign.issueNode(1).chain + [own.authority.certificate])
+    }
     for _ in 0..<500 {
-      guard let other = JoinToken(String(decoding: seed.damaged(Array(token.text.utf8)), as: UTF8.self)) else { continue }
-      #expect(other.bytes == token.bytes || !other.isSigned(by: own.authority, cluster: Certificates.cluster), "\(seed)")
+      guard let other = JoinToken(String(decoding: seed.damaged(Array(token.text.utf8)), as: UTF8.self)) else {
+        continue
+      }
+      #expect(
+        other.bytes == token.bytes || !other.isSigned(by: own.authority, cluster: Certificates.cluster), "\(seed)")
     }
   }
 }

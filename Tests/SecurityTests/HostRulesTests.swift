@@ -25,14 +25,18 @@ struct HostRulesTests {
     let windows = Self.text.replacing("\n", with: "\r\n")
     let files = [Data(Self.text.utf8), Data(("\u{feff}" + windows).utf8), try #require(windows.data(using: .utf16))]
     let cases: [(String, String?, String, Bool, Int?)] = [
-      ("all", "x", "10.1.2.3", true, 3), ("ann", "other db", "10.1.2.3", true, 4), ("clerk", "shop", "::ffff:10.1.0.9", true, 4),
+      ("all", "x", "10.1.2.3", true, 3), ("ann", "other db", "10.1.2.3", true, 4),
+      ("clerk", "shop", "::ffff:10.1.0.9", true, 4),
       ("ann", "shop", "10.1.2.3", false, nil), ("ann", nil, "10.1.2.3", true, nil), ("bo", "bo", "127.0.0.1", false, 6),
-      ("bo", "bo", "127.0.0.2", false, nil), ("bo", "x", "2001:db8:7fff::1", true, 7), ("bo", "x", "2001:db8:8000::1", true, nil),
+      ("bo", "bo", "127.0.0.2", false, nil), ("bo", "x", "2001:db8:7fff::1", true, 7),
+      ("bo", "x", "2001:db8:8000::1", true, nil),
       ("bo", nil, "10.200.0.1", false, 8), ("bo", "replication", "10.127.0.1", false, nil),
     ]
     for file in files {
       for (user, database, address, hasTLS, line) in cases {
-        let rule = try Self.rules(file).rule(user: user, database: database, address: IPAddress(address), hasTLS: hasTLS) {
+        let rule = try Self.rules(file).rule(
+          user: user, database: database, address: IPAddress(address), hasTLS: hasTLS
+        ) {
           user == "clerk" && $0 == "staff"
         }
         #expect(rule?.line == line, "\(user) from \(address)")
@@ -56,7 +60,9 @@ struct HostRulesTests {
   func damage(seed: Seed) {
     var seed = seed
     for _ in 0..<300 {
-      do { _ = try Self.rules(seed.damaged(Array(Self.text.utf8))) } catch { #expect("\(error)".hasPrefix("f"), "\(seed)") }
+      do { _ = try Self.rules(seed.damaged(Array(Self.text.utf8))) } catch {
+        #expect("\(error)".hasPrefix("f"), "\(seed)")
+      }
     }
   }
 

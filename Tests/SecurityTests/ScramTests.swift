@@ -9,7 +9,8 @@ struct ScramTests {
   private static let nonce = [UInt8](repeating: 7, count: 18)
   private static let first = Array("n,,n=,r=abc".utf8)
   /// These two were computed with Python's hashlib.
-  private static let last = Array("c=biws,r=abcBwcHBwcHBwcHBwcHBwcHBwcH,p=J8TeYP5ywaWpaPT7bP04yEI/NxTLkvyqkn/GbDIJe+w=".utf8)
+  private static let last = Array(
+    "c=biws,r=abcBwcHBwcHBwcHBwcHBwcHBwcH,p=J8TeYP5ywaWpaPT7bP04yEI/NxTLkvyqkn/GbDIJe+w=".utf8)
   private static let outcome = Array("v=ExtBgCKZGU+RczBzFq5JWMZ2jFRQncoAOydcF4N9mP4=".utf8)
 
   private static func exchange(_ verifier: ScramVerifier = verifier, binding: [UInt8]? = nil) -> ScramExchange {
@@ -33,9 +34,12 @@ struct ScramTests {
   @Test("A proof does not serve for another nonce, nor for a mock verifier")
   func replay() throws {
     let mock = ScramVerifier(mockFor: "ghost", secret: [1])
-    #expect(mock == ScramVerifier(mockFor: "ghost", secret: [1]) && mock != ScramVerifier(mockFor: "ghost", secret: [2]))
+    #expect(
+      mock == ScramVerifier(mockFor: "ghost", secret: [1]) && mock != ScramVerifier(mockFor: "ghost", secret: [2]))
     #expect(mock.salt.count == Self.verifier.salt.count && mock.iterations == Self.verifier.iterations)
-    for var exchange in [Self.exchange(mock), ScramExchange(verifier: Self.verifier, channelBinding: nil, nonce: Self.salt + [0, 0])] {
+    for var exchange in [
+      Self.exchange(mock), ScramExchange(verifier: Self.verifier, channelBinding: nil, nonce: Self.salt + [0, 0]),
+    ] {
       _ = try exchange.begin(mechanism: "SCRAM-SHA-256", message: Self.first)
       #expect(throws: ScramExchange.Failure.self) { try exchange.finish(message: Self.last) }
     }
@@ -56,8 +60,12 @@ struct ScramTests {
 
   @Test("Passwords are normalized unless RFC 4013 prohibits them")
   func normalForms() {
-    func matches(_ stored: String, _ typed: String) -> Bool { ScramVerifier(password: stored, salt: Self.salt).matches(typed) }
-    #expect(matches("I\u{ad}X", "IX") && matches("\u{2168}", "IX") && matches("a\u{a0}b", "a b") && matches("e\u{301}", "\u{e9}"))
+    func matches(_ stored: String, _ typed: String) -> Bool {
+      ScramVerifier(password: stored, salt: Self.salt).matches(typed)
+    }
+    #expect(
+      matches("I\u{ad}X", "IX") && matches("\u{2168}", "IX") && matches("a\u{a0}b", "a b")
+        && matches("e\u{301}", "\u{e9}"))
     #expect(!matches("\u{2168}\u{7}", "IX\u{7}") && !matches("\u{2168}\u{1f426}", "IX\u{1f426}") && !matches("a", "A"))
     #expect(ScramVerifier(Self.verifier.text) == Self.verifier && ScramVerifier("SCRAM-SHA-256$0:AA==$:") == nil)
   }

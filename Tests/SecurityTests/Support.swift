@@ -22,7 +22,8 @@ final class Certificates {
   @discardableResult
   func issueNode(_ number: UInt32, as name: String = "node", days: Int = 1) throws -> TLSIdentity {
     try save(name) {
-      try authority.issue(node: CertifiedNode(cluster: Self.cluster, number: number), hosts: ["db.test"], for: $0, days: days)
+      try authority.issue(
+        node: CertifiedNode(cluster: Self.cluster, number: number), hosts: ["db.test"], for: $0, days: days)
     }
   }
 

@@ -18,6 +18,8 @@ struct JoinMessageTests {
       }
     }
     let admitted = JoinAnswer.admitted(node: 4, cluster: "c", members: "1=a:1", certificate: [1], authorities: [2])
-    for answer in [admitted, .refused("no", mayPass: true)] { #expect(try JoinAnswer(decoding: answer.encoded) == answer) }
+    for answer in [admitted, .refused("no", mayPass: true)] {
+      #expect(try JoinAnswer(decoding: answer.encoded) == answer)
+    }
   }
 }

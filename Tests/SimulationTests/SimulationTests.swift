@@ -54,8 +54,8 @@ struct SimulationTests {
 
   @Test("do the same again when the seed is the same")
   func isDeterministic() async throws {
-    let first = try await EveryWorkload.run(seeds: 76...77, scale: 1, under: nil)
-    let second = try await EveryWorkload.run(seeds: 76...76, scale: 1, under: nil)
+    let first = try await EveryWorkload.run(seeds: 77...78, scale: 1, under: nil)
+    let second = try await EveryWorkload.run(seeds: 77...77, scale: 1, under: nil)
     for ((workload, runs), (_, again)) in zip(first, second) {
       #expect(runs[0].eventHash == again[0].eventHash, "\(workload)")
       #expect(runs[0].steps == again[0].steps, "\(workload)")

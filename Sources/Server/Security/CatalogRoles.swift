@@ -8,13 +8,17 @@ struct CatalogRoles: RoleSource {
   var node: NodeCore
 
   func role(named name: String) -> LoginRole? {
-    name == Gatekeeper.admin ? LoginRole(canLogin: true) : nil
+    node.catalog.current.role(named: name).map {
+      LoginRole(
+        canLogin: $0.canLogin, verifier: $0.passwordVerifier.flatMap { ScramVerifier($0) },
+        passwordExpiry: $0.validUntilMicroseconds)
+    }
   }
 
-  func isMember(_ user: String, of role: String) -> Bool { user == role }
+  func isMember(_ user: String, of role: String) -> Bool { node.catalog.current.isMember(user, of: role) }
 
   /// Whether the role may see the HTTP pages.
-  func mayMonitor(_ user: String) -> Bool { user == Gatekeeper.admin }
+  func mayMonitor(_ user: String) -> Bool { node.catalog.current.hasPrivileges(user, of: "pg_monitor") }
 
   func awaitCurrent() async -> Bool {
     guard node.readiness.isReady else { return false }

@@ -238,9 +238,7 @@ package final class ClusterWatch {
           continue
         }
         guard copy.intentCount == 0 else {
-          let tablet = cluster.registry.core(of: node)?.catalog.current.tablets[copy.tablet]
-          throw cluster.failed(
-            "\(copy.tablet) on node \(node) has kept \(copy.intentCount) intents (I-TXN): \(String(describing: tablet))")
+          throw cluster.failed("\(copy.tablet) on node \(node) has kept \(copy.intentCount) intents (I-TXN)")
         }
         guard logs.remembers(copy.requests, of: copy.tablet) else {
           throw cluster.failed("\(copy.tablet) on node \(node) remembers other requests than the log has (I-ONCE)")
