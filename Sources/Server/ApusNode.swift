@@ -75,6 +75,9 @@ package final class ApusNode: Sendable {
     if core.versions != ClusterVersion.known {
       logger.warning("APUS_PRETEND_VERSION is set: after a finalize, the node starts only with it")
     }
+    for name in configuration.faultSwitches {
+      logger.warning("a fault switch for tests is on", metadata: ["switch": "\(name)"])
+    }
     core.hasJoined = configuration.hasJoined
     core.replicationFactor = configuration.replicationFactor
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000
@@ -133,7 +136,7 @@ package final class ApusNode: Sendable {
     SessionServices.serve(sessions.registry, of: sql, on: node)
     let status = StatusPages(
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
-      spillSpace: limits.execution.spillSpace, security: security,
+      spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       started: runtime.clock.wallMicroseconds())
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, roles: roles, runtime: runtime)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {

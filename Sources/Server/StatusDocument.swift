@@ -112,6 +112,8 @@ package struct StatusDocument: Codable, Sendable {
   package var catalogVersion: UInt64
   /// Why this node cannot serve, and for whom it waits; nil if it can.
   package var problem: String?
+  /// The switches for tests that act on this node; nil if there are none.
+  package var faultSwitches: [String]?
   /// What the operator has to mend on this node, though it serves. Earlier releases leave it out.
   package var alarms: [String]?
   /// How many replicas a tablet has where no rule says another number.

@@ -15,6 +15,7 @@ struct StatusPages: Sendable {
   var sessions: SessionRegistry
   var standstills: Standstills
   var spillSpace: SpillSpace?
+  var faultSwitches: [String]
   var security: SecurityStatus
   /// Microseconds since the Unix epoch.
   var started: UInt64
@@ -108,6 +109,7 @@ struct StatusPages: Sendable {
       cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
       replicationFactor: node.configuration.replicationFactor)
     document.alarms = security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
+    document.faultSwitches = faultSwitches.isEmpty ? nil : faultSwitches
     let (isReady, reason) = node.readiness
     if !isReady {
       document.problem = reason

@@ -45,6 +45,7 @@ struct StartCommand: AsyncParsableCommand {
       }
       let address = Address(host: configuration.sqlHost, port: configuration.sqlPort)
       print("the settings are good; node \(configuration.node) would serve SQL on \(address)")
+      for name in configuration.faultSwitches { print("warning: a fault switch for tests is on: \(name)") }
       return
     }
     let level = configuration.logLevel

@@ -9,6 +9,9 @@ struct StatusText {
   func text(withTablets: Bool) -> String {
     var text = status.problem.map { "Node \(status.node) cannot serve: \($0)\n\n" } ?? ""
     for alarm in status.alarms ?? [] { text += "Alarm of node \(status.node): \(alarm)\n\n" }
+    if let switches = status.faultSwitches {
+      text += "Node \(status.node) runs under fault switches for tests: \(switches.joined(separator: "; "))\n\n"
+    }
     // A node that has not heard of the cluster yet knows nothing of it.
     if status.nodes.isEmpty, Rule.admitsIgnorance.holds { return text }
     text += Self.table(
