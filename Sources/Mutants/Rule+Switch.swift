@@ -9,7 +9,8 @@ extension Rule {
 
   /// No setting, option or variable breaks a rule. Only a program's file name does.
   private static let broken: Rule? = {
-    guard let path = realpath("/proc/self/exe", nil) else { return nil }
+    // `tools/package` links the program to a library with this symbol.
+    guard dlsym(nil, "apus_without_mutants") == nil, let path = realpath("/proc/self/exe", nil) else { return nil }
     defer { free(path) }
     let program = String(cString: path)
     return allCases.first { program.hasSuffix($0.mutantSuffix) }
