@@ -11,7 +11,8 @@ struct DemoCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: "The first node's SQL port (default: the first free one from 5433). A node also takes port+2000 and port+3000.")
+    help:
+      "The first node's SQL port (default: the first free one from 5433). A node also takes port+2000 and port+3000.")
   var sqlPort: Int?
 
   func validate() throws {

@@ -45,7 +45,9 @@ extension ClusterTests {
     try cluster.start()
     let log = try String(contentsOf: cluster.directory.appendingPathComponent("node1/apus.log"), encoding: .utf8)
     let status = try cluster.apus("status").text
-    for name in ["APUS_PERTURB=wal.slow-sync:0.01", "APUS_WALL_SKEW_US=1000", "APUS_PRETEND_VERSION=99", "link_delays_ms=2=40"] {
+    for name in [
+      "APUS_PERTURB=wal.slow-sync:0.01", "APUS_WALL_SKEW_US=1000", "APUS_PRETEND_VERSION=99", "link_delays_ms=2=40",
+    ] {
       #expect(log.contains(name) && status.contains(name), "\(name)")
     }
   }
