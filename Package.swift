@@ -291,7 +291,9 @@ let package = Package(
       exclude: ["Scripts"], swiftSettings: tests),
     .testTarget(
       name: "PostgresWireTests",
-      dependencies: ["PostgresWire", "SessionState", "SQL", "Values", "Runtime", nio, nioPosix],
+      dependencies: [
+        "PostgresWire", "Passwords", "Security", "SessionState", "SQL", "Values", "Runtime", nio, nioPosix,
+      ],
       swiftSettings: tests),
     .testTarget(
       name: "FormatTests",

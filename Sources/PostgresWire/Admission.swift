@@ -38,8 +38,8 @@ package struct Admission: Sendable {
   package mutating func refusedLeft() { refused -= 1 }
 
   /// The client has shown who it is. If refused, it counts as before until `left`.
-  package mutating func authenticate(from host: String) -> SQLError? {
-    guard authenticated < connectionsMax else {
+  package mutating func authenticate(from host: String, isOperator: Bool = false) -> SQLError? {
+    guard authenticated < connectionsMax + (isOperator ? Self.reservedForOperators : 0) else {
       return SQLError(.tooManyConnections, "sorry, too many clients already")
     }
     leave(from: host)
@@ -56,6 +56,8 @@ package struct Admission: Sendable {
     let sameHost = unauthenticatedByHost[host, default: 1] - 1
     unauthenticatedByHost[host] = sameHost == 0 ? nil : sameHost
   }
+
+  private static let reservedForOperators = 3
 
   static let withoutDescriptors = SQLError(
     .tooManyConnections, "sorry, too many clients already",

@@ -29,7 +29,8 @@ extension ClientConnection {
           "28000", "connections from other hosts are not accepted",
           hint: "Connect over loopback, or give the node certificates: see the manual's page on security.")
       }
-      if let refusal = services.admit({ [host = socket.peer.host] in $0.authenticate(from: host) }) {
+      let (host, isOperator) = (socket.peer.host, services.gatekeeper != nil && request.user == Gatekeeper.admin)
+      if let refusal = services.admit({ $0.authenticate(from: host, isOperator: isOperator) }) {
         counters.connectionsRefused += 1
         throw refusal
       }

@@ -13,4 +13,11 @@ struct Apus: AsyncParsableCommand {
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       TabletCommand.self, BalanceCommand.self, UpgradeCommand.self, CertCommand.self,
     ])
+
+  /// `-h` alone asks for help. With a value, in a command that connects, it names the host, as in psql.
+  static func main() async {
+    let given = Array(CommandLine.arguments.dropFirst())
+    let withHost = given.map { $0 == "-h" ? "--host" : $0 }
+    await main(withHost != given && (try? parseAsRoot(withHost)) != nil ? withHost : given)
+  }
 }

@@ -5,8 +5,8 @@ import Synchronization
 
 /// How a command reaches a node and logs in: psql's options, and libpq's environment and files.
 struct ConnectionOptions: ParsableArguments {
-  // psql's -h is the host; here it is the help.
-  @Option(name: [.long, .customShort("H")], help: "The host of any node. (default: PGHOST, or 127.0.0.1)")
+  @Option(
+    name: [.long, .customShort("H")], help: "The host of any node; -h HOST does, too. (default: PGHOST, or 127.0.0.1)")
   var host: String?
   @Option(name: .shortAndLong, help: "Its SQL port. (default: PGPORT, or 5433)")
   var port: Int?

@@ -16,7 +16,12 @@ struct SQLCommand: ParsableCommand {
   @Option(name: .shortAndLong, help: "A script to run.")
   var file: String?
 
+  @Argument(help: "The same as --database.")
+  var address: String?
+
   func run() throws {
+    var server = server
+    server.database = address ?? server.database
     let shell = Shell(try server.targetWithPassword())
     let status =
       if !commands.isEmpty { shell.run(commands: commands) } else if let file { shell.run(file: file) } else {

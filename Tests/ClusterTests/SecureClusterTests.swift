@@ -68,7 +68,7 @@ extension ClusterTests {
       let certificate = "sslcert=client.apus.crt sslkey=client.apus.key"
       try secure.expect(
         "sql '\(secure.address)' 'SELECT version FROM pg_stat_ssl'", "TLSv1.3", cause: "method=password")
-      try secure.expect("apus sql -d '\(secure.address)' -c 'SELECT 6 * 7'", "42")
+      try secure.expect("apus sql -h 127.0.0.1 '\(secure.address)' -c 'SELECT 6 * 7'", "42")
       try secure.expect(
         #"sql "password=$PASSWORD channel_binding=require ssl_max_protocol_version=TLSv1.2" 'SELECT 6 * 7'"#, "42")
       try secure.expect(#"sql "password=$PASSWORD channel_binding=disable" 'SELECT 6 * 7'"#, "42")
@@ -103,6 +103,19 @@ extension ClusterTests {
       try secure.expect("PGPASSWORD=$PASSWORD apus balance off --http $HTTP", "balancing is off")
       try secure.expect("apus status --http $HTTP -d '\(certificate)'", "local")
       try secure.expect("apus status --http $HTTP", "needs a login")
+
+      let roles = """
+        CREATE ROLE prom LOGIN PASSWORD '"'plänted Ⅸ'"' IN ROLE pg_monitor; CREATE ROLE idle PASSWORD '"'planted'"';
+        CREATE ROLE bo LOGIN PASSWORD '"'planted'"'; CREATE ROLE past LOGIN PASSWORD '"'planted'"' VALID UNTIL '"'2001-01-01'"'
+        """
+      try secure.expect("sql '\(certificate)' '\(roles)'", "CREATE ROLE", cause: "audit=statement")
+      try secure.expect("PGPASSWORD='pla\u{308}nted \u{2168}' sql user=prom 'SELECT upper(current_user)'", "PROM")
+      try secure.expect("sql 'user=idle password=planted'", "password authentication failed", cause: "may not log in")
+      try secure.expect("sql 'user=past password=planted'", "password authentication failed", cause: "has expired")
+      try secure.expect("\(get) -u 'prom:plänted IX' https://$HTTP/status", " 200")
+      try secure.expect("\(get) -u bo:planted https://$HTTP/status", " 403")
+      try secure.expect("PGUSER=bo PGPASSWORD=planted apus node drain 1", "superuser")
+      #expect(!secure.log.contains("nted"))
 
       try secure.run("apus cert revoke client.apus.crt --dir . && cp ca.crl node1/")
       try Wait.until("the revocation is in force") { try secure.run("sql '\(certificate)'; echo $?").hasSuffix("2\n") }
