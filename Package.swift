@@ -172,7 +172,8 @@ let package = Package(
     .target(
       name: "Definitions",
       dependencies: [
-        "Batches", "Coding", "Executor", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+        "Batches", "Coding", "Executor", "Expressions", "Keys", "Mutants", "Passwords", "Plan", "Planner", "Runtime",
+        "Schema",
         "SessionState", "Syntax", "SystemCatalog", "Values",
       ],
       swiftSettings: strict),
@@ -284,7 +285,8 @@ let package = Package(
     .testTarget(
       name: "SQLTests",
       dependencies: [
-        "SQL", "Syntax", "SessionState", "Executor", "Transactions", "Catalog", "Schema", "Expressions", "Keys",
+        "SQL", "Syntax", "SessionState", "Executor", "Passwords", "Transactions", "Catalog", "Schema", "Expressions",
+        "Keys",
         "Values", "Runtime",
         "Coding",
       ],

@@ -77,6 +77,16 @@ extension CatalogPlanner {
     return plan
   }
 
+  func setAccess(_ objects: [TableID: ObjectAccess]) throws(SQLError) -> Plan {
+    var plan = Plan()
+    for (id, access) in objects.sorted(by: { $0.key < $1.key }) {
+      var object = try table(id, after: Plan())
+      object.access = access
+      plan.puts.append(.table(object))
+    }
+    return plan
+  }
+
   // MARK: Another descriptor
 
   func redefine(_ object: TableDescriptor) throws(SQLError) -> Plan {

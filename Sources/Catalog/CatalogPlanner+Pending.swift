@@ -96,7 +96,8 @@ extension CatalogPlanner {
         ofNames: [TableName(schema: object.schema, name: object.name), TableName(schema: "", name: object.schema)],
         besides: owner)
     case .truncate, .freeze, .replaceStorage, .moveStorage, .alterTable, .dropObjects, .restartSequence, .tablespace,
-      .node, .joinNode, .removeNode, .describe, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade,
+      .node, .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance,
+      .upgrade,
       .spendToken:
       nil
     }

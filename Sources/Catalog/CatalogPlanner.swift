@@ -83,6 +83,7 @@ package struct CatalogPlanner: Sendable {
     case .dropObjects(let ids, let cascade): plan = try drop(ids, cascade: cascade)
     case .restartSequence(let id, let position): plan = try restart(id, at: position)
     case .describe(let id, let statistics): plan = describe(id, statistics)
+    case .setAccess(let objects): plan = try setAccess(objects)
     case .made(let change, _): return try self.plan(change)
     case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])
     case .upgrade(let version): plan = upgrade(to: version)

@@ -114,6 +114,7 @@ extension CatalogChange {
   fileprivate func objects(in catalog: CatalogSnapshot) -> [TableID] {
     switch self {
     case .truncate(let ids), .dropObjects(let ids, _): ids
+    case .setAccess(let objects): objects.keys.sorted()
     case .createTable(let table, _): table.foreignKeys.compactMap(\.referencedTable)
     case .alterTable(let id, .addForeignKey(let key)): [id, key.referencedTable].compactMap { $0 }
     case .createObject(let object):

@@ -43,6 +43,7 @@ struct ColumnConversion {
     var binder = try ExpressionBinder(over: table, clause: "transform expressions", context)
     let own = Expression.column(position, old.type)
     let source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
+    try binder.context.requirePrivileges()
     guard binder.parameters.slots.isEmpty else {
       throw .unsupported(
         "a function of the session in USING", hint: "Change the type first, and UPDATE the column afterwards.",

@@ -183,7 +183,7 @@ extension Definer {
     case .dropExpression(let name, let isMissingFine):
       try await dropExpression(name, ifExists: isMissingFine, of: table, changes)
     case .alterConstraint(let name, let deferral): try await alterConstraint(name, deferral, of: table, changes)
-    case .changeOwner(let role): if let role { try requireRole(role) }
+    case .changeOwner(let role): try await store(try await owned(table, by: role), by: "ALTER TABLE", in: changes)
     case .tune(let column):
       if let column, table.syntaxType == .table { _ = try catalog.shape(of: table).requirePosition(of: column) }
     case .setTablespace(let name): try await setTablespace(of: table, to: try tablespace(named: name), changes)

@@ -139,15 +139,21 @@ extension Definer {
       "\(action) a table that \(dependent) depends on", hint: "Drop that first, and create it again afterwards.")
   }
 
-  /// Changes the object that has taken the name of another, and gives it that one's comment.
+  /// Changes the object that has taken the name of another, and gives it that one's comment, owner and grants.
   private func redefineSuccessor(
     of former: TableDescriptor, _ changes: SchemaChanges, _ body: (inout TableDescriptor) -> Void
   ) async throws(SQLError) {
     guard let made = changes.catalog.relation(schema: former.schema, name: former.name) else {
       throw SQLError(.undefinedTable, "relation \"\(former.name)\" was dropped by another statement")
     }
+    var access = former.access
+    access.columns = [:]
+    for column in changes.catalog.shape(of: former).visibleColumns {
+      guard let own = changes.catalog.shape(of: made).column(named: column.name) else { continue }
+      access.columns[own.id] = former.access.columns[column.id]
+    }
     try await changes.redefine(made.id) { made in
-      made.comments[.whole] = former.comments[.whole]
+      (made.comments[.whole], made.access) = (former.comments[.whole], access)
       body(&made)
     }
   }

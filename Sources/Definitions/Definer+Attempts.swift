@@ -28,6 +28,7 @@ extension Definer {
       let version = seesPast ? 0 : catalog.version
       basis.version = version
       do throws(SQLError) {
+        do throws(SQLError) { try authorize(syntax) } catch { throw error.located(in: sourceText) }
         try await awaitOwner(of: syntax)
         return try await attempt(syntax)
       } catch {

@@ -73,6 +73,9 @@ extension Definer {
   private func number(
     _ column: ColumnDescriptor, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    let context = bindingContext()
+    context.authorize(defaultsOf: [column])
+    try context.requirePrivileges()
     let name = "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
     try await changes.withoutUnvalidatedChecks(of: table.id) { () throws(SQLError) in
       try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")

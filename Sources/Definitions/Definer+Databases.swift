@@ -8,7 +8,17 @@ extension Definer {
   package func createDatabase(_ name: String, _ options: [OptionSyntax]) async throws(SQLError) {
     try session.requireWritable("CREATE DATABASE")
     try session.requireNoBlock("CREATE DATABASE")
-    for option in options { try check(option) }
+    var record = TableDescriptor(.database(DatabaseDescriptor()), name: name)
+    var owner = try role(.current)
+    for option in options {
+      switch (option.name, option.value) {
+      case ("owner", .text(let name)): owner = try role(.named(name))
+      case ("connection_limit", _): record.database?.connectionLimit = try option.connectionLimit
+      default: try check(option)
+      }
+    }
+    try requireMembership(of: owner)
+    record.access.owner = owner.id
     guard !databaseNames.contains(name) else { throw SQLError("42P04", "database \"\(name)\" already exists") }
     guard name.utf8.count <= 63, !name.contains(DatabaseName.mark) else {
       throw SQLError("42602", "invalid database name \"\(name)\"")
@@ -19,6 +29,20 @@ extension Definer {
       _ = try await dataPlane.cluster.change(
         .createObject(TableDescriptor(.schema, schema: "", name: schema)), deadline: executor.deadline)
     }
+    _ = try await dataPlane.cluster.change(.createObject(record), deadline: executor.deadline)
+  }
+
+  /// The record of a database after `ALTER DATABASE`.
+  func altered(database name: String, _ options: [OptionSyntax]) throws(SQLError) -> TableDescriptor {
+    var record = try database(named: name)
+    try rights.requireOwnership(of: shown(record))
+    for option in options {
+      guard option.name == "connection_limit" else {
+        throw .unsupported("changing \(option.name.uppercased()) of a database", at: option.location)
+      }
+      record.database?.connectionLimit = try option.connectionLimit
+    }
+    return record
   }
 
   private func check(_ option: OptionSyntax) throws(SQLError) {
@@ -31,10 +55,7 @@ extension Definer {
     case "encoding": isKnown = ["utf8", "utf-8", "unicode", "6", nil].contains(text)
     case "lc_collate", "lc_ctype", "locale":
       isKnown = ["c", "posix", "c.utf-8", "c.utf8", nil].contains(text)
-    case "owner":
-      if let text { try requireRole(text) }
-      isKnown = true
-    case "connection_limit": isKnown = text == "-1"
+    case "owner": isKnown = true
     case "tablespace": isKnown = text == "pg_default"
     default: isKnown = false
     }
@@ -69,7 +90,9 @@ extension Definer {
     let schemas = catalog.tables.values.filter {
       $0.isSchema && $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
     }
+    let access = catalog.tables[catalog.databaseObject(named: name).id]
     _ = try await dataPlane.cluster.change(
-      .dropObjects([record.id] + schemas.map(\.id).sorted(), cascade: true), deadline: executor.deadline)
+      .dropObjects([record.id] + (schemas + [access].compactMap { $0 }).map(\.id).sorted(), cascade: true),
+      deadline: executor.deadline)
   }
 }

@@ -28,6 +28,7 @@ extension Definer {
         return
       }
       guard syntax.replaces else { throw Self.existing(function) }
+      try rights.requireOwnership(of: known)
       guard let old = known.function, old.shownResult == function.shownResult,
         old.columns.map(\.typeName) == function.columns.map(\.typeName) || old.result.kind != .record
       else {
@@ -48,6 +49,8 @@ extension Definer {
     function.name = change.name ?? function.name
     function.isStrict = change.isStrict ?? function.isStrict
     function.volatility = change.volatility ?? function.volatility
+    function.isSecurityDefiner = change.isSecurityDefiner ?? function.isSecurityDefiner
+    function.searchPath = change.searchPath ?? function.searchPath
     try Self.requireOwnName(function.name)
     let schema = try TableBuilder.targetSchema(
       RelationSyntax(schema: change.schema ?? found.schema, name: function.name), bindingContext())

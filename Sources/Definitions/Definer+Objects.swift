@@ -15,11 +15,12 @@ extension Definer {
   // MARK: - Making
 
   package func createSchema(
-    name: String?, owner: String?, ifNotExists: Bool
+    name: String?, owner: RoleSyntax?, ifNotExists: Bool
   ) async throws(SQLError) {
     let changes = try schemaChanges("CREATE SCHEMA")
-    if let owner { try requireRole(owner) }
-    let name = name ?? owner ?? facts.user
+    let owner = try role(owner ?? .current).id
+    let name = name ?? facts.shownName(of: owner, in: catalog)
+    guard !name.utf8.contains(0x1f) else { throw SQLError("42602", "invalid schema name \"\(name)\"") }
     guard !name.utf8.starts(with: "pg_".utf8) else {
       throw SQLError(
         SQLState(code: "42939"), "unacceptable schema name \"\(name)\"",
@@ -31,12 +32,9 @@ extension Definer {
       guard ifNotExists else { throw SQLError(state, existing) }
       return try await skip(existing, state)
     }
-    try await changes.change(.createObject(TableDescriptor(.schema, schema: "", name: name)))
-  }
-
-  /// - Throws: 42704 for any role but the one that there is.
-  func requireRole(_ name: String) throws(SQLError) {
-    guard name == facts.user else { throw SQLError(.undefinedObject, "role \"\(name)\" does not exist") }
+    var schema = TableDescriptor(.schema, schema: "", name: name)
+    schema.access = rights.of(owner).access(ofNew: .schema, in: nil)
+    try await changes.change(.createObject(schema))
   }
 
   // MARK: - Finding
@@ -125,7 +123,9 @@ extension Definer {
       guard !rename.name.utf8.starts(with: "pg_".utf8) else {
         throw SQLError(SQLState(code: "42939"), "unacceptable schema name \"\(rename.name)\"")
       }
-      return try await changes.redefine(schema.id) { $0.name = rename.name }
+      guard !rename.name.utf8.contains(0x1f) else { throw SQLError("42602", "invalid schema name \"\(rename.name)\"") }
+      // The standard access of a schema follows from its name.
+      return try await changes.redefine(schema.id) { ($0.access, $0.name) = (schema.access, rename.name) }
     }
     if rename.type == .index, let table = primaryKeyTable(rename.relation) {
       return try await changes.redefine(table.id) { table throws(SQLError) in

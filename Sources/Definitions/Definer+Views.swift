@@ -210,6 +210,7 @@ extension Definer {
       try await changes.redefine(found.id) { $0.kind = .materializedView(view, isPopulated: isFilled) }
     }
     guard isFilled else { return }
+    session.goOn(as: found.access.owner)
     _ = try await fill(
       TableName(schema: found.schema, name: found.name), from: try StoredQuery.parse(view.sql),
       stored: view.dependencies)

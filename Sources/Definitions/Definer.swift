@@ -65,14 +65,11 @@ package struct Definer {
     case .dropDatabase(let name, let ifExists):
       try await dropDatabase(name, ifExists: ifExists)
       return "DROP DATABASE"
-    case .privileges(let change):
+    case .access(let access):
       do throws(SQLError) {
-        try await changePrivileges(change)
+        try await change(access)
       } catch { throw error.located(in: sourceText) }
-      return change.command
-    case .dropRoles(let roles, let ifExists):
-      try await dropRoles(roles, ifExists: ifExists)
-      return "DROP ROLE"
+      return access.command
     case .reindex(let type, let relation):
       do throws(SQLError) {
         try await reindex(type, relation)
@@ -118,14 +115,6 @@ package struct Definer {
     case .dropFunctions(let names, let ifExists, let cascade):
       try await dropFunctions(names, ifExists: ifExists, cascade: cascade)
       return "DROP FUNCTION"
-    case .changeOwner(let type, let relation, let role):
-      if type == .function {
-        _ = try function(FunctionNameSyntax(name: relation, arguments: nil))
-      } else {
-        _ = try await object(relation, type, ifExists: false)
-      }
-      if let role { try requireRole(role) }
-      return "ALTER \(type.rawValue.uppercased())"
     case .dropObjects(let type, let relations, let ifExists, let cascade):
       try await dropObjects(type, relations, ifExists: ifExists, cascade: cascade)
       return "DROP \(type.rawValue.uppercased())"
@@ -150,7 +139,7 @@ package struct Definer {
     return SchemaChanges(
       dataPlane: dataPlane, loop: session.loop, transaction: try session.transaction(isOneStep: isOneStep),
       isFinal: session.hasNoSavepoint, options: executor.transactionOptions, limits: executor.limits,
-      deadline: executor.deadline, activity: session.activity, basis: basis)
+      deadline: executor.deadline, activity: session.activity, basis: basis, creator: rights)
   }
 
   package func notice(_ notice: SQLError, _ severity: NoticeSeverity) async throws(SQLError) {

@@ -38,7 +38,9 @@ package protocol DefiningSession {
   /// Notes a table that the statement has created or emptied (``FreshTables``).
   func noteFresh(_ table: TableDescriptor?)
 
-  /// Executes SQL as a part of the statement. Its transaction stays open.
+  /// Has the rest of the statement run with the privileges of a role.
+  func goOn(as role: RoleID)
+  /// Executes the system's own SQL as a part of the statement, without checks of privileges. Its transaction stays open.
   func runPart(_ sql: String) async throws(SQLError)
   /// Executes the statement's last part, which may commit its transaction.
   /// - Parameter stored: what it depends on, if it has the query of a view.

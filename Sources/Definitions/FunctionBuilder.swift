@@ -2,6 +2,7 @@ import Expressions
 import Plan
 import Planner
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -50,6 +51,7 @@ struct FunctionBuilder {
     var function = FunctionDescriptor(
       name: syntax.name.name, parameters: inputs, result: result.type, returnsSet: syntax.returnsSet, columns: columns,
       body: syntax.body, isStrict: syntax.isStrict, volatility: syntax.volatility)
+    (function.isSecurityDefiner, function.searchPath) = (syntax.isSecurityDefiner, syntax.searchPath)
     (function.isVariadic, function.declaredResult) = (isVariadic, result.declared)
     if isVariadic, function.variadicType == nil { throw SQLError("42P13", "VARIADIC parameter must be an array") }
     try requireDecided(columns + [result], by: inputs)
@@ -58,7 +60,10 @@ struct FunctionBuilder {
     }
     do throws(SQLError) {
       let names = syntax.isStandardBody ? NameLog() : nil
-      let statements = try check(context.shaped(function), noting: names)
+      var inner = context
+      if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: syntax.searchPath)) }
+      let statements = try FunctionBuilder(context: inner, mayNameMissing: mayNameMissing)
+        .check(context.shaped(function), noting: names)
       if let names {
         (function.body, function.dependencies) = (
           StoredQuery.text(of: statements, names), names.dependencies(in: context.catalog)

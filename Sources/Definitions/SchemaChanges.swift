@@ -22,19 +22,21 @@ package struct SchemaChanges: Sendable {
   /// Shows whom others see wait.
   package let activity: SessionActivity
   let basis: CatalogBasis
+  /// Owns the objects that the statement creates.
+  let creator: Rights
 
   /// The same as part of a transaction that ends with the statement.
   func within(_ transaction: any Transaction) -> SchemaChanges {
     SchemaChanges(
       dataPlane: dataPlane, loop: loop, transaction: transaction, isFinal: true, options: options, limits: limits,
-      deadline: deadline, activity: activity, basis: basis)
+      deadline: deadline, activity: activity, basis: basis, creator: creator)
   }
 
   package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
 
   @discardableResult
   package func change(_ change: CatalogChange) async throws(SQLError) -> CatalogChangeResult {
-    try await self.change(change, madeFrom: basis.version)
+    try await self.change(change.made(by: creator, in: catalog), madeFrom: basis.version)
   }
 
   private func change(_ change: CatalogChange, madeFrom version: UInt64?) async throws(SQLError) -> CatalogChangeResult

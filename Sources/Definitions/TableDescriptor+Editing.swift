@@ -29,6 +29,7 @@ extension TableDescriptor {
     }
     let column = columns[position]
     comments[.column(column.id)] = nil
+    access.columns[column.id] = nil
     columns[position] = .dropped(column, at: position)
   }
 
@@ -37,6 +38,7 @@ extension TableDescriptor {
     let old = columns[position].id
     columns[position].id = id
     if let comment = comments.removeValue(forKey: .column(old)) { comments[.column(id)] = comment }
+    if let grants = access.columns.removeValue(forKey: old) { access.columns[id] = grants }
     if let number = partIDs.removeValue(forKey: .columnDefault(old)) { partIDs[.columnDefault(id)] = number }
   }
 

@@ -1,4 +1,5 @@
 import Schema
+import SessionState
 import Values
 
 /// A call of a function that is more than a query: its statements run one after the other, in the transaction of the one that
@@ -11,6 +12,7 @@ package struct RoutinePlan: Sendable {
   package var types: [SQLType]
   /// Whether each field of the result is a column.
   package var yieldsFields: Bool
+  package var context = FunctionContext()
 
   package init(function: FunctionDescriptor, arguments: SelectPlan, types: [SQLType], yieldsFields: Bool) {
     self.function = function

@@ -7,6 +7,8 @@ package struct ScopeColumn: Sendable {
   package var type: SQLType
   /// Not part of `*`.
   package var isHidden = false
+  /// Whether the role lacks the privilege to read it.
+  package var isForbidden = false
   /// `pg_attribute`'s key, 0 where it is not a column of a table.
   package var tableOID: UInt32 = 0
   package var attributeNumber: Int16 = 0

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import SessionState
 import Syntax
 import Values
 
@@ -27,6 +28,8 @@ package enum SlotSource: Sendable {
   case node(NodeFunction, [Expression])
   /// A column of an outer query: NULL until that one has a row.
   case outerColumn
+  /// A call in the body of a function that has its own role or search path.
+  indirect case within(FunctionContext, SlotSource)
 
   package var arguments: [Expression] {
     switch self {
@@ -34,6 +37,7 @@ package enum SlotSource: Sendable {
       .blockingBackends(let a), .isLocalTable(let a), .size(_, let a), .sequenceState(let a, _):
       [a]
     case .advisory(_, let keys): keys
+    case .within(_, let call): call.arguments
     case .node(_, let arguments): arguments
     case .setConfig(let a, let b, let c), .setValue(let a, let b, let c): [a, b, c]
     case .currentSetting(let a, let b): [a] + (b.map { [$0] } ?? [])
@@ -45,6 +49,7 @@ package enum SlotSource: Sendable {
   /// The same call of as many others.
   package func with(arguments: [Expression]) -> SlotSource {
     switch self {
+    case .within(let function, let call): .within(function, call.with(arguments: arguments))
     case .nextValue: .nextValue(arguments[0])
     case .currentValue: .currentValue(arguments[0])
     case .sleep: .sleep(arguments[0])
@@ -69,6 +74,7 @@ package enum SlotSource: Sendable {
   package var mayBeStored: Bool {
     switch self {
     case .outerColumn, .fact, .currentSetting: true
+    case .within(_, let call): call.mayBeStored
     default: false
     }
   }
@@ -77,6 +83,7 @@ package enum SlotSource: Sendable {
   package var isOrdered: Bool {
     switch self {
     case .currentValue, .lastValue, .currentSetting: true
+    case .within(_, let call): call.isOrdered
     default: isVolatile
     }
   }
@@ -84,6 +91,7 @@ package enum SlotSource: Sendable {
   /// Whether it must not be computed once for many rows.
   package var isVolatile: Bool {
     switch self {
+    case .within(_, let call): call.isVolatile
     case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node:
       true
     case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .isLocalTable, .size, .outerColumn,

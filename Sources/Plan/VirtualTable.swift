@@ -56,6 +56,7 @@ package struct VirtualTables: Sendable {
       self.chosen = chosen
     }
 
+    package var rights: Rights { facts.rights(of: settings.role, in: catalog) }
     package var tables: [TableDescriptor] { chosen ?? catalog.sortedTables }
   }
 

@@ -1,3 +1,5 @@
+import Keys
+import Schema
 import Values
 
 /// What does not change while a session lives.
@@ -9,6 +11,8 @@ package struct SessionFacts: Sendable {
   package var clusterDatabases: [String] = []
   /// When its node began to serve: microseconds since the Unix epoch.
   package var nodeStart: UInt64 = 0
+  /// The role that `user` stood for at the login.
+  package var loginRole = RoleID.superuser
 
   package init(user: String, database: String, processID: Int32, clusterDatabases: [String] = [], nodeStart: UInt64 = 0)
   {

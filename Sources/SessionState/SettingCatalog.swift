@@ -156,7 +156,7 @@ enum SettingCatalog {
       setting(
         "plan_cache_mode", .choice(["auto", "force_generic_plan", "force_custom_plan"]), "auto",
         "Query Tuning / Other Planner Options", "Controls the planner's selection of custom or generic plan."),
-      setting("role", .string, "none", readOnly: true, client, "Shows the current role."),
+      setting("role", .string, "none", readOnly: true, client, "Sets the current role."),
       setting("row_security", .boolean, "on", client, "Enable row security."),
       setting(
         "search_path", .string, "\"$user\", public", client,

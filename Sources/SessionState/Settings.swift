@@ -1,5 +1,7 @@
 import Encodings
+import Keys
 import Mutants
+import Schema
 import Syntax
 import Values
 
@@ -37,13 +39,21 @@ package struct Settings: Sendable {
   package private(set) var generation = 0
   /// Counts all changes.
   package private(set) var changeCount = 0
-  private let user: String
+  /// `session_user`.
+  package private(set) var sessionRole = RoleID.superuser
+  /// What `SET ROLE` has chosen.
+  private var chosenRole: RoleID?
+  /// Set while the statements of a function run that has its own role or search path.
+  package var function = FunctionContext() {
+    didSet { if function != oldValue { (generation, changeCount) = (generation + 1, changeCount + 1) } }
+  }
+  /// `current_user`: the role whose privileges count.
+  package var role: RoleID { function.role ?? chosenRole ?? sessionRole }
 
   /// - Parameter connectionsMax: of the node.
-  package init(user: String, connectionsMax: Int) {
-    self.user = user
+  package init(user: String, role: RoleID = .superuser, isSuperuser: Bool = true, connectionsMax: Int) {
     for definition in SettingCatalog.own { initial[definition.name.lowercased()] = definition.initial }
-    initial["session_authorization"] = user
+    initial.merge(Self.sessionValues(of: ChosenRole(role, name: user, isSuperuser: isSuperuser))) { _, new in new }
     initial["max_connections"] = String(connectionsMax)
     values = initial
     settle()
@@ -124,18 +134,71 @@ package struct Settings: Sendable {
       stored = resetValue(key)
     }
     try requireRoom(for: stored, as: key)
-    if isLocal, beforeLocal[key] == nil { beforeLocal[key] = shown(key) ?? "" }
-    if !isLocal { beforeLocal[key] = nil }
-    values[key] = stored
-    settle()
+    store([key: stored], isLocal: isLocal)
     return stored
   }
 
-  package mutating func resetAll() {
-    replaceValues(by: initial)
-    beforeLocal = [:]
+  private mutating func store(_ new: [String: String], isLocal: Bool) {
+    for (key, value) in new {
+      beforeLocal[key] = isLocal ? beforeLocal[key] ?? shown(key) ?? "" : nil
+      values[key] = value
+    }
     settle()
   }
+
+  /// The roles stay, as in PostgreSQL.
+  package mutating func resetAll() {
+    replaceValues(by: initial.merging(values.filter { Self.roleKeys.contains($0.key) }) { _, kept in kept })
+    beforeLocal = beforeLocal.filter { Self.roleKeys.contains($0.key) }
+    settle()
+  }
+
+  // MARK: - Roles
+
+  package struct ChosenRole: Sendable {
+    var id: RoleID
+    var name: String
+    var isSuperuser: Bool
+
+    package init(_ id: RoleID, name: String, isSuperuser: Bool) {
+      self.id = id
+      self.name = name
+      self.isSuperuser = isSuperuser
+    }
+  }
+
+  /// The ids are kept among the values, so that transactions treat them alike. No client can set names like these.
+  private static let roleKeys = ["session_authorization", "session role id", "role", "role id", "is_superuser"]
+
+  private static func sessionValues(of role: ChosenRole) -> [String: String] {
+    [
+      "session_authorization": role.name, "session role id": String(role.id.rawValue), "role": "none", "role id": "",
+      "is_superuser": role.isSuperuser ? "on" : "off",
+    ]
+  }
+
+  /// `SET SESSION AUTHORIZATION`. The caller has checked the privilege.
+  package mutating func authorize(_ role: ChosenRole, isLocal: Bool) {
+    store(Self.sessionValues(of: role), isLocal: isLocal)
+  }
+
+  /// `SET ROLE`. The caller has checked the privilege.
+  /// - Parameter isNone: whether it is the session's own role, chosen by `NONE`.
+  package mutating func choose(_ role: ChosenRole, isNone: Bool, isLocal: Bool) {
+    store(
+      [
+        "role": isNone ? "none" : role.name, "role id": isNone ? "" : String(role.id.rawValue),
+        "is_superuser": role.isSuperuser ? "on" : "off",
+      ], isLocal: isLocal)
+  }
+
+  /// Has the session begin with a role, to which `RESET ROLE` goes back.
+  package mutating func start(role: ChosenRole) {
+    choose(role, isNone: false, isLocal: false)
+    initial["role"] = role.name
+  }
+
+  package var initialRoleName: String { resetValue("role") }
 
   // MARK: - Transactions
 
@@ -351,7 +414,12 @@ package struct Settings: Sendable {
     }
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
-    searchPath = Self.schemas(current("search_path"), user: user)
+    let oldRoles = (sessionRole, chosenRole)
+    sessionRole = RoleID(UInt32(current("session role id")) ?? .max)
+    chosenRole = UInt32(current("role id")).map { RoleID($0) }
+    if oldRoles != (sessionRole, chosenRole) { generation += 1 }
+    searchPath = Self.schemas(
+      current("search_path"), user: current(chosenRole == nil ? "session_authorization" : "role"))
     applicationName = current("application_name")
     statementTimeoutMilliseconds = Self.base(current("statement_timeout"), .milliseconds)
     workMemoryBytes = 1024 * Self.base(current("work_mem"), .kilobytes)

@@ -38,6 +38,8 @@ package struct CreateFunctionSyntax: Sendable {
   package var isStandardBody = false
   package var isStrict = false
   package var volatility = Volatility.volatile
+  package var isSecurityDefiner = false
+  package var searchPath: [String]?
   package var replaces: Bool
 }
 
@@ -59,4 +61,7 @@ package struct FunctionChangeSyntax: Sendable {
   package var schema: String?
   package var isStrict: Bool?
   package var volatility: Volatility?
+  package var isSecurityDefiner: Bool?
+  /// `.some(nil)` gives it its caller's.
+  package var searchPath: [String]??
 }

@@ -36,6 +36,11 @@ package enum SQLParser {
     do {
       return try parseUnlocated(text)
     } catch {
+      var error = error
+      // The parser quotes the word that it has stopped at, which may be a password.
+      if let quote = error.message.firstRange(of: " at or near "), redacted(text) != text {
+        error.message = String(error.message[..<quote.lowerBound])
+      }
       throw error.located(in: text)
     }
   }

@@ -1,4 +1,5 @@
 import Schema
+import Values
 
 /// One statement as the user wrote it.
 package indirect enum StatementSyntax: Sendable {
@@ -16,7 +17,7 @@ package indirect enum StatementSyntax: Sendable {
   case alterTable(ObjectTypeSyntax, RelationSyntax, [AlterationSyntax], ifExists: Bool)
   case truncate([RelationSyntax], cascade: Bool, restartsIdentity: Bool)
   case tablespace(String, TablespaceChange, ifExists: Bool)
-  case createSchema(name: String?, owner: String?, ifNotExists: Bool, location: Int?)
+  case createSchema(name: String?, owner: RoleSyntax?, ifNotExists: Bool, location: Int?)
   case createView(CreateViewSyntax)
   case createSequence(RelationSyntax, [OptionSyntax], ifNotExists: Bool)
   case alterSequence(RelationSyntax, [OptionSyntax], ifExists: Bool)
@@ -29,7 +30,6 @@ package indirect enum StatementSyntax: Sendable {
   case createFunction(CreateFunctionSyntax)
   case alterFunction(FunctionNameSyntax, FunctionChangeSyntax)
   case dropFunctions([FunctionNameSyntax], ifExists: Bool, cascade: Bool)
-  case changeOwner(ObjectTypeSyntax, RelationSyntax, role: String?)
   /// Views, sequences, types or schemas; a schema's name is that of the relation.
   case dropObjects(ObjectTypeSyntax, [RelationSyntax], ifExists: Bool, cascade: Bool)
   case rename(RenameSyntax)
@@ -56,9 +56,9 @@ package indirect enum StatementSyntax: Sendable {
   /// Nil: all.
   case unlisten(String?)
   case notify(String, payload: String)
-  case privileges(PrivilegesSyntax)
-  /// `CURRENT_USER` is nil.
-  case dropRoles([String?], ifExists: Bool)
+  case access(AccessSyntax)
+  /// Takes the place of a statement for which the role lacks a privilege. It can be prepared, and fails when it runs.
+  case refused(SQLError)
   /// Of an index, or of a table; nil for all of a schema or a database.
   case reindex(ObjectTypeSyntax, RelationSyntax?)
   /// What it asks for is so in any case, or has no meaning here that could be missed.
@@ -88,17 +88,6 @@ package enum TransactionSyntax: Sendable {
 package enum ObjectTypeSyntax: String, Sendable {
   case table, view, sequence, index, schema, column, constraint, type, domain, function
   case materializedView = "materialized view"
-}
-
-/// `GRANT`, `REVOKE` and `ALTER DEFAULT PRIVILEGES`.
-package struct PrivilegesSyntax: Sendable {
-  package var command: String
-  package var isGrant: Bool
-  /// What the objects are: relations or schemas; nil for what need not be there.
-  package var type: ObjectTypeSyntax?
-  package var objects: [RelationSyntax] = []
-  /// `PUBLIC` and `CURRENT_USER` are nil.
-  package var roles: [String?] = []
 }
 
 /// `ALTER TYPE … ADD VALUE …` and `… RENAME VALUE …`.
@@ -550,7 +539,7 @@ package enum AlterationSyntax: Sendable {
   case setIdentity(column: String, always: Bool?, [OptionSyntax])
   case dropExpression(column: String, ifExists: Bool)
   case alterConstraint(String, ConstraintDeferral)
-  case changeOwner(String?)
+  case changeOwner(RoleSyntax)
   case setTablespace(String)
   /// How PostgreSQL is to use its pages, and what its planner is to know: there is nothing like it here.
   case tune(column: String?)

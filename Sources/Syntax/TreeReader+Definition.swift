@@ -13,7 +13,8 @@ extension TreeReader {
           "CREATE SCHEMA with its objects", hint: "Create them by statements of their own (\(element.tagged.tag)).")
       }
       return .createSchema(
-        name: body.string("schemaname"), owner: role(body["authrole"]), ifNotExists: body.bool("if_not_exists"),
+        name: body.string("schemaname"), owner: body["authrole"].map { role($0) },
+        ifNotExists: body.bool("if_not_exists"),
         location: nil)
     case "CreateSeqStmt":
       return .createSequence(
@@ -44,14 +45,7 @@ extension TreeReader {
         .add(
           new, neighbor: body.string("newValNeighbor").flatMap { $0.isEmpty ? nil : $0 },
           isAfter: body.bool("newValIsAfter"), ifNotExists: body.bool("skipIfNewValExists")))
-    case "AlterOwnerStmt":
-      guard let type = objectType(body.string("objectType")) else {
-        return .unsupported("ALTER \(words(of: body.string("objectType"))) … OWNER TO", hint: nil)
-      }
-      if let function = functionName(body["object"]) {
-        return .changeOwner(type, function.name, role: role(body["newowner"]))
-      }
-      return .changeOwner(type, relation(named: names(of: body["object"])), role: role(body["newowner"]))
+    case "AlterOwnerStmt": return changeOwner(body)
     case "CreateTableAsStmt": return try createTableAs(body)
     case "RefreshMatViewStmt":
       return .refreshView(
@@ -72,9 +66,6 @@ extension TreeReader {
     }
   }
 
-  /// The role's name; `CURRENT_USER` and its like are nil, as is no role.
-  func role(_ node: ParseNode?) -> String? { (node?["RoleSpec"] ?? node)?.string("rolename") }
-
   private func objectType(_ name: String?) -> ObjectTypeSyntax? {
     switch name {
     case "OBJECT_TABLE": .table
@@ -92,7 +83,7 @@ extension TreeReader {
     }
   }
 
-  private func words(of objectType: String?) -> String {
+  func words(of objectType: String?) -> String {
     (objectType ?? "").dropFirst("OBJECT_".count).split(separator: "_").joined(separator: " ")
   }
 
@@ -101,7 +92,7 @@ extension TreeReader {
   }
 
   /// An object's name with its schema: a list of words, one word, or a type's name.
-  private func names(of object: ParseNode?) -> [String] {
+  func names(of object: ParseNode?) -> [String] {
     object?["List"]?.names("items") ?? object?["TypeName"]?.names("names") ?? object?["String"]?.string("sval").map {
       [$0]
     }
@@ -126,6 +117,9 @@ extension TreeReader {
   }
 
   private func rename(_ body: ParseNode) -> StatementSyntax {
+    if body.string("renameType") == "OBJECT_ROLE" {
+      return .access(.renameRole(body.string("subname") ?? "", to: body.string("newname") ?? ""))
+    }
     if body.string("renameType") == "OBJECT_DOMCONSTRAINT" {
       return .alterDomain(
         relation(named: names(of: body["object"])),

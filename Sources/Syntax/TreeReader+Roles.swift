@@ -1,49 +1,146 @@
+import Schema
 import Values
 
 /// Statements about roles and what they may do, and upkeep by hand.
 extension TreeReader {
   /// Nil for any other statement.
-  func administration(_ tag: String, _ body: ParseNode) -> StatementSyntax? {
-    let hint = "There is one role, which has the name that one connects with and may do everything."
+  mutating func administration(_ tag: String, _ body: ParseNode) throws(SQLError) -> StatementSyntax? {
     switch tag {
-    case "GrantStmt": return .privileges(privileges(body))
-    case "AlterDefaultPrivilegesStmt":
-      var change = privileges(body["action"]?["GrantStmt"] ?? body["action"])
-      change.command = "ALTER DEFAULT PRIVILEGES"
-      (change.type, change.objects) = (nil, [])
-      return .privileges(change)
-    case "GrantRoleStmt": return .unsupported("membership in roles", hint: hint)
-    case "CreateRoleStmt", "AlterRoleStmt":
-      let verb = tag.hasPrefix("Create") ? "CREATE" : "ALTER"
-      let type = body.string("stmt_type") == "ROLESTMT_USER" ? "USER" : "ROLE"
-      return .unsupported("\(verb) \(type)", hint: hint)
-    case "AlterRoleSetStmt", "AlterDatabaseSetStmt":
-      return .unsupported(
-        "a setting of a role or database",
-        hint: "Set it when a session begins, as by options=-csearch_path=… in the connection string.")
-    case "DropRoleStmt":
-      return .dropRoles(body.list("roles").map { role($0) }, ifExists: body.bool("missing_ok"))
     case "ReindexStmt":
       let isIndex = body.string("kind") == "REINDEX_OBJECT_INDEX"
       return .reindex(isIndex ? .index : .table, body["relation"].map { relation($0) })
     // What is committed is on stable storage.
     case "CheckPointStmt": return .needless(command: "CHECKPOINT", notice: nil)
+    default: return try access(tag, body).map { .access($0) }
+    }
+  }
+
+  func role(_ node: ParseNode?) -> RoleSyntax {
+    let spec = node?["RoleSpec"] ?? node
+    return switch spec?.string("roletype") {
+    case "ROLESPEC_CURRENT_USER", "ROLESPEC_CURRENT_ROLE": .current
+    case "ROLESPEC_SESSION_USER": .session
+    case "ROLESPEC_PUBLIC": .everyone
+    default: .named(spec?.string("rolename") ?? "")
+    }
+  }
+
+  /// `ALTER … OWNER TO` of what is no relation.
+  func changeOwner(_ body: ParseNode) -> StatementSyntax {
+    let kind = body.string("objectType")
+    let words = words(of: kind)
+    guard kind != "OBJECT_TABLESPACE", let object = body["object"], let target = target(object, kind) else {
+      return .unsupported("ALTER \(words) … OWNER TO", hint: nil)
+    }
+    return .access(.changeOwner(target, to: role(body["newowner"]), command: "ALTER \(words)"))
+  }
+
+  private mutating func access(_ tag: String, _ body: ParseNode) throws(SQLError) -> AccessSyntax? {
+    switch tag {
+    case "CreateRoleStmt": return createRole(body)
+    case "AlterRoleStmt":
+      guard let members = roles(in: body.list("options"), option: "rolemembers") else {
+        return .alterRole(role(body["role"]), options(body.list("options")))
+      }
+      // The parser's number for DROP is negative, and so may be missing from its tree.
+      let change = MembershipSyntax(roles: [role(body["role"])], members: members, isGrant: body.int("action") > 0)
+      return .membership(change, command: "ALTER ROLE")
+    case "DropRoleStmt": return .dropRoles(roles(body.list("roles")), ifExists: body.bool("missing_ok"))
+    case "GrantRoleStmt":
+      let granted = items(body.list("granted_roles"))
+      guard granted.allSatisfy(\.columns.isEmpty) else {
+        throw SQLError("0LP01", "column names cannot be included in GRANT/REVOKE ROLE")
+      }
+      let change = MembershipSyntax(
+        roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
+        isGrant: body.bool("is_grant"), isAdmin: body.bool("admin_opt"), grantor: body["grantor"].map { role($0) })
+      return .membership(change, command: change.isGrant ? "GRANT ROLE" : "REVOKE ROLE")
+    case "AlterRoleSetStmt", "AlterDatabaseSetStmt":
+      guard let setting = body["setstmt"] else { return nil }
+      let (role, database) = (body["role"].map { self.role($0) }, body.string("database") ?? body.string("dbname"))
+      guard role != nil || database != nil else {
+        throw .unsupported("ALTER ROLE ALL without a database", hint: "Use ALTER DATABASE … SET for each database.")
+      }
+      return .setting(role: role, database: database, try set(setting["VariableSetStmt"] ?? setting))
+    case "AlterDatabaseStmt": return .alterDatabase(body.string("dbname") ?? "", options(body.list("options")))
+    case "GrantStmt":
+      let kind = body.string("objtype")
+      let targets =
+        body.string("targtype") == "ACL_TARGET_ALL_IN_SCHEMA"
+        // There are no procedures.
+        ? body.names("objects").filter { _ in kind != "OBJECT_PROCEDURE" }.map { .members(ofSchema: $0) }
+        : body.list("objects").compactMap { target($0, kind) }
+      return .privileges(try privileges(body), on: targets)
+    case "AlterDefaultPrivilegesStmt":
+      guard let action = body["action"] else { return nil }
+      let schemas = body.list("options").compactMap { $0["DefElem"] }.filter { $0.string("defname") == "schemas" }
+      return .defaultPrivileges(
+        try privileges(action["GrantStmt"] ?? action), creators: roles(in: body.list("options"), option: "roles") ?? [],
+        schemas: schemas.flatMap { $0["arg"]?["List"]?.names("items") ?? [] })
+    case "ReassignOwnedStmt": return .reassignOwned(roles(body.list("roles")), to: role(body["newrole"]))
+    case "DropOwnedStmt": return .dropOwned(roles(body.list("roles")), cascade: isCascade(body))
     default: return nil
     }
   }
 
-  private func privileges(_ body: ParseNode?) -> PrivilegesSyntax {
-    guard let body else { return PrivilegesSyntax(command: "GRANT", isGrant: true) }
-    let isGrant = body.bool("is_grant")
-    var change = PrivilegesSyntax(command: isGrant ? "GRANT" : "REVOKE", isGrant: isGrant)
-    change.roles = body.list("grantees").map { role($0) }
-    switch (body.string("targtype"), body.string("objtype")) {
-    case ("ACL_TARGET_ALL_IN_SCHEMA", _), (_, "OBJECT_SCHEMA"):
-      (change.type, change.objects) = (.schema, body.names("objects").map { relation(named: [$0]) })
-    case (_, "OBJECT_TABLE"), (_, "OBJECT_SEQUENCE"):
-      (change.type, change.objects) = (.table, body.list("objects").map { relation($0) })
-    default: break
+  private func createRole(_ body: ParseNode) -> AccessSyntax {
+    let (name, nodes) = (body.string("role") ?? "", body.list("options"))
+    var options = options(nodes).filter { !["addroleto", "rolemembers", "adminmembers"].contains($0.name) }
+    if body.string("stmt_type") == "ROLESTMT_USER", !options.contains(where: { $0.name == "canlogin" }) {
+      options.append(OptionSyntax(name: "canlogin", value: .text("true")))
     }
-    return change
+    let own = [RoleSyntax.named(name)]
+    let memberships = [
+      roles(in: nodes, option: "addroleto").map { MembershipSyntax(roles: $0, members: own) },
+      roles(in: nodes, option: "adminmembers").map { MembershipSyntax(roles: own, members: $0, isAdmin: true) },
+      roles(in: nodes, option: "rolemembers").map { MembershipSyntax(roles: own, members: $0) },
+    ]
+    return .createRole(name, options, memberships: memberships.compactMap { $0 })
+  }
+
+  private func roles(_ nodes: [ParseNode]) -> [RoleSyntax] { nodes.map { role($0) } }
+
+  /// Nil without such an option.
+  private func roles(in options: [ParseNode], option name: String) -> [RoleSyntax]? {
+    let found = options.compactMap { $0["DefElem"] }.filter { $0.string("defname") == name }
+    return found.isEmpty ? nil : found.flatMap { roles($0["arg"]?["List"]?.list("items") ?? []) }
+  }
+
+  private func items(_ nodes: [ParseNode]) -> [PrivilegesSyntax.Item] {
+    nodes.compactMap { $0["AccessPriv"] }.map { .init(name: $0.string("priv_name"), columns: $0.names("cols")) }
+  }
+
+  private func privileges(_ body: ParseNode) throws(SQLError) -> PrivilegesSyntax {
+    let objects: AccessClass
+    switch body.string("objtype") {
+    case "OBJECT_TABLE": objects = .table
+    case "OBJECT_SEQUENCE": objects = .sequence
+    case "OBJECT_FUNCTION", "OBJECT_ROUTINE", "OBJECT_PROCEDURE": objects = .function
+    case "OBJECT_TYPE", "OBJECT_DOMAIN", "OBJECT_LANGUAGE": objects = .type
+    case "OBJECT_SCHEMA": objects = .schema
+    case "OBJECT_DATABASE": objects = .database
+    case "OBJECT_TABLESPACE": objects = .tablespace
+    case let other: throw .unsupported("a privilege on \(words(of: other))", hint: "Leave the statement out.")
+    }
+    let given = items(body.list("privileges"))
+    return PrivilegesSyntax(
+      isGrant: body.bool("is_grant"), objects: objects, items: given.isEmpty ? [.init(name: nil, columns: [])] : given,
+      grantees: roles(body.list("grantees")), isOption: body.bool("grant_option"), cascade: isCascade(body),
+      grantor: body["grantor"].map { role($0) })
+  }
+
+  private func target(_ node: ParseNode, _ kind: String?) -> AccessTargetSyntax? {
+    var name: String { names(of: node).last ?? "" }
+    return switch kind {
+    case "OBJECT_TABLE", "OBJECT_SEQUENCE": .relation(relation(node))
+    case "OBJECT_FUNCTION", "OBJECT_ROUTINE", "OBJECT_PROCEDURE": functionName(node).map { .function($0) }
+    case "OBJECT_TYPE": .type(.type, relation(named: names(of: node)))
+    case "OBJECT_DOMAIN": .type(.domain, relation(named: names(of: node)))
+    case "OBJECT_SCHEMA": .schema(name)
+    case "OBJECT_DATABASE": .database(name)
+    case "OBJECT_TABLESPACE": .tablespace(name)
+    case "OBJECT_LANGUAGE": .language(name)
+    default: nil
+    }
   }
 }

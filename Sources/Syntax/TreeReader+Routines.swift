@@ -72,31 +72,42 @@ extension TreeReader {
       default: break
       }
     }
-    return properties(body.list("options")) { given in
+    return try properties(body.list("options")) { given in
+      (create.isSecurityDefiner, create.searchPath) = (given.isSecurityDefiner ?? false, given.searchPath ?? nil)
       (create.isStrict, create.volatility) = (given.isStrict ?? false, given.volatility ?? .volatile)
       return .createFunction(create)
     }
   }
 
-  package func alterFunction(_ body: ParseNode) -> StatementSyntax {
+  package mutating func alterFunction(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
     guard let function = body["func"], body.string("objtype") != "OBJECT_PROCEDURE" else {
       return .unsupported("this form of ALTER FUNCTION", hint: nil)
     }
-    return properties(body.list("actions")) { .alterFunction(name(ofFunction: function), $0) }
+    let name = name(ofFunction: function)
+    return try properties(body.list("actions")) { .alterFunction(name, $0) }
   }
 
   /// The statement with the options that CREATE and ALTER share, unless one of these is refused.
-  private func properties(_ nodes: [ParseNode], _ statement: (FunctionChangeSyntax) -> StatementSyntax)
-    -> StatementSyntax
+  private mutating func properties(_ nodes: [ParseNode], _ statement: (FunctionChangeSyntax) -> StatementSyntax)
+    throws(SQLError) -> StatementSyntax
   {
     var given = FunctionChangeSyntax()
-    for option in options(nodes) {
+    for node in nodes {
+      guard let option = option(node) else { continue }
       switch (option.name, option.value) {
       case ("volatility", .text(let volatility)):
         given.volatility = volatility == "immutable" ? .immutable : volatility == "stable" ? .stable : .volatile
       case ("strict", let value): given.isStrict = value.isTrue
-      case ("security", let value) where value.isTrue: return .unsupported("SECURITY DEFINER", hint: nil)
-      case ("set", _): return .unsupported("a function with settings of its own", hint: nil)
+      case ("security", let value): given.isSecurityDefiner = value.isTrue
+      case ("set", _):
+        guard let body = node["DefElem"]?["arg"]?["VariableSetStmt"] else { continue }
+        let setting = try set(body)
+        switch setting.change {
+        case .value(let schemas) where setting.name == "search_path": given.searchPath = schemas.filter { !$0.isEmpty }
+        case .resetAll: given.searchPath = .some(nil)
+        case .toDefault where setting.name == "search_path": given.searchPath = .some(nil)
+        default: return .unsupported("a function with settings of its own", hint: "Only search_path can be set.")
+        }
       case ("window", _), ("transform", _), ("support", _): return .unsupported("this option of a function", hint: nil)
       // Estimates, and promises that nothing here depends on.
       default: break

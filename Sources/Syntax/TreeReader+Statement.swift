@@ -7,8 +7,8 @@ extension TreeReader {
     let statement = try read(statement: node)
     switch statement {
     case .unsupported, .transaction(.twoPhase): node.skip()
-    // There is one role, which may do everything, and no pages to tidy.
-    case .privileges, .needless, .reindex, .maintain: node.skip()
+    // There are no pages to tidy.
+    case .access, .needless, .reindex, .maintain: node.skip()
     // The functions of extensions are built in, and no connection keeps a database from being dropped.
     case .createExtension, .dropDatabase: node.skip()
     default: break
@@ -44,7 +44,7 @@ extension TreeReader {
       return try definition(tag, body)
     case "CreateDomainStmt": return try createDomain(body)
     case "AlterDomainStmt": return try alterDomain(body)
-    case "AlterFunctionStmt": return alterFunction(body)
+    case "AlterFunctionStmt": return try alterFunction(body)
     case "CreateFunctionStmt": return try createFunction(body)
     case "CopyStmt": return .copy(try copy(body))
     case "ExplainStmt":
@@ -97,7 +97,7 @@ extension TreeReader {
     case "DeclareCursorStmt": return try declareCursor(body)
     case "FetchStmt": return fetch(body)
     case "ClosePortalStmt": return .closeCursor(name: body.string("portalname"))
-    default: return administration(tag, body) ?? .unsupported(Self.commandName(of: tag), hint: nil)
+    default: return try administration(tag, body) ?? .unsupported(Self.commandName(of: tag), hint: nil)
     }
   }
 
@@ -117,7 +117,7 @@ extension TreeReader {
       filter: try optional(body["whereClause"]))
   }
 
-  private mutating func set(_ body: ParseNode) throws(SQLError) -> SetSyntax {
+  mutating func set(_ body: ParseNode) throws(SQLError) -> SetSyntax {
     let name = body.string("name") ?? ""
     var set = SetSyntax(name: name, change: .toDefault, isLocal: body.bool("is_local"), isReset: false)
     switch body.string("kind") {

@@ -1,3 +1,4 @@
+import Keys
 import Plan
 import SessionState
 import Values
@@ -23,7 +24,16 @@ package enum ActivityView {
       await transactions.compactMap { activity in activity.processID.map { ($0, activity) } },
       uniquingKeysWith: { first, _ in first })
     let sessions = (input.registry.statuses + (await others)).sorted { $0.processID < $1.processID }
+    let rights = input.rights
     return sessions.map { session in
+      let role = input.catalog.role(of: session)
+      let known: Row = [
+        .oid(5), .text(session.database), .int4(session.processID), .null, .oid(role.rawValue), .text(session.user),
+        .text(session.applicationName),
+      ]
+      guard rights.hasPrivileges(of: role) || rights.hasPrivileges(of: .readAllStats) else {
+        return known + Row(repeating: .null, count: 13) + [.text("<insufficient privilege>"), .null]
+      }
       let transaction = running[session.processID]
       let event: (type: String, name: String)? =
         if session.state != SessionActivity.State.active.rawValue {
@@ -39,9 +49,8 @@ package enum ActivityView {
       let address = session.clientAddress.flatMap {
         try? TextFormat.parse($0, as: SQLType(.inet), settings: .standard, now: 0)
       }
-      return [
-        .oid(5), .text(session.database), .int4(session.processID), .null, .oid(10), .text(session.user),
-        .text(session.applicationName), address ?? .null, .null, .null,
+      return known + [
+        address ?? .null, .null, .null,
         time(session.start), time(session.transactionStart), time(session.queryStart), time(session.stateChange),
         event.map { .text($0.type) } ?? .null, event.map { .text($0.name) } ?? .null, .text(session.state),
         transaction.map { .text("\($0.id)") } ?? .null, .null, .null, .text(session.query), .text("client backend"),

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Planner
 import Schema
+import SessionState
 import Values
 
 /// The functions over the catalog (PostgreSQL manual, 9.26.4 and 9.26.5).
@@ -38,6 +39,11 @@ extension CatalogNames {
       return catalog.tables[TableID(oid)].flatMap { catalog.shownPartitionKey(of: $0) }.map { .text($0) } ?? .null
     case "pg_get_serial_sequence": return try sequence(arguments)
     case "obj_description", "col_description": return description(arguments, ofColumn: function == "col_description")
+    case "pg_get_userbyid": return .text(facts.shownName(of: RoleID(oid), in: catalog))
+    case "current_user": return .text(facts.shownName(of: roles.current, in: catalog))
+    case "session_user": return .text(facts.shownName(of: roles.session, in: catalog))
+    case "acldefault": return try standardGrants(arguments)
+    case "to_regrole": return found(arguments, as: .regrole)
     case "to_regclass": return found(arguments, as: .regclass)
     case "to_regnamespace": return found(arguments, as: .regnamespace)
     case "to_regproc": return found(arguments, as: .regproc)

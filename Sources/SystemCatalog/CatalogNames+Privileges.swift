@@ -2,47 +2,153 @@ import Keys
 import Plan
 import Planner
 import Schema
+import SessionState
 import Values
 
-/// `has_table_privilege` and its kin (PostgreSQL manual, 9.26.2). There is one role, and it has every privilege on what exists.
+/// `has_table_privilege` and its kin (PostgreSQL manual, 9.26.2).
 extension CatalogNames {
-  /// - Returns: true; NULL for an id that no object has.
+  /// - Returns: NULL for an id that no object has.
   /// - Throws: for a name that no role, object or privilege has.
   func hasPrivilege(_ function: String, _ given: [Datum]) throws(SQLError) -> Datum {
     var arguments = given[...]
-    guard case .text(let privileges)? = arguments.popLast() else { return .null }
+    guard case .text(let list)? = arguments.popLast() else { return .null }
     let column = function == "has_column_privilege" ? arguments.popLast() : nil
-    guard let object = arguments.popLast() else { return .null }
-    if case .text(let role)? = arguments.first, role != "public" { try requireRole(role) }
-    try Self.requireKnown(privileges, to: function)
-    switch function {
-    case "has_table_privilege", "has_any_column_privilege", "has_column_privilege", "has_sequence_privilege":
-      guard let oid = try id(of: object, as: .regclass) else { return .null }
-      let relation = catalog.tables[TableID(oid)]
-      if function == "has_sequence_privilege", relation?.sequence == nil {
+    guard let named = arguments.popLast() else { return .null }
+    let rights = facts.rights(of: try arguments.first.map(role) ?? roles.current, in: catalog)
+    if function == "pg_has_role" { return try has(role: try role(named), list, rights) }
+    let kind = function.dropFirst("has_".count).dropLast("_privilege".count)
+    let isOfColumns = kind.hasSuffix("column")
+    guard let object = try object(named, of: isOfColumns ? "table" : kind) else { return .null }
+    let valid =
+      isOfColumns ? .ofColumns : kind == "table" ? AccessClass.table.privileges : object.accessClass.privileges
+    var columns: [UInt16?] = [nil]
+    if let column {
+      guard let id = try self.column(column, of: object) else { return .null }
+      columns = [id]
+    } else if isOfColumns {
+      columns += catalog.shape(of: object).visibleColumns.map(\.id)
+    }
+    var isHeld = false
+    for (word, isOption) in try Self.items(list) {
+      if word == "rule", kind == "table" { continue }
+      guard let wanted = Privileges(named: word), valid.contains(wanted) else {
+        throw Self.unrecognized(word, in: list)
+      }
+      isHeld =
+        isHeld || rights.isSuperuser
+        || columns.contains {
+          (isOption ? rights.options(on: object, column: $0) : rights.privileges(on: object, column: $0)).contains(
+            wanted)
+        }
+    }
+    return .bool(isHeld)
+  }
+
+  /// `acldefault`.
+  func standardGrants(_ arguments: [Datum]) throws(SQLError) -> Datum {
+    guard case .text(let letter)? = arguments.first, case .oid(let owner)? = arguments.last else { return .null }
+    // Columns have no grants. Languages have those of types; foreign wrappers and servers those of their owner alone.
+    let grants: [Grant]? =
+      switch letter {
+      case "c": []
+      case "s": AccessClass.sequence.standardGrants(owner: RoleID(owner))
+      case "l": AccessClass.type.standardGrants(owner: RoleID(owner))
+      case "F", "S": [Grant(.usage, to: RoleID(owner), by: RoleID(owner))]
+      case "L": [Grant([.select, .update], to: RoleID(owner), by: RoleID(owner))]
+      default: AccessClass(rawValue: letter)?.standardGrants(owner: RoleID(owner))
+      }
+    guard grants != nil else { throw SQLError(.invalidParameterValue, "unrecognized objtype abbreviation: \(letter)") }
+    return facts.acl(grants, in: catalog)
+  }
+
+  private func role(_ value: Datum) throws(SQLError) -> RoleID {
+    if case .oid(let oid) = value { return RoleID(oid) }
+    guard case .text(let name) = value, name != "public" else { return .everyone }
+    return try facts.role(named: name, in: catalog)
+  }
+
+  private func has(role: RoleID, _ list: String, _ rights: Rights) throws(SQLError) -> Datum {
+    var isHeld = false
+    for (word, isOption) in try Self.items(list) {
+      guard word == "member" || word == "usage" else { throw Self.unrecognized(word, in: list) }
+      isHeld =
+        isHeld
+        || (isOption
+          ? rights.isAdmin(of: role) : word == "member" ? rights.isMember(of: role) : rights.hasPrivileges(of: role))
+    }
+    return .bool(isHeld)
+  }
+
+  // MARK: Objects
+
+  /// A built-in object gets a descriptor with the grants that it stands for.
+  private func object(_ named: Datum, of kind: Substring) throws(SQLError) -> TableDescriptor? {
+    func builtIn(_ kind: ObjectKind, _ privileges: Privileges) -> TableDescriptor {
+      var object = TableDescriptor(kind, schema: "pg_catalog", name: "")
+      object.access = ObjectAccess(owner: .superuser, grants: [Grant(privileges, to: .everyone, by: .superuser)])
+      return object
+    }
+    switch kind {
+    case "table", "sequence":
+      guard let oid = try id(of: named, as: .regclass) else { return nil }
+      let found = catalog.tables[TableID(oid)]
+      if kind == "sequence", found?.sequence == nil {
         throw SQLError(.wrongObjectType, "\"\(name(of: oid, as: .regclass) ?? "")\" is not a sequence")
       }
-      guard let column else { return .bool(true) }
-      return try has(column, in: oid)
-    case "has_schema_privilege":
+      guard let view = VirtualTables.standard.table(oid: oid) else { return found ?? builtIn(.table, []) }
+      let isOpen = facts.rights(of: .everyone, in: catalog).mayRead(systemRelation: view.name, in: view.schema)
+      var object = builtIn(.table, isOpen ? .select : [])
+      object.name = view.name
+      object.columns = view.columns.enumerated().map {
+        ColumnDescriptor(id: UInt16($0 + 1), name: $1.name, type: $1.type, isNotNull: false, defaultValue: nil)
+      }
+      return object
+    case "schema":
       // The name stands here as it is, without quotes.
-      if case .text(let name) = object { return try hasSchema(name) }
-      return try id(of: object, as: .regnamespace) == nil ? .null : .bool(true)
-    case "pg_has_role":
-      if case .text(let role) = object { try requireRole(role) }
-      return .bool(true)
-    default: return .bool(true)
+      var quoted = named
+      if case .text(let name) = named { quoted = .text(Deparser.quoted(name)) }
+      return try id(of: quoted, as: .regnamespace).map { catalog.tables[TableID($0)] ?? builtIn(.schema, .usage) }
+    case "function":
+      let any = FunctionDescriptor(
+        name: "", parameters: [], result: .text, returnsSet: false, columns: [], body: "", isStrict: false,
+        volatility: .volatile)
+      return try id(of: named, as: .regprocedure).map {
+        catalog.tables[TableID($0)] ?? builtIn(.function(any), .execute)
+      }
+    case "type":
+      return try id(of: named, as: .regtype).map { oid in
+        let id = TypeCatalog.kind(oid: oid)?.ownEnumeration.map { TableID($0) } ?? catalog.declaredType(oid: oid)?.id
+        return id.flatMap { catalog.tables[$0] }.flatMap { $0.isType ? $0 : nil } ?? builtIn(.enumeration([]), .usage)
+      }
+    case "database": return try database(named)
+    case "tablespace":
+      if case .text(let name) = named {
+        let id =
+          name == TablespaceDescriptor.clusterName
+          ? TablespaceDescriptor.clusterID : catalog.tablespace(named: name)?.id
+        guard let id else { throw SQLError(.undefinedObject, "tablespace \"\(name)\" does not exist") }
+        return catalog.tablespaceObject(id)
+      }
+      guard case .oid(let oid) = named, catalog.hasTablespace(TableID(oid)) else { return nil }
+      return catalog.tablespaceObject(TableID(oid))
+    default:
+      if case .text(let name) = named, !["sql", "plpgsql", "c", "internal"].contains(name) {
+        throw SQLError(.undefinedObject, "language \"\(name)\" does not exist")
+      }
+      return builtIn(.enumeration([]), .usage)
     }
   }
 
-  private func requireRole(_ name: String) throws(SQLError) {
-    // The prefix is reserved for PostgreSQL's predefined roles, which monitoring tools ask about.
-    if !name.hasPrefix("pg_") { _ = try objectID(of: Deparser.quoted(name), as: .regrole) }
-  }
-
-  private func hasSchema(_ name: String) throws(SQLError) -> Datum {
-    _ = try objectID(of: Deparser.quoted(name), as: .regnamespace)
-    return .bool(true)
+  private func database(_ named: Datum) throws(SQLError) -> TableDescriptor? {
+    let all = databases()
+    if case .oid(let oid) = named {
+      return all.first { $0.oid == oid }.map { facts.databaseObject($0.name, in: catalog) }
+    }
+    guard case .text(let name) = named else { return nil }
+    guard all.contains(where: { $0.name == name }) else {
+      throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
+    }
+    return facts.databaseObject(name, in: catalog)
   }
 
   private func id(of object: Datum, as type: TypeKind) throws(SQLError) -> UInt32? {
@@ -51,42 +157,36 @@ extension CatalogNames {
     return oid
   }
 
-  private func has(_ column: Datum, in oid: UInt32) throws(SQLError) -> Datum {
-    let own = catalog.tables[TableID(oid)].map { $0.partition.flatMap { catalog.tables[$0.table] } ?? $0 }
-    let columns: [(name: String, isHidden: Bool)] =
-      own?.columns.map { ($0.name, $0.isHidden) }
-      ?? VirtualTables.standard.table(oid: oid)?.columns.map { ($0.name, false) } ?? []
-    if case .int2(let number) = column {
+  /// - Returns: nil where there is none; 0 for one that has no grants of its own.
+  private func column(_ named: Datum, of object: TableDescriptor) throws(SQLError) -> UInt16? {
+    let columns = catalog.shape(of: object).columns
+    if case .int2(let number) = named {
       // Negative numbers are system columns. Indexes and sequences do not list their columns here.
-      let exists = number < 0 || columns.isEmpty || columns.dropFirst(max(Int(number) - 1, 0)).first?.isHidden == false
-      return exists && number != 0 ? .bool(true) : .null
+      if number < 0 || columns.isEmpty { return number == 0 ? nil : 0 }
+      return number == 0 ? nil : columns.dropFirst(Int(number) - 1).first.flatMap { $0.isHidden ? nil : $0.id }
     }
-    guard case .text(let wanted) = column, !columns.isEmpty else { return .bool(true) }
+    guard case .text(let wanted) = named, !columns.isEmpty else { return 0 }
     guard let found = columns.first(where: { $0.name == wanted }) else {
-      throw SQLError(
-        .undefinedColumn, "column \"\(wanted)\" of relation \"\(name(of: oid, as: .regclass) ?? "")\" does not exist")
+      throw SQLError(.undefinedColumn, "column \"\(wanted)\" of relation \"\(object.name)\" does not exist")
     }
-    return found.isHidden ? .null : .bool(true)
+    return found.isHidden ? nil : found.id
   }
 
-  private static let privileges: [String: [String]] = [
-    "has_table_privilege": ["select", "insert", "update", "delete", "truncate", "references", "trigger", "rule"],
-    "has_column_privilege": ["select", "insert", "update", "references"],
-    "has_any_column_privilege": ["select", "insert", "update", "references"],
-    "has_sequence_privilege": ["usage", "select", "update"],
-    "has_schema_privilege": ["create", "usage"],
-    "has_database_privilege": ["create", "connect", "temporary", "temp"],
-    "pg_has_role": ["member", "usage"],
-  ]
+  // MARK: Lists of privileges
 
-  private static func requireKnown(_ list: String, to function: String) throws(SQLError) {
-    guard let known = privileges[function] else { return }
-    for item in list.split(separator: ",", omittingEmptySubsequences: false) {
+  private static func items(_ list: String) throws(SQLError) -> [(word: String, isOption: Bool)] {
+    try list.split(separator: ",", omittingEmptySubsequences: false).map { item throws(SQLError) in
       let words = item.lowercased().split(whereSeparator: \.isWhitespace).map(String.init)
       let options: [[String]] = [[], ["with", "grant", "option"], ["with", "admin", "option"]]
-      guard let first = words.first, known.contains(first), options.contains(Array(words.dropFirst())) else {
-        throw SQLError(.invalidParameterValue, "unrecognized privilege type: \"\(item)\"")
+      guard let first = words.first, options.contains(Array(words.dropFirst())) else {
+        throw unrecognized(item.lowercased(), in: list)
       }
+      return (first, words.count > 1)
     }
+  }
+
+  private static func unrecognized(_ word: String, in list: String) -> SQLError {
+    let item = list.split(separator: ",").first { $0.lowercased().contains(word) } ?? ""
+    return SQLError(.invalidParameterValue, "unrecognized privilege type: \"\(item.drop(while: \.isWhitespace))\"")
   }
 }

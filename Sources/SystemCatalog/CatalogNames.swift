@@ -12,7 +12,10 @@ import Values
 package final class CatalogNames: ObjectNames.Source {
   package let catalog: CatalogSnapshot
   package let searchPath: [String]
-  private let facts: SessionFacts
+  let facts: SessionFacts
+  /// Those that clients can connect to.
+  let databases: @Sendable () -> [(oid: UInt32, name: String)]
+  package let roles: (current: RoleID, session: RoleID)
   private let views = VirtualTables.standard
   private let known = Mutex<Listings?>(nil)
 
@@ -23,7 +26,13 @@ package final class CatalogNames: ObjectNames.Source {
     var primaryKeys: [CatalogSnapshot.QualifiedName: UInt32] = [:]
   }
 
-  package init(catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts) {
+  package init(
+    catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts,
+    roles: (current: RoleID, session: RoleID) = (.superuser, .superuser),
+    databases: @escaping @Sendable () -> [(oid: UInt32, name: String)] = { [] }
+  ) {
+    self.databases = databases
+    self.roles = roles
     self.catalog = catalog
     self.searchPath = searchPath
     self.facts = facts
@@ -66,7 +75,7 @@ package final class CatalogNames: ObjectNames.Source {
       TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
         ?? catalog.declaredType(oid: oid).map { naming($0.mark) }
     case .regnamespace: schemas.first { $0.value == oid }.map { Deparser.quoted($0.key) }
-    case .regrole: oid == Self.roleOID ? Deparser.quoted(facts.user) : nil
+    case .regrole: facts.name(of: RoleID(oid), in: catalog).map(Deparser.quoted)
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
     case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
     case .regcollation: CollationNames.all.first { $0.value == oid }.map { Deparser.quoted($0.key) }
@@ -124,9 +133,7 @@ package final class CatalogNames: ObjectNames.Source {
       }
       return oid
     case .regrole:
-      let role = try Self.onlyPart(of: name)
-      guard role == facts.user else { throw SQLError(.undefinedObject, "role \"\(role)\" does not exist") }
-      return Self.roleOID
+      return try facts.role(named: try Self.onlyPart(of: name), in: catalog).rawValue
     case .regcollation:
       let collation = try QualifiedNameText.parts(of: name).last ?? ""
       guard let oid = CollationNames.all[collation] else {
@@ -189,8 +196,6 @@ package final class CatalogNames: ObjectNames.Source {
     for schema in catalog.schemas { schemas[schema.name] = schema.id.rawValue }
     return schemas
   }
-
-  private static let roleOID: UInt32 = 10
 
   private static func onlyPart(of name: String) throws(SQLError) -> String {
     let parts = try QualifiedNameText.parts(of: name)

@@ -73,6 +73,7 @@ enum ClusterViews {
       ("size_bytes", .int8), ("is_splitting", .boolean), ("requests_per_second", .int8),
     ]
   ) { input in
+    let rights = input.rights
     var held: [TabletID: [(relation: TableDescriptor, range: KeyRange)]] = [:]
     for relation in input.catalog.tables.values.sorted(by: { $0.storage < $1.storage }) {
       for part in input.catalog.parts(of: relation) { held[part.tablet.id, default: []].append((relation, part.range)) }
@@ -94,9 +95,11 @@ enum ClusterViews {
         let partition = relation.isIndex ? nil : input.catalog.owner(of: status.tablet)
         let shown = partition ?? relation
         let bound = ShownBound(relation: relation)
-        return [
-          id, .oid(shown.id.rawValue), .text(shown.schema), .text(shown.name), bound(range.lower), bound(range.upper),
-        ]
+        // Bounds are values of rows.
+        let table = relation.indexedTable.flatMap { input.catalog.tables[$0] } ?? relation
+        let isReadable = rights.isSuperuser || !table.isOfOtherDatabase && rights.has(.select, on: table)
+        return [id, .oid(shown.id.rawValue), .text(shown.schema), .text(shown.name)]
+          + [range.lower, range.upper].map { isReadable ? bound($0) : .null }
       }
       return (relations.isEmpty ? [[id, .null, .null, .null, .null, .null]] : relations).map { $0 + tablet }
     }

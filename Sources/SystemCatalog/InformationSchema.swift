@@ -7,7 +7,7 @@ import Values
 /// `information_schema` (SQL:2016, part 11), as PostgreSQL 15 shows it: relations and their columns.
 enum InformationSchema {
   static let all =
-    [catalogName, tables, columns, schemata, views, sequences, enabledRoles] + InformationSchemaConstraints.all
+    [catalogName, tables, columns, schemata, views, sequences] + InformationSchemaConstraints.all
     + InformationSchemaObjects.all + InformationSchemaConformance.all
 
   static func text(_ value: String?) -> Datum { value.map { .text($0) } ?? .null }
@@ -17,10 +17,6 @@ enum InformationSchema {
 
   static let catalogName = VirtualTable("information_schema_catalog_name", in: schema, ["catalog_name"]) { input in
     [[.text(input.facts.database)]]
-  }
-
-  static let enabledRoles = VirtualTable("enabled_roles", in: schema, ["role_name"]) { input in
-    [[.text(input.facts.user)]]
   }
 
   static let tables = VirtualTable(
@@ -34,7 +30,7 @@ enum InformationSchema {
         yes(false),
       ]
     }
-    return input.catalog.sortedObjects.filter(\.isInInformationSchema)
+    return input.visibleObjects.filter(\.isInInformationSchema)
       .map { row($0.schema, $0.name, isView: $0.view != nil) }
       + input.views.tables.map { row($0.schema, $0.name, isView: $0.hiddenCount == 0) }
   }
@@ -74,9 +70,10 @@ enum InformationSchema {
       } ?? "?"
     }
     var rows: [Row] = []
-    for object in input.catalog.sortedObjects where object.isInInformationSchema {
+    let rights = input.rights
+    for object in input.visibleObjects where object.isInInformationSchema {
       let table = input.catalog.shape(of: object)
-      for (place, column) in table.columns.enumerated() where !column.isHidden {
+      for (place, column) in table.columns.enumerated() where !column.isHidden && rights.sees(column, of: object) {
         var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
         var defaults: Row = [.null, .null, .null]
         switch column.defaultValue {
@@ -163,8 +160,11 @@ enum InformationSchema {
   static let schemata = VirtualTable(
     "schemata", in: schema, ["catalog_name", "schema_name", "schema_owner"]
   ) { input in
-    let names = RelationCatalog.systemSchemas.map(\.name) + input.catalog.schemas.map(\.name)
-    return names.sorted().map { [.text(input.facts.database), .text($0), .text(input.facts.user)] }
+    let system = RelationCatalog.systemSchemas.map { (name: $0.name, owner: RoleID.superuser) }
+    let own = input.visibleObjects.filter(\.isSchema).map { (name: $0.name, owner: $0.access.owner) }
+    return (system + own).sorted { $0.name < $1.name }.map {
+      [.text(input.facts.database), .text($0), input.name(ofRole: $1)]
+    }
   }
 
   static let views = VirtualTable(
@@ -175,7 +175,7 @@ enum InformationSchema {
     ]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    return input.catalog.sortedObjects.compactMap { object in
+    return input.visibleObjects.compactMap { object in
       guard object.view != nil, !object.isMaterializedView else { return nil }
       let own: Row = [
         .text(input.facts.database), .text(object.schema), .text(object.name),
@@ -193,7 +193,7 @@ enum InformationSchema {
       "cycle_option",
     ]
   ) { input in
-    input.catalog.sortedObjects.compactMap { object in
+    input.visibleObjects.compactMap { object in
       // That of an identity column is shown with its column.
       guard let sequence = object.sequence, !(object.sequenceOwner?.isIdentity ?? false) else { return nil }
       let shape = TypeShape(SQLType(sequence.type))

@@ -30,7 +30,7 @@ enum InformationSchemaConstraints {
     ]
   ) { input in
     var rows: [Row] = []
-    for table in input.catalog.sortedTables {
+    for table in input.visibleTables {
       func add(_ name: String, _ type: String, _ deferral: ConstraintDeferral = .never, nullsAreDistinct: Bool? = nil) {
         rows.append([
           .text(input.facts.database), .text(table.schema), .text(name), .text(input.facts.database),
@@ -61,7 +61,7 @@ enum InformationSchemaConstraints {
       "column_name", "ordinal_position", "position_in_unique_constraint",
     ]
   ) { input in
-    input.catalog.listedConstraints.filter { $0.kind != .check }.flatMap { listed -> [Row] in
+    input.visibleConstraints.filter { $0.kind != .check }.flatMap { listed -> [Row] in
       let (table, key) = (listed.table, listed.foreignKey)
       let target = key.flatMap { input.catalog.tables[$0.referencedTable] }
       let order =
@@ -87,7 +87,7 @@ enum InformationSchemaConstraints {
       "unique_constraint_schema", "unique_constraint_name", "match_option", "update_rule", "delete_rule",
     ]
   ) { input in
-    input.catalog.sortedTables.flatMap { table in
+    input.visibleTables.flatMap { table in
       table.foreignKeys.map { key -> Row in
         let target = input.catalog.tables[key.referencedTable]
         let unique =
@@ -105,7 +105,7 @@ enum InformationSchemaConstraints {
     "check_constraints", in: schema, ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: ["public"], facts: input.facts)
-    return input.catalog.sortedTables.flatMap { table in
+    return input.visibleTables.flatMap { table in
       let checks =
         input.catalog.listedConstraints(of: table).filter { $0.kind == .check }
         .map { ($0.name, "(\(names.naming($0.condition ?? "")))") }
@@ -133,7 +133,7 @@ enum InformationSchemaConstraints {
       "constraint_name",
     ]
   ) { input in
-    input.catalog.listedConstraints.flatMap { listed in
+    input.visibleConstraints.flatMap { listed in
       let target = target(listed, in: input.catalog)
       return target.columns.map { column -> Row in
         [
@@ -149,7 +149,7 @@ enum InformationSchemaConstraints {
     "constraint_table_usage", in: schema,
     ["table_catalog", "table_schema", "table_name", "constraint_catalog", "constraint_schema", "constraint_name"]
   ) { input in
-    input.catalog.listedConstraints.filter { $0.kind != .check }.map { listed in
+    input.visibleConstraints.filter { $0.kind != .check }.map { listed in
       let table = target(listed, in: input.catalog).table
       return [
         .text(input.facts.database), .text(table.schema), .text(table.name), .text(input.facts.database),

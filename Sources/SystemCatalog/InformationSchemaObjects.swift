@@ -17,7 +17,7 @@ enum InformationSchemaObjects {
 
   /// About kinds of objects that cannot be made here.
   private static let absent = [
-    "administrable_role_authorizations", "applicable_roles", "attributes", "column_options",
+    "attributes", "column_options",
     "foreign_data_wrapper_options",
     "foreign_data_wrappers", "foreign_server_options", "foreign_servers", "foreign_table_options", "foreign_tables",
     "transforms", "triggered_update_columns", "triggers", "user_defined_types", "user_mapping_options", "user_mappings",
@@ -38,7 +38,7 @@ enum InformationSchemaObjects {
       column.hasSuffix("*") ? ["catalog", "schema", "name"].map { "\(column.dropLast())\($0)" } : [String(column)]
     }
     return VirtualTable(name, in: schema, filled) { input in
-      input.catalog.sortedObjects.flatMap { rows($0, input) }.map { Row($0.joined()) }
+      input.visibleObjects.flatMap { rows($0, input) }.map { Row($0.joined()) }
     }
   }
 
@@ -55,7 +55,9 @@ enum InformationSchemaObjects {
       return [
         [
           input.specificName(of: object), input.name(of: object, function.name), Base.typeNames(function.result, input),
-          texts("FUNCTION", "0", "SQL", body, "SQL", "GENERAL", "MODIFIES", "INVOKER"),
+          texts(
+            "FUNCTION", "0", "SQL", body, "SQL", "GENERAL", "MODIFIES",
+            function.isSecurityDefiner ? "DEFINER" : "INVOKER"),
           [Base.yes(function.volatility == .immutable), Base.yes(function.isStrict)],
         ]
       ]
@@ -155,28 +157,31 @@ enum InformationSchemaObjects {
 
   private static let grant = "grantor grantee privilege_type is_grantable"
 
-  /// The one role owns everything, and has all privileges.
   private static let privileges: [VirtualTable] = {
-    let ofColumns = ["INSERT", "SELECT", "UPDATE", "REFERENCES"]
     let tables = ["table_privileges", "role_table_grants"].map { name in
       view(name, "\(grant) table_* with_hierarchy") { object, input in
         guard object.isInInformationSchema else { return [] }
-        let kinds = ofColumns + ["DELETE", "TRUNCATE", "TRIGGER"]
-        return kinds.map { [input.grant($0), input.name(of: object), [Base.yes($0 == "SELECT")]] }
+        return input.rows(of: object.grants, on: object, in: name).map {
+          [$0.row, input.name(of: object), [Base.yes($0.privilege == .select)]]
+        }
       }
     }
     let columns = ["column_privileges", "role_column_grants"].map { name in
       view(name, "\(grant) table_* column_name") { object, input in
         input.columns(of: object).flatMap { column in
-          ofColumns.map { [input.grant($0), input.name(of: object), texts(column.name)] }
+          var grants = object.grants
+          for grant in object.access.columns[column.id] ?? [] { grants.add(grant) }
+          return input.rows(of: grants, on: object, in: name).filter { Privileges.ofColumns.contains($0.privilege) }
+            .map { [$0.row, input.name(of: object), texts(column.name)] }
         }
       }
     }
     let routines = ["routine_privileges", "role_routine_grants"].map { name in
       view(name, "\(grant) specific_* routine_*") { object, input in
-        object.function.map {
-          [[input.grant("EXECUTE"), input.specificName(of: object), input.name(of: object, $0.name)]]
-        } ?? []
+        guard let function = object.function else { return [] }
+        return input.rows(of: object.grants, on: object, in: name).map {
+          [$0.row, input.specificName(of: object), input.name(of: object, function.name)]
+        }
       }
     }
     return tables + columns + routines
@@ -185,13 +190,18 @@ enum InformationSchemaObjects {
   private static let typePrivileges =
     ["udt_privileges", "role_udt_grants"].map { name in
       view(name, "\(grant) udt_*") { object, input in
-        object.partIDs[.rowType] == nil ? [] : [[input.grant("TYPE USAGE"), input.name(of: object)]]
+        guard object.partIDs[.rowType] != nil else { return [] }
+        return input.rows(of: AccessClass.type.standardGrants(owner: object.access.owner), on: object, in: name).map {
+          [[$0.row[0], $0.row[1], .text("TYPE USAGE"), $0.row[3]], input.name(of: object)]
+        }
       }
     }
     + ["usage_privileges", "role_usage_grants"].map { name in
       view(name, "\(grant) object_* object_type") { object, input in
         guard object.domain != nil || object.sequence != nil else { return [] }
-        return [[input.grant("USAGE"), input.name(of: object), texts(object.domain == nil ? "SEQUENCE" : "DOMAIN")]]
+        return input.rows(of: object.grants, on: object, in: name).filter { $0.privilege == .usage }.map {
+          [$0.row, input.name(of: object), texts(object.domain == nil ? "SEQUENCE" : "DOMAIN")]
+        }
       }
     }
 
@@ -225,8 +235,21 @@ extension VirtualTables.Input {
     name(of: object, "\(object.function?.name ?? "")_\(object.id.rawValue)")
   }
 
-  fileprivate func grant(_ privilege: String) -> Row {
-    [.text(facts.user), .text(facts.user), .text(privilege), .text("YES")]
+  /// Grantor, grantee, privilege and whether it may be passed on, for the grants that the role has a part in.
+  /// - Parameter view: those that begin with `role_` leave out what the role has only as `PUBLIC`.
+  fileprivate func rows(of grants: [Grant], on object: TableDescriptor, in view: String) -> [(
+    privilege: Privileges, row: Row
+  )] {
+    let rights = rights
+    return grants.flatMap { grant -> [(privilege: Privileges, row: Row)] in
+      let isListed = grant.grantee == .everyone ? !view.hasPrefix("role_") : rights.hasPrivileges(of: grant.grantee)
+      guard isListed || rights.hasPrivileges(of: grant.grantor) else { return [] }
+      let isOwner = rights.of(grant.grantee).hasPrivileges(of: object.access.owner)
+      return Privileges.listed.filter { grant.privileges.contains($0.privilege) }.map { privilege, word, _ in
+        let isGrantable = InformationSchema.yes(isOwner || grant.options.contains(privilege))
+        return (privilege, [name(ofRole: grant.grantor), name(ofRole: grant.grantee), .text(word), isGrantable])
+      }
+    }
   }
 
   fileprivate func columns(of object: TableDescriptor) -> [ColumnDescriptor] {

@@ -80,7 +80,12 @@ enum OwnCatalog {
       names.allSatisfy(\.isEmpty) ? .null : list(names.map { .text($0) }, of: .text),
       .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(body),
     ]
-    return front + types + [.oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .owner, .float4(100)]
+    let path = function.searchPath.map { $0.isEmpty ? "\"\"" : $0.map(SQLText.identifier).joined(separator: ", ") }
+    let own: Row = [
+      .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), object.ownerOID, .float4(100),
+      .bool(function.isSecurityDefiner), path.map { list([.text("search_path=\($0)")], of: .text) } ?? .null,
+    ]
+    return front + types + own
   }
 
   private static let ranges = VirtualTable(
@@ -145,6 +150,11 @@ extension FunctionDescriptor {
     var options = ""
     if volatility != .volatile { options += volatility == .immutable ? " IMMUTABLE" : " STABLE" }
     if isStrict { options += " STRICT" }
+    if isSecurityDefiner { options += " SECURITY DEFINER" }
+    if let searchPath {
+      let schemas = (searchPath.isEmpty ? [""] : searchPath).map(Deparser.literal).joined(separator: ", ")
+      options += "\(options.isEmpty ? "" : "\n") SET search_path TO \(schemas)"
+    }
     let text = dependencies == nil ? "AS " + SQLText.dollarQuoted(body, tag: "function") : "BEGIN ATOMIC\n\(body)\nEND"
     return """
       CREATE OR REPLACE FUNCTION \(Deparser.quoted(schema)).\(Deparser.quoted(name))(\(shownArguments(withDefaults: true)))

@@ -27,7 +27,7 @@ enum ProgramCatalog {
       "oid", "typname", "typnamespace", "typtype", "typcategory", "typrelid", "typelem", "typarray", "typalign",
       "typstorage", "typsubscript", "typinput", "typoutput", "typreceive", "typsend", "typlen", "typbyval",
       "typispreferred", "typdelim", "typbasetype", "typcollation", "typowner", "typisdefined", "typtypmod",
-      "typnotnull", "typdefault",
+      "typnotnull", "typdefault", "typacl",
     ]
   ) { input in
     let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null]
@@ -48,6 +48,12 @@ enum ProgramCatalog {
       return names + functions + rest + end
     }
     for object in input.catalog.sortedObjects {
+      // The type's own row is the first; that of its arrays follows.
+      let first = rows.count
+      defer {
+        for place in first..<rows.count { rows[place][21] = object.ownerOID }
+        if object.isType { rows[first].append(input.acl(object.access.grants)) }
+      }
       if object.labels != nil {
         rows += [
           enumeration(object, in: input.catalog) + end, enumeration(object, isArray: true, in: input.catalog) + end,
@@ -106,14 +112,18 @@ enum ProgramCatalog {
     [
       "oid", "proname", "prolang", "prokind", "proretset", "proisstrict", "provolatile", "proparallel", "provariadic",
       "prorettype", "proargtypes", "pronargs", "proallargtypes", "proargmodes", "proargnames", "pronargdefaults",
-      "prosrc", "pronamespace", "proowner", "procost",
+      "prosrc", "pronamespace", "proowner", "procost", "prosecdef", "proconfig", "proacl",
     ]
   ) { input in
     // These rows serve every search path.
     let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
     return builtIn
       + input.catalog.sortedObjects.compactMap { object in
-        object.function.map { OwnCatalog.function(object, $0, body: names.body(of: object), in: input.catalog) }
+        object.function.map {
+          OwnCatalog.function(object, $0, body: names.body(of: object), in: input.catalog) + [
+            input.acl(object.access.grants)
+          ]
+        }
       }
   }
 

@@ -17,9 +17,11 @@ enum RelationCatalog {
     systemSchemas.first { $0.name == name }?.oid ?? catalog.schema(named: name)?.id.rawValue ?? 0
   }
 
-  static let namespace = VirtualTable("pg_namespace", ["oid", "nspname", "nspowner"]) { input in
+  static let namespace = VirtualTable("pg_namespace", ["oid", "nspname", "nspowner", "nspacl"]) { input in
     var rows: [Row] = systemSchemas.map { [.oid($0.oid), .text($0.name), .owner] }
-    for schema in input.catalog.schemas { rows.append([.oid(schema.id.rawValue), .text(schema.name), .owner]) }
+    for schema in input.catalog.schemas {
+      rows.append([.oid(schema.id.rawValue), .text(schema.name), schema.ownerOID, input.acl(schema.access.grants)])
+    }
     return rows
   }
 
@@ -28,7 +30,7 @@ enum RelationCatalog {
     [
       "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
       "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
-      "relhasrules", "relhastriggers", "relispartition", "relpartbound",
+      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relacl",
     ]
   ) { input in
     let catalog = input.catalog
@@ -58,6 +60,12 @@ enum RelationCatalog {
     }
     for object in catalog.sortedObjects {
       let (oid, type) = (object.id.rawValue, object.partIDs[.rowType] ?? 0)
+      // Its own row is the first; those of its indexes follow.
+      let first = rows.count
+      defer {
+        for place in first..<rows.count { rows[place][5] = object.ownerOID }
+        if first < rows.count { rows[first].append(input.acl(object.access.grants)) }
+      }
       switch object.kind {
       case .table, .materializedView:
         // Foreign keys are triggers in PostgreSQL.
@@ -105,7 +113,7 @@ enum RelationCatalog {
     [
       "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
       "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
-      "atthasmissing", "attidentity", "attgenerated", "attisdropped",
+      "atthasmissing", "attidentity", "attgenerated", "attisdropped", "attacl",
     ]
   ) { input in
     func row(
@@ -153,7 +161,7 @@ enum RelationCatalog {
         }
         // A dropped column is there, without a type.
         if column.isHidden { made[2] = .oid(0) }
-        rows.append(made)
+        rows.append(made + [input.acl(object.access.columns[column.id])])
       }
       if object.isTable || object.partition != nil || object.sequence != nil {
         for (place, column) in systemColumns.enumerated() {
@@ -218,7 +226,7 @@ enum RelationCatalog {
 }
 
 extension Datum {
-  /// There is one role, and it owns everything.
+  /// Of built-in objects.
   package static let owner = Datum.oid(10)
 }
 

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Synchronization
 import Values
 
@@ -26,13 +27,15 @@ final class RowCache: Sendable {
   private struct Entry {
     var catalog: CatalogSnapshot
     var user: String
+    var role: RoleID
     var database: String
     var rows: [Row]
     /// By column: where the rows are that have a value there.
     var places: [Int: [Key: [Int]]] = [:]
 
     func isOf(_ input: VirtualTables.Input, _ source: VirtualTable.Source) -> Bool {
-      (source == .program || catalog === input.catalog) && user == input.facts.user && database == input.facts.database
+      (source == .program || catalog === input.catalog) && user == input.facts.user && role == input.settings.role
+        && database == input.facts.database
     }
 
     /// The rows with one of these values; nil where they are not found by such.
@@ -71,7 +74,8 @@ final class RowCache: Sendable {
     }
     if let known { return known }
     var new = Entry(
-      catalog: input.catalog, user: input.facts.user, database: input.facts.database, rows: make())
+      catalog: input.catalog, user: input.facts.user, role: input.settings.role, database: input.facts.database,
+      rows: make())
     let rows = chosen(&new)
     entry.withLock { [new] in $0 = new }
     return rows

@@ -8,7 +8,7 @@ import Values
 /// The relations of `pg_catalog` about the server: databases, roles, settings; and the views that list objects by name.
 package enum ServerCatalog {
   package static let all = [
-    database, authorizations, roles, users, settings, tables, views, materializedViews, indexes, sequences,
+    database, settings, tables, views, materializedViews, indexes, sequences,
   ]
 
   private static let databaseOID: UInt32 = 5
@@ -23,36 +23,17 @@ package enum ServerCatalog {
     "pg_database",
     [
       "oid", "datname", "datdba", "encoding", "datlocprovider", "datallowconn", "datconnlimit", "dattablespace",
-      "datcollate", "datctype",
+      "datcollate", "datctype", "datacl",
     ]
   ) { input in
     databases(input.dataPlane, input.facts).map { oid, name in
-      [
-        .oid(oid), .text(name), .owner, .int4(6), .text("c"), .bool(true), .int4(-1),
-        .oid(TablespaceDescriptor.clusterID.rawValue), .text("C"), .text("C.UTF-8"),
+      let record = input.facts.databaseObject(name, in: input.catalog)
+      return [
+        .oid(oid), .text(name), record.ownerOID, .int4(6), .text("c"), .bool(true),
+        .int4(record.database?.connectionLimit ?? -1), .oid(TablespaceDescriptor.clusterID.rawValue), .text("C"),
+        .text("C.UTF-8"), input.acl(record.access.grants),
       ]
     }
-  }
-
-  private static let abilities = ["super", "inherit", "createrole", "createdb", "canlogin", "replication", "bypassrls"]
-
-  private static func role(_ input: VirtualTables.Input) -> Row {
-    let own: Row = [.owner, .text(input.facts.user), .int4(-1)]
-    return own + abilities.map { _ in Datum.bool(true) }
-  }
-
-  static let authorizations = VirtualTable(
-    "pg_authid", ["oid", "rolname", "rolconnlimit"] + abilities.map { "rol\($0)" }
-  ) { input in [role(input)] }
-
-  package static let roles = VirtualTable(
-    "pg_roles", ["oid", "rolname", "rolconnlimit"] + abilities.map { "rol\($0)" } + ["rolpassword"]
-  ) { input in [role(input) + [Datum.text("********")]] }
-
-  static let users = VirtualTable(
-    "pg_user", ["usename", "usesysid", "usecreatedb", "usesuper", "userepl", "usebypassrls", "passwd"]
-  ) { input in
-    [[.text(input.facts.user), .owner, .bool(true), .bool(true), .bool(true), .bool(true), .text("********")]]
   }
 
   package static let settings = VirtualTable(
@@ -92,7 +73,7 @@ package enum ServerCatalog {
   ) { input in
     input.catalog.sortedTables.filter { !$0.isMaterializedView }.map { table in
       [
-        .text(table.schema), .text(table.name), .text(input.facts.user),
+        .text(table.schema), .text(table.name), input.ownerName(of: table),
         tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),
         .bool(false), .bool(!table.foreignKeys.isEmpty || !input.catalog.referencing(table.id).isEmpty), .bool(false),
       ]
@@ -106,7 +87,7 @@ package enum ServerCatalog {
     return input.catalog.sortedObjects.compactMap { object in
       guard object.view != nil, !object.isMaterializedView else { return nil }
       return [
-        .text(object.schema), .text(object.name), .text(input.facts.user),
+        .text(object.schema), .text(object.name), input.ownerName(of: object),
         .text(names.storedSQL(of: object)),
       ]
     }
@@ -120,7 +101,7 @@ package enum ServerCatalog {
     return input.catalog.sortedTables.compactMap { object in
       guard case .materializedView(_, let isPopulated) = object.kind else { return nil }
       return [
-        .text(object.schema), .text(object.name), .text(input.facts.user),
+        .text(object.schema), .text(object.name), input.ownerName(of: object),
         tablespace(object.tablespace, in: input.catalog), .bool(!object.indexes.isEmpty), .bool(isPopulated),
         .text(names.storedSQL(of: object)),
       ]
@@ -148,7 +129,7 @@ package enum ServerCatalog {
     input.catalog.sortedObjects.compactMap { object in
       guard let sequence = object.sequence else { return nil }
       return [
-        .text(object.schema), .text(object.name), .text(input.facts.user), .oid(sequence.type.oid),
+        .text(object.schema), .text(object.name), input.ownerName(of: object), .oid(sequence.type.oid),
         .int8(sequence.start), .int8(sequence.minimum), .int8(sequence.maximum), .int8(sequence.increment),
         .bool(sequence.isCyclic), .int8(sequence.cache),
       ]
@@ -159,8 +140,8 @@ package enum ServerCatalog {
 /// Relations about what this database does not have, and so without rows.
 enum EmptyCatalog {
   static let all = [
-    "pg_amop", "pg_amproc", "pg_auth_members", "pg_conversion", "pg_db_role_setting", "pg_default_acl",
-    "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table", "pg_group",
+    "pg_amop", "pg_amproc", "pg_conversion",
+    "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
     "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
     "pg_policies", "pg_policy", "pg_prepared_xacts", "pg_publication",
     "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",

@@ -14,7 +14,8 @@ enum StatisticsView {
   ) { input in
     input.catalog.sortedTables.flatMap { table -> [Row] in
       guard let statistics = input.catalog.statistics(of: table) else { return [] }
-      return table.visibleColumns.compactMap { column in
+      let rights = input.rights
+      return table.visibleColumns.filter { rights.has(.select, on: table, column: $0.id) }.compactMap { column in
         guard let known = statistics.columns[column.id], known.type == column.type.kind else { return nil }
         let common: [Datum] =
           known.common.isEmpty

@@ -15,11 +15,13 @@ enum TablespaceViews {
       + made.map { ($0.id, $0.name) }.sorted { $0.0 < $1.0 }
   }
 
-  static let tablespace = VirtualTable("pg_tablespace", ["oid", "spcname", "spcowner", "spcoptions"]) { input in
+  static let tablespace = VirtualTable("pg_tablespace", ["oid", "spcname", "spcowner", "spcoptions", "spcacl"]) {
+    input in
     names(in: input.catalog).map { id, name in
       let options = input.catalog.tablespaces[id]?.options.map { Datum.text("\($0.name)=\($0.value)") }
       return [
         .oid(id.rawValue), .text(name), .owner, options.map { .array(ArrayValue($0, of: .text)) } ?? .null,
+        input.acl(input.catalog.tablespaceObject(id).access.grants),
       ]
     }
   }

@@ -5,7 +5,7 @@ extension VirtualTables {
   package static let standard: VirtualTables = {
     let relations =
       RelationCatalog.all + ConstraintCatalog.all + ProgramCatalog.all + ServerCatalog.all
-      + PartitionCatalog.all + OwnCatalog.all
+      + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all
     let activity = [
       ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
       StatisticsView.columns,

@@ -84,7 +84,8 @@ extension Gateway {
     case .freeze(let table, _, _): [table]
     case .createObject(let object): Set(object.partition.map { [$0.table] } ?? [])
     case .dropTables, .replaceStorage, .moveStorage, .dropObjects, .restartSequence, .tablespace, .node,
-      .joinNode, .removeNode, .describe, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken:
+      .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade,
+      .spendToken:
       []
     }
   }

@@ -77,7 +77,19 @@ extension Sample {
     let domain = DomainDescriptor(
       type: .int4, base: DeclaredType(TableID(63)), defaultValue: .expression(Example.one, sql: "1"), isNotNull: true,
       checks: [Example.check])
+    var definer = function
+    (definer.isSecurityDefiner, definer.searchPath) = (true, ["s"])
+    let setting = StoredSetting(role: RoleID(70), name: "work_mem", value: "1MB")
+    var (role, database) = (RoleDescriptor(), DatabaseDescriptor())
+    (role.canLogin, role.connectionLimit, role.passwordVerifier, role.validUntilMicroseconds) = (true, 3, "v", 9)
+    (role.memberships, role.settings) = ([.init(role: .monitor, grantor: .superuser, isAdmin: true)], [setting])
+    database.settings = [setting]
+    database.defaults = [
+      .init(creator: RoleID(70), schema: TableID(71), objects: .table, grants: Example.access.grants ?? [])
+    ]
     let kinds: KeyValuePairs<String, ObjectKind> = [
+      "security definer function": .function(definer), "role": .shared(.role(role)),
+      "database": .shared(.database(database)), "access to a tablespace": .shared(.tablespace(TableID(20_000))),
       "view of directory 10": .view(resolved), "function of directory 10": .function(standard),
       "view": .view(view), "schema": .schema,
       "sequence": .sequence(owner: SequenceOwner(table: TableID(64), column: 2, isIdentity: true)),
@@ -89,7 +101,11 @@ extension Sample {
     ]
     var materialized = Example.table([.int4])
     materialized.kind = .materializedView(view, isPopulated: true)
-    return [("table", .table(table)), ("materialized view", .table(materialized))]
+    var owned = Example.table([.int4])
+    owned.access = Example.access
+    return [
+      ("table", .table(table)), ("table with an owner", .table(owned)), ("materialized view", .table(materialized)),
+    ]
       + kinds.map { name, kind -> (String, CatalogRecord) in
         var object = TableDescriptor(kind, id: TableID(16_500), schema: "s", name: "o")
         if case .sequence = kind {

@@ -77,3 +77,12 @@ enum Example {
       ReplicaDescriptor(number: 11, on: NodeID(3), isReader: true),
     ])
 }
+
+extension Example {
+  static var access: ObjectAccess {
+    var access = ObjectAccess(
+      owner: RoleID(70), grants: [Grant([.select, .update], options: .select, to: RoleID(72), by: RoleID(70))])
+    access.columns[1] = [Grant(.insert, to: .everyone, by: RoleID(70))]
+    return access
+  }
+}

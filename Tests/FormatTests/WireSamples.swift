@@ -120,6 +120,7 @@ extension Sample {
       "drop tables": .dropTables([TableName(schema: "s", name: "t")], ifExists: true, cascade: false),
       "truncate": .truncate([table]), "alter table": .alterTable(table, .addCheck(Example.check)),
       "create object": .createObject(TableDescriptor(.schema, schema: "", name: "s")),
+      "set access": .setAccess([table: Example.access]),
       "drop objects": .dropObjects([table], cascade: true), "restart sequence": .restartSequence(table, .after(-5)),
       "create tablespace": .tablespace("eu", .create([TablespaceOption(name: "survive", value: "zone")])),
       "drain node": .node(NodeID(2), isLeaving: true), "join node": .joinNode(NodeID(2), rpcAddress: "h:1"),

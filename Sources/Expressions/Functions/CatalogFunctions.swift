@@ -5,6 +5,8 @@ extension BuiltinFunction {
   static let namesOfCatalog: Set<String> = [
     "acldefault", "col_description", "format_type", "has_any_column_privilege", "has_column_privilege",
     "has_database_privilege", "has_schema_privilege", "has_sequence_privilege", "has_table_privilege",
+    "has_function_privilege", "has_language_privilege", "has_tablespace_privilege", "has_type_privilege",
+    "current_user", "session_user", "to_regrole",
     "obj_description",
     "pg_char_to_encoding", "pg_collation_is_visible", "pg_conversion_is_visible", "pg_database_size",
     "pg_encoding_to_char", "pg_function_is_visible",

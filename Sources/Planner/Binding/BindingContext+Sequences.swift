@@ -44,6 +44,7 @@ extension BindingContext {
   package func sequence(named name: String) throws(SQLError) -> TableDescriptor {
     let parts = try QualifiedNameText.parts(of: name)
     let relation = RelationSyntax(schema: parts.count > 1 ? parts[parts.count - 2] : nil, name: parts.last ?? "")
+    try requireUsage(ofSchema: relation.schema)
     guard let found = object(relation) else {
       throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
     }

@@ -192,7 +192,7 @@ extension ExpressionBinder {
     case "CURRENT_DATE": return try now(as: .date)
     case "CURRENT_TIME", "CURRENT_TIME_N": return try now(as: .timeTZ)
     case "CURRENT_ROLE", "CURRENT_USER", "USER", "SESSION_USER":
-      return .constant(.text(context.facts.user), SQLType(.name))
+      return try user(isOfSession: name == "SESSION_USER")
     case "CURRENT_CATALOG": return .constant(.text(context.facts.database), SQLType(.name))
     case "CURRENT_SCHEMA":
       return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
@@ -228,7 +228,7 @@ extension ExpressionBinder {
       let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
       return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))
     case ("pg_is_in_recovery", 0): return .constant(.bool(false), .boolean)
-    case ("pg_get_userbyid", 1): return .constant(.text(context.facts.user), SQLType(.name))
+    case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
     case ("pg_sleep", 1):
       let seconds = try argument(call, 0, .float8)
       return try slot(.sleep(seconds), SQLType(.void), call)
@@ -338,6 +338,7 @@ extension ExpressionBinder {
     _ source: SlotSource, _ type: SQLType, _ call: FunctionCallSyntax
   ) throws(SQLError) -> Expression {
     let name = call.name.last ?? ""
+    let source = context.function == FunctionContext() ? source : .within(context.function, source)
     let arguments = source.arguments
     let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
     // It must not run before a call that is written before it.

@@ -44,6 +44,7 @@ extension ExpressionBinder {
   /// Here it follows from the row's values, so that a change which changes nothing leaves it as it is.
   mutating func rowVersion(_ names: [String], at location: Int?) -> Expression? {
     guard let source = tableSource(of: "xmin", names) else { return nil }
+    for column in source.scope.columns { context.authorize(reading: column) }
     let values = source.table.columns.indices.map { source.scope.value(at: $0) }
     return seen(.call(.rowVersion, values, SQLType(.xid)), named: "xmin", at: location)
   }

@@ -15,6 +15,7 @@ package struct BindingContext: Sendable {
   /// Microseconds since 2000-01-01 UTC, for literals such as 'today'.
   package var now: Int64
   package var facts: SessionFacts
+  package var roles = BindingRoles()
   /// The tables of `WITH` that are in reach, by name.
   var commonTables: TextMap<CommonTable> = [:]
   /// The tables that WITH changes, as they were before: so the rest of the statement reads them.
@@ -211,13 +212,16 @@ package struct ExpressionBinder {
       if let call = callOnRow(names, at: at) { return try function(call) }
       switch try scopes.resolve(names, at: at) {
       case .own(let value, let column):
+        context.authorize(reading: column)
         context.names?.note(column: names, in: scopes, at: at)
         return seen(value, named: grouping == nil ? "" : displayName(of: names, column), at: at)
       case .outer(let column):
+        context.authorize(reading: column)
         context.names?.note(column: names, in: scopes, at: at)
         return parameters.outerColumn(names, column.type, at: at)
       }
     case .starColumn(let scope, let position, let name, let at):
+      context.authorize(reading: scopes.list[scope].columns[position])
       return seen(scopes.list[scope].value(at: position), named: "\(scopes.list[scope].name).\(name)", at: at)
     case .star(_, let at):
       if let row = try wholeRow(syntax) { return row }

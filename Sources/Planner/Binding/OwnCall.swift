@@ -56,6 +56,7 @@ extension ExpressionBinder {
   /// Finds the function that a call means (PostgreSQL manual, 10.3).
   /// - Returns: nil where no function of a user has the name.
   mutating func resolvedOwnFunction(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
+    try context.requireUsage(ofSchema: call.name.dropLast().last, at: call.location)
     let named = context.ownFunctions(named: call.name)
     if named.isEmpty { return nil }
     if call.argumentNames.drop(while: \.isEmpty).contains("") {
@@ -167,6 +168,7 @@ extension BindingContext {
     (inner.names, inner.arguments, inner.commonTables) = (nil, nil, [:])
     // Its defaults are stored SQL in any case.
     inner.beginStored(function.dependencies)
+    try inner.enter(function: function)
     inner.enteredFunctions.append(function.id)
     calledFunctions?.note(function.id)
     return inner

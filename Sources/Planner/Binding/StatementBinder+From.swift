@@ -96,6 +96,8 @@ extension StatementBinder {
   }
 
   private mutating func bindNamed(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope) {
+    let isTarget = context.roles.isTargetNext
+    context.roles.isTargetNext = false
     if relation.schema == nil, let table = context.commonTables[relation.name] {
       if case .change = table.rows, table.columns.isEmpty {
         throw SQLError(
@@ -115,7 +117,9 @@ extension StatementBinder {
           .objectNotInPrerequisiteState, "materialized view \"\(table.name)\" has not been populated",
           hint: "Use the REFRESH MATERIALIZED VIEW command.")
       }
-      let scope = try context.entry(try Scope(table: table, alias: relation.alias, at: nil), for: relation, table.id)
+      var scope = try Scope(table: table, alias: relation.alias, at: nil)
+      scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
+      scope = try context.entry(scope, for: relation, table.id)
       if let before = context.changedTables[table.id] { return (.common(before), scope) }
       return (.table(table, .whole), scope)
     case .query(let view, let definition):
@@ -128,7 +132,7 @@ extension StatementBinder {
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
-      return (.subquery(plan), try context.entry(scope, for: relation, view.id))
+      return (.subquery(plan), try context.entry(context.authorized(reading: scope, of: view), for: relation, view.id))
     case .view(let view):
       let columns = view.columns.enumerated().map { index, column in
         ScopeColumn(
@@ -138,7 +142,7 @@ extension StatementBinder {
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
-      return (.view(view), try context.entry(scope, for: relation, TableID(view.oid)))
+      return (.view(context.authorized(view)), try context.entry(scope, for: relation, TableID(view.oid)))
     }
   }
 
@@ -149,6 +153,7 @@ extension StatementBinder {
     let around = (context, outer)
     (context.commonTables, context.names, context.arguments, outer) = ([:], nil, nil, [])
     context.beginStored(definition.dependencies)
+    context.enter(view: view)
     defer { (context, outer) = around }
     do throws(SQLError) {
       isForView = true
@@ -319,7 +324,10 @@ extension ExpressionBinder {
     let equality = try operation("=", left: a, right: b, operands: [], at: nil)
     let (values, type) = try unified([a, b], [nil, nil], "JOIN/USING", at: nil)
     var column = kind == .right ? rightColumn : leftColumn
-    for side in [leftColumn, rightColumn] { context.names?.note(read: side) }
+    for side in [leftColumn, rightColumn] {
+      context.authorize(reading: side)
+      context.names?.note(read: side)
+    }
     if kind == .full || column.type != type { column.origin = ScopeColumn.Origin() }
     column.type = type
     column.value =

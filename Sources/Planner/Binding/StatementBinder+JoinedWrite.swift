@@ -34,6 +34,7 @@ extension StatementBinder {
     // Its rows are found before any part of the statement has changed such a table.
     if isShared { context.changedTables = before.filter { !context.sharedTables.contains($0.key) } }
     subqueries = []
+    context.roles.isTargetNext = true
     let (source, scopes) = try bindFrom([.relation(relation)] + others)
     var binder = self.binder(scopes, clause: clause)
     binder.rowsAreMany = true

@@ -13,6 +13,7 @@ extension StatementBinder {
   ) throws(SQLError) {
     for clause in clauses {
       try checkAllowed(clause, syntax, plan)
+      context.authorize(locking: syntax.from, of: clause.relations.map(\.name))
       for relation in clause.relations { try checkNamed(relation, clause, scopes, plan.source) }
       let locking = RowLocking(strength: clause.strength, policy: clause.policy)
       if case .joined(let tree) = plan.source {

@@ -37,10 +37,10 @@ extension StatementBinder {
       columns[0].name = only.name
     }
     for (place, alias) in columnAliases.enumerated() where place < columns.count { columns[place].name = alias }
-    return (
-      RoutinePlan(function: function, arguments: query, types: columns.map(\.type), yieldsFields: fields != nil),
-      columns
-    )
+    var plan = RoutinePlan(
+      function: function, arguments: query, types: columns.map(\.type), yieldsFields: fields != nil)
+    plan.context = own.context.function
+    return (plan, columns)
   }
 }
 

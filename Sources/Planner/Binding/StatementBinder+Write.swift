@@ -28,7 +28,8 @@ extension StatementBinder {
     } else {
       source = .values([defaults(of: table)])
     }
-    let scope = try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)
+    context.authorize(defaultsOf: source, in: table)
+    let scope = try targetScope(table, syntax.relation)
     let (onConflict, arbiter) = try bindConflict(syntax.onConflict, table, scope)
     let subqueries = takeSubqueries()
     let returning = try bindReturning(
@@ -40,6 +41,10 @@ extension StatementBinder {
         subqueries: subqueries),
       returning?.columns
     )
+  }
+
+  private func targetScope(_ table: TableDescriptor, _ relation: RelationSyntax) throws(SQLError) -> Scope {
+    context.authorized(target: try Scope(table: table, alias: relation.alias, at: relation.location))
   }
 
   /// The positions of the columns that are given values.
@@ -189,7 +194,7 @@ extension StatementBinder {
     let before = self
     let table = try self.table(syntax.relation)
     if !syntax.from.isEmpty || isChangedElsewhere(table) { return try bindJoinedUpdate(syntax) }
-    let scopes = Scopes([try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)])
+    let scopes = Scopes([try targetScope(table, syntax.relation)])
     subqueries = []
     var binder = self.binder(scopes, clause: "UPDATE")
     binder.rowsAreMany = true
@@ -305,14 +310,21 @@ extension StatementBinder {
     let name = "\(Deparser.quoted(sequence.schema)).\(Deparser.quoted(sequence.name))"
     let call = FunctionCallSyntax(
       name: ["pg_catalog", "nextval"], arguments: [.constant(.string(name), at: location)], location: location)
-    return try binder.bindAssignment(.call(call), to: column)
+    context.authorize(defaultsOf: [column])
+    // The call itself needs no more privileges than that.
+    var unchecked = context
+    if context.roles.current != .superuser { unchecked.enter(FunctionContext(role: .superuser)) }
+    var own = ExpressionBinder(context: unchecked, parameters: binder.parameters)
+    (own.clause, own.subqueries, own.rowsAreMany) = (binder.clause, binder.subqueries, binder.rowsAreMany)
+    defer { (binder.parameters, binder.subqueries) = (own.parameters, own.subqueries) }
+    return try own.bindAssignment(.call(call), to: column)
   }
 
   mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let before = self
     let table = try self.table(syntax.relation)
     if !syntax.using.isEmpty || isChangedElsewhere(table) { return try bindJoinedDelete(syntax) }
-    let scopes = Scopes([try Scope(table: table, alias: syntax.relation.alias, at: syntax.relation.location)])
+    let scopes = Scopes([try targetScope(table, syntax.relation)])
     subqueries = []
     var binder = self.binder(scopes, clause: "WHERE")
     binder.rowsAreMany = true

@@ -56,7 +56,11 @@ package struct StatementBinder {
     }
     var binder = StatementBinder(
       context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
-    return try binder.plan(statement.syntax)
+    let plan = try binder.plan(statement.syntax)
+    guard let refusal = context.refusal else { return plan }
+    return StatementPlan(
+      body: .utility(.refused(refusal)), parameterTypes: Array(plan.parameterTypes.prefix(plan.userParameterCount)),
+      userParameterCount: plan.userParameterCount, slots: [], columns: plan.columns, isReusable: plan.isReusable)
   }
 
   package mutating func plan(_ syntax: StatementSyntax) throws(SQLError) -> StatementPlan {
@@ -98,6 +102,7 @@ package struct StatementBinder {
     switch syntax {
     case .insert(var insert):
       if let with = insert.with { try bindWith(with) }
+      context.authorize(change: syntax)
       let partition = context.replacePartition(&insert.relation)
       writtenPartition = partition
       defer { writtenPartition = nil }
@@ -106,6 +111,7 @@ package struct StatementBinder {
       return (.insert(plan), columns)
     case .update(var update):
       if let with = update.with { try bindWith(with) }
+      context.authorize(change: syntax)
       try context.requireRows(of: update.relation)
       updatedPartition = context.replacePartition(&update.relation)
       update.filter = try located(update.filter, in: update.relation)
@@ -117,6 +123,7 @@ package struct StatementBinder {
       return try bindUpdate(update)
     case .delete(var delete):
       if let with = delete.with { try bindWith(with) }
+      context.authorize(change: syntax)
       try context.requireRows(of: delete.relation)
       let partition = context.replacePartition(&delete.relation)
       delete.filter = try located(delete.filter, in: delete.relation)
@@ -281,6 +288,7 @@ extension BindingContext {
   /// Finds a table or view along the search path.
   package func relation(_ relation: RelationSyntax) throws(SQLError) -> Relation {
     if let found = storedObject(relation) { return try self.relation(found, relation) }
+    try requireUsage(ofSchema: relation.schema, at: relation.location)
     for schema in schemas(of: relation) {
       if let view = virtualTables.table(schema: schema, name: relation.name) {
         names?.note(systemSchema: schema, at: relation.location)

@@ -98,6 +98,7 @@ extension SQLSession {
     _ select: SelectSyntax, _ binder: inout StatementBinder
   ) throws(SQLError) -> (SelectPlan, parameterCount: Int) {
     let plan = try binder.bindSelect(select)
+    try binder.context.requirePrivileges()
     guard binder.parameters.slots.allSatisfy({ if case .outerColumn = $0 { true } else { false } }) else {
       throw .unsupported("functions of the session in COPY", hint: "Call them in a statement of their own.")
     }
@@ -110,6 +111,7 @@ extension SQLSession {
     _ copy: CopySyntax, _ options: CopyOptions, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> Int {
     guard let relation = copy.relation else { throw SQLError(.syntaxError, "COPY FROM needs a table") }
+    try authorize(copying: copy, into: relation)
     var executor = execution.executor
     let data = try beginData()
     data.beginStatement()

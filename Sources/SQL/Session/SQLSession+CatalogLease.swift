@@ -37,7 +37,7 @@ extension StatementPlan {
   var readsCatalog: Bool {
     let namesSequence = slots.contains { slot in
       switch slot {
-      case .nextValue, .currentValue, .setValue, .advisory: true
+      case .nextValue, .currentValue, .setValue, .advisory, .within: true
       default: false
       }
     }
@@ -73,12 +73,12 @@ extension StatementSyntax {
     case .createTable, .createTableAs, .refreshView, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate,
       .createSchema,
       .createView, .createSequence, .alterSequence, .createEnumeration, .alterEnumeration, .createDomain, .alterDomain,
-      .createFunction, .alterFunction, .dropFunctions, .changeOwner, .dropObjects,
-      .rename, .moveToSchema, .comment, .privileges, .reindex:
+      .createFunction, .alterFunction, .dropFunctions, .dropObjects,
+      .rename, .moveToSchema, .comment, .access, .refused, .reindex:
       true
     case .createExtension, .set, .show, .deallocate, .discard, .transaction, .listen, .unlisten, .notify, .fetch,
       .closeCursor,
-      .dropRoles, .needless, .unsupported:
+      .needless, .unsupported:
       false
     }
   }

@@ -1,4 +1,5 @@
 import Definitions
+import Keys
 import Planner
 import Runtime
 import Schema
@@ -8,16 +9,6 @@ import Values
 
 extension SQLSession {
   var hasNoSavepoint: Bool { transaction?.savepoints.isEmpty ?? true }
-
-  /// `SET ROLE` and `SET SESSION AUTHORIZATION` can name only the role that the session has already.
-  /// - Returns: whether the setting is one of these two.
-  func isOwnRole(_ value: String?, for setting: String) throws(SQLError) -> Bool {
-    guard setting == "role" || setting == "session_authorization" else { return false }
-    if let value, value != facts.user, setting != "role" || value != "none" {
-      throw SQLError(.invalidParameterValue, "role \"\(value)\" does not exist")
-    }
-    return true
-  }
 
   /// What `default_tablespace` may be set to.
   func checkDefaultTablespace(_ name: String) throws(SQLError) {
@@ -43,9 +34,9 @@ extension SQLSession {
   fileprivate func runPart(_ sql: String, sink: any ResultSink) async throws(SQLError) {
     guard let statement = try SQLParser.parse(sql).statements.first else { return }
     // The transaction goes on behind it.
-    let outer = place
-    place.isLast = false
-    defer { place = outer }
+    let outer = (place, settings.function)
+    (place.isLast, place.isPart, settings.function.role) = (false, true, .superuser)
+    defer { (place, settings.function) = outer }
     _ = try await start(try begin(CachedStatement(statement, text: sql), parameters: []), sink: sink)
   }
 
@@ -111,6 +102,7 @@ private struct SessionOfDefinition: DefiningSession {
   func note(_ action: CommitActionSyntax?, of name: TableName) { session.assumeIsolated { $0.note(action, of: name) } }
   func noteFresh(_ table: TableDescriptor?) { session.assumeIsolated { $0.freshTables.add(table) } }
 
+  func goOn(as role: RoleID) { session.assumeIsolated { $0.settings.function.role = role } }
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
 
   func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String? {

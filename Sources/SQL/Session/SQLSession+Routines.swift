@@ -3,6 +3,7 @@ import Expressions
 import Plan
 import Planner
 import Schema
+import SessionState
 import Values
 
 extension SQLSession {
@@ -26,7 +27,10 @@ extension SQLSession {
     var call = execution.executor
     call.transaction = data
     let arguments = try await call.all(of: try await call.open(plan.arguments), "A call").first ?? []
-    let function = plan.function
+    let (function, caller) = (plan.function, settings.function)
+    settings.function = FunctionContext(
+      role: plan.context.role ?? caller.role, searchPath: plan.context.searchPath ?? caller.searchPath)
+    defer { settings.function = caller }
     func result(_ rows: [Row]) -> StatementResult {
       .rows(ListCursor(rows), columns: execution.plan.columns, .select, count: nil)
     }

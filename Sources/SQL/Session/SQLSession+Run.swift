@@ -55,17 +55,24 @@ extension SQLSession {
 
   /// The names of catalog objects as the session sees them now.
   var names: CatalogNames {
-    let (catalog, searchPath) = (catalog, searchPath)
-    if let known = catalogNames, known.catalog === catalog, known.searchPath == searchPath { return known }
-    let names = CatalogNames(catalog: catalog, searchPath: searchPath, facts: facts)
+    let (catalog, searchPath, roles) = (catalog, searchPath, (settings.role, settings.sessionRole))
+    if let known = catalogNames, known.catalog === catalog, known.searchPath == searchPath, known.roles == roles {
+      return known
+    }
+    let names = CatalogNames(catalog: catalog, searchPath: searchPath, facts: facts, roles: roles) {
+      [dataPlane, facts] in
+      ServerCatalog.databases(dataPlane, facts)
+    }
     catalogNames = names
     return names
   }
 
   func bindingContext() -> BindingContext {
-    BindingContext(
+    var context = BindingContext(
       catalog: catalog, virtualTables: .standard, searchPath: searchPath, format: formatSettings,
       now: transaction?.startTime ?? now(), facts: facts)
+    (context.roles.current, context.roles.session) = (settings.role, settings.sessionRole)
+    return context
   }
 
   /// The statement's plan; made anew if the catalog or the settings have changed.
@@ -99,7 +106,7 @@ extension SQLSession {
       do throws(SQLError) {
         return .success(try await work(self))
       } catch {
-        return .failure(self.naming(error))
+        return .failure(self.naming(self.withoutForbiddenValues(error)))
       }
     }
     running.started(number) { task.cancel() }
@@ -137,6 +144,7 @@ extension SQLSession {
     // Names mean what they meant then, so that a table can be read that was dropped since.
     if readTime != nil, case .select = statement.statement.syntax { try beginData() }
     let plan = try plan(of: statement)
+    if case .utility(.refused(let refusal)) = plan.body { throw refusal }
     guard parameters.count >= plan.userParameterCount else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
@@ -332,7 +340,8 @@ extension SQLSession {
   }
 
   private func value(
-    of slot: SlotSource, _ context: EvaluationContext, sink: any ResultSink
+    of slot: SlotSource, _ context: EvaluationContext, in function: FunctionContext = FunctionContext(),
+    sink: any ResultSink
   ) async throws(SQLError) -> Datum {
     func text(_ expression: Expression) async throws(SQLError) -> String? {
       guard case .text(let text) = try await evaluate(expression, context) else { return nil }
@@ -342,9 +351,10 @@ extension SQLSession {
       if case .bool(true) = try await evaluate(expression, context) { true } else { false }
     }
     switch slot {
+    case .within(let function, let call): return try await value(of: call, context, in: function, sink: sink)
     case .nextValue(let name):
       guard let name = try await text(name) else { return .null }
-      let sequence = try bindingContext().sequence(named: name)
+      let sequence = try sequence(named: name, needing: [.usage, .update], in: function)
       if !sequence.isTemporary { try requireWritable("nextval()") }
       let user = SequenceUser(
         transaction: transaction?.data?.id, lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds),
@@ -355,7 +365,7 @@ extension SQLSession {
       return .int8(value)
     case .currentValue(let name):
       guard let name = try await text(name) else { return .null }
-      let sequence = try bindingContext().sequence(named: name)
+      let sequence = try sequence(named: name, needing: [.usage, .select], in: function)
       guard let value = sequenceValues.value(of: sequence.id) else {
         throw SQLError(
           .objectNotInPrerequisiteState, "currval of sequence \"\(name)\" is not yet defined in this session")
@@ -366,6 +376,7 @@ extension SQLSession {
       else {
         throw SQLError(.objectNotInPrerequisiteState, "lastval is not yet defined in this session")
       }
+      if let sequence = catalog.tables[last] { try rights(in: function).require([.usage, .select], on: sequence) }
       return .int8(value)
     case .advisory(let call, let arguments):
       var keys: [Datum] = []
@@ -375,14 +386,15 @@ extension SQLSession {
       guard let name = try await text(name), case .int8(let value) = try await evaluate(value, context) else {
         return .null
       }
-      try await setValue(value, of: try bindingContext().sequence(named: name), isCalled: try await flag(isCalled))
+      let sequence = try sequence(named: name, needing: .update, in: function)
+      try await setValue(value, of: sequence, isCalled: try await flag(isCalled))
       return .int8(value)
     case .outerColumn: return .null
     case .fact(let fact): return value(of: fact)
     case .cancelBackend(let processID):
-      return try await send(.cancel, to: processID, context, sink)
+      return try await send(.cancel, to: processID, by: rights(in: function), context, sink)
     case .terminateBackend(let processID):
-      return try await send(.terminate, to: processID, context, sink)
+      return try await send(.terminate, to: processID, by: rights(in: function), context, sink)
     case .blockingBackends(let processID):
       guard case .int4(let processID) = try await evaluate(processID, context) else { return .null }
       let blocking = await dataPlane.openTransactions().processIDs(blocking: processID)
@@ -392,9 +404,11 @@ extension SQLSession {
       return .bool(isLocalTable(oid))
     case .cursorKey(let cursor, let table, let place): return try currentKey(of: cursor, in: table, place)
     case .sequenceState(let sequence, let lastAlone):
-      guard case .oid(let oid) = try await evaluate(sequence, context),
-        let (value, isCalled) = try await state(ofSequence: oid)
-      else { return .null }
+      guard case .oid(let oid) = try await evaluate(sequence, context) else { return .null }
+      if let object = catalog.tables[TableID(oid)], object.sequence != nil {
+        try rights(in: function).require(lastAlone ? [.usage, .select] : .select, on: object)
+      }
+      guard let (value, isCalled) = try await state(ofSequence: oid) else { return .null }
       if lastAlone { return isCalled ? .int8(value) : .null }
       return .array(ArrayValue([.int8(value), .int8(isCalled ? 1 : 0)], of: .int8))
     case .notify(let channel, let payload):
@@ -402,10 +416,11 @@ extension SQLSession {
       return .text("")
     case .size(let function, let object):
       return try await size(function, of: try await evaluate(object, context))
-    case .node(let function, let arguments):
+    case .node(let change, let arguments):
+      try rights(in: function).requireSuperuser(to: "change nodes, tablets or the cluster")
       var values: [Datum] = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
-      return try await call(function, values)
+      return try await call(change, values)
     case .sleep(let seconds):
       guard case .float8(let seconds) = try await evaluate(seconds, context), seconds > 0 else { return .null }
       let nanoseconds = UInt64(min(seconds, 1e9) * 1e9)
@@ -416,7 +431,8 @@ extension SQLSession {
       guard let name = try await text(name) else {
         throw SQLError(.invalidParameterValue, "SET requires parameter name")
       }
-      return .text(try await change(name, to: try await text(value), isLocal: try await flag(isLocal), sink: sink))
+      return .text(
+        try await change(name, to: try await text(value), isLocal: try await flag(isLocal), in: function, sink: sink))
     case .currentSetting(let name, let missingIsNull):
       guard let name = try await text(name) else { return .null }
       if let missingIsNull, try await flag(missingIsNull) {
@@ -430,14 +446,19 @@ extension SQLSession {
   /// Changes a setting, and tells the client of it if it is one that clients are told of.
   @discardableResult
   func change(
-    _ name: String, to value: String?, isLocal: Bool, sink: any ResultSink
+    _ name: String, to value: String?, isLocal: Bool, in function: FunctionContext = FunctionContext(),
+    sink: any ResultSink
   ) async throws(SQLError) -> String {
     let key = name.lowercased()
     if let own = TransactionCharacteristics.Name(rawValue: key) {
       try setCharacteristic(key, to: value ?? settings.defaultCharacteristics.shown(own))
       return settings.currentCharacteristics.shown(own)
     }
-    if try isOwnRole(value, for: key) { return value ?? "none" }
+    if key == "role" || key == "session_authorization" {
+      try changeRole(key, to: value, isLocal: isLocal, in: function)
+      try await report(sink)
+      return try settings.value(key)
+    }
     if key == "apus.read_time", let value, !value.isEmpty {
       _ = try SystemTime.parse(value, now: transaction?.startTime ?? statementTime, settings: settings.format)
     }
@@ -458,11 +479,14 @@ extension SQLSession {
 
   /// Reaches any session of any node, this one as well.
   private func send(
-    _ signal: SessionSignal, to processID: Expression, _ context: EvaluationContext, _ sink: any ResultSink
+    _ signal: SessionSignal, to processID: Expression, by rights: Rights, _ context: EvaluationContext,
+    _ sink: any ResultSink
   ) async throws(SQLError) -> Datum {
     guard case .int4(let processID) = try await evaluate(processID, context) else { return .null }
-    if registry.signal(signal, to: processID) { return .bool(true) }
-    if await dataPlane.signal(signal, to: processID) { return .bool(true) }
+    if try await maySend(signal, to: processID, by: rights) {
+      if registry.signal(signal, to: processID) { return .bool(true) }
+      if await dataPlane.signal(signal, to: processID) { return .bool(true) }
+    }
     try await warn(SQLState(code: "01000"), "PID \(processID) is not a PostgreSQL backend process", sink)
     return .bool(false)
   }

@@ -14,9 +14,13 @@ extension SQLSession {
     case .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
-      .dropFunctions, .changeOwner, .dropObjects, .rename, .moveToSchema, .comment, .privileges, .dropRoles, .reindex:
+      .dropFunctions, .dropObjects, .rename, .moveToSchema, .comment, .access, .reindex:
+      let function = settings.function
+      defer { settings.function = function }
       let tag = try await definer(execution, sink: sink).define(syntax)
-      limits.audit?(facts.user, facts.database, tag, SQLParser.redacted(execution.statement.statement.text))
+      if !place.isPart {
+        limits.audit?(facts.user, facts.database, tag, SQLParser.redacted(execution.statement.statement.text))
+      }
       return .command(tag: tag)
     case .copy(let copy):
       let count = try await runCopy(copy, execution, sink: sink)
@@ -58,7 +62,8 @@ extension SQLSession {
           tables.append(table)
         }
       } catch { throw error.located(in: execution.statement.text) }
-      if analyzes { try await analyze(relations.isEmpty ? catalog.sortedTables : tables) }
+      tables = try await maintained(relations.isEmpty ? catalog.sortedTables : tables, by: command, sink)
+      if analyzes { try await analyze(tables) }
       return .command(tag: command)
     case .transaction(let transaction):
       return .command(
@@ -97,6 +102,7 @@ extension SQLSession {
         throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist")
       }
       return .command(tag: "CLOSE CURSOR")
+    case .refused(let error): throw error
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
     case .select, .insert, .update, .delete, .explain:
       throw SQLError(.internalError, "a statement that should have a plan")
@@ -108,13 +114,8 @@ extension SQLSession {
   private func runSet(_ set: SetSyntax, readTime: String?, sink: any ResultSink) async throws(SQLError) {
     switch set.change {
     case .value(let values):
-      if values.count > 1, set.name.lowercased() != "search_path", set.name.lowercased() != "datestyle" {
-        throw SQLError(.invalidParameterValue, "SET \(set.name) takes only one argument")
-      }
+      let value = try set.text(of: values)
       if set.isLocal { try await warnOutsideBlock("SET LOCAL", sink) }
-      let value =
-        set.name.lowercased() == "search_path"
-        ? values.map(SQLText.identifier).joined(separator: ", ") : values.joined(separator: ", ")
       try await change(set.name, to: value, isLocal: set.isLocal, sink: sink)
     case .toDefault: try await change(set.name, to: nil, isLocal: set.isLocal, sink: sink)
     case .resetAll:
@@ -169,6 +170,9 @@ extension SQLSession {
       await publish(ChannelChanges(listening: [.end(nil)]))
       await advisoryLocks.releaseAll()
       await dropTemporaryTables()
+      for name in ["session_authorization", "role"] {
+        try changeRole(name, to: nil, isLocal: false, in: settings.function)
+      }
       settings.resetAll()
       giveBackMemory()
       try await report(sink)
@@ -189,6 +193,7 @@ extension SQLSession {
     var tables: [TableDescriptor] = []
     let context = bindingContext()
     for relation in relations {
+      try context.requireUsage(ofSchema: relation.schema)
       guard let found = context.object(relation) else {
         // Says what is wrong; a system view needs no lock.
         do throws(SQLError) {
@@ -196,6 +201,7 @@ extension SQLSession {
         } catch { throw error.located(in: execution.statement.text) }
         continue
       }
+      try authorize(locking: found, mode: mode)
       if found.isTable { tables.append(found) }
     }
     if mode <= rowExclusive { return }
@@ -299,6 +305,7 @@ extension SQLSession {
       for (index, argument) in arguments.enumerated() {
         let bound = try binder.bindUnsettled(argument)
         let value = try binder.coerce(bound, to: plan.parameterTypes[index], .assignment, at: argument.location)
+        try context.requirePrivileges()
         values.append(try await evaluate(value, execution.executor.evaluation))
       }
     } catch { throw error.located(in: execution.statement.text) }
@@ -321,7 +328,7 @@ extension StatementSyntax {
       .truncate,
       .tablespace, .createDatabase, .dropDatabase, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration,
-      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .changeOwner,
+      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .access,
       .dropObjects,
       .rename, .moveToSchema,
       .comment:

@@ -120,19 +120,17 @@ package struct SQLSessionFactory: SessionFactory {
       }
       dataPlane = planes.plane(of: name, dataPlane)
     }
-    var initial = Settings(user: user, connectionsMax: limits.connectionsMax)
-    for (name, value) in settings {
-      guard name == "options" else {
-        try initial.start(name, value)
-        continue
-      }
-      for (name, value) in try Self.commandLine(value) { try initial.start(name, value) }
-    }
+    var facts = SessionFacts(
+      user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
+      nodeStart: start)
+    try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
+    var given: [(name: String, value: String)] = []
+    for setting in settings { given += setting.name == "options" ? try Self.commandLine(setting.value) : [setting] }
+    let initial = try self.settings(
+      of: facts, given: given, connectionsMax: limits.connectionsMax, in: dataPlane.catalog)
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,
-      facts: SessionFacts(
-        user: user, database: database, processID: processID, clusterDatabases: limits.databases.sorted(),
-        nodeStart: start),
+      facts: facts,
       registry: registry,
       loop: loop, queryLoop: queryLoops.isEmpty ? loop : queryLoops[Int(processID.magnitude) % queryLoops.count])
   }

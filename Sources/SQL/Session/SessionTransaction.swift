@@ -87,4 +87,6 @@ struct StatementPlace {
   var isAlone = true
   /// No other statement can follow in its implicit transaction, so it may commit at once.
   var isLast = true
+  /// Whether a definition runs it as one of its steps.
+  var isPart = false
 }

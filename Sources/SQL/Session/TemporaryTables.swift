@@ -9,7 +9,10 @@ import Values
 /// no node has named for ten seconds is dropped, so a node that dies leaves no such tables behind.
 extension SQLSession {
   /// Where names are looked up.
-  var searchPath: [String] { (temporarySchema.map { [$0] } ?? []) + settings.searchPath }
+  var searchPath: [String] {
+    settings.function.searchPath ?? (temporarySchema.map { [$0] } ?? [])
+      + rights.usable(settings.searchPath, in: catalog)
+  }
 
   /// Puts the name of a new relation that the parser has in `pg_temp` into the session's own schema.
   func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError) {

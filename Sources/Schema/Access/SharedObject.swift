@@ -212,6 +212,11 @@ extension CatalogSnapshot {
     return user.role?.isSuperuser == true || roles(of: user.id, inheritedOnly: true).contains(role.id)
   }
 
+  /// The default privileges in a database, without those for schemas that were dropped.
+  package func defaultGrants(of database: TableDescriptor) -> [DatabaseDescriptor.DefaultGrants] {
+    (database.database?.defaults ?? []).filter { $0.schema.map { tables[$0]?.name.isEmpty == false } ?? true }
+  }
+
   /// An index belongs to the owner of its table.
   package func owningRole(of object: TableDescriptor) -> RoleID {
     (object.indexedTable.flatMap { tables[$0] } ?? object).access.owner

@@ -55,6 +55,12 @@ extension ByteWriter {
       writeVarint(UInt64(table.rawValue))
       writeVarint(UInt64(expectedVersion))
       writeVarint(UInt64(copy.rawValue))
+    case .setAccess(let objects):
+      write(UInt8(51))
+      writeArray(objects.sorted { $0.key < $1.key }) { writer, object in
+        writer.writeVarint(UInt64(object.key.rawValue))
+        writer.write(object.value)
+      }
     case .createObject(let object):
       write(UInt8(11))
       write(object)
@@ -182,6 +188,11 @@ extension ByteReader {
   private mutating func readCatalogChange(_ kind: UInt8) throws(CodingError) -> CatalogChange {
     switch kind {
     case 1: return .createTable(try readNewTable(), ifNotExists: try readBool())
+    case 51:
+      let objects = try readArray { reader throws(CodingError) in
+        (try reader.readTableID(), try reader.readObjectAccess())
+      }
+      return .setAccess(Dictionary(objects) { _, last in last })
     case 50:
       var table = try readNewTable()
       (table.access, table.sequenceAccess) = (try readObjectAccess(), try readObjectAccess())

@@ -53,6 +53,8 @@ package enum CatalogChange: Sendable {
   case upgrade(to: UInt32)
   /// What ANALYZE found in a table's rows. It changes nothing for statements that run.
   case describe(TableID, TableStatistics)
+  /// Gives objects other owners and grants. They keep their versions, so no transaction that uses them is disturbed.
+  case setAccess([TableID: ObjectAccess])
   /// A change that a statement made from a version of the catalog. Refused (`SQLError.staleChange`) where an object that it
   /// depends on has changed since.
   indirect case made(CatalogChange, from: UInt64)
@@ -70,7 +72,7 @@ package enum CatalogChange: Sendable {
     case .made(let change, _): change.changedTable
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken:
+      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken:
       nil
     }
   }

@@ -469,7 +469,7 @@ WHERE n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
 ORDER BY 1;
 ----
 Name:name|Owner:name
-public|tester
+public|pg_database_owner
 shop|tester
 sys|tester
 SELECT 3
@@ -484,7 +484,8 @@ WHERE n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
 ORDER BY 1;
 ----
 Name:name|Owner:name|Access privileges:text|Description:text
-public|tester|∅|∅
+public|pg_database_owner|pg_database_owner=UC/pg_database_owner
+=U/pg_database_owner|∅
 shop|tester|∅|∅
 sys|tester|∅|∅
 SELECT 3

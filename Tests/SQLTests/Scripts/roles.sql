@@ -1,4 +1,4 @@
-# There is one role, which may do everything. What schema files and migrations say of roles is right for it, or refused.
+# A name that is no role stands for the superuser. What schema files and migrations say of roles works for it.
 CREATE TABLE owned (id int PRIMARY KEY, body text);
 ----
 CREATE TABLE
@@ -25,22 +25,18 @@ POSITION: 17
 
 REVOKE ALL ON SCHEMA public FROM PUBLIC;
 ----
-WARNING: 01006: no privileges could be revoked: whoever can connect may do everything
 REVOKE
 
 CREATE ROLE somebody LOGIN;
 ----
-ERROR: 0A000: CREATE ROLE is not supported
-HINT: There is one role, which has the name that one connects with and may do everything.
+CREATE ROLE
 
 CREATE USER somebody PASSWORD 'x';
 ----
-ERROR: 0A000: CREATE USER is not supported
-HINT: There is one role, which has the name that one connects with and may do everything.
+ERROR: 42710: role "somebody" already exists
 
 DROP ROLE IF EXISTS somebody;
 ----
-NOTICE: 00000: role "somebody" does not exist, skipping
 DROP ROLE
 
 DROP ROLE somebody;
@@ -68,8 +64,7 @@ ERROR: 22023: role "somebody" does not exist
 
 ALTER ROLE tester SET search_path = public;
 ----
-ERROR: 0A000: a setting of a role or database is not supported
-HINT: Set it when a session begins, as by options=-csearch_path=… in the connection string.
+ALTER ROLE
 
 # Upkeep by hand has nothing to do.
 REINDEX TABLE owned;

@@ -1,0 +1,31 @@
+import Plan
+import Planner
+import Schema
+import SessionState
+import Syntax
+import SystemCatalog
+import Values
+
+extension Definer {
+  /// Indexes need no upkeep: they are changed with their rows, and what is deleted leaves no room behind.
+  package func reindex(_ type: ObjectTypeSyntax, _ relation: RelationSyntax?) async throws(SQLError) {
+    let context = bindingContext()
+    if let relation {
+      let schemas = context.schemas(of: relation)
+      let isIndex = context.catalog.listedIndexes.contains {
+        $0.name == relation.name && schemas.contains($0.table.schema)
+      }
+      if type == .index, !isIndex {
+        _ = try context.relation(relation)
+        throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not an index")
+      }
+      if type != .index {
+        _ = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+          .table(relation, orMaterializedView: true)
+      }
+    }
+    try await notice(
+      SQLError("00000", "indexes need no rebuilding here", hint: "DROP INDEX and CREATE INDEX build one anew."),
+      .notice)
+  }
+}

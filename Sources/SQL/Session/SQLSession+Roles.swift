@@ -1,0 +1,131 @@
+import Definitions
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// The session's roles, and the privileges that no plan and no definition checks.
+extension SQLSession {
+  var rights: Rights { facts.rights(of: settings.role, in: catalog) }
+
+  /// `SET ROLE` and `SET SESSION AUTHORIZATION`.
+  /// - Parameter name: nil for what the session began with.
+  func changeRole(_ setting: String, to name: String?, isLocal: Bool, in function: FunctionContext) throws(SQLError) {
+    guard function.role == nil, settings.function.role == nil else {
+      throw .denied("cannot set parameter \"\(setting)\" within security-definer function")
+    }
+    let catalog = catalog
+    func named(_ name: String) throws(SQLError) -> RoleID {
+      do throws(SQLError) {
+        return try facts.role(named: name, in: catalog)
+      } catch { throw SQLError(.invalidParameterValue, error.message) }
+    }
+    if setting == "session_authorization" {
+      let role = if let name { try named(name) } else { facts.loginRole }
+      guard role == facts.loginRole || facts.rights(of: facts.loginRole, in: catalog).isSuperuser else {
+        throw .denied("permission denied to set session authorization \"\(name ?? "")\"")
+      }
+      return settings.authorize(facts.chosen(role, in: catalog), isLocal: isLocal)
+    }
+    let member = facts.rights(of: settings.sessionRole, in: catalog)
+    // RESET cannot fail: a role that the session began with may be gone.
+    let initial = (try? named(settings.initialRoleName)).flatMap { member.isMember(of: $0) ? $0 : nil }
+    let role: RoleID? = if let name { name == "none" ? nil : try named(name) } else { initial }
+    if let role, !member.isMember(of: role) { throw .denied("permission denied to set role \"\(name ?? "")\"") }
+    settings.choose(facts.chosen(role ?? settings.sessionRole, in: catalog), isNone: role == nil, isLocal: isLocal)
+  }
+
+  // MARK: Functions
+
+  /// - Parameter wanted: any one of them suffices.
+  func sequence(named name: String, needing wanted: Privileges, in function: FunctionContext) throws(SQLError)
+    -> TableDescriptor
+  {
+    var context = bindingContext()
+    context.enter(function)
+    let sequence = try context.sequence(named: name)
+    try context.rights.require(wanted, on: sequence)
+    return sequence
+  }
+
+  func rights(in function: FunctionContext) -> Rights { facts.rights(of: function.role ?? settings.role, in: catalog) }
+
+  /// A role may signal its own sessions and those of roles that it inherits from; `pg_signal_backend` all but a superuser's.
+  /// - Returns: false where there is no such session.
+  func maySend(_ signal: SessionSignal, to processID: Int32, by rights: Rights) async throws(SQLError) -> Bool {
+    if rights.isSuperuser { return true }
+    var target = registry.statuses.first { $0.processID == processID }
+    if target == nil { target = await dataPlane.otherSessions().first { $0.processID == processID } }
+    guard let target else { return false }
+    let other = catalog.role(of: target)
+    let (verb, object, state) =
+      signal == .cancel ? ("cancel", "query", "canceled") : ("terminate", "process", "terminated")
+    if rights.of(other).isSuperuser { throw .denied("must be a superuser to \(verb) superuser \(object)") }
+    guard rights.hasPrivileges(of: other) || rights.hasPrivileges(of: .signalBackend) else {
+      throw .denied("must be a member of the role whose \(object) is being \(state) or member of pg_signal_backend")
+    }
+    return true
+  }
+
+  // MARK: Statements
+
+  /// - Parameter mode: from 1 for ACCESS SHARE, in PostgreSQL's order.
+  func authorize(locking table: TableDescriptor, mode: Int) throws(SQLError) {
+    let (accessShare, rowExclusive) = (1, 3)
+    let writing: Privileges = [.update, .delete, .truncate]
+    try rights.require(
+      mode == accessShare ? .select : mode == rowExclusive ? writing.union(.insert) : writing, on: table)
+  }
+
+  /// The tables that ANALYZE or VACUUM may work on. It skips the others with a warning.
+  func maintained(_ tables: [TableDescriptor], by command: String, _ sink: any ResultSink) async throws(SQLError)
+    -> [TableDescriptor]
+  {
+    let rights = rights
+    if rights.owns(facts.databaseObject(in: catalog)) { return tables }
+    for table in tables where !rights.owns(table) {
+      let text = "skipping \"\(table.name)\" --- only table or database owner can \(command.lowercased()) it"
+      try await warn("01000", text, sink)
+    }
+    return tables.filter(rights.owns)
+  }
+
+  func authorize(copying copy: CopySyntax, into relation: RelationSyntax) throws(SQLError) {
+    let context = bindingContext()
+    guard !context.rights.isSuperuser, let object = context.object(relation) else { return }
+    try context.requireUsage(ofSchema: relation.schema)
+    let table = catalog.shape(of: object)
+    let given = try table.positions(copying: copy.columns)
+    context.authorize(.insert, on: given.map { table.columns[$0].name }, of: object)
+    context.authorize(defaultsOf: table.columns.indices.filter { !given.contains($0) }.map { table.columns[$0] })
+    try context.requirePrivileges()
+  }
+
+  /// The error of a constraint quotes a row. A role that may not read all of the table gets it without the row.
+  func withoutForbiddenValues(_ error: SQLError) -> SQLError {
+    guard error.detail != nil, error.state.code.hasPrefix("23"), let name = error.table, !rights.isSuperuser else {
+      return error
+    }
+    let schema = error.schema?.split(separator: DatabaseName.mark).last.map(String.init) ?? ""
+    let table = catalog.relation(schema: schema, name: name)
+    // That of a foreign key may quote the table that is referred to.
+    let key = table?.foreignKeys.first { $0.name == error.constraint }
+    let quoted =
+      error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
+    // A failed transaction may have taken its new table along.
+    guard let quoted, !rights.has(.select, on: quoted) else { return error }
+    var bare = error
+    bare.detail = nil
+    return bare
+  }
+}
+
+extension SessionFacts {
+  func chosen(_ role: RoleID, in catalog: CatalogSnapshot) -> Settings.ChosenRole {
+    Settings.ChosenRole(
+      role, name: shownName(of: role, in: catalog), isSuperuser: rights(of: role, in: catalog).isSuperuser)
+  }
+}

@@ -1,0 +1,78 @@
+import Keys
+import Schema
+import Values
+
+/// Roles as one session sees them. A client that has connected under a name that is no role is the superuser, and knows the
+/// superuser by that name.
+extension SessionFacts {
+  /// The name of the catalog's record of a database.
+  package func record(ofDatabase name: String) -> String {
+    clusterDatabases.contains(name) ? DatabaseDescriptor.ownName : name
+  }
+
+  package func rights(of role: RoleID, in catalog: CatalogSnapshot) -> Rights {
+    Rights(role, in: catalog, database: record(ofDatabase: database))
+  }
+
+  /// The record of the session's database, or of another one.
+  package func databaseObject(_ name: String? = nil, in catalog: CatalogSnapshot) -> TableDescriptor {
+    catalog.databaseObject(named: record(ofDatabase: name ?? database))
+  }
+
+  /// - Throws: 42704 where there is none.
+  package func role(named name: String, in catalog: CatalogSnapshot) throws(SQLError) -> RoleID {
+    if let role = catalog.roleObject(named: name) { return role.id }
+    if loginRole == .superuser, name.utf8.elementsEqual(user.utf8) { return .superuser }
+    throw SQLError(.undefinedObject, "role \"\(name)\" does not exist")
+  }
+
+  /// Nil for a role that was dropped.
+  package func name(of role: RoleID, in catalog: CatalogSnapshot) -> String? {
+    if role == .superuser, loginRole == .superuser, catalog.roleObject(named: user) == nil { return user }
+    return catalog.roleObject(role)?.name
+  }
+
+  /// As `pg_get_userbyid` has it.
+  package func shownName(of role: RoleID, in catalog: CatalogSnapshot) -> String {
+    name(of: role, in: catalog) ?? "unknown (OID=\(role.rawValue))"
+  }
+}
+
+/// What a function has in the place of its session's role and search path.
+package struct FunctionContext: Hashable, Sendable {
+  /// Of `SECURITY DEFINER`.
+  package var role: RoleID?
+  package var searchPath: [String]?
+
+  package init(role: RoleID? = nil, searchPath: [String]? = nil) {
+    self.role = role
+    self.searchPath = searchPath
+  }
+}
+
+extension Rights {
+  /// The schemas of a search path that the role may look into.
+  package func usable(_ path: [String], in catalog: CatalogSnapshot) -> [String] {
+    if isSuperuser { return path }
+    return path.filter { name in
+      // A name with the mark of databases would reach into another database, or among the shared objects.
+      if name.utf8.contains(0x1f) { return false }
+      return TemporarySchema.processID(of: name) != nil
+        || catalog.schema(named: name).map { has(.usage, on: $0) } ?? true
+    }
+  }
+
+  /// All roles may read the system's relations, but for those with password verifiers or with the work of other sessions.
+  package func mayRead(systemRelation name: String, in schema: String) -> Bool {
+    switch (schema, name) {
+    case ("pg_catalog", "pg_authid"), ("pg_catalog", "pg_shadow"): isSuperuser
+    case ("sys", "transactions"), ("sys", "history_holds"): hasPrivileges(of: .readAllStats)
+    default: true
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  /// The role that a session has logged in as. A name that is no role stands for the superuser.
+  package func role(of session: SessionStatus) -> RoleID { roleObject(named: session.user)?.id ?? .superuser }
+}

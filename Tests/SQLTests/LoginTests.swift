@@ -1,0 +1,61 @@
+import Passwords
+import SQL
+import Schema
+import Synchronization
+import Syntax
+import Testing
+import Values
+
+/// What a node's login and its audit log get from sessions.
+@Suite struct LoginTests {
+  @Test("A secure node admits only roles")
+  func unknownName() async throws {
+    var limits = SessionLimits()
+    limits.trustsAnyName = false
+    await #expect(throws: SQLError("28000", "role \"tester\" does not exist")) {
+      _ = try await TestSession(limits: limits)
+    }
+  }
+
+  @Test("A password is kept as a verifier, and shows in no audit record and no error")
+  func password() async throws {
+    final class Records: Sendable { let all = Mutex<[String]>([]) }
+    let records = Records()
+    var limits = SessionLimits()
+    limits.audit = { user, database, tag, text in
+      records.all.withLock { $0.append("\(user) \(database) \(tag): \(text)") }
+    }
+    let session = try await TestSession(limits: limits)
+    #expect(await session.transcript("CREATE USER ann PASSWORD 'canary' VALID UNTIL '1970-01-02 UTC'") == "CREATE ROLE")
+    let role = try #require(session.plane.catalog.role(named: "ann"))
+    #expect(role.passwordVerifier.flatMap { ScramVerifier($0) }?.matches("canary") == true)
+    #expect(role.validUntilMicroseconds == 86_400_000_000)
+    for sql in [
+      "ALTER USER ann PASSWORD canary", "ALTER USER ann PASSWORD 'canary", "CREATE USER ann PASSWORD 'canary'",
+    ] {
+      let answer = await session.transcript(sql)
+      #expect(answer.hasPrefix("ERROR") && !answer.contains("canary"), "\(answer)")
+    }
+    #expect(
+      await session.transcript("ALTER USER ann PASSWORD 'md5\(String(repeating: "a", count: 32))'").contains("0A000"))
+    #expect(
+      records.all.withLock { $0 } == [
+        "tester apus CREATE ROLE: CREATE USER ann PASSWORD '********' VALID UNTIL '********'"
+      ])
+  }
+
+  @Test(
+    "A password is hidden however it is written",
+    arguments: [
+      "create role a with encrypted PassWord E'can\\'ary' login", "SELECT 1; ALTER USER a PASSWORD $x$canary$x$",
+      "ALTER ROLE a PASSWORD 'can'\n'ary'", "ALTER ROLE a PASSWORD /* c */ U&'canary'",
+      "CREATE USER a PASSWORD = \"canary\"",
+      "CRAETE UESR a PASSWORD 'canary'", "DO $$BEGIN CREATE ROLE a PASSWORD 'canary'; END$$",
+    ])
+  func redaction(_ sql: String) { #expect(!SQLParser.redacted(sql).contains("ary")) }
+
+  @Test(
+    "Other statements stay as they are",
+    arguments: ["SELECT role, password FROM users WHERE name = 'a'", "CREATE TABLE users (role text, password text)"])
+  func noRedaction(_ sql: String) { #expect(SQLParser.redacted(sql) == sql) }
+}
