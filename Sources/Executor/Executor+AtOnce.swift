@@ -69,7 +69,8 @@ extension Executor {
 extension SelectPlan {
   /// Whether it may be a query of a few rows, which one tablet has.
   var mayBeBrief: Bool {
-    guard !needsBlock, locking == nil, joinLocks.isEmpty, subqueries.isEmpty, distinctOn.isEmpty, !hasTies
+    guard !needsBlock, !isPlannedLate, locking == nil, joinLocks.isEmpty, subqueries.isEmpty, distinctOn.isEmpty,
+      !hasTies
     else { return false }
     switch source {
     case .table, .indexOnly:

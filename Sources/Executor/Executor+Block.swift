@@ -61,9 +61,12 @@ extension Executor {
       let own = subquery.columnsUsed
       known[subquery.place] = own.reduce(into: own) { $0.formUnion(known[$1] ?? []) }
     }
-    let (planned, rest) = JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries).plan(
-      tree, filter, read: read.union(filter.flatMap { $0.columnsUsed.filter { $0 >= relations } }))
-
+    read.formUnion(filter.flatMap { $0.columnsUsed.filter { $0 >= relations } })
+    let cached =
+      places.isEmpty ? joinPlans?.plan(tree, plan.filter?.conjuncts ?? [], read: read, in: catalog, evaluation) : nil
+    let (planned, rest): JoinPlanCache.Planned =
+      cached
+      ?? JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries).plan(tree, filter, read: read)
     let input: any BatchCursor =
       filter.contains(where: \.isNeverTrue)
       ? BatchList([]) : try await JoinOpener(executor: self, types: types, subqueries: applied).open(planned)

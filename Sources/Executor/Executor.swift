@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Plan
+import Planner
 import Runtime
 import Schema
 import SessionState
@@ -54,6 +55,10 @@ package struct Executor: Sendable {
   /// What reads and writes belong to; nil where each is a transaction of its own.
   package var transaction: (any Transaction)?
   package var counters: ExecutionCounters?
+  /// Nil where each execution plans its joins.
+  package var joinPlans: JoinPlanCache?
+  /// Set while a query runs on the session's loop.
+  var budget: RowBudget?
   /// What the session gives for a function of its own that a query calls for each row.
   package var sessionValue: (@Sendable (SlotSource, EvaluationContext) async throws(SQLError) -> Datum)?
   /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.
@@ -95,9 +100,10 @@ package struct Executor: Sendable {
     return copy
   }
 
-  /// Counts the rows of a step for EXPLAIN ANALYZE.
+  /// Counts the rows of a step for EXPLAIN ANALYZE, or those of a scan against the budget.
   func counted(_ cursor: any RowCursor, as step: String) -> any RowCursor {
-    counters.map { CountingCursor(cursor, $0, part + step, evaluation.clock) } ?? cursor
+    if let budget, step == PlanStep.scan { return budget.charging(cursor) }
+    return counters.map { CountingCursor(cursor, $0, part + step, evaluation.clock) } ?? cursor
   }
 
   /// Counts the reads of this part's scan for EXPLAIN ANALYZE.
@@ -114,6 +120,7 @@ package struct Executor: Sendable {
 
   package func read(_ read: TableRead, locking: RowLocking? = nil) async throws(SQLError) -> any RowBatches {
     if locking != nil { counters?.countWrite() }
+    try budget?.admit(read, in: catalog)
     limits.spillSpace?.sources?.add(read.selection, in: catalog)
     if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
     guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
@@ -147,7 +154,7 @@ package struct Executor: Sendable {
     if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
     if !bound.joinLocks.isEmpty { return try await openLocked(bound) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
-    let plan = try await resolved(bound).pruningSource
+    let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation)
     if plan.locking != nil, plan.limit != nil, let cursor = try await openLockingFirst(plan) { return cursor }
     let slice = try slice(of: plan)
     let needed = slice.needed
@@ -215,9 +222,11 @@ package struct Executor: Sendable {
   func slice(of plan: SelectPlan) throws(SQLError) -> Slice {
     let limit = try count(plan.limit, "LIMIT")
     let offset = try count(plan.offset, "OFFSET") ?? 0
-    guard let limit, plan.distinctOn.isEmpty, !plan.hasTies else { return Slice(limit: limit, offset: offset) }
+    let skipped = plan.keepsSkippedRows ? 0 : offset
+    guard let limit, plan.distinctOn.isEmpty, !plan.hasTies else { return Slice(limit: limit, offset: skipped) }
     let (needed, overflow) = limit.addingReportingOverflow(offset)
-    return Slice(limit: limit, offset: offset, needed: overflow ? nil : needed)
+    let wanted = overflow ? nil : needed
+    return Slice(limit: plan.keepsSkippedRows ? wanted : limit, offset: skipped, needed: wanted)
   }
 
   /// What each tablet yields of a query without groups.

@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Plan
+import Runtime
 import Schema
 import Values
 
@@ -11,7 +12,8 @@ import Values
 /// until they are in place.
 final class IndexCursor: RowCursor {
   private let transaction: any Transaction
-  private let entries: any RowBatches
+  /// Nil where all keys are known from the start.
+  private let entries: (any RowBatches)?
   private let table: TableDescriptor
   private let pipeline: RowPipeline
   private let locking: RowLocking?
@@ -29,14 +31,18 @@ final class IndexCursor: RowCursor {
   /// Where few rows are wanted, most entries lead to one of them.
   private static let lookupsMin = 64
 
-  /// - Parameter entries: the primary keys of the rows, in index order.
+  /// - Parameters:
+  ///   - keys: the document keys of the first rows, in index order.
+  ///   - entries: the primary keys of the rows behind them.
   init(
-    _ entries: any RowBatches, of table: TableDescriptor, _ pipeline: RowPipeline, direction: ScanDirection?,
+    _ keys: [[UInt8]], then entries: (any RowBatches)?, of table: TableDescriptor, _ pipeline: RowPipeline,
+    direction: ScanDirection?,
     in transaction: any Transaction, isOwner: Bool, locking: RowLocking?, deadline: Deadline?,
     meter: ReadMeter?
   ) {
     self.transaction = transaction
     self.isOwner = isOwner
+    pending = keys[...]
     self.entries = entries
     self.table = table
     self.locking = locking
@@ -59,11 +65,8 @@ final class IndexCursor: RowCursor {
   func next() async throws(SQLError) -> [Row]? {
     while !isFinished, left > 0 {
       if pending.isEmpty {
-        guard let batch = try await entries.next() else { break }
-        var keys: [[UInt8]] = []
-        keys.reserveCapacity(batch.count)
-        for values in batch { keys.append(try table.documentKey(keyValues: values)) }
-        pending = keys[...]
+        guard let batch = try await entries?.next() else { break }
+        pending = try table.documentKeys(batch)[...]
       }
       let keys = Array(
         pending.prefix(left == .max ? Self.lookupsMax : max(Self.lookupsMin, min(left, Self.lookupsMax))))
@@ -86,9 +89,13 @@ final class IndexCursor: RowCursor {
       table: table.id, schemaVersion: table.version, selection: .points(keys.sorted(by: KeyRange.isLess)),
       pipeline: pipeline, isOrdered: false)
     read.meter = meter
-    let batches = try await transaction.read(read, locking: locking, deadline: deadline)
     var rows: [Row] = []
-    while let batch = try await batches.next() { rows += batch }
+    if locking == nil, let found = transaction.readAtOnce(read) {
+      rows = found
+    } else {
+      let batches = try await transaction.read(read, locking: locking, deadline: deadline)
+      while let batch = try await batches.next() { rows += batch }
+    }
     guard let visibleCount else { return rows }
     var byKey: [[UInt8]: Row] = [:]
     byKey.reserveCapacity(rows.count)
@@ -129,34 +136,76 @@ extension Executor {
     _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil
   ) async throws(SQLError) -> (any RowCursor)? {
     try requireReadable(path.index)
-    guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
+    let selection = try path.keys.selection(in: path.relation, evaluation)
+    if selection == nil, path.others.isEmpty { return nil }
     let transaction =
       self.transaction
       ?? dataPlane.begin(TransactionOptions(isolation: .repeatableRead, isReadOnly: true))
     let isOwner = self.transaction == nil
     if isOwner { transaction.beginStatement() }
-    // Where every entry's row passes, no more entries are wanted than rows.
-    var limit: Int?
-    if case .rows(_, let rows?) = pipeline.output, path.isWholeCondition { limit = rows }
-    let entries = try await transaction.read(
-      entryRead(path, selection, limit: limit, direction: direction), locking: nil, deadline: deadline)
+    var (keys, entries): ([[UInt8]], (any RowBatches)?) = ([], nil)
+    if let selection, path.others.isEmpty {
+      // Where every entry's row passes, no more entries are wanted than rows.
+      var limit: Int?
+      if case .rows(_, let rows?) = pipeline.output, path.isWholeCondition { limit = rows }
+      let read = entryRead(path, selection, limit: limit, direction: direction)
+      if let found = transaction.readAtOnce(read) {
+        keys = try path.table.documentKeys(found)
+      } else {
+        try budget?.admit(read, in: catalog)
+        entries = try await transaction.read(read, locking: nil, deadline: deadline)
+      }
+    } else {
+      var reader = self
+      reader.transaction = transaction
+      keys = try await reader.documentKeys(of: path)
+    }
     return IndexCursor(
-      entries, of: path.table, pipeline, direction: direction, in: transaction, isOwner: isOwner, locking: locking,
-      deadline: deadline, meter: meter)
+      keys, then: entries, of: path.table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
+      locking: locking, deadline: deadline, meter: meter)
   }
 
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are
   /// written, and are tested again then.
   package func keys(of path: IndexPath) async throws(SQLError) -> KeySelection? {
-    try requireReadable(path.index)
-    guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
-    let entries = try await read(entryRead(path, selection, limit: nil, direction: nil))
-    var keys: [[UInt8]] = []
-    while let batch = try await entries.next() {
-      for values in batch { keys.append(try path.table.documentKey(keyValues: values)) }
+    let keys = try await documentKeys(of: path)
+    return keys.isEmpty ? nil : .points(keys)
+  }
+
+  /// Sorted, and each once: a row may satisfy several branches of an OR.
+  private func documentKeys(of path: IndexPath) async throws(SQLError) -> [[UInt8]] {
+    // A concurrent update may take a row from one branch to another.
+    if !path.others.isEmpty { try await transaction?.takeSnapshot() }
+    let memory = MemoryShare(of: limits.memory)
+    var (keys, size): ([[UInt8]], Int) = ([], 0)
+    for way in [.index(path)] + path.others {
+      guard let read = try keyRead(way, of: path.table) else { continue }
+      let entries: any RowCursor =
+        if let found = readAtOnce(read) { ListCursor(found) } else { TabletCursor(try await self.read(read)) }
+      while let batch = try await entries.next() {
+        try budget?.charge(batch.count)
+        keys += try path.table.documentKeys(batch)
+        size += batch.reduce(0) { $0 + $1.sizeEstimate }
+        guard path.others.isEmpty || memory.holds(size) else { throw .tooMuchMemory("An OR of indexes", memory) }
+      }
     }
     keys.sort(by: KeyRange.isLess)
-    return keys.isEmpty ? nil : .points(keys)
+    return keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] }
+  }
+
+  /// The read that yields the primary keys of some rows; nil where no row can match.
+  private func keyRead(_ way: RowChoice, of table: TableDescriptor) throws(SQLError) -> TableRead? {
+    switch way {
+    case .index(let path):
+      try requireReadable(path.index)
+      return try path.keys.selection(in: path.relation, evaluation).map {
+        entryRead(path, $0, limit: nil, direction: nil)
+      }
+    case .keys(let keys):
+      let projection = table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
+      return try tableRead(
+        table, keys, RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), direction: nil)
+    }
   }
 
   private func entryRead(
@@ -169,5 +218,15 @@ extension Executor {
       RowPipeline(
         filter: path.entryFilter?.foldConstants(evaluation), output: .rows(projection: projection, limit: limit)),
       direction: direction)
+  }
+}
+
+extension TableDescriptor {
+  /// - Parameter rows: values of the primary key.
+  fileprivate func documentKeys(_ rows: [Row]) throws(SQLError) -> [[UInt8]] {
+    var keys: [[UInt8]] = []
+    keys.reserveCapacity(rows.count)
+    for values in rows { keys.append(try documentKey(keyValues: values)) }
+    return keys
   }
 }

@@ -31,6 +31,7 @@ struct JoinOpener {
     case .leaf(let leaf): return try await open(leaf, with: executor.within(PlanStep.relation(leaf)))
     case .join(let join):
       let joined = try await open(join)
+      if let budget = executor.budget { return budget.charging(joined) }
       return executor.counters.map {
         CountingStage(joined, $0, executor.part + PlanStep.join(tree), executor.evaluation.clock)
       } ?? joined
@@ -156,6 +157,7 @@ struct JoinOpener {
     let rowCount = batches.reduce(0) { $0 + $1.count }
     /// Of values by which rows are looked up: of several columns each is looked up with each.
     var combinations = 1
+    var lookups: [JoinKey] = []
     for key in keys {
       guard case .column(let place, let type) = key.right, leaf.range.contains(place) else { continue }
       let listedMax = leaf.listedMax(key.right, estimator)
@@ -169,6 +171,7 @@ struct JoinOpener {
       let product = KeyPlan.product(combinations, values.count)
       if Double(values.count) <= lookupsMax, product <= max(100, 2 * rowCount) {
         combinations = product
+        lookups.append(key)
       } else if Double(values.count) <= listedMax {
         // As a whole it is no condition on a key: the tablets look at every row, and send those with a partner.
         test = .isBool(test, expected: true)
@@ -177,6 +180,7 @@ struct JoinOpener {
       }
       leaf.query.filter = Expression.conjunction((leaf.query.filter?.conjuncts ?? []) + [test])
     }
+    executor.counters?.note(lookups, of: executor.part + PlanStep.relation(leaf))
     tree = .leaf(leaf)
   }
 }
@@ -204,7 +208,7 @@ extension Executor {
 
 extension JoinLeaf {
   /// The most values of a column for which it is worth to have the tablets leave out rows with others.
-  fileprivate func listedMax(_ key: Expression, _ estimator: RowEstimator) -> Double {
+  func listedMax(_ key: Expression, _ estimator: RowEstimator) -> Double {
     guard case .table(let table, _) = query.source, estimator.catalog.statistics(of: table) != nil else { return 1_000 }
     let own = key.mapColumns { $0 - offset }
     return min(50_000, estimator.distinctCount(of: own, in: query.source) * 0.7)
@@ -213,7 +217,7 @@ extension JoinLeaf {
 
 extension RowSource {
   /// Whether a further condition may save rows.
-  fileprivate var takesConditions: Bool {
+  var takesConditions: Bool {
     switch self {
     case .subquery, .view: true
     default: isTable

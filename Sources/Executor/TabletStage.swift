@@ -47,7 +47,7 @@ extension Executor {
   private func openBlocks(_ plan: SelectPlan) async throws(SQLError) -> (any RowBatches)? {
     guard case .table(let table, let keys) = plan.source, case .plain(let projection) = plan.shape, !plan.needsBlock,
       !plan.isDistinct, plan.sort.isEmpty, plan.limit == nil, plan.offset == nil, plan.locking == nil,
-      plan.joinLocks.isEmpty, plan.distinctOn.isEmpty
+      plan.joinLocks.isEmpty, plan.distinctOn.isEmpty, !plan.isPlannedLate, budget == nil
     else { return nil }
     let filter = plan.filter?.foldConstants(evaluation)
     guard !(filter?.isNeverTrue ?? false), let selection = try selection(of: keys, in: table),

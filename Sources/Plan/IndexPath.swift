@@ -14,6 +14,8 @@ package struct IndexPath: Sendable {
   package var entryFilter: Expression?
   /// Whether the entries' keys and filter say all that the condition does, so that every entry's row passes.
   package var isWholeCondition: Bool
+  /// Where this path serves one branch of an OR: the ways to the rows of the other branches.
+  package var others: [RowChoice] = []
 
   package init(
     table: TableDescriptor, index: IndexDescriptor, relation: TableDescriptor, keys: KeyPlan,

@@ -11,11 +11,16 @@ extension KeyPlan {
   package func selection(
     in table: TableDescriptor, _ context: EvaluationContext, isSearch: Bool = false
   ) throws(SQLError) -> KeySelection? {
-    if isWhole { return .ranges([table.wholeRange]) }
+    if isWhole, !skipsNulls { return .ranges([table.wholeRange]) }
+    if !alternatives.isEmpty {
+      var ranges: [KeyRange] = []
+      for keys in alternatives { ranges += try keys.selection(in: table, context, isSearch: isSearch)?.asRanges ?? [] }
+      return ranges.isEmpty ? nil : .ranges(ranges.merged)
+    }
     let keyColumns = table.primaryKey.columns
 
     // One value for each column is the common case, and needs no product.
-    if isPoints, candidates.allSatisfy(\.isOneValue) {
+    if isPoints, !hasNull, candidates.allSatisfy(\.isOneValue) {
       var key: [Datum] = []
       key.reserveCapacity(candidates.count)
       for (index, candidate) in candidates.enumerated() {
@@ -37,6 +42,7 @@ extension KeyPlan {
         for alternative in alternatives {
           if let value = try Self.value(of: alternative, for: type, context) { values.append(value) }
         }
+      case .null: values = [.null]
       case .elements(let array):
         guard case .array(let array) = try array.evaluate(row: [], context) else { return nil }
         values = array.elements.compactMap { $0.isNull ? nil : $0.exactly(as: type) }
@@ -79,7 +85,7 @@ extension KeyPlan {
   private func excludedRanges(
     behind prefix: [Datum], in table: TableDescriptor, _ context: EvaluationContext
   ) throws(SQLError) -> [KeyRange] {
-    var excluded: [KeyRange] = []
+    var excluded = skipsNulls ? [try table.keyRange(prefix: prefix + [.null], lower: nil, upper: nil)] : []
     for bound in rowBounds {
       var tied = prefix
       for expression in bound.values {

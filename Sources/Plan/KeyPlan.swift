@@ -19,6 +19,10 @@ package struct KeyPlan: Sendable {
   package var isPoints: Bool
   /// What comparisons of rows say of the key columns behind the bounded one.
   var rowBounds: [RowBound] = []
+  /// Whether the condition says that the key column behind the candidates is not NULL.
+  var skipsNulls = false
+  /// One for each branch of an OR. If there are any, the keys are those that one of them has.
+  package var alternatives: [KeyPlan] = []
 
   /// `(a, b, c) > (x, y, z)` or its opposite, where `a` is the bounded column and the others follow it in the key.
   struct RowBound: Sendable {
@@ -33,15 +37,20 @@ package struct KeyPlan: Sendable {
     case elements(Expression)
     /// Any integer of a hashed column between bounds.
     case span(IntegerSpan)
+    /// `k IS NULL`.
+    case null
 
-    package var isOneValue: Bool { if case .values(let values) = self { values.count == 1 } else { false } }
+    package var isOneValue: Bool { if case .values(let values) = self { values.count == 1 } else { isNull } }
+    package var isNull: Bool { if case .null = self { true } else { false } }
     package var isSpan: Bool { if case .span = self { true } else { false } }
     /// Whether an execution may find more of them than keys are worth.
-    package var isOpen: Bool { if case .values = self { false } else { true } }
+    package var isOpen: Bool { if case .values = self { false } else { !isNull } }
   }
 
   package static let whole = KeyPlan(candidates: [], lower: [], upper: [], isPoints: false)
-  package var isWhole: Bool { candidates.isEmpty && lower.isEmpty && upper.isEmpty }
+  package var isWhole: Bool { candidates.isEmpty && lower.isEmpty && upper.isEmpty && alternatives.isEmpty }
+
+  package var hasNull: Bool { candidates.contains { $0.isNull } }
   /// Whether an execution may find that there are too many keys, and has to look at every row instead.
   package var hasSpan: Bool { candidates.contains { $0.isSpan } }
 

@@ -49,6 +49,10 @@ package struct KeyPlanner {
         if equality.isExact { covered.insert(equality.conjunct) }
       } else if position < table.primaryKey.hashColumnCount, let span = span(conditions) {
         plan.candidates.append(.span(span))
+      } else if position >= table.primaryKey.hashColumnCount, position + 1 < keyColumns.count,
+        conjuncts.contains(where: { isNullTest($0, of: keyColumns[position].column) })
+      {
+        plan.candidates.append(.null)
       } else {
         break
       }
@@ -60,6 +64,9 @@ package struct KeyPlanner {
       plan.isPoints = true
     } else {
       (plan.lower, plan.upper) = bounds(byColumn[keyColumns[position].column] ?? [])
+      plan.skipsNulls = conjuncts.contains { conjunct in
+        if case .not(let test) = conjunct { isNullTest(test, of: keyColumns[position].column) } else { false }
+      }
       plan.rowBounds = conjuncts.compactMap { rowBound($0, over: keyColumns[position...].map(\.column)) }
     }
     var count = 1
@@ -186,6 +193,12 @@ package struct KeyPlanner {
         comparison: comparison, values: values, conjunct: index,
         isExact: comparison == .equal && Self.hasExactKeys(kind))
     )
+  }
+
+  /// Only the keys of an index can be NULL.
+  private func isNullTest(_ condition: Expression, of column: Int) -> Bool {
+    guard table.isIndex, case .isNull(let operand) = condition else { return false }
+    return keyColumn(operand) == column
   }
 
   private func isKey(_ column: Int) -> Bool { table.primaryKey.columns.contains { $0.column == column } }

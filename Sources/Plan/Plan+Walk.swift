@@ -86,11 +86,12 @@ extension JoinTree {
 extension KeyPlan {
   /// All that it takes values from.
   package var expressions: [Expression] {
-    var all = (lower + upper).map(\.value) + rowBounds.flatMap(\.values)
+    var all = (lower + upper).map(\.value) + rowBounds.flatMap(\.values) + alternatives.flatMap(\.expressions)
     for candidate in candidates {
       switch candidate {
       case .values(let values): all += values
       case .elements(let array): all.append(array)
+      case .null: break
       case .span(let span): all += (span.lower + span.upper).map(\.value)
       }
     }

@@ -195,6 +195,10 @@ package struct SelectPlan: Sendable {
   package var groupingSets: GroupingSets?
   /// Whether it is the query of a view, for whose rows no way was chosen yet.
   package var isUnplanned = false
+  /// Whether each execution chooses the way to its table's rows (`plannedLate`).
+  package var isPlannedLate = false
+  /// Whether the rows that OFFSET skips come, too: the query around it skips them.
+  package var keepsSkippedRows = false
 
   package init(
     source: RowSource, filter: Expression? = nil, shape: Shape, sort: [SortKey], isDistinct: Bool,
@@ -409,7 +413,13 @@ extension SelectPlan {
 
   /// How many reads of tables it takes; where it is more than one, they are of one snapshot.
   private var readCount: Int {
-    let own = if case .index = source { 2 } else { source.isTable ? 1 : 0 }
+    let own =
+      switch source {
+      case .index: 2
+      // An index may be chosen when it runs.
+      case .table(let table, _): isPlannedLate || !table.indexes.isEmpty && needsBlock ? 2 : 1
+      default: source.isTable ? 1 : 0
+      }
     let below = inner.reduce(0) { $0 + $1.readCount }
     return own + min(2, repeatsQueries ? 2 * below : below)
   }

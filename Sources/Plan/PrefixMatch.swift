@@ -3,7 +3,7 @@ import Values
 
 /// A condition that holds only for texts with a constant beginning: `LIKE 'abc%'` and `starts_with(…, 'abc')`.
 /// Text is ordered by its bytes, so these texts are one range of keys.
-struct PrefixMatch {
+package struct PrefixMatch {
   let operand: Expression
   let prefix: String
 
@@ -18,6 +18,15 @@ struct PrefixMatch {
     }
     if prefix.isEmpty { return nil }
     operand = operands[0]
+  }
+
+  /// The text that such a condition tests, where a parameter gives the pattern.
+  package static func operandMatchingParameter(in condition: Expression) -> Expression? {
+    guard case .call(let function, let operands, _) = condition, operands.count == 2, operands[1].containsParameter,
+      !operands[1].readsColumns, !operands[1].isVolatile,
+      ["textlike", "namelike", "starts_with"].contains(FunctionCatalog.function(function)?.name)
+    else { return nil }
+    return operands[0]
   }
 
   /// The least text that is greater than all texts with the prefix; nil if there is none.

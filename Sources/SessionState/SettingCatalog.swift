@@ -72,6 +72,9 @@ enum SettingCatalog {
         "apus.copy_rows_per_transaction", .integer(0...Int(Int32.max), unit: nil), "0", client,
         "Sets after how many rows COPY FROM commits, outside of transaction blocks; 0 commits at its end."),
       setting(
+        "apus.home_region_only", .boolean, "off", client,
+        "Restricts new transactions to tablets in this node's region, so that they wait for no other region."),
+      setting(
         "apus.read_staleness", milliseconds, "0", client,
         "Sets how old the rows may be that queries outside of blocks and read-only transactions see, so that the nearest replica can answer."
       ),

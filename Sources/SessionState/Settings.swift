@@ -35,6 +35,7 @@ package struct Settings: Sendable {
   private var readStaleness = 0
   private var followerStaleness = 0
   package var stalenessMilliseconds: Int { readStaleness > 0 ? readStaleness : isReadOnly ? followerStaleness : 0 }
+  package private(set) var isHomeRegionOnly = false
   /// Counts changes of what binding depends on: plans of another generation are stale.
   package private(set) var generation = 0
   /// Counts all changes.
@@ -436,6 +437,7 @@ package struct Settings: Sendable {
     transactionTimeoutMilliseconds = Self.base(current("transaction_timeout"), .milliseconds)
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
     readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
+    isHomeRegionOnly = current("apus.home_region_only") == "on"
     readStaleness = Self.base(current("apus.read_staleness"), .milliseconds)
     followerStaleness =
       current("yb_read_from_followers") == "on"

@@ -62,6 +62,16 @@ package struct TabletDirectory: Sendable {
       let answer = await self.host(of: request.tablet).read(request, from: origin)
       return answer.encoded { $1.write(to: &$0) }
     }
+    let snapshotTimeAtOnce: RequestHandlerAtOnce = { _, bytes in
+      guard let request = try? SnapshotTimeRequest(decoding: bytes) else { return nil }
+      let host = self.host(of: request.tablet)
+      guard host.loop.isCurrent, let time = host.assumeIsolated({ $0.snapshotTimeAtOnce(request) }) else { return nil }
+      return SnapshotTimeRequest.encoded(.done(time))
+    }
+    transport.handle(NodeService.snapshotTime.rawValue, on: loop, atOnce: snapshotTimeAtOnce) { _, bytes, _ in
+      let request = try SnapshotTimeRequest(decoding: bytes)
+      return SnapshotTimeRequest.encoded(await self.host(of: request.tablet).snapshotTime(request))
+    }
     transport.handle(NodeService.readPast.rawValue, on: loop) { _, bytes, _ in
       let request = try ReadRequest(decoding: bytes)
       return await self.host(of: request.tablet).readPast(request).encoded { $1.write(to: &$0) }

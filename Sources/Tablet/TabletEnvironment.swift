@@ -271,6 +271,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case tableUsers = 32
   /// The history that the snapshots and statements of a node hold.
   case historyHolds = 40
+  /// A time for a snapshot of some keys, from their tablet's leader.
+  case snapshotTime = 45
 }
 
 /// The one-way messages between nodes.

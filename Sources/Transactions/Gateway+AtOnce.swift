@@ -44,13 +44,16 @@ extension Gateway {
 extension GatewayTransaction {
   package func readAtOnce(_ read: TableRead) -> [Row]? {
     // A serializable transaction has to remember what it reads, and one of the past asks any replica.
-    guard options.isolation < .serializable, options.readTime == nil else { return nil }
+    guard options.isolation < .serializable, options.readTime == nil, !isHomeRegionOnly else { return nil }
     let catalog = catalog
     guard let tablet = gateway.soleTablet(of: read, in: catalog) else { return nil }
     // The table may have changed in a way that the snapshot cannot follow.
     if options.isolation > .readCommitted, (try? table(read.table, version: read.schemaVersion)) == nil { return nil }
     let (mayRead, snapshot) = state.withLock { state in
-      (state.phase == .active && (state.snapshot != nil || options.isolation == .readCommitted), state.snapshot)
+      let hasTime = state.snapshot != nil || options.isolation == .readCommitted
+      return (
+        state.phase == .active && hasTime && state.snapshotScope.map(read.selection.isWithin) != false, state.snapshot
+      )
     }
     let reference = reference(in: tablet)
     guard mayRead, reference != nil || reshapedParticipants.isEmpty,

@@ -8,7 +8,8 @@ extension GatewayTransaction {
 
   package func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? {
     let catalog = gateway.catalog
-    guard options.isolation == .readCommitted, options.readTime == nil, let table = catalog.tables[mutation.table],
+    guard options.isolation == .readCommitted, options.readTime == nil, !isHomeRegionOnly,
+      let table = catalog.tables[mutation.table],
       let key = Self.firstKey(ofBrief: mutation, of: table), let tablet = catalog.map.tablet(of: key)
     else { return nil }
     let host = router.tablets.host(of: tablet)

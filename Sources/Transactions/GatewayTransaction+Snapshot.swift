@@ -8,19 +8,59 @@ extension GatewayTransaction {
   /// When the last read was as of, for checkers.
   package var snapshotTime: HybridTime? { state.withLock { $0.lastRead } }
 
-  package func takeSnapshot() async throws(SQLError) { _ = try await readTime(forSeveralTablets: true) }
+  package func beginStatement() { beginStatement(in: nil) }
+
+  package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement(in: scope) }
+
+  private func beginStatement(in scope: (@Sendable () -> [KeyRange])?) {
+    guard options.isolation == .readCommitted else { return }
+    state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) = (nil, nil, scope) }
+  }
+
+  package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
 
   /// The time of a read or a search: that of the statement's snapshot, or in `REPEATABLE READ` and above the transaction's.
+  /// - Parameter selections: one for each tablet.
   /// - Returns: nil where a `READ COMMITTED` statement looks at one tablet only, whose leader then chooses the time.
-  func readTime(forSeveralTablets isSeveral: Bool) async throws(SQLError) -> HybridTime? {
-    if let known = state.withLock({ $0.snapshot }) { return known }
-    if options.isolation == .readCommitted, options.readTime == nil, !isSeveral { return nil }
-    let fenced = state.withLock { $0.fenced }
-    let time = if let fixed = options.readTime { fixed } else { try await gateway.snapshotTime() }
-    return state.withLock { state in
-      if let known = state.snapshot { return known }
-      (state.snapshot, state.fencedAtSnapshot) = (time, fenced)
-      return time
+  func readTime(of selections: [KeySelection]) async throws(SQLError) -> HybridTime? {
+    let isReadCommitted = options.isolation == .readCommitted && options.readTime == nil
+    if isReadCommitted, selections.count <= 1, state.withLock({ $0.snapshot == nil }) { return nil }
+    let (time, scope) = try await snapshot()
+    guard let scope, !selections.allSatisfy({ $0.isWithin(scope) }) else { return time }
+    guard isReadCommitted else {
+      throw SQLError(
+        .serializationFailure, "could not serialize access because a tablet has moved into this region",
+        hint: "Run the transaction again.")
+    }
+    // The actions of foreign keys read tables that the statement does not name. They need the newest rows, not its snapshot.
+    return selections.count > 1 ? try await gateway.snapshotTime(of: selections.compactMap(\.hull)) : nil
+  }
+
+  /// The snapshot, taken now if there is none.
+  /// - Returns: with it the keys that it is right for; nil for all keys.
+  private func snapshot() async throws(SQLError) -> (time: HybridTime, scope: [KeyRange]?) {
+    let (known, knownScope, statementScope, fenced) = state.withLock {
+      ($0.snapshot, $0.snapshotScope, $0.statementScope, $0.fenced)
+    }
+    if let known { return (known, knownScope) }
+    var scope: [KeyRange]?
+    let time: HybridTime
+    if let fixed = options.readTime {
+      time = fixed
+    } else if isHomeRegionOnly, statementScope == nil {
+      let home = homeKeys
+      // Relations are looked up as of this time, so it must not be before the changes that this node's catalog has.
+      (time, scope) = (max(try await gateway.snapshotTime(of: home), gateway.clock.now()), home)
+    } else if let statementScope {
+      let keys = isHomeRegionOnly ? statementScope().flatMap(homeKeys.intersection).merged : statementScope()
+      (time, scope) = (try await gateway.snapshotTime(of: keys), keys)
+    } else {
+      time = try await gateway.snapshotTime()
+    }
+    return state.withLock { [scope] state in
+      if let known = state.snapshot { return (known, state.snapshotScope) }
+      (state.snapshot, state.snapshotScope, state.fencedAtSnapshot) = (time, scope, fenced)
+      return (time, scope)
     }
   }
 

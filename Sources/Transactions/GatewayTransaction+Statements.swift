@@ -30,12 +30,15 @@ extension GatewayTransaction {
     table: TableDescriptor, deadline: Deadline?
   ) async throws(SQLError) -> [MutationResult] {
     if parts.isEmpty { return [] }
+    try requireAtHome(parts.lazy.map(\.tablet), of: table)
     let isolation = isNewest ? .readCommitted : options.isolation
     var readTime: HybridTime?
     if isNewest {
-      if parts.count > 1 { readTime = try await gateway.snapshotTime() }
+      if parts.count > 1 {
+        readTime = try await gateway.snapshotTime(of: selections(of: parts, in: table).compactMap(\.hull))
+      }
     } else if searches || isolation > .readCommitted {
-      readTime = try await self.readTime(forSeveralTablets: parts.count > 1)
+      readTime = try await self.readTime(of: selections(of: parts, in: table))
       if let readTime { hasRead(at: readTime) }
     }
     let statement = state.withLock { state in
@@ -67,6 +70,16 @@ extension GatewayTransaction {
       }
     }
     return results
+  }
+
+  /// The keys that each part looks at; for new rows, all that its tablet has of the table.
+  private func selections(
+    of parts: [(tablet: TabletDescriptor, payload: MutateRequest.Payload)], in table: TableDescriptor
+  ) -> [KeySelection] {
+    parts.map { tablet, payload in
+      payload.selection
+        ?? .ranges(catalog.map.parts(of: table.wholeRange).filter { $0.tablet == tablet.id }.map(\.range))
+    }
   }
 
   func answers(
@@ -175,6 +188,18 @@ extension GatewayTransaction {
 }
 
 extension MutateRequest.Payload {
+  fileprivate var selection: KeySelection? {
+    switch self {
+    case .lock(let read, _): read.selection
+    case .rows(let mutation):
+      switch mutation.mutation {
+      case .update(let selection, _, _), .delete(let selection, _): selection
+      case .insert: nil
+      }
+    case .documents, .entries: nil
+    }
+  }
+
   /// The first piece of a change of rows that are named by their keys, and what is left of it.
   fileprivate func cut(keysMax: Int) -> (first: Self, rest: Self?) {
     guard case .rows(let mutation) = self else { return (self, nil) }

@@ -59,6 +59,10 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var running: Set<UInt32> = []
     /// The time of the snapshot: of the statement in `READ COMMITTED`, otherwise of the transaction.
     var snapshot: HybridTime?
+    /// The keys that the snapshot is right for; nil for all keys.
+    var snapshotScope: [KeyRange]?
+    /// The keys that the running `READ COMMITTED` statement can read; nil where they are not known.
+    var statementScope: (@Sendable () -> [KeyRange])?
     var lastRead: HybridTime?
     /// What a serializable transaction has read, to be validated when it commits.
     var readSet: [TabletID: ReadSelections] = [:]
@@ -127,11 +131,6 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
 
   var router: Router { gateway.router }
   package var evaluation: EvaluationContext { EvaluationContext(folded: router.runtime) }
-
-  package func beginStatement() {
-    guard options.isolation == .readCommitted else { return }
-    state.withLock { $0.snapshot = nil }
-  }
 
   package func setLockTimeout(milliseconds: UInt64) { state.withLock { $0.lockTimeoutMilliseconds = milliseconds } }
 
@@ -203,6 +202,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     let table = try table(read.table, version: read.schemaVersion)
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
+    try requireAtHome(shares.lazy.map(\.tablet), of: table)
     note(reading: shares, of: table)
     return TableReader(
       gateway: gateway, table: table, read: read, shares: shares, deadline: deadline, transaction: self)
@@ -323,6 +323,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
       return
     }
     try requireActive()
+    try requireAtHome([tablet], of: tables[0])
     for table in tables { try await gateway.awaitWritable(table.id, for: self, deadline: deadline) }
     state.withLock { state in
       for table in tables {

@@ -83,9 +83,9 @@ actor TableReader: RowBatches {
     if hasBegun { return }
     hasBegun = true
     if let transaction {
-      time = try await transaction.readTime(forSeveralTablets: shares.count > 1)
+      time = try await transaction.readTime(of: shares.map(\.selection))
     } else if shares.count > 1 {
-      time = try await gateway.snapshotTime()
+      time = try await gateway.snapshotTime(of: shares.compactMap(\.selection.hull))
     }
     holdHistory()
   }
@@ -163,9 +163,9 @@ actor TableReader: RowBatches {
       index...index, with: parts.map { Share(tablet: $0.tablet, selection: $0.selection, resume: share.resume) })
     if time == nil, shares.count > 1 {
       if let transaction {
-        time = try await transaction.readTime(forSeveralTablets: true)
+        time = try await transaction.readTime(of: shares.map(\.selection))
       } else {
-        time = try await gateway.snapshotTime()
+        time = try await gateway.snapshotTime(of: shares.compactMap(\.selection.hull))
       }
     }
   }

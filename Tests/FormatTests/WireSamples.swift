@@ -99,6 +99,13 @@ extension Sample {
     let probe = DeadlockProbe(path: [id], target: id)
     return try mutations + stepRequests + stepAnswers + [
       Sample("read", bytes: reading.encoded()) { try ReadRequest(decoding: $0).encoded() },
+      Sample("snapshot time", bytes: SnapshotTimeRequest(tablet: tablet, ranges: [.everything], waits: true).encoded())
+      {
+        try SnapshotTimeRequest(decoding: $0).encoded()
+      },
+      Sample("snapshot time answer", bytes: SnapshotTimeRequest.encoded(.done(Example.time))) {
+        SnapshotTimeRequest.encoded(try SnapshotTimeRequest.answer(decoding: $0))
+      },
       Sample("batch", batch.finish(), write: { $0.write($1) }, read: { try $0.readBatch() }),
       Sample(
         "mutate answer", MutateAnswer(result: .none, epoch: 3, pendingBytes: 4, locksRows: true, contenderCount: 5),

@@ -7,7 +7,8 @@ import Testing
     "INDEX ON t (a)", "INDEX ON t (a DESC, b)", "INDEX ON t ((a, b) HASH)", "INDEX ON t (b HASH, c)",
     "INDEX ON t (lower(c), a)", "INDEX ON t (a) INCLUDE (c)", "INDEX ON t ((a + b))",
     "INDEX ON t (b) WHERE a > 2", "INDEX ON t (c, b DESC) WHERE c IS NOT NULL", "UNIQUE INDEX ON t (u)",
-    "UNIQUE INDEX ON t (u DESC, a)", "UNIQUE INDEX ON t (u) WHERE b = 1",
+    "UNIQUE INDEX ON t (u DESC, a)", "UNIQUE INDEX ON t (u) WHERE b = 1", "INDEX ON t (a DESC NULLS LAST)",
+    "INDEX ON t (c)", "INDEX ON t (b NULLS FIRST, a)",
   ]
 
   @Test("Queries by indexes yield what scans yield, whatever was written before", arguments: Seed.sample(24))
@@ -47,6 +48,16 @@ import Testing
       #expect(planned == scanned, "\(seed) \(query)")
       #expect(!planned.contains("ERROR"), "\(seed) \(query): \(planned)")
     }
+  }
+
+  @Test("An IN list may have 100,000 values")
+  func longList() async throws {
+    let session = try await TestSession()
+    _ = await session.transcript("CREATE TABLE t (id int PRIMARY KEY, a int)")
+    _ = await session.transcript("INSERT INTO t SELECT g, g FROM generate_series(1, 30) g")
+    let list = (0..<100_000).map { String(3 * $0) }.joined(separator: ",")
+    #expect(await session.transcript("DELETE FROM t WHERE id IN (\(list))") == "DELETE 10")
+    #expect(await session.transcript("DELETE FROM t WHERE a + 1 NOT IN (\(list))") == "DELETE 10")
   }
 
   @Test("ON CONFLICT over a unique index leaves one row for each key", arguments: Seed.sample(12))
@@ -99,7 +110,12 @@ import Testing
 
   private static func condition(_ random: inout SeededGenerator) -> String {
     let parts = (0..<Int.random(in: 1...3, using: &random)).map { _ -> String in
-      switch Int.random(in: 0..<9, using: &random) {
+      switch Int.random(in: 0..<14, using: &random) {
+      case 9: "\(["a", "b", "c", "u"][Int.random(in: 0..<4, using: &random)]) IS NULL"
+      case 10: "a IS NOT NULL"
+      case 11: "id < \(Int.random(in: 0..<200, using: &random))"
+      case 12: "(a = \(int(&random)) OR \(condition(&random)))"
+      case 13: "(id > \(Int.random(in: 0..<400, using: &random)) OR id = 20 OR \(condition(&random)))"
       case 0: "a = \(int(&random))"
       case 1: "b IN (\(int(&random)), \(int(&random)))"
       case 2: "a > \(int(&random))"
@@ -116,7 +132,11 @@ import Testing
 
   private static func query(_ random: inout SeededGenerator) -> String {
     let condition = condition(&random)
-    return switch Int.random(in: 0..<6, using: &random) {
+    let order = ["NULLS FIRST", "DESC NULLS LAST"][Int.random(in: 0..<2, using: &random)]
+    return switch Int.random(in: 0..<9, using: &random) {
+    case 6: "SELECT a FROM TABLE WHERE \(condition) ORDER BY a \(order) LIMIT 3"
+    case 7: "SELECT a FROM TABLE ORDER BY a \(order) LIMIT 6 OFFSET \(int(&random))"
+    case 8: "SELECT * FROM TABLE ORDER BY c \(order), id LIMIT 9 OFFSET 2"
     case 0: "SELECT * FROM TABLE WHERE \(condition) ORDER BY id"
     case 1: "SELECT count(*), sum(a), max(c) FROM TABLE WHERE \(condition)"
     case 2: "SELECT a, count(*) FROM TABLE WHERE \(condition) GROUP BY a ORDER BY a"

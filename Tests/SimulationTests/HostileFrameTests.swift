@@ -93,7 +93,11 @@ private struct HostileFrames {
       .resolve(commitTime: time()), .settle(id), .forget([transaction]),
       .surrender(to: TabletID(number()), after: noise()),
     ]
-    return [(.mutate, write.encoded()), (.read, read.encoded()), (.readPast, read.encoded())]
+    let snapshot = SnapshotTimeRequest(tablet: tablet, ranges: selection.asRanges, waits: pick([true, false]))
+    return [
+      (.mutate, write.encoded()), (.read, read.encoded()), (.readPast, read.encoded()),
+      (.snapshotTime, snapshot.encoded()),
+    ]
       + steps.map {
         (.transaction, TransactionRequest(tablet: tablet, transaction: transaction, epoch: 0, step: $0).encoded())
       }

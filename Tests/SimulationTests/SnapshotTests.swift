@@ -82,6 +82,8 @@ struct SnapshotTests {
 
   private func begin(seed: UInt64) throws -> SimulatedCluster {
     let cluster = SimulatedCluster(seed: seed)
+    // Across regions the leaders give the time of a read outside of transactions.
+    if seed > 4 { cluster.regions = [1: "a", 2: "b", 3: "c"] }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
     _ = try cluster.run(on: 1) {

@@ -14,9 +14,11 @@ struct StatementSnapshotTests {
     "WITH RECURSIVE r (i, w) AS (SELECT 1, NULL::int UNION SELECT k + 1, v FROM r JOIN s ON k = i) SELECT count(DISTINCT w) FROM r",
   ]
 
-  @Test("see one snapshot beside a writer, forward and backward over several tablets", arguments: 1...3)
+  @Test("see one snapshot beside a writer, forward and backward over several tablets", arguments: 1...4)
   func oneSnapshot(seed: UInt64) throws {
     let cluster = SimulatedCluster(seed: seed)
+    // Across regions the leaders give the snapshot's time.
+    if seed % 2 == 0 { cluster.regions = [1: "a", 2: "b", 3: "c"] }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
     try cluster.run(on: 2) { core in

@@ -29,7 +29,14 @@ package final class ExecutionCounters: Sendable {
   private let steps = Mutex<[String: Step]>([:])
   private let meters = Mutex<[String: ReadMeter]>([:])
 
+  private let lookups = Mutex<[String: [JoinKey]]>([:])
+
   package init() {}
+
+  /// Records the keys by which a join looked up the rows of one of its relations.
+  func note(_ keys: [JoinKey], of relation: String) { lookups.withLock { $0[relation] = keys } }
+
+  func lookups(of relation: String) -> [JoinKey] { lookups.withLock { $0[relation] ?? [] } }
 
   /// How often the statement asked the data plane to change or lock rows.
   package var writeCount: Int { writes.load(ordering: .relaxed) }

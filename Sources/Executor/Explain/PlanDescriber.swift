@@ -77,7 +77,7 @@ package struct PlanDescriber {
   package func describe(_ plan: SelectPlan, _ part: String?) -> ExplainNode {
     var describer = self
     let subplans = describer.nameSubqueries(of: plan, part)
-    return describer.describe(plan, part, with: subplans)
+    return describer.describe(plan.plannedLate(in: executor.catalog, executor.evaluation), part, with: subplans)
   }
 
   private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {
@@ -258,7 +258,7 @@ package struct PlanDescriber {
     return (node, names)
   }
 
-  /// Joins as they are planned. Which side is looked up by the other's keys shows when they run.
+  /// Joins as they are planned.
   private func describe(
     _ tree: JoinTree, filter: Expression?, _ part: String?
   ) -> (ExplainNode, names: [String]) {
@@ -298,7 +298,7 @@ package struct PlanDescriber {
     var node = ExplainNode(
       title: title, members: [("Node Type", type), ("Join Type", kind.isEmpty ? "Inner" : String(kind.dropFirst()))],
       rows: shown(join.rowCount), width: 0, step: part.map { $0 + PlanStep.join(tree) },
-      children: [describe(join.left, names, part), describe(join.right, names, part)])
+      children: [describe(join.left, names, part), describe(rightOf: join, names, part)])
     node.width = node.children.reduce(0) { $0 + $1.width }
     let deparser = self.deparser(verbatim: names)
     if let condition = Expression.conjunction(keys) {
@@ -308,6 +308,57 @@ package struct PlanDescriber {
       node.details.append(.init(name: "Join Filter", value: .text(deparser.text(condition))))
     }
     return node
+  }
+
+  /// The right side of a join, with the values of the left side by which its rows are looked up: those that the execution
+  /// used, or else those that the estimates let expect.
+  private func describe(rightOf join: JoinNode, _ names: [String], _ part: String?) -> ExplainNode {
+    guard case .leaf(var leaf) = join.right, join.kind != .full, leaf.query.source.takesConditions,
+      !join.right.reads(join.left)
+    else { return describe(join.right, names, part) }
+    let keys: [JoinKey]
+    if let counters = executor.counters, let part, counters[part + PlanStep.join(.join(join))] != nil {
+      keys = counters.lookups(of: part + PlanStep.relation(leaf))
+    } else {
+      keys = join.conditions.compactMap { JoinKey($0, left: join.left.places, right: join.right.places) }
+        .filter { key in leaf.lookup(by: key.right, estimator).map { join.left.rowCount <= $0.keysMax } ?? false }
+    }
+    var describer = self
+    for key in keys {
+      guard case .column(let place, let type) = key.right,
+        case .call(let equals, _, _)? = join.conditions.first(where: { condition in
+          JoinKey(condition, left: join.left.places, right: join.right.places)?.right.isSame(as: key.right) == true
+        })
+      else { continue }
+      let parameter = (describer.outerNames.keys.max() ?? 0) + executor.evaluation.parameters.count + 1
+      describer.outerNames[parameter] = deparser(verbatim: names).text(key.left)
+      let sides = [Expression.column(place - leaf.offset, type), .parameter(parameter, type)]
+      let test = Expression.call(equals, sides, .boolean)
+      leaf.query.filter = Expression.conjunction((leaf.query.filter?.conjuncts ?? []) + [test])
+    }
+    var node = describer.describe(.leaf(leaf), names, part)
+    if !keys.isEmpty { node.rows = shown(min(join.rowCount, leaf.rowCount)) }
+    return node
+  }
+
+  /// The branches of an OR, each by its own key, and the rows that they lead to.
+  private func scan(_ table: TableDescriptor, anyOf ways: [RowChoice], filter: Expression?) -> ExplainNode {
+    var union = node("BitmapOr", width: 0)
+    union.children = ways.map { way in
+      var (name, found) =
+        switch way {
+        case .keys(let keys): (table.primaryKey.constraintName, scan(table, keys, filter: nil))
+        case .index(let path): (path.index.name, scan(alone: path, filter: nil, isIndexOnly: false))
+        }
+      found.title = "Bitmap Index Scan on \(Deparser.quoted(name))"
+      (found.members, found.width) = ([("Node Type", "Bitmap Index Scan"), ("Index Name", name)], 0)
+      return found
+    }
+    var rows = node("Bitmap Heap Scan", on: shownName(table), width: width(of: table))
+    rows.members += [("Relation Name", table.name), ("Alias", table.name)]
+    rows.addFilter("Storage Filter", filter, besides: [], deparser(table.columns.map(\.name)))
+    rows.children = [union]
+    return rows
   }
 
   private func scan(_ table: TableDescriptor, _ rows: RowChoice, filter: Expression?) -> ExplainNode {
@@ -328,6 +379,11 @@ package struct PlanDescriber {
 
   /// A read of entries, and of the rows that they lead to.
   private func scan(_ path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
+    if path.others.isEmpty { return scan(alone: path, filter: filter, isIndexOnly: isIndexOnly) }
+    return scan(path.table, anyOf: [.index(path)] + path.others, filter: filter)
+  }
+
+  private func scan(alone path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
     let type = isIndexOnly ? "Index Only Scan" : "Index Scan"
     let selection = selection(of: path.keys, path.relation)
     let entries = deparser(verbatim: path.relation.columns.map { shownColumn($0.name, of: path) })
@@ -399,6 +455,9 @@ package struct PlanDescriber {
   }
 
   private func conditions(of keys: KeyPlan, _ table: TableDescriptor, _ deparser: Deparser) -> [String] {
+    if !keys.alternatives.isEmpty {
+      return ["(\(keys.alternatives.map { conditions(of: $0, table, deparser).shown }.joined(separator: " OR ")))"]
+    }
     var parts: [String] = []
     func column(_ index: Int) -> (Expression, isShown: Bool) {
       let position = table.primaryKey.columns[index].column
@@ -419,6 +478,7 @@ package struct PlanDescriber {
       case .values(let values): parts.append(deparser.text(.inList(expression, values)))
       case .elements(let array):
         parts.append("(\(deparser.text(expression)) = ANY (\(deparser.text(array))))")
+      case .null: parts.append(deparser.text(.isNull(expression)))
       case .span(let span): add(span.lower, span.upper, on: expression)
       }
     }

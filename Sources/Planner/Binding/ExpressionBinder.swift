@@ -466,17 +466,18 @@ package struct ExpressionBinder {
     )
   }
 
-  /// The most elements of an IN list.
-  static let listCountMax = 32_767
+  /// The most rows of an IN list: each is a condition of its own. Only the statement's length limits a list of values.
+  static let rowListCountMax = 32_767
 
   package mutating func membership(
     _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
-    guard elements.count <= Self.listCountMax else {
-      throw SQLError(
-        .programLimitExceeded, "an IN list has at most \(Self.listCountMax) elements", at: location)
+    if let test = try rowMembership(operand, elements, at: location) {
+      guard elements.count <= Self.rowListCountMax else {
+        throw SQLError(.programLimitExceeded, "an IN list has at most \(Self.rowListCountMax) rows", at: location)
+      }
+      return test
     }
-    if let test = try rowMembership(operand, elements, at: location) { return test }
     let bound = try bindUnsettled(operand)
     var values = try unsettled(elements)
     guard let first = values.first else { return .constant(.bool(false), .boolean) }

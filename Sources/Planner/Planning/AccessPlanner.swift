@@ -24,18 +24,30 @@ struct AccessPlanner {
     var equalityCount = 0
     var isBounded = false
     var isSorted = false
+    /// `IS NULL` often holds for most rows, so it counts for less than an equality.
+    var testsNull = false
     var needsNoLookup = false
     var isUnique = false
 
     private var order: [Int] {
       [
-        isOneRow ? 1 : 0, equalityCount, isBounded ? 1 : 0, isSorted ? 1 : 0, needsNoLookup ? 1 : 0,
+        isOneRow ? 1 : 0, equalityCount, isBounded ? 1 : 0, isSorted ? 1 : 0, testsNull ? 1 : 0, needsNoLookup ? 1 : 0,
         isUnique ? 1 : 0,
       ]
     }
     static func < (a: Self, b: Self) -> Bool { a.order.lexicographicallyPrecedes(b.order) }
     /// Whether it leads to fewer rows than all, or to the first of them.
-    var isWorthALookup: Bool { isOneRow || equalityCount > 0 || isBounded || isSorted }
+    var isWorthALookup: Bool { isOneRow || equalityCount > 0 || isBounded || isSorted || testsNull }
+
+    /// Whether its keys leave fewer rows than those of another way.
+    func isNarrower(than other: Merit) -> Bool {
+      func narrowness(_ merit: Merit) -> Merit {
+        Merit(
+          isOneRow: merit.isOneRow, equalityCount: merit.equalityCount, isBounded: merit.isBounded,
+          testsNull: merit.testsNull)
+      }
+      return !other.isOneRow && narrowness(other) < narrowness(self)
+    }
   }
 
   /// - Parameter isSorted: whether reading a relation in key order by these keys gives the order and the few first rows
@@ -47,6 +59,48 @@ struct AccessPlanner {
     covers: (IndexTranslation) -> Bool = { _ in false }
   ) -> Access {
     let condition = PartitionPruning(table: table, catalog: catalog)(given)
+    let (single, merit) = best(for: condition, isSorted: isSorted, covers: covers)
+    return union(for: condition, narrowerThan: merit) ?? single
+  }
+
+  /// The rows of each branch of an OR by a way of its own; nil unless every branch has a narrower way than the whole condition.
+  private func union(for condition: Expression?, narrowerThan whole: Merit) -> Access? {
+    guard !whole.isOneRow, let conjuncts = condition?.conjuncts else { return nil }
+    let common = conjuncts.filter { if case .or = $0 { false } else { true } }
+    for case .or(let branches) in conjuncts {
+      var (keys, paths): ([KeyPlan], [IndexPath]) = ([], [])
+      let all = branches.flatMap(\.disjuncts)
+      guard all.count <= Self.branchesMax else { continue }
+      for branch in all {
+        let own = Expression.conjunction(branch.conjuncts + common)
+        let (access, merit) = best(for: own, isSorted: { _, _, _ in false }, covers: { _ in false })
+        guard merit.isNarrower(than: whole), !branch.isVolatile else { break }
+        switch access {
+        case .table(let own, _): keys.append(own)
+        case .index(let path): paths.append(path)
+        }
+      }
+      guard keys.count + paths.count == all.count else { continue }
+      guard var first = paths.first else {
+        var union = KeyPlan.whole
+        union.alternatives = keys
+        return .table(union, filter: condition)
+      }
+      if isCheaperToScan([.or(branches)] + common) { continue }
+      first.others = paths.dropFirst().map { .index($0) } + keys.map { .keys($0) }
+      first.isWholeCondition = false
+      return .index(first)
+    }
+    return nil
+  }
+
+  /// Each branch by an index is a request of its own.
+  private static let branchesMax = 200
+
+  private func best(
+    for condition: Expression?, isSorted: (TableDescriptor, KeyPlan, IndexTranslation?) -> Bool,
+    covers: (IndexTranslation) -> Bool
+  ) -> (Access, Merit) {
     let own = KeyPlanner(table: table).plan(condition)
     var best = Access.table(own.keys, filter: own.filter)
     var bestMerit = merit(
@@ -69,7 +123,7 @@ struct AccessPlanner {
       best = .index(path)
       bestMerit = merit
     }
-    return best
+    return (best, bestMerit)
   }
 
   /// Whether looking up the rows that an index leads to costs more than looking at every row.
@@ -81,22 +135,28 @@ struct AccessPlanner {
       let used = part.columnsUsed
       return !used.isEmpty && used.isSubset(of: bound)
     }
+    return isCheaperToScan(conditions ?? [])
+  }
+
+  private func isCheaperToScan(_ conditions: [Expression]) -> Bool {
+    guard catalog.statistics(of: table) != nil else { return false }
     // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
     let estimator = RowEstimator(
       catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true }))
     let selectivity = estimator.selectivity(over: .table(table, .whole))
     // As for a table that was never analyzed.
-    if conditions?.contains(where: selectivity.lacksValues) == true { return false }
-    return selectivity.fraction(of: Expression.conjunction(conditions ?? [])) * (Cost.lookup + Cost.row) > Cost.scanned
+    if conditions.contains(where: selectivity.lacksValues) { return false }
+    return selectivity.fraction(of: Expression.conjunction(conditions)) * (Cost.lookup + Cost.row) > Cost.scanned
   }
 
   private func merit(
     of keys: KeyPlan, isOneRow: Bool, isSorted: Bool, needsNoLookup: Bool, isUnique: Bool
   ) -> Merit {
     Merit(
-      isOneRow: isOneRow, equalityCount: max(0, keys.candidates.prefix { !$0.isSpan }.count - table.leadingKeyCount),
+      isOneRow: isOneRow,
+      equalityCount: max(0, keys.candidates.prefix { !$0.isSpan }.count { !$0.isNull } - table.leadingKeyCount),
       isBounded: keys.hasSpan || !keys.lower.isEmpty || !keys.upper.isEmpty, isSorted: isSorted,
-      needsNoLookup: needsNoLookup, isUnique: isUnique)
+      testsNull: keys.hasNull, needsNoLookup: needsNoLookup, isUnique: isUnique)
   }
 
   private func path(
@@ -107,7 +167,9 @@ struct AccessPlanner {
     var (keys, filter) = KeyPlanner(table: relation).plan(Expression.conjunction(known))
     // The tie of a unique index is empty where no key is NULL, and no NULL is equal to anything.
     // Entries of a deferrable constraint may have another one until their transaction commits.
-    if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints {
+    if index.isUnique, index.deferral == .never, keys.candidates.count == index.keys.count, !keys.isPoints,
+      !keys.hasNull
+    {
       keys.candidates.append(.values([.constant(.bytes([]), .bytea)]))
       (keys.lower, keys.upper, keys.isPoints) = ([], [], true)
     }
@@ -148,5 +210,11 @@ extension RowChoice {
     case .table(let keys, let filter): (.keys(keys), filter)
     case .index(let path): (.index(path), condition)
     }
+  }
+}
+
+extension Expression {
+  fileprivate var disjuncts: [Expression] {
+    if case .or(let branches) = self { branches.flatMap(\.disjuncts) } else { [self] }
   }
 }

@@ -34,7 +34,7 @@ package struct JoinPlanner {
   // MARK: - Conditions
 
   /// Brings each condition as near to the rows as its meaning allows.
-  private func push(_ conditions: [Expression], into tree: JoinTree) -> (JoinTree, rest: [Expression]) {
+  func push(_ conditions: [Expression], into tree: JoinTree) -> (JoinTree, rest: [Expression]) {
     switch tree {
     case .leaf(var leaf):
       let (own, rest) = split(conditions, within: Set(leaf.range))

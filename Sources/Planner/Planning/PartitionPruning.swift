@@ -147,6 +147,6 @@ extension TableDescriptor {
 extension KeyPlan {
   /// Whether nothing is known of the rows of a table but their partitions.
   package func isWhole(of table: TableDescriptor) -> Bool {
-    candidates.count <= table.leadingKeyCount && lower.isEmpty && upper.isEmpty
+    candidates.count <= table.leadingKeyCount && lower.isEmpty && upper.isEmpty && alternatives.isEmpty
   }
 }

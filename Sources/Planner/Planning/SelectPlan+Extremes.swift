@@ -27,7 +27,7 @@ extension SelectPlan {
         shape: .plain(row + [value]), sort: [SortKey(column: row.count, descending: isMax, nullsFirst: isMax)],
         isDistinct: false, limit: .constant(.int8(1), .int8), offset: nil, visibleCount: row.count,
         columns: table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
-      SelectPlanner.improve(&first, in: catalog)
+      SelectPlanner.improve(&first, in: catalog, isLate: true)
       if case .index = first.source { return nil }
       guard first.isSortedBySource else { return nil }
       branches.append(first)

@@ -4,7 +4,9 @@ import Schema
 
 /// What can be decided about a query from its plan alone.
 package enum SelectPlanner {
-  package static func improve(_ plan: inout SelectPlan, in catalog: CatalogSnapshot) {
+  /// - Parameter isLate: whether the plan is for one execution, and has the values of its parameters.
+  package static func improve(_ plan: inout SelectPlan, in catalog: CatalogSnapshot, isLate: Bool = false) {
+    plan.isPlannedLate = false
     while case .subquery(var view) = plan.source, view.isUnplanned {
       if let merged = plan.merged(with: view) {
         plan = merged
@@ -38,10 +40,12 @@ package enum SelectPlanner {
       // Of rows that are to be locked, the entries are not enough: others wait for the rows.
       covers: { query.locking == nil && translated(query, $0) != nil })
     switch access {
+    case .index(let path) where !path.others.isEmpty:
+      (plan.source, plan.direction) = (.index(path), nil)
     case .table(let keys, let filter):
+      plan.direction = direction(plan, table, keys, nil)
       plan.source = .table(table, keys)
       plan.filter = filter
-      plan.direction = direction(plan, table, keys, nil)
     case .index(let path):
       let translation = IndexTranslation(path.index, of: table)
       plan.direction = direction(plan, path.relation, path.keys, translation)
@@ -51,6 +55,14 @@ package enum SelectPlanner {
         plan.shape = covered
         plan.filter = path.entryFilter
       }
+    }
+    if !isLate, !access.isPoints, query.matchesKeyWithParameter(of: table) {
+      plan = query
+      plan.isPlannedLate = true
+    } else if plan.direction == nil, !access.isPoints, let parts = query.readingNullsApart(of: table, in: catalog) {
+      // A locking clause may still be added, and needs the table as its source.
+      plan = isLate ? parts : query
+      plan.isPlannedLate = !isLate
     }
   }
 
@@ -96,9 +108,9 @@ package enum SelectPlanner {
       guard next < relation.primaryKey.columns.count, case .column(let column, _)? = expression else { return nil }
       let keyColumn = relation.primaryKey.columns[next]
       let needed: ScanDirection = keyColumn.descending == key.descending ? .forward : .backward
-      guard keyColumn.column == column, key.nullsFirst == key.descending, direction ?? needed == needed else {
-        return nil
-      }
+      guard keyColumn.column == column, key.nullsFirst == key.descending || plan.excludesNulls(in: output),
+        direction ?? needed == needed
+      else { return nil }
       direction = needed
       next += 1
     }

@@ -21,6 +21,10 @@ final class CachedStatement {
   /// Whether the session's loop may carry the plan out.
   private(set) var isCheap = false
   private var briefPlan: BriefPlan?
+  private var mayBeShort = false
+  private(set) var joinPlans: JoinPlanCache?
+  /// Executions that go to a query thread at once, as an earlier one was long.
+  private var longRunsLeft = 0
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
   var stored: [ViewDefinition.Dependency]?
   /// Of the function that it is a part of.
@@ -115,11 +119,22 @@ final class CachedStatement {
     plan = made
     planningNanoseconds = nanoseconds
     isCheap = made.isCheap(in: catalog)
+    joinPlans = isCheap || !made.isReusable ? nil : JoinPlanCache()
+    mayBeShort = if case .select(let query) = made.body { made.changes.isEmpty && query.mayBeShort } else { false }
     briefPlan = statement.readTime == nil && isCheap ? BriefPlan(made) : nil
     catalogVersion = catalog.version
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
   }
+
+  /// Whether this execution of the query begins on the session's loop.
+  func beginsShort() -> Bool {
+    if longRunsLeft == 0 { return mayBeShort }
+    longRunsLeft -= 1
+    return false
+  }
+
+  func wasLong() { longRunsLeft = 20 }
 
   private func isOf(_ catalogVersion: UInt64, _ settingsGeneration: Int) -> Bool {
     self.catalogVersion == catalogVersion && self.settingsGeneration == settingsGeneration

@@ -88,7 +88,7 @@ extension SQLSession {
 
   /// Nil where the statement has none, or the session may not use it now.
   func briefPlan(of statement: CachedStatement) -> BriefPlan? {
-    guard readsThePresent else { return nil }
+    guard readsThePresent, !settings.isHomeRegionOnly else { return nil }
     let data = transaction?.data
     return statement.briefPlan(
       catalogVersion: catalog.version, viewOf: data?.seesOwnCatalog == true ? data?.id : nil,

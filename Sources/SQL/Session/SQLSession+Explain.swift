@@ -8,9 +8,12 @@ extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
   func explain(_ plan: ExplainPlan, _ execution: Execution) async throws(SQLError) -> [Row] {
     let executor = execution.executor
-    var root = try await queryLoop.compute {
-      PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
+    func describe(_ executor: Executor) async throws(SQLError) -> ExplainNode {
+      try await queryLoop.compute {
+        PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
+      }
     }
+    var root: ExplainNode
     var summary: [ExplainNode.Detail] = [
       .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
     ]
@@ -22,11 +25,14 @@ extension SQLSession {
       let start = clock.monotonicNanoseconds()
       let rows = try await count(plan.statement, counted)
       let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
+      root = try await describe(counted)
       root.fill(from: counters)
       root.actual = ExecutionCounters.Step(
         rows: rows, runs: 1, first: root.actual?.first ?? 0, total: UInt64(max(0, elapsed * 1_000)))
       if plan.showsBuffers { root.details += counters.spills.buffers(isText: plan.format == .text) }
       summary += counters.totals + [.init(name: "Execution Time", value: .milliseconds(elapsed))]
+    } else {
+      root = try await describe(executor)
     }
     let writer = ExplainWriter(
       showsCosts: plan.showsCosts, isAnalyze: plan.isAnalyze, showsTiming: plan.showsTiming)

@@ -1,5 +1,6 @@
 import Executor
 import Plan
+import Planner
 import Schema
 import SessionState
 import Values
@@ -30,8 +31,11 @@ extension SQLSession {
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()
-      data?.beginStatement()
+      data?.beginStatement { [plan = execution.plan, catalog, context = execution.executor.evaluation] in
+        ReadScope.keys(of: plan, in: catalog, context)
+      }
       execution.executor.transaction = data
+      execution.executor.joinPlans = execution.statement.joinPlans
       let catalogVersion = catalog.version
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()

@@ -242,7 +242,7 @@ extension SQLSession {
         } else if execution.statement.isCheap, plan.isLookup {
           try await executor.open(plan)
         } else {
-          QueryThreadCursor(plan, executor, on: queryLoop)
+          try await open(plan, of: execution)
         }
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
     case .insert(let plan):
@@ -259,6 +259,15 @@ extension SQLSession {
       return .rows(ListCursor(lines), columns: execution.plan.columns, .explain, count: nil)
     case .utility, .routine: throw SQLError(.internalError, "a plan for a statement that needs none")
     }
+  }
+
+  /// A query begins on the session's loop, and runs again on a query thread if it turns out to be long.
+  private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
+    if execution.statement.beginsShort() {
+      if let rows = try await execution.executor.shortRows(of: plan) { return ListCursor(rows) }
+      execution.statement.wasLong()
+    }
+    return QueryThreadCursor(plan, execution.executor, on: queryLoop)
   }
 
   /// Runs the tables of WITH that change data.

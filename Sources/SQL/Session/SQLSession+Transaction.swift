@@ -151,6 +151,7 @@ extension SQLSession {
     let isSingle = access < .search || (access == .search && isolation == .readCommitted)
     let staleTime = staleTime(writes: writes, query: query)
     if transaction?.phase == .implicit, mayCommitByItself, isSingle, readTime == nil, staleTime == nil,
+      !settings.isHomeRegionOnly,
       settings.lockTimeoutMilliseconds == 0 || !writes
     {
       return nil
@@ -202,6 +203,7 @@ extension SQLSession {
     var options = TransactionOptions(
       isolation: characteristics.level.isolation, isReadOnly: staysReadOnly,
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
+    options.isHomeRegionOnly = settings.isHomeRegionOnly
     if let readTime {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)

@@ -34,6 +34,8 @@ package struct TransactionOptions: Hashable, Sendable {
   package var readTime: HybridTime?
   /// The session that runs it, for those who ask who waits for whom; nil where it is no client's.
   package var processID: Int32?
+  /// Whether it may only touch tablets whose voters are all in its coordinator's region (`apus.home_region_only`).
+  package var isHomeRegionOnly = false
 
   package init(
     isolation: IsolationLevel = .readCommitted, isReadOnly: Bool = false, lockTimeoutMilliseconds: UInt64 = 0,
@@ -142,6 +144,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// A statement begins: in `READ COMMITTED` it gets a new snapshot.
   func beginStatement()
 
+  /// The same for a statement whose snapshot has to be right for these keys only.
+  /// - Parameter scope: called when the statement needs a snapshot.
+  func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange])
+
   /// Above `READ COMMITTED`: all reads are as of now, or as of when it was called first.
   func fixSnapshot() async throws(SQLError)
 
@@ -214,6 +220,7 @@ package protocol Transaction: AnyObject, Sendable {
 extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
+  package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
   package func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { nil }
 

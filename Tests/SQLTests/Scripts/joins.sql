@@ -192,8 +192,8 @@ Hash Join
   ->  Index Scan using b_pkey on b
         Index Cond: (id = 1)
         Tablets: 1 of 1
-  ->  Seq Scan on a
-        Tablets: 1 of 1
+  ->  Index Scan using a_pkey on a
+        Index Cond: (id = b.a_id)
 EXPLAIN
 
 SELECT a.id FROM a JOIN b ON a.id = b.a_id FOR UPDATE;

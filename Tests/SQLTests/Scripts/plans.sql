@@ -77,8 +77,8 @@ EXPLAIN SELECT count(*) FROM customer, orders, lines, nation, region
 WHERE c_id = o_customer AND l_order = o_id AND c_nation = n_id AND n_region = r_id AND r_name = 'region 2' AND o_day < 10;
 ----
 QUERY PLAN:text
-Aggregate  (cost=0.00..102.20 rows=1 width=8)
-  ->  Hash Join  (cost=0.00..102.19 rows=196 width=140)
+Aggregate  (cost=0.00..14.16 rows=1 width=8)
+  ->  Hash Join  (cost=0.00..14.15 rows=196 width=140)
         Hash Cond: (lines.l_order = orders.o_id)
         ->  Hash Join  (cost=0.00..10.23 rows=65 width=128)
               Hash Cond: (customer.c_id = orders.o_customer)
@@ -96,8 +96,8 @@ Aggregate  (cost=0.00..102.20 rows=1 width=8)
               ->  Seq Scan on orders  (cost=0.00..3.27 rows=327 width=12)
                     Storage Filter: (o_day < 10)
                     Tablets: 1 of 1
-        ->  Seq Scan on lines  (cost=0.00..90.00 rows=9000 width=12)
-              Tablets: 1 of 1
+        ->  Index Scan using lines_pkey on lines  (cost=0.00..1.96 rows=196 width=12)
+              Index Cond: (l_order = orders.o_id)
 EXPLAIN
 
 SELECT count(*), sum(l_price) FROM customer, orders, lines, nation, region
@@ -118,10 +118,10 @@ Aggregate
               Hash Cond: (region.r_id = orders.o_id)
               ->  Seq Scan on region
                     Tablets: 1 of 1
-              ->  Seq Scan on orders
-                    Tablets: 1 of 1
-        ->  Seq Scan on lines
-              Tablets: 1 of 1
+              ->  Index Scan using orders_pkey on orders
+                    Index Cond: (o_id = region.r_id)
+        ->  Index Scan using lines_pkey on lines
+              Index Cond: (l_order = orders.o_id)
 EXPLAIN
 
 # What an OR says of one relation is tested there.
@@ -235,12 +235,12 @@ SELECT 1
 EXPLAIN (ANALYZE, TIMING OFF, SUMMARY OFF) SELECT n_name, count(*) FROM customer JOIN nation ON c_nation = n_id WHERE n_region = 1 GROUP BY n_name ORDER BY n_name LIMIT 3;
 ----
 QUERY PLAN:text
-Limit  (cost=0.00..6.58 rows=3 width=40) (actual rows=3 loops=1)
-  ->  Sort  (cost=0.00..6.55 rows=25 width=40) (actual rows=3 loops=1)
+Limit  (cost=0.00..2.58 rows=3 width=40) (actual rows=3 loops=1)
+  ->  Sort  (cost=0.00..2.55 rows=25 width=40) (actual rows=3 loops=1)
         Sort Key: nation.n_name
-        ->  HashAggregate  (cost=0.00..6.30 rows=25 width=40) (actual rows=5 loops=1)
+        ->  HashAggregate  (cost=0.00..2.30 rows=25 width=40) (actual rows=5 loops=1)
               Group Key: nation.n_name
-              ->  Hash Join  (cost=0.00..6.05 rows=100 width=80) (actual rows=100 loops=1)
+              ->  Hash Join  (cost=0.00..2.05 rows=100 width=80) (actual rows=100 loops=1)
                     Hash Cond: (customer.c_nation = nation.n_id)
                     ->  Seq Scan on nation  (cost=0.00..0.05 rows=5 width=40) (actual rows=5 loops=1)
                           Storage Filter: (n_region = 1)
@@ -250,7 +250,8 @@ Limit  (cost=0.00..6.58 rows=3 width=40) (actual rows=3 loops=1)
                           Storage Read Requests: 1
                           Storage Rows Read: 25
                           Storage Rows Returned: 5
-                    ->  Seq Scan on customer  (cost=0.00..5.00 rows=500 width=40) (actual rows=100 loops=1)
+                    ->  Seq Scan on customer  (cost=0.00..1.00 rows=100 width=40) (actual rows=100 loops=1)
+                          Storage Filter: (c_nation = nation.n_id)
                           Tablets: 1 of 1
                           Storage Nodes: 1
                           Storage Round Trips: 1

@@ -1,0 +1,117 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// The keys that one execution of a statement can read: its tables and their indexes, without the partitions that its
+/// conditions exclude. A `READ COMMITTED` snapshot has to be right for these keys only.
+package struct ReadScope {
+  private let catalog: CatalogSnapshot
+  private let context: EvaluationContext
+  /// Later parameters get their values while the statement runs.
+  private let knownParameterCount: Int
+  private var ranges: [KeyRange] = []
+  private var commonTables: Set<ObjectIdentifier> = []
+
+  /// - Returns: sorted and disjoint ranges.
+  package static func keys(
+    of statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
+  ) -> [KeyRange] {
+    if case .explain(let plan) = statement.body { return keys(of: plan.statement, in: catalog, context) }
+    var scope = ReadScope(catalog: catalog, context: context, knownParameterCount: statement.userParameterCount)
+    for change in statement.changes { scope.add(change) }
+    scope.add(statement.body, returning: statement.returned)
+    return scope.ranges.merged
+  }
+
+  private init(catalog: CatalogSnapshot, context: EvaluationContext, knownParameterCount: Int) {
+    self.catalog = catalog
+    self.context = context
+    self.knownParameterCount = knownParameterCount
+  }
+
+  private mutating func add(_ body: StatementPlan.Body, returning returned: ReturnedQuery?) {
+    if let returned { add(returned.query) }
+    switch body {
+    case .select(let query): add(query)
+    case .insert(let plan):
+      if case .query(let query, _) = plan.source { add(query) }
+      if !plan.arbiter.indexes.isEmpty { add(plan.table, .keys(.whole), filter: nil) }
+      add(plan.subqueries)
+    case .update(let plan):
+      add(plan.table, plan.rows, filter: plan.filter)
+      add(plan.subqueries)
+      if let joined = plan.joined { add(joined.query) }
+    case .delete(let plan):
+      add(plan.table, plan.rows, filter: plan.filter)
+      add(plan.subqueries)
+      if let joined = plan.joined { add(joined.query) }
+    case .joinedWrite(let plan): add(plan.query)
+    case .explain, .routine, .utility: break
+    }
+  }
+
+  private mutating func add(_ subqueries: [SubqueryPlan]) {
+    for subquery in subqueries { add(subquery.query) }
+  }
+
+  private mutating func add(_ table: CommonTable) {
+    guard commonTables.insert(ObjectIdentifier(table)).inserted else { return }
+    for query in table.queries { add(query) }
+    if case .change(let body, let returned) = table.rows { add(body, returning: returned) }
+  }
+
+  private mutating func add(_ query: SelectPlan) {
+    add(query.subqueries)
+    switch query.source {
+    case .table(let table, let keys): add(table, .keys(keys), filter: query.filter)
+    case .index(let path), .indexOnly(let path, _): add(path.table, .index(path), filter: nil)
+    case .common(let table): add(table)
+    case .joined(var tree):
+      if tree.leaves.contains(where: { $0.query.source.table.flatMap { catalog.tables[$0]?.partitioning } != nil }) {
+        tree = JoinPlanner(catalog: catalog, context).push(query.filter?.conjuncts ?? [], into: tree).0
+      }
+      for leaf in tree.leaves { add(leaf.query) }
+    case .nothing, .view, .functions, .values, .subquery, .setOperation:
+      for inner in query.source.queries { add(inner) }
+    }
+  }
+
+  private mutating func add(_ table: TableDescriptor, _ rows: RowChoice, filter: Expression?) {
+    let keys: KeyPlan
+    var indexes = table.indexes.filter(\.state.isReadable).compactMap { catalog.tables[$0.relation] }
+    switch rows {
+    // An index may be chosen when the statement runs.
+    case .keys(let own): keys = own
+    case .index(let path):
+      keys = path.keys
+      if path.others.isEmpty { indexes = [path.relation] }
+    }
+    let numbers = partitions(of: table, keys, filter: filter)
+    for relation in [table] + indexes {
+      guard let numbers else {
+        ranges.append(relation.wholeRange)
+        continue
+      }
+      ranges += numbers.map { (try? relation.keyRange(prefix: [$0], lower: nil, upper: nil)) ?? relation.wholeRange }
+    }
+  }
+
+  /// The numbers of the partitions that are read; nil where there are no partitions, or the numbers are not known yet.
+  private func partitions(of table: TableDescriptor, _ keys: KeyPlan, filter: Expression?) -> [Datum]? {
+    guard table.partitioning != nil else { return nil }
+    var keys = keys
+    if keys.isWhole {
+      let known = Expression.conjunction(filter?.conjuncts.filter(isKnown) ?? [])
+      keys = KeyPlanner(table: table).plan(PartitionPruning(table: table, catalog: catalog)(known)).keys
+    }
+    guard case .values(let numbers)? = keys.candidates.first, numbers.allSatisfy(isKnown) else { return nil }
+    let values = try? numbers.map { try $0.evaluate(row: [], context) }
+    return values?.compactMap { $0.isNull ? nil : $0.exactly(as: Partitioning.columnType) }
+  }
+
+  private func isKnown(_ expression: Expression) -> Bool {
+    !expression.contains { if case .parameter(let index, _) = $0 { index >= knownParameterCount } else { false } }
+  }
+}

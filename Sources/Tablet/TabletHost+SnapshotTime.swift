@@ -1,0 +1,75 @@
+import Coding
+import Keys
+import Schema
+
+/// Asks a tablet's leader for a time at or after every acknowledged commit of some of its keys.
+package struct SnapshotTimeRequest: Sendable {
+  package var tablet: TabletID
+  /// Sorted and disjoint.
+  package var ranges: [KeyRange]
+  /// Whether the leader waits for the decisions of transactions that have prepared writes in these ranges.
+  package var waits: Bool
+
+  package init(tablet: TabletID, ranges: [KeyRange], waits: Bool) {
+    self.tablet = tablet
+    self.ranges = ranges
+    self.waits = waits
+  }
+
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 64)
+    writer.writeVarint(tablet.rawValue)
+    writer.write(KeySelection.ranges(ranges))
+    writer.write(waits)
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    tablet = TabletID(try reader.readVarint())
+    ranges = try reader.readKeySelection().asRanges
+    waits = try reader.readBool()
+  }
+
+  package static func encoded(_ answer: TabletAnswer<HybridTime?>) -> [UInt8] {
+    answer.encoded { writer, time in writer.writeOptional(time) { $0.writeFixed($1.rawValue) } }
+  }
+
+  package static func answer(decoding bytes: [UInt8]) throws(CodingError) -> TabletAnswer<HybridTime?> {
+    try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
+      try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
+    }
+  }
+}
+
+extension TabletHost {
+  /// The time that a read of all the request's keys would get now. Nil where that read would have to wait.
+  func snapshotTimeAtOnce(_ request: SnapshotTimeRequest) -> HybridTime? {
+    guard let replica = replicas[request.tablet],
+      let time = replica.leader?.readTimeAtOnce(nil, of: .ranges(request.ranges), for: nil), has(request, in: replica)
+    else { return nil }
+    return time
+  }
+
+  /// - Returns: nil as the value where the leader would have to wait, and the request does not allow that.
+  package func snapshotTime(_ request: SnapshotTimeRequest) async -> TabletAnswer<HybridTime?> {
+    if let time = snapshotTimeAtOnce(request) { return .done(time) }
+    guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
+    if let refusal = replica.refusal(HybridTime?.self) { return refusal }
+    guard request.waits else { return .done(nil) }
+    // A prepared transaction may be acknowledged already, with a commit time that only its anchor knows. Transactions that
+    // prepare from now on are concurrent with the statement, so a stream of them cannot starve it.
+    let now = environment.clock.now()
+    let answer = await readTime { replica.beginRead(at: now, of: .ranges(request.ranges), for: nil, token: $0) }
+    guard case .done = answer else { return .notReady }
+    // The decisions have moved the clock past their commit times.
+    return has(request, in: replica) ? .done(max(environment.clock.now(), replica.appliedTime)) : .moved
+  }
+
+  /// Whether no split or merge has given any of the keys to another tablet.
+  private func has(_ request: SnapshotTimeRequest, in replica: TabletReplica) -> Bool {
+    let map = environment.catalog.current.map
+    return !replica.hasGivenAway(.ranges(request.ranges))
+      && request.ranges.allSatisfy { map.parts(of: $0).allSatisfy { $0.tablet == request.tablet } }
+  }
+}

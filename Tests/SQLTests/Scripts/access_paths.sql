@@ -1,0 +1,346 @@
+# The ways to rows that applications count on.
+CREATE TABLE people (id int PRIMARY KEY, email varchar(40) UNIQUE, name text, score int, boss int, note text);
+----
+CREATE TABLE
+
+INSERT INTO people SELECT g, 'e' || g, 'n' || g, nullif(g % 500, 0), CASE WHEN g > 2 THEN g / 3 END FROM generate_series(1, 1000) g;
+----
+INSERT 0 1000
+
+CREATE INDEX ON people (name);
+----
+CREATE INDEX
+
+CREATE INDEX ON people (score DESC NULLS LAST);
+----
+CREATE INDEX
+
+CREATE INDEX ON people (boss);
+----
+CREATE INDEX
+
+ANALYZE people;
+----
+ANALYZE
+
+# OR: each branch by its own key.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id, note FROM people WHERE email = 'e5' OR name = 'n5' OR id BETWEEN 7 AND 8;
+----
+QUERY PLAN:text
+Bitmap Heap Scan on people (actual rows=3 loops=1)
+  Storage Filter: (((email)::text = 'e5'::text) OR (name = 'n5'::text) OR ((id >= 7) AND (id <= 8)))
+  Storage Nodes: 1
+  Storage Round Trips: 4
+  Storage Read Requests: 4
+  Storage Rows Read: 7
+  Storage Rows Returned: 7
+  ->  BitmapOr
+        ->  Bitmap Index Scan on people_email_key
+              Index Cond: (email = 'e5'::text)
+              Tablets: 1 of 1
+        ->  Bitmap Index Scan on people_name_idx
+              Index Cond: (name = 'n5'::text)
+              Tablets: 1 of 1
+        ->  Bitmap Index Scan on people_pkey
+              Index Cond: ((id >= 7) AND (id <= 8))
+              Tablets: 1 of 1
+EXPLAIN
+
+SELECT id, note FROM people WHERE email = 'e5' OR name = 'n5' OR id BETWEEN 7 AND 8 ORDER BY id;
+----
+id:integer|note:text
+5|∅
+7|∅
+8|∅
+SELECT 3
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM people WHERE id < 3 OR id > 998;
+----
+QUERY PLAN:text
+Index Scan using people_pkey on people (actual rows=4 loops=1)
+  Index Cond: ((id < 3) OR (id > 998))
+  Tablets: 1 of 1
+  Storage Nodes: 1
+  Storage Round Trips: 1
+  Storage Read Requests: 1
+  Storage Rows Read: 4
+  Storage Rows Returned: 4
+EXPLAIN
+
+EXPLAIN (COSTS OFF) UPDATE people SET note = 'x' WHERE email = 'e5' OR name = 'n6';
+----
+QUERY PLAN:text
+Update on people
+  ->  Bitmap Heap Scan on people
+        Storage Filter: (((email)::text = 'e5'::text) OR (name = 'n6'::text))
+        ->  BitmapOr
+              ->  Bitmap Index Scan on people_email_key
+                    Index Cond: (email = 'e5'::text)
+                    Tablets: 1 of 1
+              ->  Bitmap Index Scan on people_name_idx
+                    Index Cond: (name = 'n6'::text)
+                    Tablets: 1 of 1
+EXPLAIN
+
+UPDATE people SET note = 'x' WHERE email = 'e5' OR name = 'n6' OR name = 'n5' RETURNING id;
+----
+id:integer
+5
+6
+UPDATE 2
+
+SELECT id FROM people WHERE email = 'e5' OR name = 'n6' ORDER BY id DESC LIMIT 1 FOR UPDATE;
+----
+id:integer
+6
+SELECT 1
+
+# A branch without an index, or with most rows, takes a scan.
+EXPLAIN (COSTS OFF) SELECT id FROM people WHERE email = 'e5' OR note = 'x';
+----
+QUERY PLAN:text
+Seq Scan on people
+  Storage Filter: (((email)::text = 'e5'::text) OR (note = 'x'::text))
+  Tablets: 1 of 1
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT note FROM people WHERE email = 'e5' OR score > 5;
+----
+QUERY PLAN:text
+Seq Scan on people
+  Storage Filter: (((email)::text = 'e5'::text) OR (score > 5))
+  Tablets: 1 of 1
+EXPLAIN
+
+# IS NULL
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id, name FROM people WHERE boss IS NULL;
+----
+QUERY PLAN:text
+Index Scan using people_boss_idx on people (actual rows=2 loops=1)
+  Index Cond: (boss IS NULL)
+  Tablets: 1 of 1
+  Storage Nodes: 1
+  Storage Round Trips: 2
+  Storage Read Requests: 2
+  Storage Rows Read: 4
+  Storage Rows Returned: 4
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT id, name FROM people WHERE boss IS NULL AND id > 5 ORDER BY id LIMIT 3;
+----
+QUERY PLAN:text
+Limit
+  ->  Index Scan using people_boss_idx on people
+        Index Cond: ((boss IS NULL) AND (id > 5))
+        Tablets: 1 of 1
+EXPLAIN
+
+# NULLs at the declared end.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT score, note FROM people ORDER BY score DESC NULLS LAST LIMIT 3 OFFSET 1;
+----
+QUERY PLAN:text
+Limit (actual rows=3 loops=1)
+  ->  Sort (actual rows=4 loops=1)
+        Sort Key: score DESC NULLS LAST
+        ->  Append (actual rows=6 loops=1)
+              ->  Limit (actual rows=4 loops=1)
+                    ->  Index Scan using people_score_idx on people (actual rows=4 loops=1)
+                          Index Filter: (score IS NOT NULL)
+                          Storage Filter: (score IS NOT NULL)
+                          Tablets: 1 of 1
+                          Storage Nodes: 1
+                          Storage Round Trips: 2
+                          Storage Read Requests: 2
+                          Storage Rows Read: 8
+                          Storage Rows Returned: 8
+              ->  Limit (actual rows=2 loops=1)
+                    ->  Index Scan using people_score_idx on people (actual rows=2 loops=1)
+                          Index Cond: (score IS NULL)
+                          Tablets: 1 of 1
+                          Storage Nodes: 1
+                          Storage Round Trips: 2
+                          Storage Read Requests: 2
+                          Storage Rows Read: 4
+                          Storage Rows Returned: 4
+EXPLAIN
+
+SELECT score FROM people ORDER BY score DESC NULLS LAST LIMIT 3 OFFSET 1;
+----
+score:integer
+499
+498
+498
+SELECT 3
+
+SELECT score FROM people ORDER BY score NULLS FIRST LIMIT 3;
+----
+score:integer
+∅
+∅
+1
+SELECT 3
+
+SELECT score FROM people ORDER BY score NULLS FIRST LIMIT 3 FOR UPDATE;
+----
+score:integer
+∅
+∅
+1
+SELECT 3
+
+SELECT score FROM people ORDER BY score DESC NULLS LAST LIMIT 9223372036854775807 OFFSET 997;
+----
+score:integer
+1
+∅
+∅
+SELECT 3
+
+EXPLAIN (COSTS OFF) SELECT score FROM people WHERE score < 9 ORDER BY score DESC NULLS LAST LIMIT 3;
+----
+QUERY PLAN:text
+Limit
+  ->  Index Only Scan using people_score_idx on people
+        Index Cond: (score < 9)
+        Tablets: 1 of 1
+EXPLAIN
+
+# LIKE with a parameter
+PREPARE named (text) AS SELECT id, email FROM people WHERE name LIKE $1 ORDER BY id;
+----
+PREPARE
+
+SET my.pattern = 'n100%';
+----
+SET
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT email FROM people WHERE name LIKE current_setting('my.pattern');
+----
+QUERY PLAN:text
+Index Scan using people_name_idx on people (actual rows=2 loops=1)
+  Index Cond: ((name >= 'n100'::text) AND (name < 'n101'::text))
+  Index Filter: (name ~~ 'n100%'::text)
+  Storage Filter: (name ~~ 'n100%'::text)
+  Tablets: 1 of 1
+  Storage Nodes: 1
+  Storage Round Trips: 2
+  Storage Read Requests: 2
+  Storage Rows Read: 4
+  Storage Rows Returned: 4
+EXPLAIN
+
+EXECUTE named ('n100%');
+----
+id:integer|email:character varying(40)
+100|e100
+1000|e1000
+SELECT 2
+
+EXECUTE named ('%000');
+----
+id:integer|email:character varying(40)
+1000|e1000
+SELECT 1
+
+EXECUTE named (NULL);
+----
+id:integer|email:character varying(40)
+SELECT 0
+
+# A join shows by which values it looks rows up.
+EXPLAIN (COSTS OFF) SELECT s.name, b.name FROM people p JOIN people s ON s.boss = p.id JOIN people b ON b.id = p.boss WHERE p.email = 'e30';
+----
+QUERY PLAN:text
+Hash Join
+  Hash Cond: (s.boss = p.id)
+  ->  Hash Join
+        Hash Cond: (b.id = p.boss)
+        ->  Index Scan using people_email_key on people p
+              Index Cond: (email = 'e30'::text)
+              Storage Filter: ((email)::text = 'e30'::text)
+              Tablets: 1 of 1
+        ->  Index Scan using people_pkey on people b
+              Index Cond: (id = p.boss)
+  ->  Index Scan using people_boss_idx on people s
+        Index Cond: (boss = p.id)
+EXPLAIN
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT s.name, b.name FROM people p JOIN people s ON s.boss = p.id JOIN people b ON b.id = p.boss WHERE p.email = 'e30';
+----
+QUERY PLAN:text
+Hash Join (actual rows=3 loops=1)
+  Hash Cond: (s.boss = p.id)
+  ->  Hash Join (actual rows=1 loops=1)
+        Hash Cond: (b.id = p.boss)
+        ->  Index Scan using people_email_key on people p (actual rows=1 loops=1)
+              Index Cond: (email = 'e30'::text)
+              Storage Filter: ((email)::text = 'e30'::text)
+              Tablets: 1 of 1
+              Storage Nodes: 1
+              Storage Round Trips: 2
+              Storage Read Requests: 2
+              Storage Rows Read: 2
+              Storage Rows Returned: 2
+        ->  Index Scan using people_pkey on people b (actual rows=1 loops=1)
+              Index Cond: (id = p.boss)
+              Storage Nodes: 1
+              Storage Round Trips: 1
+              Storage Read Requests: 1
+              Storage Rows Read: 1
+              Storage Rows Returned: 1
+  ->  Index Scan using people_boss_idx on people s (actual rows=3 loops=1)
+        Index Cond: (boss = p.id)
+        Storage Nodes: 1
+        Storage Round Trips: 2
+        Storage Read Requests: 2
+        Storage Rows Read: 6
+        Storage Rows Returned: 6
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT count(s.name) FROM people p JOIN people s ON s.boss = p.id;
+----
+QUERY PLAN:text
+Aggregate
+  ->  Hash Join
+        Hash Cond: (s.boss = p.id)
+        ->  Seq Scan on people p
+              Tablets: 1 of 1
+        ->  Seq Scan on people s
+              Tablets: 1 of 1
+EXPLAIN
+
+# A join that was planned for other parameters.
+PREPARE staff (int, int) AS SELECT count(*), min(s.name) FROM people p LEFT JOIN people s ON s.boss = p.id AND s.id > $2 WHERE p.id < $1;
+----
+PREPARE
+
+EXECUTE staff (3, 0);
+----
+count:bigint|min:text
+6|n3
+SELECT 1
+
+EXECUTE staff (4, 7);
+----
+count:bigint|min:text
+5|n10
+SELECT 1
+
+EXECUTE staff (900, 500);
+----
+count:bigint|min:text
+1232|n1000
+SELECT 1
+
+EXECUTE staff (NULL, 0);
+----
+count:bigint|min:text
+0|∅
+SELECT 1
+
+EXECUTE staff (3, NULL);
+----
+count:bigint|min:text
+2|∅
+SELECT 1
+

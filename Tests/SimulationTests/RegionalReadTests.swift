@@ -1,0 +1,111 @@
+import Node
+import Simulation
+import Testing
+import Values
+
+@Suite("Statements over the tables of one region")
+struct RegionalReadTests {
+  private static let (home, far) = ([1, 2, 3], [4, 5, 6])
+  private static let oneWayNanoseconds: UInt64 = 60_000_000
+
+  private static let queries: [(sql: String, expected: String)] = [
+    ("SELECT v FROM users WHERE email = 'u7'", "7"),
+    ("SELECT v FROM users WHERE email = 'u7' OR id = 8 ORDER BY v", "7 8"),
+    ("SELECT sum(o.n)::bigint FROM users u JOIN orders o ON o.owner = u.id WHERE u.email = 'u7'", "14"),
+    ("SELECT count(*) FROM users u WHERE id < 4 AND EXISTS (SELECT FROM orders WHERE owner = u.id)", "3"),
+    ("SELECT count(*) FROM orders", "40"),
+    ("SELECT v FROM parted WHERE region = 'eu' AND email = 'u7'", "7"),
+    ("SELECT p.v FROM users u JOIN parted p ON p.id = u.id WHERE p.region = 'eu' AND u.email = 'u7'", "7"),
+    ("UPDATE orders SET n = n WHERE owner = (SELECT id FROM users WHERE email = 'u7') RETURNING n", "7 7"),
+  ]
+
+  @Test("wait for no other region, dead or alive")
+  func local() throws {
+    let cluster = try begin(seed: 1)
+    let sessions = try Self.home.map { try OpenSession(on: $0, of: cluster) }
+    for isCutOff in [false, true] {
+      if isCutOff { cluster.world.network.partition([Self.home, Self.far]) }
+      for session in isCutOff ? Array(sessions.suffix(1)) : sessions {
+        for (sql, expected) in Self.queries { try expectLocal(sql, yields: expected, in: session, cluster) }
+      }
+    }
+  }
+
+  @Test("see an acknowledged commit that another region has decided", arguments: 1...2)
+  func decidedElsewhere(seed: UInt64) throws {
+    let cluster = try begin(seed: seed)
+    for node in Self.far { cluster.world.clock(of: node).wallOffsetMicroseconds = 200_000 }
+    let writer = try OpenSession(on: 4, of: cluster)
+    for round in 100..<106 {
+      let updates = ["UPDATE remote SET v = \(round)", "UPDATE users SET v = \(round) WHERE id = 7"]
+      try writer.run((round % 2 == 0 ? updates : updates.reversed()).joined(separator: "; "))
+      let reader = try OpenSession(on: round % 3 + 1, of: cluster)
+      #expect(try reader.run("SELECT v FROM users WHERE email = 'u7'") == "\(round)", "SEED=\(seed)")
+    }
+  }
+
+  @Test("stay there at every isolation level with apus.home_region_only")
+  func homeRegionOnly() throws {
+    let cluster = try begin(seed: 1)
+    let (session, other) = (try OpenSession(on: 2, of: cluster), try OpenSession(on: 3, of: cluster))
+    try session.run("SET apus.home_region_only = on")
+    for (round, level) in ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"].enumerated() {
+      try other.run("UPDATE users SET v = \(round) WHERE id = 1")
+      try expectLocal(
+        "BEGIN ISOLATION LEVEL \(level); SELECT v FROM users WHERE email = 'u1'; UPDATE users SET v = 0 WHERE id = 2; COMMIT",
+        yields: "\(round)", in: session, cluster)
+    }
+    try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1::bigint")
+    try other.run("UPDATE users SET v = 99 WHERE id = 1")
+    #expect(try session.run("SELECT v FROM users WHERE id = 1; COMMIT") == "2")
+    for sql in [
+      "SELECT v FROM remote WHERE id = 1", "UPDATE remote SET v = 1", "INSERT INTO remote VALUES (2, 2)",
+      "SELECT count(*) FROM parted", "SELECT v FROM remote FOR UPDATE",
+    ] {
+      let error = #expect(throws: SQLError.self, "\(sql)") { try session.run(sql) }
+      #expect(error?.state == .objectNotInPrerequisiteState && error?.message.hasPrefix("tablet ") == true, "\(sql)")
+    }
+    #expect(try session.run("RESET apus.home_region_only; SELECT count(*) FROM parted") == "40")
+  }
+
+  private func expectLocal(_ sql: String, yields expected: String, in session: OpenSession, _ cluster: SimulatedCluster)
+    throws
+  {
+    func now() throws -> UInt64 { try cluster.run(on: 1) { $0.runtime.clock.monotonicNanoseconds() } }
+    let start = try now()
+    #expect(try session.run(sql) == expected, "\(sql)")
+    #expect(try now() - start < Self.oneWayNanoseconds, "\(sql)")
+  }
+
+  private func begin(seed: UInt64) throws -> SimulatedCluster {
+    let cluster = SimulatedCluster(seed: seed, size: 6)
+    for node in cluster.members { cluster.regions[node] = Self.home.contains(node) ? "eu" : "us" }
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    let session = try OpenSession(on: 1, of: cluster)
+    for sql in [
+      "CREATE TABLESPACE eu WITH (survive = 'zone', regions = 'eu')",
+      "CREATE TABLESPACE us WITH (survive = 'zone', regions = 'us')",
+      "CREATE TABLE remote (id int PRIMARY KEY, v bigint) TABLESPACE us",
+      "CREATE TABLE users (id int PRIMARY KEY, email text UNIQUE, v bigint) TABLESPACE eu",
+      "CREATE TABLE orders (id int PRIMARY KEY, owner int, n bigint) TABLESPACE eu SPLIT AT VALUES ((20))",
+      "CREATE INDEX ON orders (owner)",
+      "CREATE TABLE parted (region text, id int, email text, v bigint, PRIMARY KEY (id, region), UNIQUE (email, region)) "
+        + "PARTITION BY LIST (region)",
+      "CREATE TABLE parted_eu PARTITION OF parted FOR VALUES IN ('eu') TABLESPACE eu",
+      "CREATE TABLE parted_us PARTITION OF parted FOR VALUES IN ('us') TABLESPACE us",
+      "INSERT INTO remote VALUES (1, 0)", "INSERT INTO users SELECT g, 'u' || g, g FROM generate_series(1, 20) g",
+      "INSERT INTO orders SELECT g, g % 20, g % 20 FROM generate_series(1, 40) g",
+      "INSERT INTO parted SELECT r, id, email, v FROM users, unnest(ARRAY['eu', 'us']) r",
+    ] { try session.run(sql) }
+    let delay = Self.oneWayNanoseconds...Self.oneWayNanoseconds
+    for near in Self.home {
+      for far in Self.far {
+        cluster.world.network.setLatency(from: near, to: far, delay)
+        cluster.world.network.setLatency(from: far, to: near, delay)
+      }
+    }
+    cluster.advance(seconds: 2)
+    return cluster
+  }
+}
