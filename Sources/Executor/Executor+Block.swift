@@ -111,7 +111,7 @@ extension Executor {
   }
 
   /// Adds the values of subqueries: for many rows at a time where that can be, else row by row.
-  private func computing(
+  func computing(
     _ subqueries: [AppliedSubquery], over input: any BatchCursor, _ types: [TypeKind], mayEnd: Bool
   ) -> any BatchCursor {
     var (stages, single) = (input, [AppliedSubquery]())

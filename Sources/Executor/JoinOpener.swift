@@ -126,7 +126,10 @@ struct JoinOpener {
     }
     let (asked, kinds) = (subqueries.filter { needed.contains($0.place) }, types.map(\.kind))
     return PairCondition(early, context, behind: last) { pairs throws(SQLError) in
-      try await SubqueryStage(BatchList([pairs]), asked, kinds).next() ?? pairs
+      let stage = executor.computing(asked, over: BatchList([pairs]), kinds, mayEnd: false)
+      var parts: [Batch] = []
+      while let part = try await stage.next() { parts.append(part) }
+      return Batch.concatenating(parts, types: kinds)
     }
   }
 

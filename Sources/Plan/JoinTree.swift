@@ -10,10 +10,14 @@ package indirect enum JoinTree: Sendable {
   case join(JoinNode)
 
   package var leaves: [JoinLeaf] {
-    switch self {
-    case .leaf(let leaf): [leaf]
-    case .join(let join): join.left.leaves + join.right.leaves
+    var (found, rest): ([JoinLeaf], [JoinTree]) = ([], [self])
+    while let tree = rest.popLast() {
+      switch tree {
+      case .leaf(let leaf): found.append(leaf)
+      case .join(let join): rest += [join.right, join.left]
+      }
     }
+    return found
   }
 
   /// Whether the relation at this place may be missing in a row, as the optional side of an outer join.

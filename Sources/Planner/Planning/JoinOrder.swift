@@ -45,6 +45,8 @@ struct JoinOrder {
   var conditions: [Condition]
 
   static let exhaustiveMax = 10
+  /// A set of units is one word. Further relations are joined in the order in which they are written.
+  static let unitsMax = UInt64.bitWidth
 
   private struct Way {
     var cost: Double

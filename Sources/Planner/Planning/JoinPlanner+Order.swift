@@ -15,6 +15,8 @@ extension JoinPlanner {
       let chain = JoinChain([join.left, join.right], join.conditions, self)
       join.rowCount = max(chain.rows, join.left.rowCount, join.kind == .full ? join.right.rowCount : 0)
       return .join(join)
+    case .join(let join) where tree.innerPartCount > JoinOrder.unitsMax:
+      return JoinChain([ordered(join.left), ordered(join.right)], join.conditions, self).joined()
     case .join:
       var (parts, conditions): ([JoinTree], [Expression]) = ([], [])
       flatten(tree, into: &parts, &conditions)
@@ -215,6 +217,12 @@ extension JoinChain.Tie {
 }
 
 extension JoinTree {
+  /// How many relations and outer joins its topmost inner joins bring together.
+  fileprivate var innerPartCount: Int {
+    guard case .join(let join) = self, join.kind == .inner else { return 1 }
+    return join.left.innerPartCount + join.right.innerPartCount
+  }
+
   package var leaf: JoinLeaf? { if case .leaf(let leaf) = self { leaf } else { nil } }
 }
 
