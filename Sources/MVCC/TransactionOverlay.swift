@@ -32,6 +32,9 @@ package struct TransactionOverlay: Sendable {
   private var leftThrough: UInt32 = 0
   /// In key order; nil when something has changed since it was made.
   private var sorted: [DocumentWrite]?
+  /// The keys of the entries before `indexedEnd`, in sorted runs of falling length.
+  private var runs: [[[UInt8]]] = []
+  private var indexedEnd = 0
   /// Bytes of keys and rows, each document in its last state.
   package private(set) var byteCount = 0
   /// Bytes of memory, roughly, with those of all states before.
@@ -97,6 +100,7 @@ package struct TransactionOverlay: Sendable {
       }
     }
     leavingCount = min(leavingCount, entries.count)
+    if firstNumber + entries.count < indexedEnd { (runs, indexedEnd) = ([], 0) }
   }
 
   // MARK: Leaving for the store
@@ -117,7 +121,7 @@ package struct TransactionOverlay: Sendable {
   /// They are in the store. What was taken back meanwhile is not here any more.
   package mutating func finishLeaving() {
     if leavingCount == 0 { return }
-    sorted = nil
+    (sorted, runs, indexedEnd) = (nil, [], 0)
     for (index, entry) in entries[..<leavingCount].enumerated() {
       memoryEstimate -= entry.write.byteCount + Self.entryBytes
       guard latest[HashedKey(entry.write.documentKey)] == firstNumber + index else { continue }
@@ -174,9 +178,31 @@ package struct TransactionOverlay: Sendable {
   private mutating func writes(in ranges: [KeyRange]) -> [DocumentWrite] {
     if let sorted { return sorted }
     guard ranges.contains(where: mayWrite) else { return [] }
-    var numbers: [Int] = []
-    for (key, number) in latest where ranges.contains(where: { $0.contains(key.bytes) }) { numbers.append(number) }
-    return numbers.count == latest.count ? writes() : inOrder(numbers)
+    indexNewEntries()
+    var numbers: Set<Int> = []
+    for run in runs {
+      for range in ranges {
+        var (low, high) = (0, run.count)
+        while low < high {
+          let middle = (low + high) / 2
+          if KeyRange.isLess(run[middle], range.lower) { low = middle + 1 } else { high = middle }
+        }
+        for key in run[low...].prefix(while: range.contains) {
+          if let number = latest[HashedKey(key)] { numbers.insert(number) }
+        }
+      }
+    }
+    return numbers.count == latest.count ? writes() : inOrder(Array(numbers))
+  }
+
+  /// Runs of similar length are merged, so a chain of small writes and scans sorts each key a logarithmic number of times.
+  private mutating func indexNewEntries() {
+    var keys = entries.dropFirst(max(0, indexedEnd - firstNumber)).map(\.write.documentKey)
+    if keys.isEmpty { return }
+    indexedEnd = firstNumber + entries.count
+    while let last = runs.last, last.count <= 2 * keys.count { keys = runs.removeLast() + keys }
+    keys.sort { KeyRange.isLess($0, $1) }
+    runs.append(keys)
   }
 
   private func inOrder(_ numbers: [Int]) -> [DocumentWrite] {

@@ -71,6 +71,36 @@ struct TransactionOverlayTests {
     #expect(throws: MVCCError.self) { try executor.execute(read, at: .max, limits: limits) }
   }
 
+  @Test("shows scans its rows between writes and rollbacks", arguments: Seed.sample(30))
+  func scans(seed: Seed) throws {
+    var random = seed
+    let (table, store) = (Make.table(), try Make.store())
+    let codec = RowCodec(table: table)
+    func key(_ number: Int32) throws -> [UInt8] { try table.documentKey(keyValues: [.int4(number)]) }
+    var overlay = TransactionOverlay()
+    var written: [Int32] = []
+    for _ in 0..<60 {
+      if Int.random(in: 0..<10, using: &random) == 0 {
+        written.removeLast(min(written.count, .random(in: 1...3, using: &random)))
+        overlay.rollBack(to: UInt32(written.count))
+      }
+      let number = Int32.random(in: 0..<40, using: &random)
+      var packed: [UInt8] = []
+      try codec.encode(Make.row(number, "own", nil), into: &packed)
+      written.append(number)
+      overlay.put([DocumentWrite(documentKey: try key(number), packedRow: packed)], statement: UInt32(written.count))
+      let low = Int32.random(in: 0..<40, using: &random)
+      let range = KeyRange(lower: try key(low), upper: try key(low + 8))
+      let reader = RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay.view(of: [range]))
+      let read = TableRead(
+        table: table.id, schemaVersion: 1, selection: .ranges([range]),
+        pipeline: RowPipeline(filter: nil, output: .rows(projection: [Make.a], limit: nil)), isOrdered: true)
+      let rows = try ReadExecutor(reader: reader, bounds: [table.wholeRange], context: Make.context)
+        .execute(read, at: .max, limits: BatchLimits()).rows
+      #expect(show(rows) == Set(written).filter((low..<low + 8).contains).sorted().map { "\($0)" }, "\(seed)")
+    }
+  }
+
   @Test("lies over what is stored, in scans and in looks at single rows", arguments: Seed.sample(50))
   func merge(seed: Seed) throws {
     var random = seed
