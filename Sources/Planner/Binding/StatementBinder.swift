@@ -145,7 +145,7 @@ package struct StatementBinder {
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps,
       returned: returned,
-      secondRowRefusal: context.volatileReads.refusal(changing: body.changedTables(in: context.catalog)))
+      secondRowRefusal: context.volatileReads.refusal(of: body, in: context.catalog))
   }
 
   // MARK: - Shared by statements

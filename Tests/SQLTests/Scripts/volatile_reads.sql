@@ -68,3 +68,37 @@ pos:integer
 4
 UPDATE 2
 
+# A change of a column that the function reads, also by way of a generated column, a key or a join.
+CREATE TABLE g (id int PRIMARY KEY, a int, b int GENERATED ALWAYS AS (a + 1) STORED, c int); INSERT INTO g (id, a) VALUES (1, 1), (2, 2);
+CREATE FUNCTION top_b() RETURNS int LANGUAGE sql AS 'SELECT max(b) FROM g';
+CREATE FUNCTION above(int) RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM g WHERE id > $1';
+CREATE FUNCTION pairs() RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM n JOIN g ON g.c = n.id'
+----
+CREATE TABLE
+INSERT 0 2
+CREATE FUNCTION
+CREATE FUNCTION
+CREATE FUNCTION
+
+UPDATE g SET a = top_b()
+----
+ERROR: 0A000: reading "g" in the volatile function top_b during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+
+UPDATE g SET id = id + 10 + above(0)
+----
+ERROR: 0A000: reading "g" in the volatile function above during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+
+UPDATE g SET c = pairs()
+----
+ERROR: 0A000: reading "g" in the volatile function pairs during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+
+UPDATE g SET c = top_b() + above(id) RETURNING c
+----
+c:integer
+4
+3
+UPDATE 2
+

@@ -41,3 +41,10 @@ SELECT less(0); -- fails
 DROP DOMAIN positive; -- fails
 CREATE FUNCTION put(anyelement) RETURNS t LANGUAGE sql AS 'INSERT INTO t VALUES (9, $1::text) RETURNING *';
 SELECT * FROM put(true);
+-- A volatile function may read the columns that its statement does not change.
+CREATE TABLE staff (id int PRIMARY KEY, boss int, name text, boss_name text, unread int)
+INSERT INTO staff VALUES (1, NULL, 'a'), (2, 1, 'b'), (3, 2, 'c')
+CREATE FUNCTION name_of(int) RETURNS text LANGUAGE sql AS 'SELECT name FROM staff WHERE id = $1'
+CREATE FUNCTION reports(int) RETURNS bigint LANGUAGE sql AS 'SELECT count(*) FROM staff a JOIN staff b ON b.boss = a.id WHERE a.id = $1'
+UPDATE staff SET boss_name = name_of(boss), unread = reports(id)
+SELECT * FROM staff
