@@ -17,11 +17,7 @@ package struct SumOfSquares: Sendable {
 
   package static func + (a: Self, b: Self) -> Self {
     var sum = Self()
-    if a.total.smallForm == nil || b.total.smallForm == nil, let x = a.total.decimal, let y = b.total.decimal {
-      sum.total = Numeric(uncheckedDigits: x + y)
-    } else {
-      sum.total = a.total + b.total
-    }
+    sum.total = a.total.addingBeyondLimits(b.total)
     return sum
   }
 
@@ -35,15 +31,25 @@ package struct SumOfSquares: Sendable {
   }
 }
 
+extension Numeric {
+  /// For the sums that a variance is made of, which may be larger than any value.
+  package func addingBeyondLimits(_ other: Numeric) -> Numeric {
+    guard smallForm == nil || other.smallForm == nil, let x = decimal, let y = other.decimal else { return self + other }
+    return Numeric(uncheckedDigits: x + y)
+  }
+}
+
 extension ByteWriter {
   package mutating func write(_ squares: SumOfSquares) { write(squares.total) }
 }
 
 extension ByteReader {
+  /// The sum of very many squares has a few digits more than each.
+  package mutating func readNumericBeyondLimits() throws(CodingError) -> Numeric { try readNumeric(limitFactor: 3) }
+
   package mutating func readSumOfSquares() throws(CodingError) -> SumOfSquares {
     var squares = SumOfSquares()
-    // The sum of very many squares has a few digits more than each.
-    squares.total = try readNumeric(limitFactor: 3)
+    squares.total = try readNumericBeyondLimits()
     return squares
   }
 }

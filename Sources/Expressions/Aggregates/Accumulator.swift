@@ -98,7 +98,7 @@ enum Accumulator: Sendable {
       let x: Numeric
       if case .numeric(let numeric) = value { x = numeric } else { x = Numeric(try value.integer()) }
       self = .moments(
-        count: count &+ 1, sum: try sum.adding(x), squares: squares + SumOfSquares(of: x))
+        count: count &+ 1, sum: sum.addingBeyondLimits(x), squares: squares + SumOfSquares(of: x))
     case .floatMoments(let count, let sum, let squares):
       self = try Accumulator.adding(try value.double(), count, sum, squares)
     case .pairMoments(var moments):
@@ -129,7 +129,7 @@ enum Accumulator: Sendable {
       if let a, let b { self = .text(a + b, firstDelimiter: firstDelimiter) } else if a == nil { self = other }
     case (.elements(let a), .elements(let b)): self = .elements(a + b)
     case (.moments(let m, let a, let aSquares), .moments(let n, let b, let bSquares)):
-      self = .moments(count: m &+ n, sum: try a.adding(b), squares: aSquares + bSquares)
+      self = .moments(count: m &+ n, sum: a.addingBeyondLimits(b), squares: aSquares + bSquares)
     case (.floatMoments(let m, let a, let aSquares), .floatMoments(let n, let b, let bSquares)):
       if n == 0 { return }
       if m == 0 {

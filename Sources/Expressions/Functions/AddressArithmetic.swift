@@ -85,8 +85,36 @@ extension NetworkAddress {
 
   /// A network without the octets that are behind it: `10.1/16`.
   fileprivate var abbreviated: String {
-    if isV6 { return text(isNetwork: true) }
+    if isV6 { return "\(bits == 0 ? "::" : abbreviatedV6)/\(bits)" }
     let shown = address.prefix(max(1, (bits + 7) / 8)).map(String.init).joined(separator: ".")
     return "\(shown)/\(bits)"
+  }
+
+  /// The words that the prefix reaches, and at least two. PostgreSQL chooses the zeros to leave out otherwise than in a whole address.
+  private var abbreviatedV6: String {
+    let words = (0..<max(2, (bits + 15) / 16)).map { Int(address[2 * $0]) << 8 | Int(address[2 * $0 + 1]) }
+    var (zeros, run) = (0..<0, 0..<0)
+    for place in 0...words.count {
+      if place < words.count, words[place] == 0 {
+        run = run.isEmpty ? place..<place + 1 : run.lowerBound..<run.upperBound + 1
+      } else if run.count > zeros.count {
+        (zeros, run) = (run, 0..<0)
+      }
+    }
+    let endsInV4 =
+      zeros.lowerBound == 0 && zeros.count != words.count
+      && (zeros.count == 6 || zeros.count == 5 && words[5] == 0xffff
+        || zeros.count == 7 && address[14] != 0 && address[15] != 1)
+    var text = ""
+    for (place, word) in words.enumerated() {
+      if zeros.contains(place) {
+        text += (place == zeros.lowerBound ? ":" : "") + (place == words.count - 1 ? ":" : "")
+      } else if endsInV4, place > 5 {
+        text += (place == 6 ? ":" : ".") + "\(word >> 8)" + (place == 6 || bits > 120 ? ".\(word & 0xff)" : "")
+      } else {
+        text += (text.isEmpty ? "" : ":") + String(word, radix: 16)
+      }
+    }
+    return text
   }
 }

@@ -72,8 +72,9 @@ extension PatternSearch {
         continue
       }
       let rest = end..<range.upperBound
-      if rest.isEmpty, count >= min {
-        if try divide(start..<end, among: round) { return true }
+      // As in PostgreSQL, no empty round follows the one that reaches the end.
+      if rest.isEmpty {
+        if count >= min, try divide(start..<end, among: round) { return true }
         continue
       }
       // A round may be empty only where the least count cannot be reached otherwise.

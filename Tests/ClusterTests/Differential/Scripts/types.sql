@@ -20,3 +20,8 @@ SELECT array_length('{1}', 1); -- fails
 SELECT domain_name, data_type, domain_default, numeric_precision FROM information_schema.domains WHERE domain_schema = current_schema;
 SELECT domain_name, table_name, column_name FROM information_schema.column_domain_usage WHERE table_schema = current_schema;
 SELECT collection_type_identifier, data_type, udt_name FROM information_schema.element_types WHERE object_schema = current_schema;
+CREATE DOMAIN counted AS int
+SELECT pg_typeof(coalesce(4::counted, 7::counted)), pg_typeof(coalesce(4::counted, 7)), pg_typeof(greatest(4::counted, 7::counted)), pg_typeof(nullif(4::counted, 7::counted))
+SELECT pg_typeof(CASE WHEN true THEN 4::counted ELSE 7::counted END), pg_typeof(CASE WHEN true THEN 4::counted END), pg_typeof(ARRAY[4::counted]), pg_typeof((ARRAY[4::counted])[1])
+SELECT abbrev(set_masklen(a::cidr, n)) FROM unnest(ARRAY['2001:db8::1', '::ffff:1.2.3.4', '::1.2.3.4', '1:0:0:2:0:3:0:4', '::1', '1:0:2:0:3:0:0:4', '::']) a, generate_series(0, 128, 4) n
+SELECT variance(9e131071 + x) FROM generate_series(1, 5) x

@@ -64,3 +64,4 @@ SELECT array_fill(1, ARRAY[[1, 2], [3, 4]]) -- fails
 SELECT sign('NaN'::float8), cot(0), sind(-360), cotd('-0'), json_typeof('"\u0000"'), json_array_length('["\u0000"]')
 SELECT date '5874897-12-31' < timestamp 'infinity', timestamp '294276-12-31' < date '5874897-12-31', 'é'::"char"::int, (-3)::"char"
 SELECT overlay('abc' PLACING 'x' FROM 2 FOR 2147483647) -- fails
+SELECT s, regexp_match(s, '(((a)+|\3ab)*){2}'), regexp_match(s, '(b)?((\1b)*){2}') FROM unnest(ARRAY['', 'a', 'aab', 'bbb']) s
