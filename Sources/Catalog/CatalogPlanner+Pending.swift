@@ -32,6 +32,10 @@ extension CatalogPlanner {
     }
     if let blocker = blocker(of: plan, besides: owner?.transaction) { return .blocked(blocker) }
     if let conflict = conflicts.of(plan) { return try conflict.decision() }
+    // A definition names the catalog that it was made from (`made`), so this is `setval`.
+    if owner != nil, case .restartSequence(let id, _) = change, let lasting = lasting(plan, of: id) {
+      return .plan(lasting)
+    }
     if let owner, !plan.isEmpty { return .plan(pending(plan, of: owner)) }
     try check(plan)
     return .plan(plan)
@@ -163,13 +167,6 @@ extension CatalogPlanner {
     return planner.publish(owner)
   }
 
-  private func dropsPartition(of table: TableDescriptor, by owner: TransactionID) -> Bool {
-    table.partitioning != nil
-      && catalog.partitions(of: table).contains { partition in
-        catalog.pending[partition.id].map { $0.owner == owner && $0.newest == nil } ?? false
-      }
-  }
-
   private func publish(_ owner: TransactionID) -> Plan {
     var plan = Plan()
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
@@ -179,9 +176,14 @@ extension CatalogPlanner {
         let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
         // Nor do they have the values of a column that was written anew, under another id.
         let hasNewValues = zip(catalog.tables[id]?.columns ?? [], table.columns).contains { $0.id != $1.id }
-        let fillsColumn = catalog.tables[id].map(pending.addsFilledColumn) ?? false
-        if hasNewKey || hasNewValues || fillsColumn || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
-        if dropsPartition(of: table, by: owner) { refuseEarlierSnapshots(of: &table) }
+        let filled = catalog.tables[id].map(pending.filledColumns) ?? []
+        for position in table.columns.indices where filled.contains(table.columns[position].id) {
+          table.columns[position].readableFrom = time
+        }
+        // A later statement of the transaction may have converted such a column.
+        let isConverted = filled.contains { table.position(ofColumn: $0) == nil }
+        if hasNewKey || hasNewValues || isConverted || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
+        if catalog.dropsPartition(of: table, by: owner) { refuseEarlierSnapshots(of: &table) }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
         }
@@ -251,15 +253,15 @@ extension CatalogPlanner {
 }
 
 extension PendingTable {
-  /// Whether a column is added whose values are written row by row, or that needs the table to be empty. Older versions of
-  /// the rows would show NULL in it.
-  fileprivate func addsFilledColumn(to base: TableDescriptor) -> Bool {
+  /// The ids of added columns whose values are written row by row, or that need the table to be empty. Older versions of
+  /// the rows would show NULL in them.
+  fileprivate func filledColumns(addedTo base: TableDescriptor) -> [UInt16] {
     let tables = [base] + states.compactMap(\.table)
-    return zip(tables, tables.dropFirst()).contains { before, after in
-      after.columns.dropFirst(before.columns.count).contains { column in
+    return zip(tables, tables.dropFirst()).flatMap { before, after in
+      after.columns.dropFirst(before.columns.count).filter { column in
         guard let value = column.missingValue else { return column.isNotNull || column.insertedDefault != nil }
         return value.isNull && column.isNotNull
-      }
+      }.map(\.id)
     }
   }
 }

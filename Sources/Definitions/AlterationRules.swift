@@ -81,6 +81,7 @@ extension AlterationSyntax {
     case .dropConstraint(let name, _, _) where table.constraintNames.contains(name):
       throw SQLError(
         .invalidTableDefinition, "cannot drop inherited constraint \"\(name)\" of relation \"\(object.name)\"")
+    case .dropConstraint: return
     default: try object.requireNoPartition()
     }
   }

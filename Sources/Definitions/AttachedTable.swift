@@ -67,16 +67,25 @@ struct AttachedTable {
   }
 
   /// - Throws: 0A000 for the first thing that the table has and a partition could not keep.
-  func requireNothingOfItsOwn() throws(SQLError) {
+  func requireNothingOfItsOwn(besides bound: BoundImplication) throws(SQLError) {
     guard given.visibleColumns.map(\.name) == table.visibleColumns.map(\.name) else {
       throw .unsupported(
         "a partition with another order of columns than its table",
         hint: "Use CREATE TABLE … PARTITION OF, and copy the rows with INSERT … SELECT.")
     }
-    guard let part = ownParts.first else { return }
+    guard let part = ownParts(besides: bound).first else { return }
     throw .unsupported(
       "attaching a table that would lose its \(part)",
       hint: "A partition has only what its table has. Drop it first, or give \"\(table.name)\" the same.")
+  }
+
+  /// The checks that the partitioned table lacks, over its columns.
+  var ownChecks: [CheckConstraint] {
+    given.checks.filter { own in !table.checks.contains { $0.name == own.name } }.map { check in
+      var kept = check
+      kept.expression = moved(check.expression)
+      return kept
+    }
   }
 
   /// The defaults in which the partition differs from its table.
@@ -93,13 +102,11 @@ struct AttachedTable {
 
   // MARK: - What only the table has
 
-  private var ownParts: [String] {
+  private func ownParts(besides bound: BoundImplication) -> [String] {
     var parts: [String] = []
     let keys = Key.all(of: table) { $0 }
     for own in Key.all(of: given, moved) where !keys.contains(where: own.isSame) { parts.append(own.shown) }
-    for check in given.checks where !table.checks.contains(where: { $0.name == check.name }) {
-      parts.append("constraint \"\(check.name)\"")
-    }
+    for check in ownChecks where !bound.implies(check.expression) { parts.append("constraint \"\(check.name)\"") }
     for key in given.foreignKeys where !table.foreignKeys.contains(where: { isSame(key, as: $0) }) {
       parts.append("constraint \"\(key.name)\"")
     }

@@ -115,13 +115,15 @@ extension Definer {
         _ = try await build.run(new, on: table, ifNotExists: false)
       case .check(let condition):
         var check = try builder.check(constraint, condition, column: column)
-        check.isValidated = !constraint.skipsValidation
+        // A statement on its own may end with its node before it has seen all rows.
+        check.isValidated = !constraint.skipsValidation && changes.transaction != nil
         try await changes.change(.alterTable(table.id, .addCheck(check)))
         if constraint.skipsValidation { return }
         do throws(SQLError) {
           // As the table has it now: another statement may have moved its columns.
           let added = try changes.table(table.id).checks.first { $0.name == check.name }
           try await requireAll(table.id, added ?? check, changes)
+          if !check.isValidated { try await markValidated(check.name, of: table.id, changes) }
         } catch {
           throw await changes.takeBack(.dropCheck(check.name), of: table.id, after: error)
         }
@@ -195,17 +197,21 @@ extension Definer {
     if let check = table.checks.first(where: { $0.name == name }) {
       if check.isValidated { return }
       try await requireAll(table.id, check, changes)
-      return try await changes.redefine(table.id) { table in
-        for place in table.checks.indices where table.checks[place].name == name {
-          table.checks[place].isValidated = true
-        }
-      }
+      return try await markValidated(name, of: table.id, changes)
     }
     guard table.foreignKeys.contains(where: { $0.name == name }) else {
       throw SQLError(
         .undefinedObject, "constraint \"\(name)\" of relation \"\(table.name)\" does not exist")
     }
     try await validateForeignKey(name, of: table.id, changes)
+  }
+
+  private func markValidated(_ check: String, of table: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+    try await changes.redefine(table) { table in
+      for place in table.checks.indices where table.checks[place].name == check {
+        table.checks[place].isValidated = true
+      }
+    }
   }
 
   /// Looks up what the rows that are there refer to.
@@ -249,7 +255,10 @@ extension Definer {
   func dropConstraint(
     _ name: String, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) -> Bool {
-    if table.checks.contains(where: { $0.name == name }) {
+    if table.partition != nil {
+      guard table.checks.contains(where: { $0.name == name }) else { return false }
+      try await changes.redefine(table.id) { $0.checks.removeAll { $0.name == name } }
+    } else if table.checks.contains(where: { $0.name == name }) {
       try await changes.change(.alterTable(table.id, .dropCheck(name)))
     } else if table.foreignKeys.contains(where: { $0.name == name }) {
       try await requireNoPendingChecks(of: name, in: table, changes)

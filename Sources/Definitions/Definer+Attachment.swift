@@ -21,11 +21,11 @@ extension Definer {
     // pg_dump attaches empty tables, with ONLY. In a dump of Apus they have no checks.
     let isOfDump = isOnly ? try await changes.isEmpty(given) : false
     let comparison = AttachedTable(given: given, table: table, catalog: catalog, mayLackRules: isOfDump)
-    _ = try PartitionBuilder(
+    let place = try PartitionBuilder(
       context: bindingContext(), table: table, parent: parent.partition == nil ? nil : parent, name: given.name
     ).partition(bound)
     try comparison.requireAllOfTheTable()
-    try comparison.requireNothingOfItsOwn()
+    try comparison.requireNothingOfItsOwn(besides: BoundImplication(place, of: table, bindingContext()))
     try requireNoDependents(of: given, for: "attaching")
     let former = "apus_attached_\(given.id.rawValue)"
     try await changes.redefine(given.id) { $0.name = former }
@@ -40,7 +40,10 @@ extension Definer {
     }
     try await createPartition(
       partition, PartitionSyntax(table: RelationSyntax(schema: parent.schema, name: parent.name), bound: bound))
-    try await redefineSuccessor(of: given, changes) { $0.partition?.ownDefaults = comparison.ownDefaults }
+    try await redefineSuccessor(of: given, changes) { made in
+      made.partition?.ownDefaults = comparison.ownDefaults
+      made.checks = comparison.ownChecks
+    }
     do throws(SQLError) {
       try await copyRows(from: former, to: given.name, in: given.schema, columnsOf: table)
     } catch {
@@ -110,6 +113,11 @@ extension Definer {
       for place in made.checks.indices {
         made.checks[place].expression = made.checks[place].expression.mapColumns { places[$0] }
       }
+    }
+    for check in object.checks where !table.constraintNames.contains(check.name) {
+      try await session.runPart(
+        "ALTER TABLE \(name) ADD CONSTRAINT \(Deparser.quoted(check.name)) CHECK (\(check.condition))"
+          + (check.isValidated ? "" : " NOT VALID"))
     }
     let catalog = catalog
     for constraint in catalog.listedConstraints(of: table) where constraint.kind == .foreignKey {

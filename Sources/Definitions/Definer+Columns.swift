@@ -332,6 +332,9 @@ extension Definer {
       try await changes.redefine(relation.id) { relation throws(SQLError) in
         relation.renameColumn(at: position, to: new)
       }
+      for object in changes.catalog.partitions(of: relation) where !object.checks.isEmpty {
+        try await changes.redefine(object.id) { $0.renameInChecks(name, to: new) }
+      }
     }
   }
 }

@@ -1,3 +1,4 @@
+import Keys
 import Schema
 import SessionState
 import Syntax
@@ -87,12 +88,27 @@ extension Definer {
       guard ifExists else { throw SQLError(.invalidCatalogName, missing) }
       return try await skip(missing)
     }
-    let schemas = catalog.tables.values.filter {
-      $0.isSchema && $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
+    func parts() -> [TableID] {
+      let catalog = dataPlane.cluster.catalog
+      let schemas = catalog.tables.values.filter {
+        $0.isSchema && $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
+      }
+      let access = catalog.tables[catalog.databaseObject(named: name).id]
+      return (schemas + [access].compactMap { $0 }).map(\.id).sorted()
     }
-    let access = catalog.tables[catalog.databaseObject(named: name).id]
-    _ = try await dataPlane.cluster.change(
-      .dropObjects([record.id] + (schemas + [access].compactMap { $0 }).map(\.id).sorted(), cascade: true),
-      deadline: executor.deadline)
+    while true {
+      let (version, dropped) = (dataPlane.cluster.catalog.version, parts())
+      do throws(SQLError) {
+        _ = try await dataPlane.cluster.change(
+          .dropObjects([record.id] + dropped, cascade: true), deadline: executor.deadline)
+        return
+      } catch  where error.state == .undefinedTable {
+        // A session that ends drops its temporary schema.
+        try await dataPlane.cluster.awaitCatalog(after: version, on: session.loop)
+        guard dataPlane.cluster.catalog.tables[record.id] != nil else {
+          return try await dropDatabase(name, ifExists: ifExists)
+        }
+      }
+    }
   }
 }

@@ -46,9 +46,11 @@ package struct Definer {
       try await dropTables(tables, ifExists: ifExists, cascade: cascade)
       return "DROP TABLE"
     case .createIndex(let create):
+      if create.isConcurrent { try session.requireNoBlock("CREATE INDEX CONCURRENTLY") }
       try await createIndex(create)
       return "CREATE INDEX"
-    case .dropIndexes(let indexes, let ifExists, let cascade):
+    case .dropIndexes(let indexes, let ifExists, let cascade, let isConcurrent):
+      if isConcurrent { try session.requireNoBlock("DROP INDEX CONCURRENTLY") }
       try await dropIndexes(indexes, ifExists: ifExists, cascade: cascade)
       return "DROP INDEX"
     case .alterTable(let type, let relation, let alterations, let ifExists):

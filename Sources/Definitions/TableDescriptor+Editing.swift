@@ -63,7 +63,7 @@ extension TableDescriptor {
     let name = columns[position].name
     func renamed(_ sql: String) -> String { StoredExpression.renaming(name, to: new, in: sql) }
     columns[position].name = new
-    for place in checks.indices { checks[place].sql = "CHECK (\(renamed(checks[place].condition)))" }
+    renameInChecks(name, to: new)
     for (place, index) in indexes.enumerated() {
       for key in index.keys.indices { indexes[place].keys[key].sql = renamed(index.keys[key].sql) }
       if let predicate = index.predicate { indexes[place].predicate?.sql = renamed(predicate.sql) }
@@ -71,6 +71,12 @@ extension TableDescriptor {
     for place in columns.indices {
       guard case .generated(let value, let sql)? = columns[place].defaultValue else { continue }
       columns[place].defaultValue = .generated(value, sql: renamed(sql))
+    }
+  }
+
+  mutating func renameInChecks(_ column: String, to new: String) {
+    for place in checks.indices {
+      checks[place].sql = "CHECK (\(StoredExpression.renaming(column, to: new, in: checks[place].condition)))"
     }
   }
 }

@@ -80,7 +80,7 @@ extension RowReader {
 
 extension RowPipeline {
   /// Positions of the columns that it looks at, ascending.
-  var columnsUsed: [Int] {
+  package var columnsUsed: [Int] {
     // One column by its key is what most reads are.
     if filter == nil, case .rows(let projection, _) = output, projection.count == 1,
       case .column(let position, _) = projection[0]

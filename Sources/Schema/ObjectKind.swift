@@ -173,7 +173,7 @@ extension TableDescriptor {
   private var numberedParts: [ObjectPart] {
     switch kind {
     case .view, .materializedView: return [.rowType, .rowArrayType, .viewRule]
-    case .partition: return [.rowType, .rowArrayType]
+    case .partition: return [.rowType, .rowArrayType] + checks.map { .constraint($0.name) }
     case .sequence, .schema, .enumeration, .function, .shared: return []
     case .domain(let domain): return domain.checks.map { .constraint($0.name) } + [.rowArrayType]
     case .table where isIndex: return []

@@ -74,6 +74,13 @@ extension CatalogSnapshot {
     return newest.storage != tables[table]?.storage
   }
 
+  package func dropsPartition(of table: TableDescriptor, by owner: TransactionID) -> Bool {
+    table.partitioning != nil
+      && partitions(of: table).contains { partition in
+        pending[partition.id].map { $0.owner == owner && $0.newest == nil } ?? false
+      }
+  }
+
   /// The transaction that keeps others from writing to a table, or from changing it.
   package func holder(of table: TableID, besides transaction: TransactionID? = nil) -> TransactionID? {
     pending[table].flatMap { $0.owner == transaction ? nil : $0.owner }

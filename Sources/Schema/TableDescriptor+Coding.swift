@@ -53,7 +53,9 @@ extension ByteWriter {
     write(column.type)
     write(column.isNotNull)
     writeOptional(column.defaultValue) { $0.write($1) }
-    write(column.isHidden)
+    let isFilled = column.readableFrom != .zero
+    write((column.isHidden ? ColumnDescriptor.hiddenMark : 0) | (isFilled ? ColumnDescriptor.filledMark : 0))
+    if isFilled { writeFixed(column.readableFrom.rawValue) }
     writeOptional(column.missingValue) { $0.write($1) }
     writeOptional(column.domain) { $0.write($1) }
     writeOptional(column.collation) { $0.writeVarint(UInt64($1)) }
@@ -167,8 +169,11 @@ extension ByteReader {
   package mutating func readColumnDescriptor() throws(CodingError) -> ColumnDescriptor {
     var column = ColumnDescriptor(
       id: try readNarrow(), name: try readString(), type: try readSQLType(), isNotNull: try readBool(),
-      defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() },
-      isHidden: try readBool())
+      defaultValue: try readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
+    let marks = try readByte()
+    guard marks <= ColumnDescriptor.hiddenMark | ColumnDescriptor.filledMark else { throw .malformed(what: "column") }
+    column.isHidden = marks & ColumnDescriptor.hiddenMark != 0
+    if marks & ColumnDescriptor.filledMark != 0 { column.readableFrom = HybridTime(rawValue: try readFixed()) }
     column.missingValue = try readOptional { reader throws(CodingError) in try reader.readDatum() }
     column.domain = try readOptional { reader throws(CodingError) in try reader.readColumnDomain() }
     column.collation = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
@@ -207,6 +212,11 @@ extension ByteReader {
     guard sequence.increment != 0, sequence.minimum <= sequence.maximum else { throw .malformed(what: "sequence") }
     return sequence
   }
+}
+
+extension ColumnDescriptor {
+  fileprivate static let hiddenMark: UInt8 = 1
+  fileprivate static let filledMark: UInt8 = 2
 }
 
 extension PrimaryKey {

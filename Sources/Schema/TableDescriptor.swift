@@ -214,6 +214,8 @@ package struct ColumnDescriptor: Sendable {
   package var domain: ColumnDomain?
   /// `pg_collation.oid` of the collation that it was declared with; nil for its type's.
   package var collation: UInt32?
+  /// When the rows got their values of it, if these were written row by row. An earlier snapshot cannot read the column.
+  package var readableFrom = HybridTime.zero
 
   package init(
     id: UInt16, name: String, type: SQLType, isNotNull: Bool, defaultValue: DefaultValue?, isHidden: Bool = false

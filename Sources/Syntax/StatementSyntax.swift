@@ -12,7 +12,7 @@ package indirect enum StatementSyntax: Sendable {
   case refreshView(RelationSyntax, isConcurrent: Bool, isFilled: Bool)
   case dropTables([RelationSyntax], ifExists: Bool, cascade: Bool)
   case createIndex(CreateIndexSyntax)
-  case dropIndexes([RelationSyntax], ifExists: Bool, cascade: Bool)
+  case dropIndexes([RelationSyntax], ifExists: Bool, cascade: Bool, isConcurrent: Bool)
   /// At least one alteration; several are made together. The type is the one that the statement names.
   case alterTable(ObjectTypeSyntax, RelationSyntax, [AlterationSyntax], ifExists: Bool)
   case truncate([RelationSyntax], cascade: Bool, restartsIdentity: Bool)
@@ -507,6 +507,8 @@ package struct CreateIndexSyntax: Sendable {
   package var isUnique: Bool
   package var nullsAreEqual: Bool
   package var ifNotExists: Bool
+  /// An index is built beside writers in any case, so this only forbids a transaction block.
+  package var isConcurrent = false
   package var tablespace: String?
   package var split: ShardingSyntax.Split?
   /// Rows of SPLIT AT VALUES.

@@ -102,11 +102,10 @@ extension TreeReader {
   package func drop(_ body: ParseNode) -> StatementSyntax {
     let relations = body.list("objects").map { relation(named: names(of: $0)) }
     let (ifExists, cascade) = (body.bool("missing_ok"), isCascade(body))
-    // Dropping an index keeps no reader waiting in any case.
-    body["concurrent"]?.skip()
     switch objectType(body.string("removeType")) {
     case .table: return .dropTables(relations, ifExists: ifExists, cascade: cascade)
-    case .index: return .dropIndexes(relations, ifExists: ifExists, cascade: cascade)
+    case .index:
+      return .dropIndexes(relations, ifExists: ifExists, cascade: cascade, isConcurrent: body.bool("concurrent"))
     case .function:
       return .dropFunctions(
         body.list("objects").compactMap { functionName($0) }, ifExists: ifExists, cascade: cascade)

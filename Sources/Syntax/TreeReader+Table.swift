@@ -198,14 +198,12 @@ extension TreeReader {
     {
       throw .unsupported("the index option \(option.name)", at: option.location)
     }
-    // An index is built while others write in any case.
-    body["concurrent"]?.skip()
     var index = CreateIndexSyntax(
       name: body.string("idxname"), relation: relation(body["relation"]), keys: [],
       includes: body.list("indexIncludingParams").compactMap { $0["IndexElem"]?.string("name") },
       filter: try optional(body["whereClause"]), isUnique: body.bool("unique"),
       nullsAreEqual: body.bool("nulls_not_distinct"), ifNotExists: body.bool("if_not_exists"),
-      tablespace: body.string("tableSpace"))
+      isConcurrent: body.bool("concurrent"), tablespace: body.string("tableSpace"))
     let range = statementStart...statementEnd
     let isHashed = sharding.indexKeys.first { range.contains($0.offset) }?.isHashed ?? []
     for (position, node) in body.list("indexParams").enumerated() {

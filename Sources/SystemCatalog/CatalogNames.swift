@@ -43,9 +43,9 @@ package final class CatalogNames: ObjectNames.Source {
     known.withLock { known in
       if let known { return known }
       var made = Listings()
-      for table in catalog.tables.values where table.isTable && !table.isOfOtherDatabase {
+      for table in catalog.tables.values where (table.isTable || table.partition != nil) && !table.isOfOtherDatabase {
         for oid in table.partIDs.values { made.owners[oid] = table.id }
-        guard table.hasUserKey else { continue }
+        guard table.isTable, table.hasUserKey else { continue }
         let name = CatalogSnapshot.QualifiedName(schema: table.schema, name: table.primaryKey.constraintName)
         made.primaryKeys[name] = table.partIDs[.primaryKeyIndex]
       }

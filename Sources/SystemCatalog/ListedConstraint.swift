@@ -60,6 +60,7 @@ extension CatalogSnapshot {
         table: table, name: check.name, kind: .check, columns: check.expression.columnsUsed.sorted(),
         condition: check.condition)
     }
+    guard table.isTable else { return constraints }
     for listed in listedIndexes(of: table) where listed.index?.isConstraint ?? true {
       constraints.append(
         ListedConstraint(
@@ -76,7 +77,9 @@ extension CatalogSnapshot {
     return constraints
   }
 
-  package var listedConstraints: [ListedConstraint] { sortedTables.flatMap { listedConstraints(of: $0) } }
+  package var listedConstraints: [ListedConstraint] {
+    sortedObjects.filter { $0.isTable || $0.partition != nil }.flatMap { listedConstraints(of: $0) }
+  }
 }
 
 extension ConstraintDeferral {

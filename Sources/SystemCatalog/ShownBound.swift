@@ -19,20 +19,28 @@ struct ShownBound {
     var values: [String] = []
     for part in relation.primaryKey.columns where offset < key.count {
       let type = relation.columns[part.column].type
-      var reader = KeyReader(key + Self.filling(of: type, descending: part.descending), offset: offset)
-      guard let value = try? reader.read(type: type, descending: part.descending) else { break }
-      offset = reader.position
+      let completed = Self.fillings(of: type, descending: part.descending).lazy.compactMap { [offset] filling in
+        var reader = KeyReader(key + filling, offset: offset)
+        return (try? reader.read(type: type, descending: part.descending)).map { ($0, reader.position) }
+      }
+      // A bound that has only the sign of a number lies at zero.
+      let zero = type.representation == .numeric ? (Datum.numeric(.zero), key.count) : nil
+      guard let (value, end) = completed.first ?? zero else { break }
+      offset = end
       if part.column != relation.partitionPosition { values.append(Self.text(value, type)) }
     }
     return values.isEmpty ? .null : .text("(\(values.joined(separator: ", ")))")
   }
 
-  /// A tablet may begin in the middle of a value. These bytes complete it to the first value with that beginning.
-  private static func filling(of type: SQLType, descending: Bool) -> [UInt8] {
+  /// A tablet may begin in the middle of a value. The first of these that fits completes it to a value with that beginning.
+  private static func fillings(of type: SQLType, descending: Bool) -> [[UInt8]] {
     switch type.representation {
-    case .text, .bytes: descending ? [0xff, 0xff] : [0, 0]
-    case .int2, .int4, .int8, .uuid, .timestamp, .timestampTZ: [UInt8](repeating: 0, count: 16)
-    default: []
+    case .text, .bytes: [descending ? [0xff, 0xff] : [0, 0]]
+    case .int2, .int4, .int8, .uuid, .timestamp, .timestampTZ, .date, .time, .oid, .float4, .float8, .interval:
+      [[UInt8](repeating: 0, count: 16)]
+    // The end mark, behind what a last digit lacks. The bytes of negative numbers are inverted.
+    case .numeric: ([[0], [0, 0], [1, 0], [1, 1, 0]] as [[UInt8]]).flatMap { [$0, $0.map { ~$0 }] }
+    default: [[]]
     }
   }
 

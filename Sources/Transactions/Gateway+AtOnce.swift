@@ -18,6 +18,11 @@ extension Gateway {
       catalog.has(first, of: read.table, version: read.schemaVersion),
       let part = catalog.map.part(with: first)
     else { return nil }
+    if !catalog.pending.isEmpty, let table = catalog.tables[read.table],
+      partitionDropper(of: table, besides: nil) != nil
+    {
+      return nil
+    }
     let isWithin =
       switch read.selection {
       case .points(let keys): keys.count == 1 || part.range.contains(keys[keys.count - 1])
@@ -48,7 +53,7 @@ extension GatewayTransaction {
     let catalog = catalog
     guard let tablet = gateway.soleTablet(of: read, in: catalog) else { return nil }
     // The table may have changed in a way that the snapshot cannot follow.
-    if options.isolation > .readCommitted, (try? table(read.table, version: read.schemaVersion)) == nil { return nil }
+    if options.isolation > .readCommitted, (try? table(of: read)) == nil { return nil }
     let (mayRead, snapshot) = state.withLock { state in
       let hasTime = state.snapshot != nil || options.isolation == .readCommitted
       return (

@@ -1,5 +1,7 @@
 import Catalog
+import Expressions
 import Keys
+import MVCC
 import Mutants
 import Schema
 import Tablet
@@ -210,6 +212,37 @@ extension GatewayTransaction {
       throw Self.tooNew(table)
     }
     return table
+  }
+
+  /// - Throws: also 40001 where the read needs a column that was filled after the snapshot.
+  func table(of read: TableRead) throws(SQLError) -> TableDescriptor {
+    let table = try table(read.table, version: read.schemaVersion)
+    try requireSnapshot(has: read.pipeline.columnsUsed, of: table)
+    return table
+  }
+
+  /// The same for the condition by which a change finds its rows. A row that was filled since cannot be changed anyway.
+  func table(of mutation: TableMutation) throws(SQLError) -> TableDescriptor {
+    let table = try table(mutation.table, version: mutation.schemaVersion)
+    switch mutation.mutation {
+    case .update(_, let filter?, _), .delete(_, let filter?):
+      try requireSnapshot(has: filter.columnsUsed.sorted(), of: table)
+    case .insert, .update, .delete: break
+    }
+    return table
+  }
+
+  private func requireSnapshot(has columns: @autoclosure () -> [Int], of table: TableDescriptor) throws(SQLError) {
+    guard options.isolation > .readCommitted || options.readTime != nil else { return }
+    let time = options.readTime ?? id.start
+    guard table.columns.contains(where: { time < $0.readableFrom }) else { return }
+    let used = columns()
+    for (position, column) in table.columns.enumerated() where time < column.readableFrom && used.contains(position) {
+      throw SQLError(
+        .serializationFailure,
+        "column \"\(column.name)\" of table \"\(table.name)\" is newer than the snapshot of the transaction",
+        hint: "Run the transaction again, or read as of a later time.")
+    }
   }
 
   /// - Throws: 40001 where the table has taken the name of one that the transaction has used. The snapshot would lose its rows.

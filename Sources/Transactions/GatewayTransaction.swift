@@ -199,7 +199,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   ) async throws(SQLError) -> any RowBatches {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
-    let table = try table(read.table, version: read.schemaVersion)
+    let table = try table(of: read)
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
     try requireAtHome(shares.lazy.map(\.tablet), of: table)
@@ -238,7 +238,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   ) async throws(SQLError) -> any RowBatches {
     try requireActive()
     try await gateway.awaitWritable(read.table, for: self, deadline: deadline)
-    let table = try table(read.table, version: read.schemaVersion)
+    let table = try table(of: read)
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
   }
@@ -264,7 +264,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     if !Task.isCancelled, let result = mutateAtOnce(mutation) { return result }
     let catalog = catalog
-    let table = try table(mutation.table, version: mutation.schemaVersion)
+    let table = try table(of: mutation)
     return try await DependentWrites(in: catalog, through: self, deadline: deadline).mutate(mutation, of: table)
   }
 
@@ -280,7 +280,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   ) async throws(SQLError) -> MutationResult {
     try requireActive()
     try await gateway.awaitWritable(mutation.table, for: self, deadline: deadline)
-    let table = try table(mutation.table, version: mutation.schemaVersion)
+    let table = try table(of: mutation)
     state.withLock { $0.note(writing: table) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {

@@ -20,6 +20,8 @@ actor TableReader: RowBatches {
   private let deadline: Deadline?
   /// Whose read it is; nil for one that stands alone.
   private let transaction: GatewayTransaction?
+  /// Of a partitioned table or its index: the table's `readableFrom` when the read began.
+  private let partitionsKnownFrom: HybridTime?
   private var shares: [Share]
   private var time: HybridTime?
   private var hasBegun = false
@@ -48,6 +50,8 @@ actor TableReader: RowBatches {
     self.table = table
     self.read = read
     self.deadline = deadline
+    let base = table.indexedTable.flatMap { gateway.catalog.tables[$0] } ?? table
+    partitionsKnownFrom = base.partitioning == nil ? nil : base.readableFrom
     self.shares = shares.map { Share(tablet: $0.tablet, selection: $0.selection) }
     if case .rows(_, let limit?) = read.pipeline.output { left = limit } else { left = .max }
   }
@@ -140,6 +144,10 @@ actor TableReader: RowBatches {
     }
     for index in moved.reversed() { try await follow(index) }
     if !moved.isEmpty { try await transaction?.confirmReshapedParticipants() }
+    if let time, let partitionsKnownFrom {
+      try await gateway.requirePartitions(
+        of: table, knownFrom: partitionsKnownFrom, at: time, for: transaction?.id, deadline: deadline)
+    }
     if let time { transaction?.hasRead(at: time) }
     holdHistory()
     // Who wants columns wants them all, and has work to do with them.

@@ -34,7 +34,9 @@ package struct SumOfSquares: Sendable {
 extension Numeric {
   /// For the sums that a variance is made of, which may be larger than any value.
   package func addingBeyondLimits(_ other: Numeric) -> Numeric {
-    guard smallForm == nil || other.smallForm == nil, let x = decimal, let y = other.decimal else { return self + other }
+    guard smallForm == nil || other.smallForm == nil, let x = decimal, let y = other.decimal else {
+      return self + other
+    }
     return Numeric(uncheckedDigits: x + y)
   }
 }

@@ -103,8 +103,11 @@ extension Sample {
     materialized.kind = .materializedView(view, isPopulated: true)
     var owned = Example.table([.int4])
     owned.access = Example.access
+    var filled = Example.table([.int4, .int8])
+    filled.columns[1].readableFrom = Example.time
     return [
       ("table", .table(table)), ("table with an owner", .table(owned)), ("materialized view", .table(materialized)),
+      ("filled column", .table(filled)),
     ]
       + kinds.map { name, kind -> (String, CatalogRecord) in
         var object = TableDescriptor(kind, id: TableID(16_500), schema: "s", name: "o")

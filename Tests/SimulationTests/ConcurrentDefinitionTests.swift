@@ -49,6 +49,35 @@ struct ConcurrentDefinitionTests {
     return answer
   }
 
+  @Test("let readers see all rows while a partition is detached and attached again")
+  func reattached() throws {
+    try run(
+      """
+      CREATE TABLE p (k int PRIMARY KEY) PARTITION BY RANGE (k); CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (9);
+      INSERT INTO p VALUES (1), (2)
+      """)
+    let readers = try (1...3).map { node in
+      try cluster.run(on: node) { core in
+        Task(executorPreference: core.runtime.loops[0]) {
+          var answers: Set<String> = []
+          for _ in 0..<100 {
+            answers.insert(await Self.answer(to: "SELECT count(*)::text FROM p WHERE k < 9", at: core))
+            await core.runtime.loops[0].sleep(nanoseconds: 300_000)
+          }
+          return answers
+        }
+      }
+    }
+    for _ in 0..<8 {
+      #expect(
+        try run("ALTER TABLE p DETACH PARTITION p1; ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)") == ""
+      )
+    }
+    for (place, reader) in readers.enumerated() {
+      #expect(try cluster.run(on: place + 1) { _ in await reader.value } == ["2"])
+    }
+  }
+
   @Test(
     "keep the tablespace and the rows of a table that moves while another change waits for a writer",
     arguments: [

@@ -50,6 +50,15 @@ struct PastDefinitionTests {
     #expect(try run(story[1], stale: true) == story[2])
   }
 
+  @Test("see the older columns of a table in which one was filled after their snapshot")
+  func repeatable() throws {
+    let session = try OpenSession(on: 2, of: cluster)
+    try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM fresh")
+    #expect(try run("ALTER TABLE t ADD x serial; UPDATE t SET v = 2") == "")
+    #expect(try session.run("INSERT INTO t VALUES (2, 5); SELECT sum(v) FROM t") == "6")
+    #expect(throws: (any Error).self) { try session.run("DELETE FROM t WHERE x = 1") }
+  }
+
   @Test(
     "show the state of their time or are refused, where they name a time",
     arguments: [
@@ -57,6 +66,8 @@ struct PastDefinitionTests {
       ["ALTER TABLE t ADD x int GENERATED ALWAYS AS (v + 1) STORED", "SELECT x::text FROM t", "40001"],
       ["ALTER TABLE t ADD x serial", "SELECT x::text FROM t", "40001"],
       ["DELETE FROM t; ALTER TABLE t ADD x int NOT NULL", "SELECT x::text FROM t", "40001"],
+      ["ALTER TABLE t ADD x serial", "SELECT count(*) FILTER (WHERE x = 1)::text FROM t", "40001"],
+      ["ALTER TABLE t ADD x serial; UPDATE t SET v = 2", "SELECT v::text FROM t", "1"],
       ["ALTER TABLE t ALTER v TYPE text", "SELECT v FROM t", "40001"],
       ["UPDATE t SET v = 2; ALTER TABLE t ADD x int DEFAULT 7, ADD y int", "SELECT v::text FROM t", "1"],
       ["ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)", "SELECT count(*)::text FROM p1", "1"],

@@ -102,8 +102,6 @@ class Lockstep:
                 session.run("ROLLBACK")
             if outcome := self._compare_tables(end, everything=True):
                 yield outcome
-            # A closed session drops them later, beside the DROP DATABASE.
-            self.ours.run("DISCARD TEMP")
         except Lost as error:
             yield self._recover(end, error)
 

@@ -49,7 +49,7 @@ extension Definer {
       guard let function = try requireOwnership(of: name) else { return }
       if change.name != nil || change.schema != nil { try requireCreation(in: change.schema ?? function.schema) }
     case .dropObjects(.schema, let names, _, _): for name in names { try requireOwnership(ofSchema: name.name) }
-    case .dropTables(let relations, _, _), .dropIndexes(let relations, _, _), .dropObjects(_, let relations, _, _):
+    case .dropTables(let relations, _, _), .dropIndexes(let relations, _, _, _), .dropObjects(_, let relations, _, _):
       for relation in relations { try requireRemoval(of: try named(relation)) }
     case .dropFunctions(let names, _, _): for name in names { try requireRemoval(of: try named(name)) }
     case .truncate(let relations, let cascade, let restartsIdentity):

@@ -87,7 +87,8 @@ extension ByteReader {
         throw .malformed(what: "delimiter")
       }
       return .text(bytes, firstDelimiter: delimiter)
-    case 11: return .moments(count: try readSigned(), sum: try readNumericBeyondLimits(), squares: try readSumOfSquares())
+    case 11:
+      return .moments(count: try readSigned(), sum: try readNumericBeyondLimits(), squares: try readSumOfSquares())
     case 12:
       return .floatMoments(count: try readDouble(), sum: try readDouble(), squares: try readDouble())
     case 13: return .elements(try readArray { (reader) throws(CodingError) in try reader.readDatum() })

@@ -33,11 +33,14 @@ extension ExpressionBinder {
     let found = scopes.list.filter { scope in
       (names.count == 2 ? scope.isNamed && scope.name == names[0] : scope.isOpen) && scope.position(of: column) == nil
     }
-    guard found.count == 1, let oid = found[0].columns.first?.tableOID,
-      let table = context.catalog.tables[TableID(oid)],
-      table.isTable, table.columns.count == found[0].columns.count
-    else { return nil }
-    return TableSource(table: table, scope: found[0])
+    // Subqueries, functions and VALUES have no such columns.
+    let sources = found.compactMap { scope -> TableSource? in
+      guard let oid = scope.columns.first?.tableOID, let table = context.catalog.tables[TableID(oid)], table.isTable,
+        table.columns.count == scope.columns.count
+      else { return nil }
+      return TableSource(table: table, scope: scope)
+    }
+    return sources.count == 1 ? sources[0] : nil
   }
 
   /// `xmin`, by which clients see whether a row was changed since they have read it: in PostgreSQL the transaction that wrote it.

@@ -22,13 +22,17 @@ extension StatementBinder {
     excluded.offset = table.columns.count
     var binder = self.binder(Scopes([scope, excluded]), clause: "ON CONFLICT DO UPDATE")
     binder.rowsAreMany = true
-    let bound = try bindAssignments(assignments, table, &binder).filter { assignment in
+    var bound = try bindAssignments(assignments, table, &binder).filter { assignment in
       guard table.keyPositions.contains(assignment.column), case .column(let place, _) = assignment.value else {
         return true
       }
       // Libraries set all columns. Rows that meet by this key have it in common already.
       let isProposed = arbiter.hasPrimaryKey && place == table.columns.count + assignment.column
       return place != assignment.column && !isProposed
+    }
+    let partitionKey = context.catalog.allPartitionKeyPositions(of: table)
+    if !bound.contains(where: { partitionKey.contains($0.column) }) {
+      bound.removeAll { $0.column == table.partitionPosition }
     }
     if let item = bound.first(where: { table.keyPositions.contains($0.column) }) {
       let name = table.columns[item.column].name

@@ -107,6 +107,23 @@ extension SQLSession {
 
   // MARK: - FROM STDIN
 
+  /// - Throws: 55000 unless the transaction has created or truncated the table since its last savepoint.
+  private func requireNew(_ relation: RelationSyntax, in data: any Transaction) throws(SQLError) {
+    guard let object = bindingContext().object(relation) else { return }
+    if object.isDivided { throw SQLError(.featureNotSupported, "cannot perform COPY FREEZE on a partitioned table") }
+    let catalog = dataPlane.catalog
+    // TRUNCATE of a partition locks its table, and leaves no other trace in the catalog.
+    if let table = object.partition?.table, catalog.pending[table]?.owner == data.id { return }
+    let made = catalog.pending[object.id]?.states.first { $0.table?.storage == object.storage }
+    guard catalog.isPrivate(object.id, to: data.id), let made,
+      made.statement > transaction?.savepoints.last?.mark?.sequence ?? 0
+    else {
+      throw SQLError(
+        .objectNotInPrerequisiteState,
+        "cannot perform COPY FREEZE because the table was not created or truncated in the current subtransaction")
+    }
+  }
+
   private func copyIn(
     _ copy: CopySyntax, _ options: CopyOptions, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> Int {
@@ -126,6 +143,7 @@ extension SQLSession {
       next.beginStatement()
       return next
     }
+    if options.freezes { try requireNew(relation, in: data) }
     loader.firstLoad = freshTables.beginLoad(of: loader.table)
     try await sink.copyInBegin(format: options.dataFormat, columnCount: loader.columnCount)
     let random = self.random

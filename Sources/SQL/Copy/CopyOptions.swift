@@ -32,6 +32,8 @@ struct CopyOptions: Sendable {
   var forceNotNull = Columns.none
   var forceNull = Columns.none
   var encoding: ClientEncoding
+  /// All rows of a new table become visible at once anyway, so this only demands such a table.
+  var freezes = false
 
   /// - Throws: 42601, 22023 or 0A000, in PostgreSQL's words.
   init(_ options: [OptionSyntax], isFrom: Bool, clientEncoding: ClientEncoding) throws(SQLError) {
@@ -51,8 +53,7 @@ struct CopyOptions: Sendable {
     for option in options {
       switch option.name {
       case "format": break
-      // All rows of a new table are visible to all at once anyway.
-      case "freeze": _ = try StatementBinder.isOn(option)
+      case "freeze": freezes = try StatementBinder.isOn(option)
       case "delimiter": delimiter = try Self.character(Self.text(option), of: "delimiter", option)
       case "null": null = Array(try Self.text(option).utf8)
       case "header": try setHeader(option, isFrom: isFrom)

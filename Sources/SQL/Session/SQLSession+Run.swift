@@ -500,7 +500,7 @@ extension SQLSession {
     return .bool(false)
   }
 
-  /// `setval`: at once and for everybody, whatever becomes of the transaction, unless that one has made the sequence.
+  /// `setval`: at once and for everybody, whatever becomes of the transaction, unless that one has made or restarted the sequence.
   private func setValue(_ value: Int64, of object: TableDescriptor, isCalled: Bool) async throws(SQLError) {
     if !object.isTemporary { try requireWritable("setval()") }
     guard let sequence = object.sequence else { return }

@@ -194,3 +194,31 @@ INSERT INTO numbered DEFAULT VALUES RETURNING currval('numbered_id_seq');
 ERROR: 0A000: currval or lastval in an INSERT whose defaults advance the sequence is not supported
 HINT: Use RETURNING with the column, or call nextval in the statement.
 
+# The bound has to imply a check that the partitioned table lacks.
+CREATE TABLE ranged (a int, b numeric) PARTITION BY RANGE (a); CREATE TABLE narrow (a int CHECK (a >= 0 AND a < 9), b numeric);
+CREATE TABLE listed (a int, b numeric) PARTITION BY LIST (b); CREATE TABLE spelt (a int, b numeric CHECK (b::text = '1'));
+----
+CREATE TABLE
+CREATE TABLE
+CREATE TABLE
+CREATE TABLE
+
+ALTER TABLE ranged ATTACH PARTITION narrow FOR VALUES FROM (0) TO (10);
+----
+ERROR: 0A000: attaching a table that would lose its constraint "narrow_a_check" is not supported
+HINT: A partition has only what its table has. Drop it first, or give "ranged" the same.
+
+ALTER TABLE ranged ATTACH PARTITION narrow FOR VALUES FROM (MINVALUE) TO (9);
+----
+ERROR: 0A000: attaching a table that would lose its constraint "narrow_a_check" is not supported
+HINT: A partition has only what its table has. Drop it first, or give "ranged" the same.
+
+ALTER TABLE listed ATTACH PARTITION spelt FOR VALUES IN (1);
+----
+ERROR: 0A000: attaching a table that would lose its constraint "spelt_b_check" is not supported
+HINT: A partition has only what its table has. Drop it first, or give "listed" the same.
+
+ALTER TABLE ranged ATTACH PARTITION narrow FOR VALUES FROM (0) TO (9);
+----
+ALTER TABLE
+

@@ -92,6 +92,10 @@ DETAIL: Key (id)=(1) already exists.
 CONTEXT: COPY c, line 1
 
 COPY c (id) FROM STDIN WITH (freeze on);
+----
+ERROR: 55000: cannot perform COPY FREEZE because the table was not created or truncated in the current subtransaction
+
+COPY c (id) FROM STDIN WITH (freeze off);
 <30
 <31
 ----

@@ -116,6 +116,23 @@ count:bigint|sum:bigint
 1000|500500
 SELECT 1
 
+CREATE TABLE priced (price numeric PRIMARY KEY); INSERT INTO priced SELECT (g - 500) * 1.5 FROM generate_series(1, 1000) g;
+----
+CREATE TABLE
+INSERT 0 1000
+
+ALTER TABLE priced SPLIT INTO 3 TABLETS;
+----
+ALTER TABLE
+
+SELECT lower_bound, upper_bound FROM sys.tablets WHERE table_name = 'priced' ORDER BY lower_bound;
+----
+lower_bound:text|upper_bound:text
+('-1')|('250')
+('250')|∅
+∅|('-1')
+SELECT 3
+
 CREATE TABLE small (id int PRIMARY KEY);
 ----
 CREATE TABLE

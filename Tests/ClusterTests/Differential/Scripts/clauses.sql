@@ -18,3 +18,9 @@ SELECT U&'\12' -- fails
 SELECT E'\ud800' -- fails
 CREATE FUNCTION atomic(return int) RETURNS int LANGUAGE sql RETURN return + 1
 SELECT atomic(1)
+CREATE TABLE in_block (a int)
+CREATE INDEX in_block_a ON in_block (a)
+SELECT 1; CREATE INDEX CONCURRENTLY ON in_block (a) -- fails
+SELECT 1; DROP INDEX CONCURRENTLY in_block_a -- fails
+CREATE TABLE linked (url text)
+CREATE INDEX ON linked (sha256(url::bytea))

@@ -120,3 +120,34 @@ INSERT INTO spread SELECT nullif(n % 7, 3), n * 987654321987, repeat('k', n + 20
 SELECT tableoid::regclass::text, b FROM spread
 SELECT tableoid::regclass::text, * FROM spread_1
 SELECT s::text FROM spread_1 s
+-- A check that repeats the bound stays with the attached table until it is dropped.
+CREATE TABLE dated (day date NOT NULL, n int) PARTITION BY RANGE (day)
+CREATE TABLE january (day date NOT NULL, n int, CONSTRAINT in_january CHECK (day >= DATE '2024-01-01' AND day < DATE '2024-02-01'))
+CREATE TABLE february (day date NOT NULL, n int, CONSTRAINT in_february CHECK (day IS NOT NULL AND day BETWEEN '2024-02-01' AND '2024-02-29'))
+INSERT INTO january VALUES ('2024-01-31', 1)
+ALTER TABLE dated ATTACH PARTITION january FOR VALUES FROM ('2024-01-01') TO ('2024-02-01')
+ALTER TABLE dated ATTACH PARTITION february FOR VALUES FROM ('2024-02-01') TO ('2024-03-01')
+SELECT conname, contype, conkey, pg_get_constraintdef(oid) IS NULL FROM pg_constraint WHERE conrelid IN ('january'::regclass, 'february'::regclass)
+ALTER TABLE january DROP CONSTRAINT in_january
+ALTER TABLE january DROP CONSTRAINT in_january -- fails
+ALTER TABLE january DROP CONSTRAINT IF EXISTS in_january
+ALTER TABLE dated RENAME day TO at
+INSERT INTO dated VALUES ('2024-02-29', 2) RETURNING tableoid::regclass
+UPDATE dated SET n = n + x FROM (VALUES (1)) s (x) RETURNING *, tableoid::regclass
+ALTER TABLE dated DETACH PARTITION january
+ALTER TABLE dated DETACH PARTITION february
+INSERT INTO january VALUES ('2025-01-01', 3)
+INSERT INTO february VALUES ('2025-01-01', 3) -- fails
+CREATE TABLE zoned (zone varchar(5), at timestamptz) PARTITION BY LIST (zone)
+CREATE TABLE zoned_n (zone varchar(5), at timestamptz, CHECK (zone IN ('n', 'ne')))
+CREATE TABLE zoned_s PARTITION OF zoned FOR VALUES IN ('s') PARTITION BY RANGE (at)
+CREATE TABLE zoned_s24 (zone varchar(5), at timestamptz, CHECK (zone = 's' AND '2024-01-01' <= at AND at < '2025-01-01'))
+BEGIN; ALTER TABLE zoned ATTACH PARTITION zoned_n FOR VALUES IN ('n', 'ne'); ALTER TABLE zoned_n DROP CONSTRAINT zoned_n_zone_check; COMMIT
+ALTER TABLE zoned_s ATTACH PARTITION zoned_s24 FOR VALUES FROM ('2024-01-01') TO ('2025-01-01')
+INSERT INTO zoned VALUES ('ne', NULL), ('s', '2024-06-01') RETURNING tableoid::regclass
+-- An upsert may set the partition key to the value that it has.
+CREATE TABLE stocked (sku int, shop text, n int, PRIMARY KEY (sku, shop)) PARTITION BY LIST (shop)
+CREATE TABLE stocked_n PARTITION OF stocked FOR VALUES IN ('n')
+INSERT INTO stocked VALUES (1, 'n', 1)
+INSERT INTO stocked VALUES (1, 'n', 2) ON CONFLICT (sku, shop) DO UPDATE SET shop = excluded.shop, n = excluded.n RETURNING *
+INSERT INTO stocked_n VALUES (1, 'n', 3) ON CONFLICT (sku, shop) DO UPDATE SET shop = excluded.shop RETURNING *
