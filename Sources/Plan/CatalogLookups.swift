@@ -6,9 +6,11 @@ import Values
 // Questions about the catalog that planning, execution and definitions share.
 
 extension CatalogSnapshot {
-  /// Tables, views, sequences and schemas, by id; not the relations of indexes.
+  /// Tables, views, sequences and schemas, by id; not the relations of indexes, nor the system's own tables, which a dump must not have.
   package var sortedObjects: [TableDescriptor] {
-    tables.values.filter { !$0.isIndex && !$0.name.isEmpty && !$0.isOfOtherDatabase }.sorted { $0.id < $1.id }
+    tables.values.filter { !$0.isIndex && !$0.name.isEmpty && !$0.isOfOtherDatabase && $0.schema != "sys" }.sorted {
+      $0.id < $1.id
+    }
   }
 
   package var sortedTables: [TableDescriptor] { sortedObjects.filter(\.isTable) }

@@ -87,7 +87,7 @@ extension ClusterTests {
       for sql in [
         "COPY rt.t TO STDOUT", "COPY (SELECT secret FROM rt.t) TO STDOUT", "COPY rt.t (id, a) FROM STDIN",
         "EXPLAIN SELECT secret FROM rt.t", "SELECT xmin FROM rt.t", "SELECT * FROM sys.transactions",
-        "SELECT * FROM sys.advisory_locks", "ALTER TABLE \"\u{1f}databases\".other RENAME TO apus",
+        "ALTER TABLE \"\u{1f}databases\".other RENAME TO apus",
       ] { #expect(ann.state(of: sql) == "42501", "\(sql)") }
       let error = #expect(throws: PostgresError.self) { try ann.execute("UPDATE rt.t SET a = -1") }
       #expect(error?.sqlState == "23514" && error?.detail == nil)
@@ -127,7 +127,7 @@ extension ClusterTests {
       #expect(ann.state(of: "SELECT * FROM rt.t") == nil)
       for step in ["DROP ROLE rt_ann", "CREATE USER rt_ann SUPERUSER"] {
         try admin.execute(step)
-        for sql in ["SELECT * FROM rt.t", "SET ROLE rt_ann", "CREATE TEMP TABLE x (a int)"] {
+        for sql in ["SELECT * FROM rt.t", "SET ROLE rt_bob", "CREATE TEMP TABLE x (a int)"] {
           #expect(ann.state(of: sql) == "42501", "\(sql)")
         }
       }

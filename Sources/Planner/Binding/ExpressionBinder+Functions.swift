@@ -214,6 +214,16 @@ extension ExpressionBinder {
     if let size = SizeFunction(rawValue: name), count == 1 || count == 2 && size == .relation {
       return try self.size(size, call)
     }
+    // Without a role these ask about the session's, which is not the one that counts in a SECURITY DEFINER function.
+    if context.roles.isOfDefiner, name == "pg_has_role" || name.hasPrefix("has_") && name.hasSuffix("_privilege"),
+      count == (name == "has_column_privilege" ? 3 : 2), call.isBuiltIn
+    {
+      var named = call
+      let role = context.facts.shownName(of: context.roles.current, in: context.catalog)
+      let type = TypeNameSyntax(names: ["name"], modifiers: [], isArray: false, location: nil)
+      named.arguments.insert(.cast(.constant(.string(role), at: nil), type, at: nil), at: 0)
+      return try function(named)
+    }
     if let fact = SessionFact(rawValue: name), count == 0 { return try slot(.fact(fact), fact.type, call) }
     switch (name, count) {
     case ("pg_typeof", 1):

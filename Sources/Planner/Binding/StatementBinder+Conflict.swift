@@ -60,6 +60,7 @@ extension StatementBinder {
     let indexes = table.indexes.filter { $0.isUnique && $0.state.isReadable }
     if let name = syntax.constraint {
       if table.hasUserKey, name == table.primaryKey.constraintName {
+        for position in table.userKeyPositions { context.authorize(reading: scope.columns[position]) }
         return ConflictArbiter(hasPrimaryKey: true, indexes: [], isNamed: true)
       }
       guard let index = indexes.first(where: { $0.isConstraint && $0.name == name }) else {
@@ -67,6 +68,9 @@ extension StatementBinder {
           .undefinedObject, "constraint \"\(name)\" for table \"\(table.name)\" does not exist", at: nil)
       }
       try requireImmediate([index])
+      for position in index.userKeys(of: table).compactMap(\.column) {
+        context.authorize(reading: scope.columns[position])
+      }
       return ConflictArbiter(hasPrimaryKey: false, indexes: [index], isNamed: true)
     }
     guard let elements = syntax.elements else {

@@ -120,6 +120,7 @@ CREATE FUNCTION peek() RETURNS text LANGUAGE sql SECURITY DEFINER SET search_pat
 CREATE FUNCTION put(n int) RETURNS name LANGUAGE sql SECURITY DEFINER AS 'INSERT INTO t (a) VALUES (n); SELECT current_user'
 CREATE FUNCTION draw() RETURNS bigint LANGUAGE sql SECURITY DEFINER AS $$SELECT nextval('t_id_seq') * 0$$
 CREATE FUNCTION flee() RETURNS text LANGUAGE sql SECURITY DEFINER AS $$SELECT set_config('role', 'r_cat', false)$$
+CREATE FUNCTION may() RETURNS bool LANGUAGE sql SECURITY DEFINER AS $$SELECT has_table_privilege('t', 'delete')$$
 CREATE FUNCTION look() RETURNS text LANGUAGE sql AS 'SELECT max(secret) FROM t'
 CREATE TABLE public.r_not_here (a int) -- fails
 GRANT SELECT (id, a), UPDATE (a), INSERT (a) ON t TO r_cat
@@ -144,6 +145,7 @@ SELECT peek()
 SELECT look() -- fails
 SELECT put(3)
 SELECT draw()
+SELECT may()
 SELECT flee() -- fails
 SELECT current_user
 INSERT INTO t (a) VALUES (4) -- fails
@@ -163,6 +165,9 @@ PREPARE hidden AS SELECT secret FROM t
 EXECUTE hidden -- fails
 RESET ROLE
 GRANT USAGE ON SEQUENCE t_id_seq TO r_cat
+SET ROLE r_cat
+INSERT INTO t (a) VALUES (4) ON CONFLICT ON CONSTRAINT t_secret_key DO NOTHING -- fails
+RESET ROLE
 GRANT SELECT (secret) ON t TO r_cat
 SET ROLE r_cat
 EXECUTE hidden
