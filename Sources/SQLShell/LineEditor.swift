@@ -28,6 +28,9 @@ final class LineEditor {
   /// - Returns: nil where this terminal cannot be edited on.
   init?(historyFile: String?) {
     Self.useUTF8()
+    // libedit changes the mode of the file that it saves to, which must not happen to a device such as /dev/null.
+    var status = stat()
+    let historyFile = historyFile.flatMap { stat($0, &status) == 0 && status.st_mode & S_IFMT != S_IFREG ? nil : $0 }
     self.historyFile = historyFile
     guard let input = fdopen(dup(0), "r"), let output = fdopen(dup(1), "w"), let errors = fdopen(dup(2), "w"),
       let edit = el_init("apus", input, output, errors)
