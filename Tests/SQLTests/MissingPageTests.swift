@@ -18,6 +18,11 @@ import Values
       }
       return true
     }
+    func works(_ queries: [String]) async -> Bool {
+      for query in queries where await !session.transcript("SELECT \(query)").contains("ERROR: ") { return true }
+      return false
+    }
+    _ = await session.transcript("CREATE TABLE \(PostgreSQLFunction.table) (a int)")
     var types: [String] = []
     for entry in TypeCatalog.all where entry.type != "p" && entry.type != "c" && entry.elementOID == 0 {
       let said = await session.transcript("SELECT NULL::\(entry.internalName)")
@@ -26,9 +31,11 @@ import Values
     let missing = Set(types)
     var functions: [String: (refused: Bool, known: Bool)] = [:]
     for function in PostgreSQLFunction.all where !function.types.contains(where: missing.contains) {
-      let isMissing = await isRefused(function.call)
+      var isMissing = await isRefused(function.call)
+      if isMissing, await works(function.otherSpellings) { isMissing = false }
+      let isKnown = if isMissing { await works(function.shorterCalls) } else { true }
       let before = functions[function.name] ?? (refused: false, known: false)
-      functions[function.name] = (before.refused || isMissing, before.known || !isMissing)
+      functions[function.name] = (before.refused || isMissing, before.known || isKnown)
     }
     let unknown = functions.filter { $0.value.refused && !$0.value.known }.keys.sorted()
     let partial = functions.filter { $0.value.refused && $0.value.known }.keys.sorted()
@@ -80,7 +87,29 @@ import Values
 private struct PostgreSQLFunction {
   var name: String
   var types: [String]
-  var call: String
+  var arguments: [String]
+
+  static let table = "some_rows"
+
+  var call: String { call(with: arguments) }
+
+  /// For functions that are key words, need a list of columns or a row type, or take only constants.
+  var otherSpellings: [String] {
+    let constants = arguments.map { $0 == "NULL::bool" ? "true" : $0 == "1" ? "NULL::\(Self.table)" : $0 }
+    let calls = [call(with: constants), "* FROM \(call(with: constants))", "* FROM \(call) AS r (a int)"]
+    return arguments.isEmpty ? calls + [name] : calls
+  }
+
+  /// Without the last argument, which may have a default.
+  var shorterCalls: [String] {
+    guard arguments.count > 1 else { return [] }
+    let shorter = PostgreSQLFunction(name: name, types: types, arguments: arguments.dropLast())
+    return [shorter.call] + shorter.otherSpellings
+  }
+
+  private func call(with arguments: [String]) -> String {
+    "pg_catalog.\"\(name)\"(\(arguments.joined(separator: ", ")))"
+  }
 
   /// Without those that only types, indexes, operators and the server itself use.
   static let all: [PostgreSQLFunction] = {
@@ -125,8 +154,7 @@ private struct PostgreSQLFunction {
         default: "NULL::\(type)"
         }
       }
-      return PostgreSQLFunction(
-        name: name, types: types, call: "pg_catalog.\"\(name)\"(\(arguments.joined(separator: ", ")))")
+      return PostgreSQLFunction(name: name, types: types, arguments: arguments)
     }.compactMap { $0 }
   }()
 }
