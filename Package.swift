@@ -64,6 +64,7 @@ let package = Package(
       name: "Runtime", dependencies: ["Mutants", nio, nioPosix, logging, deque, heap], swiftSettings: strict),
     .target(name: "PostgresClient", dependencies: ["CLibPQ", "Encodings"], swiftSettings: strict),
     .target(name: "Checkers", swiftSettings: strict),
+    .target(name: "Histograms", dependencies: ["Coding"], swiftSettings: strict),
     .target(name: "Passwords", dependencies: ["COpenSSL"], swiftSettings: strict),
 
     // Floor 2
@@ -105,13 +106,13 @@ let package = Package(
     // Floor 6
     .target(
       name: "SessionState",
-      dependencies: ["Encodings", "Keys", "Mutants", "Schema", "Syntax", "Values"],
+      dependencies: ["Coding", "Encodings", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values"],
       swiftSettings: strict),
     .target(
       name: "Tablet",
       dependencies: [
         "Mutants", "Coding", "Values", "Batches", "Keys", "PlacementRules", "Runtime", "Raft", "WriteAheadLog",
-        "Storage",
+        "Storage", "Histograms",
         "Expressions",
         "Schema", "MVCC", "Transport", nio, deque, logging,
       ],
@@ -142,7 +143,7 @@ let package = Package(
       name: "Transactions",
       dependencies: [
         "Mutants", "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Tablet",
-        "Catalog", "Transport", nio, deque, logging,
+        "Catalog", "Histograms", "Transport", nio, deque, logging,
       ],
       swiftSettings: strict),
 
@@ -203,8 +204,7 @@ let package = Package(
       dependencies: [
         "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
         "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "Executor", "SQL", "PostgresWire",
-        "Passwords", "Security", nio, nioPosix,
-        nioHTTP,
+        "Histograms", "Passwords", "Security", nio, nioPosix, nioHTTP,
         logging, .product(name: "Yams", package: "Yams"),
       ],
       swiftSettings: strict),
@@ -301,11 +301,13 @@ let package = Package(
       name: "FormatTests",
       dependencies: [
         "Node", "Transactions", "Catalog", "Tablet", "MVCC", "Schema", "Expressions", "Transport", "WriteAheadLog",
-        "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", nio,
+        "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", "Histograms", "SessionState", "Server",
+        nio,
       ],
       exclude: ["Samples"], swiftSettings: tests),
     .testTarget(
-      name: "ServerTests", dependencies: ["Server", "PlacementRules", "Keys", "Runtime"], swiftSettings: tests),
+      name: "ServerTests", dependencies: ["Server", "Histograms", "PlacementRules", "Keys", "Runtime"],
+      swiftSettings: tests),
     .testTarget(
       name: "SimulationTests",
       dependencies: [
@@ -317,7 +319,10 @@ let package = Package(
     .testTarget(name: "LiveWorkloadsTests", dependencies: ["LiveWorkloads", "Checkers"], swiftSettings: tests),
     .testTarget(
       name: "ClusterTests", dependencies: ["Mutants", "PostgresClient", "LiveWorkloads", "TestSupport"],
-      exclude: ["terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts"],
+      exclude: [
+        "terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts",
+        "Monitoring/alerts-test.yml",
+      ],
       swiftSettings: tests),
     .testTarget(name: "RepositoryTests", swiftSettings: tests),
   ]

@@ -30,6 +30,8 @@ node_dead_after: 900           # seconds of silence after which a node's replica
 max_clock_skew_ms: 500         # how far the clocks of two nodes may be apart
 loops: 0                       # event loops (threads); 0 stands for one
 log_level: info                # trace, debug, info, notice, warning, error, critical
+log_format: text               # text or json
+log_min_duration_statement: -1 # log statements that take so long, as 250ms or 2s; -1 for none
 block_cache_mib: 128           # memory for stored blocks that were read
 row_cache_mib: 64              # memory for rows that are read by key; 0 for none
 memory_mib: 0                  # memory for all that clients ask for: queries, cursors, transactions; 0: a quarter of the machine's or container's

@@ -26,6 +26,8 @@ package enum SlotSource: Sendable {
   case cursorKey(cursor: String, TableID, place: Int)
   case notify(channel: Expression, payload: Expression)
   case node(NodeFunction, [Expression])
+  /// `pg_stat_statements_reset`: of a user, a database and a query id, as far as they are given.
+  case resetStatements([Expression])
   /// A column of an outer query: NULL until that one has a row.
   case outerColumn
   /// A call in the body of a function that has its own role or search path.
@@ -38,7 +40,7 @@ package enum SlotSource: Sendable {
       [a]
     case .advisory(_, let keys): keys
     case .within(_, let call): call.arguments
-    case .node(_, let arguments): arguments
+    case .node(_, let arguments), .resetStatements(let arguments): arguments
     case .setConfig(let a, let b, let c), .setValue(let a, let b, let c): [a, b, c]
     case .currentSetting(let a, let b): [a] + (b.map { [$0] } ?? [])
     case .notify(let a, let b): [a, b]
@@ -60,6 +62,7 @@ package enum SlotSource: Sendable {
     case .size(let function, _): .size(function, arguments[0])
     case .sequenceState(_, let lastAlone): .sequenceState(arguments[0], lastAlone: lastAlone)
     case .node(let call, _): .node(call, arguments)
+    case .resetStatements: .resetStatements(arguments)
     case .notify: .notify(channel: arguments[0], payload: arguments[1])
     case .advisory(let call, _): .advisory(call, arguments)
     case .setConfig: .setConfig(name: arguments[0], value: arguments[1], isLocal: arguments[2])
@@ -92,7 +95,8 @@ package enum SlotSource: Sendable {
   package var isVolatile: Bool {
     switch self {
     case .within(_, let call): call.isVolatile
-    case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node:
+    case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node,
+      .resetStatements:
       true
     case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .isLocalTable, .size, .outerColumn,
       .sequenceState, .cursorKey:

@@ -43,7 +43,7 @@ package final class ApusNode: Sendable {
   /// - Parameter absoluteDataDirectory: where its data is; the directory is made if it does not exist.
   /// - Throws: `NodeStartError` and `ConfigurationError` with what to do; anything else with what happened.
   package static func start(
-    _ configuration: NodeConfiguration, absoluteDataDirectory: String, logger: Logger
+    _ configuration: NodeConfiguration, absoluteDataDirectory: String, logger: Logger, log: NodeLog
   ) async throws -> ApusNode {
     guard let cluster = configuration.clusterID else { throw ConfigurationError("cluster is not an id") }
     let files = try configuration.securityFiles()
@@ -123,6 +123,8 @@ package final class ApusNode: Sendable {
       }
     }
     limits.connectionsMax = configuration.connectionsMax
+    limits.logMinDurationMilliseconds = configuration.logMinDurationMilliseconds
+    limits.logSlowStatement = { $0.write(to: logger) }
     limits.execution.spillSpace = SpillSpace(
       absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking, loop: runtime.loops[0])
     let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
@@ -134,9 +136,11 @@ package final class ApusNode: Sendable {
         forwardCancel: { SessionServices.forward($0, from: node) })
     }
     SessionServices.serve(sessions.registry, of: sql, on: node)
+    StatementServices.serve(sessions.registry.statements, on: node)
     let status = StatusPages(
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
+      log: log, recent: RecentActivity(of: node, sessions.registry.statements),
       started: runtime.clock.wallMicroseconds())
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, roles: roles, runtime: runtime)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {

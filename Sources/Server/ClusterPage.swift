@@ -49,6 +49,7 @@ enum ClusterPage {
       color: var(--soft); }
     .badge.yes { color: var(--good); border-color: var(--good); } .badge.later { color: var(--warn); border-color: var(--warn); }
     a { color: var(--data); } footer { margin-top: 32px; }
+    \#(ActivityCharts.style)
     </style>
     </head>
     <body>
@@ -57,6 +58,7 @@ enum ClusterPage {
     <h2>Nodes</h2>
     <div id="map"></div>
     <p class="key soft"><i class="leader"></i> leads a tablet &nbsp; <i></i> follows &nbsp; <i class="reader"></i> only reads &nbsp; <i class="joining"></i> copies the data</p>
+    \#(ActivityCharts.body)
     <h2>Tablespaces</h2>
     <div class="scroll"><table id="tablespaces"></table></div>
     <h2>Moves</h2>
@@ -64,6 +66,7 @@ enum ClusterPage {
     <footer>
     Pages of this node:
     <a href="/cluster">/cluster</a> these figures as JSON ·
+    <a href="/activity">/activity</a> the last hour and the costliest statements as JSON ·
     <a href="/status">/status</a> nodes, tables, tablets, leaders and lag as JSON ·
     <a href="/transactions">/transactions</a> open transactions of all nodes, and who waits for whom ·
     <a href="/folder">/folder</a> what is on this node's disk ·
@@ -153,6 +156,7 @@ enum ClusterPage {
       setTimeout(ask, 2000);
     }
     ask();
+    \#(ActivityCharts.script)
     </script>
     </body>
     </html>

@@ -1,3 +1,4 @@
+import Histograms
 import Keys
 import Node
 import PostgresWire
@@ -10,6 +11,7 @@ struct MetricsPage {
   var node: NodeCore
   var sql: PostgresServer
   var sessions: SessionRegistry
+  var droppedLogLines: Int
   var standstills: (count: Int, nanoseconds: UInt64)
   var security: SecurityStatus
   /// Microseconds since the Unix epoch.
@@ -77,6 +79,10 @@ struct MetricsPage {
       "apus_sql_statement_restarts_total",
       "Statements that lost against another transaction and ran again by themselves.",
       Double(sessions.statementRestarts))
+    addStatements(to: &page)
+    page.counter(
+      "apus_log_lines_dropped_total", "Lines of the node's log that could not be written.", Double(droppedLogLines))
+
     let peers = node.transport.peerStatus().sorted { $0.key < $1.key }
     page.begin("apus_peer_connected", "Whether another node is connected.", "gauge")
     for (peer, status) in peers {
@@ -147,6 +153,33 @@ struct MetricsPage {
     }
     return page.text
   }
+
+  /// These error codes have a series from the start, so that a rate sees their first error.
+  private static let watchedErrors = ["40001", "40003", "40P01", "53100", "53200", "55P03", "57014", "XX000"]
+
+  private func addStatements(to page: inout Page) {
+    let metrics = sessions.statements.metrics
+    let byKind = zip(StatementKind.allCases, metrics.durations).map { (labels: [("kind", "\($0)")], histogram: $1) }
+    page.begin("apus_sql_statements_total", "Statements that ran, with or without an error.", "counter")
+    for (labels, histogram) in byKind { page.sample("apus_sql_statements_total", Double(histogram.count), labels) }
+    page.histograms(
+      "apus_sql_statement_duration_seconds", "Time from the start of a statement to its last row.", byKind)
+    page.begin("apus_sql_errors_total", "Errors of statements that clients got, by SQLSTATE.", "counter")
+    for code in Set(Self.watchedErrors).union(metrics.errors.keys).sorted() {
+      page.sample("apus_sql_errors_total", Double(metrics.errors[code] ?? 0), [("code", code)])
+    }
+    let counts = sessions.counts.values
+    page.begin("apus_sql_transactions_total", "Transactions that ended.", "counter")
+    page.sample("apus_sql_transactions_total", Double(counts.reduce(0) { $0 + $1.commits }), [("outcome", "commit")])
+    page.sample(
+      "apus_sql_transactions_total", Double(counts.reduce(0) { $0 + $1.rollbacks }), [("outcome", "rollback")])
+    page.histograms(
+      "apus_sql_commit_duration_seconds", "Time to commit a transaction that wrote.", [([], metrics.commits)])
+    page.histograms(
+      "apus_lock_wait_duration_seconds",
+      "Waits for locks: of rows at the tablet's leader, of tables at the session's node.",
+      [([("lock", "row")], node.rowLockWaits), ([("lock", "table")], node.tableLockWaits)])
+  }
 }
 
 /// Lines of the exposition format.
@@ -173,16 +206,32 @@ private struct Page {
     sample(name, value)
   }
 
-  /// - Parameter upperBound: of the bucket with this number, in the metric's unit; the last bucket has none.
+  mutating func histograms(_ name: String, _ help: String, _ all: [(labels: [(String, String)], histogram: Histogram)])
+  {
+    begin(name, help, "histogram")
+    for (labels, histogram) in all {
+      buckets(
+        name, labels, counts: histogram.counts.map { Int(clamping: $0) }, sum: Double(histogram.sumNanoseconds) / 1e9,
+        upperBound: Histogram.upperBoundSeconds)
+    }
+  }
+
   mutating func histogram(_ name: String, _ help: String, counts: [Int], sum: Double, upperBound: (Int) -> Double) {
     begin(name, help, "histogram")
+    buckets(name, [], counts: counts, sum: sum, upperBound: upperBound)
+  }
+
+  /// - Parameter upperBound: of the bucket with this number, in the metric's unit; the last bucket has none.
+  private mutating func buckets(
+    _ name: String, _ labels: [(String, String)], counts: [Int], sum: Double, upperBound: (Int) -> Double
+  ) {
     var total = 0
     for (number, count) in counts.enumerated() {
       total += count
       let bound = number == counts.count - 1 ? "+Inf" : "\(upperBound(number))"
-      sample("\(name)_bucket", Double(total), [("le", bound)])
+      sample("\(name)_bucket", Double(total), labels + [("le", bound)])
     }
-    sample("\(name)_sum", sum)
-    sample("\(name)_count", Double(total))
+    sample("\(name)_sum", sum, labels)
+    sample("\(name)_count", Double(total), labels)
   }
 }

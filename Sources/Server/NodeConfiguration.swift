@@ -2,6 +2,7 @@ import Keys
 import Logging
 import Node
 import Runtime
+import SessionState
 import Tablet
 import Transport
 import Yams
@@ -57,6 +58,9 @@ package struct NodeConfiguration: Sendable, Equatable {
   /// Event loops; 0 stands for one.
   package var loops = 0
   package var logLevel = Logger.Level.info
+  package var logFormat = LogFormat.text
+  /// Statements that take so long are logged; negative for none.
+  package var logMinDurationMilliseconds = -1
   /// Memory for blocks of stored data that were read, in MiB.
   package var blockCacheMebibytes = 128
   /// Memory for the newest versions of rows that are read by key, in MiB; 0 for none.
@@ -160,6 +164,20 @@ extension NodeConfiguration {
         throw ConfigurationError("log_level is \"\(value)\"; it must be \(logLevels)")
       }
       configuration.logLevel = level
+    },
+    Key(name: "log_format", help: "text or json.") { configuration, value throws(ConfigurationError) in
+      guard let format = LogFormat(rawValue: value.lowercased()) else {
+        throw ConfigurationError("log_format is \"\(value)\"; it must be text or json")
+      }
+      configuration.logFormat = format
+    },
+    Key(name: "log_min_duration_statement", help: "Log statements that take so long, as 250ms or 2s; -1 for none.") {
+      configuration, value throws(ConfigurationError) in
+      var settings = Settings(user: "", connectionsMax: 1)
+      guard (try? settings.start("log_min_duration_statement", value)) != nil else {
+        throw ConfigurationError("log_min_duration_statement is \"\(value)\"; it must be a time, as 250ms or 2s, or -1")
+      }
+      configuration.logMinDurationMilliseconds = settings.logMinDurationMilliseconds
     },
     number("block_cache_mib", "Memory for stored blocks that were read, in MiB.", 1...1_048_576) {
       $0.blockCacheMebibytes = $1

@@ -17,6 +17,8 @@ struct StatusPages: Sendable {
   var spillSpace: SpillSpace?
   var faultSwitches: [String]
   var security: SecurityStatus
+  var log: NodeLog
+  var recent: RecentActivity
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
@@ -32,12 +34,14 @@ struct StatusPages: Sendable {
       return HTTPResponse(
         status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8",
         body: await MetricsPage(
-          node: node, sql: sql, sessions: sessions, standstills: standstills.counts, security: security,
+          node: node, sql: sql, sessions: sessions, droppedLogLines: log.droppedCount, standstills: standstills.counts,
+          security: security,
           started: started
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
     case "/status": return json(await statusDocument())
     case "/transactions": return await transactions()
+    case "/activity": return json(await activity())
     case "/upgrade": return json(node.upgradeStatus)
     case "/cluster": return json(ClusterDocument(await statusDocument()))
     case "/folder": return json(await FolderDocument.read(of: node, spillSpace: spillSpace))
@@ -120,6 +124,15 @@ struct StatusPages: Sendable {
       document.problem = "\(problem); \(absentees)"
     }
     return document
+  }
+
+  private func activity() async -> ActivityDocument {
+    async let steps = recent.ofCluster()
+    // A statement among the costliest of the cluster need not be so on each node.
+    async let statements = sessions.statements.clusterTotals(limit: 10 * ActivityDocument.statementCount)
+    return await ActivityDocument(
+      steps: steps, statements: statements, catalog: node.catalog.current,
+      nowMicroseconds: node.runtime.clock.wallMicroseconds())
   }
 
   private func transactions() async -> HTTPResponse {

@@ -4,6 +4,11 @@ import Values
 package enum CommandTag {
   case select, insert, update, delete, show, explain, fetch
 
+  /// The number of rows at the end of a tag; 0 where it has none.
+  package static func count(in tag: String) -> Int {
+    tag.utf8.reduce(0) { (48...57).contains($1) ? $0 &* 10 &+ Int($1 - 48) : 0 }
+  }
+
   package func tag(count: Int) -> String {
     switch self {
     case .select: "SELECT \(count)"

@@ -63,7 +63,7 @@ enum PostgresSettings {
     add(0...2_100_000_000, nil, "vacuum_failsafe_age=1600000000 vacuum_multixact_failsafe_age=1600000000")
     add(0...most, .milliseconds, "client_connection_check_interval=0 tcp_user_timeout=0 wal_sender_timeout=1min")
     add(1...most, .milliseconds, "deadlock_timeout=1s")
-    add(-1...most, .milliseconds, "log_min_duration_sample=-1 log_min_duration_statement=-1")
+    add(-1...most, .milliseconds, "log_min_duration_sample=-1")
     add(0...100, .milliseconds, "vacuum_cost_delay=0")
     add(0...most, .seconds, "tcp_keepalives_idle=0 tcp_keepalives_interval=0")
     add(-1...most / 2, .bytes, "log_parameter_max_length=-1 log_parameter_max_length_on_error=0")

@@ -103,6 +103,8 @@ package final class SessionRegistry: Sendable {
   package let indexBuilds = IndexBuilds()
   /// Rows that they have changed since tables were analyzed.
   package let rowsChanged = ChangedRows()
+  /// The statements that they have run.
+  package let statements = StatementStatistics()
   private let restarts = Atomic<UInt64>(0)
 
   package init() {}

@@ -139,6 +139,10 @@ enum SettingCatalog {
       setting(
         "lock_timeout", milliseconds, "0", client, "Sets the maximum allowed duration of any wait for a lock."),
       setting(
+        "log_min_duration_statement", .integer(-1...Int(Int32.max), unit: .milliseconds), "-1",
+        "Reporting and Logging / When to Log",
+        "Sets the minimum execution time above which all statements will be logged."),
+      setting(
         "max_connections", .integer(1...Int(Int32.max), unit: nil), "100", readOnly: true,
         "Connections and Authentication / Connection Settings",
         "Shows the maximum number of concurrent connections to this node."),

@@ -29,6 +29,8 @@ package struct Settings: Sendable {
   package private(set) var idleSessionTimeoutMilliseconds = 0
   package private(set) var transactionTimeoutMilliseconds = 0
   package private(set) var copyRowsPerTransaction = 0
+  /// Statements that take so long are logged; negative for none.
+  package private(set) var logMinDurationMilliseconds = -1
   /// The time as of which the session reads, as it was written; nil for now.
   package private(set) var readTime: String?
   /// How far in the past queries may read; the second is for read-only transactions alone, as in YugabyteDB.
@@ -435,6 +437,7 @@ package struct Settings: Sendable {
     idleInTransactionTimeoutMilliseconds = Self.base(current("idle_in_transaction_session_timeout"), .milliseconds)
     idleSessionTimeoutMilliseconds = Self.base(current("idle_session_timeout"), .milliseconds)
     transactionTimeoutMilliseconds = Self.base(current("transaction_timeout"), .milliseconds)
+    logMinDurationMilliseconds = Self.base(current("log_min_duration_statement"), .milliseconds)
     copyRowsPerTransaction = Int(current("apus.copy_rows_per_transaction")) ?? 0
     readTime = current("apus.read_time").isEmpty ? nil : current("apus.read_time")
     isHomeRegionOnly = current("apus.home_region_only") == "on"

@@ -49,9 +49,16 @@ enum ActivityStatistics {
     }
   }
 
-  /// Tools expect its only row; there are no checkpoints and no shared buffers.
-  private static let background = VirtualTable("pg_stat_bgwriter", from: .program, ["stats_reset"]) { input in
-    [[ActivityView.time(input.facts.nodeStart)]]
+  /// Tools expect its only row, and numbers in it; there are no checkpoints and no shared buffers.
+  private static let background = VirtualTable(
+    "pg_stat_bgwriter", from: .program,
+    [
+      "stats_reset", "checkpoint_write_time", "checkpoint_sync_time", "checkpoints_timed", "checkpoints_req",
+      "buffers_checkpoint", "buffers_clean", "maxwritten_clean", "buffers_backend", "buffers_backend_fsync",
+      "buffers_alloc",
+    ]
+  ) { input in
+    [[ActivityView.time(input.facts.nodeStart), .float8(0), .float8(0)] + [Datum](repeating: count(0), count: 8)]
   }
 
   private static let archiver = VirtualTable(

@@ -266,7 +266,8 @@ enum ProgramCatalog {
   static let availableExtensions = VirtualTable(
     "pg_available_extensions", from: .program, ["name", "default_version", "installed_version", "comment"]
   ) { _ in
-    [("plpgsql", "1.0"), ("pgcrypto", "1.3"), ("uuid-ossp", "1.1")].map { name, version in
+    [("plpgsql", "1.0"), ("pgcrypto", "1.3"), ("uuid-ossp", "1.1"), ("pg_stat_statements", "1.10")].map {
+      name, version in
       [.text(name), .text(version), .text(version), .text("functions that are built in")]
     }
   }

@@ -17,13 +17,20 @@ enum ServerView {
     let counts = Dictionary(sessions.map { (ProcessID.node(of: $0.processID), Int64(1)) }, uniquingKeysWith: +)
     return await status.nodes.filter(\.isLive).map { status in
       let node = status.node
-      let colon = node.sqlAddress.lastIndex(of: ":") ?? node.sqlAddress.endIndex
-      let port = Int64(node.sqlAddress[colon...].dropFirst()) ?? 0
+      let (listened, port) = hostAndPort(node.sqlAddress)
+      // A node that listens on all of its addresses, and advertises none, is where the other nodes reach it.
+      let host = ["0.0.0.0", "::"].contains(listened) ? hostAndPort(node.rpcAddress).host : listened
       return [
-        .text(String(node.sqlAddress[..<colon])), .int8(port), .int8(counts[node.id] ?? 0), .text("primary"),
+        .text(host), .int8(port), .int8(counts[node.id] ?? 0), .text("primary"),
         .text(node.cloud), .text(node.region), .text(node.zone), .text(""),
         .text(String(node.incarnation, radix: 16)),
       ]
     }
+  }
+
+  /// Without the brackets of an IPv6 address, which drivers add themselves.
+  private static func hostAndPort(_ address: String) -> (host: String, port: Int64) {
+    let colon = address.lastIndex(of: ":") ?? address.endIndex
+    return (address[..<colon].filter { $0 != "[" && $0 != "]" }, Int64(address[colon...].dropFirst()) ?? 0)
   }
 }

@@ -8,7 +8,7 @@ extension VirtualTables {
       + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all
     let activity = [
       ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
-      StatisticsView.columns,
+      StatisticsView.columns, StatementsView.statements,
     ]
     return VirtualTables(
       relations + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all + ClusterViews.all

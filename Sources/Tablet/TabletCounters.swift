@@ -1,3 +1,4 @@
+import Histograms
 import Synchronization
 
 /// What the tablets of one loop have done since the start, for metrics.
@@ -10,6 +11,8 @@ package final class TabletCounters: Sendable {
     /// Frames of Raft messages to other nodes, and the messages in them.
     package var frames: UInt64 = 0
     package var messages: UInt64 = 0
+    /// Waits for row locks that have ended, with the lock or without.
+    package var lockWaits = Histogram()
   }
   private let counted = Mutex(Values())
 
@@ -23,6 +26,8 @@ package final class TabletCounters: Sendable {
       $0.records += UInt64(records)
     }
   }
+
+  func waitedForLock(nanoseconds: UInt64) { counted.withLock { $0.lockWaits.add(nanoseconds: nanoseconds) } }
 
   func sent(messages: Int) {
     counted.withLock {

@@ -273,6 +273,12 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case historyHolds = 40
   /// A time for a snapshot of some keys, from their tablet's leader.
   case snapshotTime = 45
+  /// The rows of `pg_stat_statements` that a node has counted.
+  case statements = 50
+  /// `pg_stat_statements_reset`.
+  case resetStatements = 51
+  /// The figures of a node's last hour, for the charts of the web page.
+  case recentActivity = 52
 }
 
 /// The one-way messages between nodes.

@@ -43,7 +43,7 @@ extension Gateway {
   private static var askTimeout: UInt64 { 1_000_000_000 }
 
   /// Asks every other live node, at the same time; those that do not answer in time are left out.
-  func askOthers<Answer: Sendable>(
+  package func askOthers<Answer: Sendable>(
     _ service: NodeService, _ request: [UInt8] = [],
     _ read: @escaping @Sendable (inout ByteReader) throws(CodingError) -> Answer
   ) async -> [Answer] {

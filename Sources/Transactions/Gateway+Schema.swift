@@ -1,6 +1,8 @@
 import Catalog
+import Histograms
 import Keys
 import Schema
+import Synchronization
 import Tablet
 import Values
 
@@ -196,10 +198,15 @@ extension Gateway {
     let began = router.now
     var reportAt = began
     let (statement, timeout) = transaction?.beginWaiting() ?? (0, lockTimeoutMilliseconds)
-    defer { transaction?.endWaiting(statement) }
+    var hasWaited = false
+    defer {
+      transaction?.endWaiting(statement)
+      if hasWaited { tableWaits.withLock { $0.add(nanoseconds: router.now &- began) } }
+    }
     while true {
       let blockers = await blockers()
       guard let first = blockers.first else { return }
+      hasWaited = true
       let now = router.now
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
       if let interruption = transaction?.interruption { throw interruption }

@@ -1,4 +1,5 @@
 import Catalog
+import Histograms
 import Keys
 import Logging
 import Runtime
@@ -22,6 +23,8 @@ package final class Gateway: DataPlane, Sendable {
   let unfinished = Mutex<Set<TableID>>([])
   let claims = TableClaims()
   let history = HistoryRegistry()
+  /// Waits for transactions that use or change a table.
+  package let tableWaits = Mutex(Histogram())
 
   package init(router: Router, clock: HybridClock, services: GatewayServices, commits: CommitGate) {
     self.commits = commits

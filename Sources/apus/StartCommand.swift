@@ -48,12 +48,8 @@ struct StartCommand: AsyncParsableCommand {
       for name in configuration.faultSwitches { print("warning: a fault switch for tests is on: \(name)") }
       return
     }
-    let level = configuration.logLevel
-    LoggingSystem.bootstrap { label in
-      var handler = StreamLogHandler.standardError(label: label)
-      handler.logLevel = level
-      return handler
-    }
+    let (log, level) = (NodeLog(format: configuration.logFormat), configuration.logLevel)
+    LoggingSystem.bootstrap { _ in log.handler(level: level) }
     FileDescriptors.raiseLimit()
     if configuration.certificateDirectory != nil {
       // Operators send this after they have replaced a certificate; the node notices that by itself.
@@ -67,20 +63,25 @@ struct StartCommand: AsyncParsableCommand {
       var logger = Logger(label: "apus")
       try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
-      let node = try await ApusNode.start(configuration, absoluteDataDirectory: directory, logger: logger)
+      let node = try await ApusNode.start(configuration, absoluteDataDirectory: directory, logger: logger, log: log)
       await TerminationSignal.wait()
       logger.notice("stopping")
       await node.stop()
+      log.flush()
     } catch let error as NodeStartError {
-      end("error: \(error)")
+      end("\(error)", log, configuration.logFormat)
     } catch {
-      end("error: the node cannot start: \(error)")
+      end("the node cannot start: \(error)", log, configuration.logFormat)
     }
   }
 
   /// Some of the node's threads may run already. `exit` would take away what they use; to end at once is as safe as a kill.
-  private func end(_ message: String) -> Never {
-    _ = CleanExit.failure(message)
+  private func end(_ message: String, _ log: NodeLog, _ format: LogFormat) -> Never {
+    log.flush()
+    switch format {
+    case .text: _ = CleanExit.failure("error: \(message)")
+    case .json: Logger(label: "apus").critical("\(message)")
+    }
     if !Rule.endsFailedStartsCleanly.holds { abort() }
     _exit(ExitCode.failure.rawValue)
   }

@@ -43,7 +43,7 @@ struct Sample {
     case .row: try rows()
     case .descriptor: try catalogRecords()
     case .operation: try mutationResults()
-    case .nodeProtocol: try frames() + tabletMessages() + catalogMessages()
+    case .nodeProtocol: try frames() + tabletMessages() + catalogMessages() + monitoringMessages()
     case .raftFrame: try raftFrames()
     case .pipeline: try pipelines()
     case .aggregateState: try aggregateStates()

@@ -2,11 +2,14 @@ import Batches
 import Catalog
 import Coding
 import Expressions
+import Histograms
 import Keys
 import MVCC
 import NIOCore
 import Raft
 import Schema
+import Server
+import SessionState
 import Tablet
 import Testing
 import Transactions
@@ -157,6 +160,22 @@ extension Sample {
       Sample(
         "channel message", ChannelMessage(database: "d", channel: "c", payload: "p", processID: 5),
         write: { $1.write(to: &$0) }, read: { try ChannelMessage(from: &$0) }),
+    ]
+  }
+
+  static func monitoringMessages() throws -> [Sample] {
+    var totals = StatementTotals(key: StatementTotals.Key(id: -7, role: TableID(10), database: "d"), text: "SELECT $1")
+    totals.add(nanoseconds: 1_500_000, rows: 3, isNewCall: true)
+    var filter = StatementFilter()
+    (filter.id, filter.role, filter.database) = (-7, TableID(10), "d")
+    var counts = ActivityCounts()
+    counts.statements.add(nanoseconds: 20_000)
+    counts.commits.add(nanoseconds: 300_000)
+    counts.errors = 2
+    return try [
+      Sample("statement totals", totals, write: { $1.write(to: &$0) }, read: { try StatementTotals(from: &$0) }),
+      Sample("statement filter", filter, write: { $1.write(to: &$0) }, read: { try StatementFilter(from: &$0) }),
+      Sample("activity counts", counts, write: { $1.write(to: &$0) }, read: { try ActivityCounts(from: &$0) }),
     ]
   }
 

@@ -224,6 +224,7 @@ extension ExpressionBinder {
       named.arguments.insert(.cast(.constant(.string(role), at: nil), type, at: nil), at: 0)
       return try function(named)
     }
+    if let monitoring = try monitoringFunction(name, call) { return monitoring }
     if let fact = SessionFact(rawValue: name), count == 0 { return try slot(.fact(fact), fact.type, call) }
     switch (name, count) {
     case ("pg_typeof", 1):

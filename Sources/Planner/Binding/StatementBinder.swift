@@ -300,6 +300,12 @@ extension BindingContext {
       }
       if let found = catalog.relation(schema: schema, name: relation.name) { return try self.relation(found, relation) }
     }
+    // PostgreSQL installs the extension there, and tools name the schema.
+    if relation.schema == "public", relation.name == "pg_stat_statements",
+      let view = virtualTables.table(schema: "pg_catalog", name: relation.name)
+    {
+      return .view(view)
+    }
     let shown = relation.schema.map { "\($0).\(relation.name)" } ?? relation.name
     if SystemRelation.named(relation.name, in: relation.schema ?? "pg_catalog") != nil {
       throw .unsupported("the system relation \"\(relation.name)\"", at: relation.location)

@@ -15,6 +15,8 @@ final class CachedStatement {
   let text: String
   /// Types that the client gave for parameters.
   let given: [SQLType]
+  let kind: StatementKind
+  private(set) lazy var normalized = NormalizedStatement(statement.text)
   private(set) var plan: StatementPlan?
   /// How long it took to make the plan.
   private(set) var planningNanoseconds: UInt64 = 0
@@ -44,6 +46,7 @@ final class CachedStatement {
     self.statement = statement
     self.text = text
     self.given = given
+    kind = StatementKind(statement.syntax)
   }
 
   /// The plan for this catalog and these settings, made anew if it is not.

@@ -38,9 +38,11 @@ extension SQLSession {
         portal.isLong = declined.isLong
         return nil
       }
-      if let begun = session.beginBlock(portal) { return begun }
-      guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
-      return session.briefPlan(of: portal.statement).flatMap { session.answer(portal, by: $0) }
+      return session.measured(portal.statement) {
+        if let begun = session.beginBlock(portal) { return begun }
+        guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
+        return session.briefPlan(of: portal.statement).flatMap { session.answer(portal, by: $0) }
+      }
     }
   }
 
@@ -65,19 +67,21 @@ extension SQLSession {
   ) -> (result: ImmediateResult, readiness: SessionReadiness)? {
     assumeIsolated { session in
       // A row that cannot be converted would fail after its statement has run.
-      if session.settings.clientEncoding.converts { return nil }
-      let result =
+      guard !session.settings.clientEncoding.converts, let statement = session.prepared[name] else { return nil }
+      let result = session.measured(statement) {
         session.transaction == nil
-        ? try? session.lookUp(name, parameters, parameterFormats, resultFormats)
-        : try? session.answerInBlock(name, parameters, parameterFormats, resultFormats)
+          ? try? session.lookUp(statement, name, parameters, parameterFormats, resultFormats)
+          : try? session.answerInBlock(statement, name, parameters, parameterFormats, resultFormats)
+      }
       return result.map { ($0, session.ready()) }
     }
   }
 
   private func answerInBlock(
-    _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], _ resultFormats: [DataFormat]
+    _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
+    _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard transaction?.phase == .block, let statement = prepared[name], let plan = briefPlan(of: statement) else {
+    guard transaction?.phase == .block, let plan = briefPlan(of: statement) else {
       return nil
     }
     let portal = try makePortal("", of: name, parameters, parameterFormats, resultFormats)
@@ -96,9 +100,10 @@ extension SQLSession {
   }
 
   private func lookUp(
-    _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], _ resultFormats: [DataFormat]
+    _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
+    _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard let statement = prepared[name], case .lookup(let lookup)? = briefPlan(of: statement),
+    guard case .lookup(let lookup)? = briefPlan(of: statement),
       let plan = statement.plan
     else { return nil }
     try requireNotFailed(statement)

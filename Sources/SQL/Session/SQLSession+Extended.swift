@@ -15,7 +15,7 @@ extension SQLSession {
     } catch {
       // A Bind that follows must not run the statement before.
       if name.isEmpty { close(statement: name) }
-      await fail()
+      await fail(with: error)
       throw error
     }
   }
@@ -88,7 +88,7 @@ extension SQLSession {
       if let statement = prepared[name] { try await requireCurrentCatalogInTask(for: statement) }
       try makePortal(portal, of: name, parameters, parameterFormats, resultFormats)
     } catch {
-      await fail()
+      await fail(with: error)
       throw error
     }
   }
@@ -160,7 +160,7 @@ extension SQLSession {
       return StatementDescription(
         parameterTypes: Array(plan.parameterTypes.prefix(plan.userParameterCount)), columns: columns)
     } catch {
-      await fail()
+      await fail(with: error)
       throw error
     }
   }
@@ -171,7 +171,7 @@ extension SQLSession {
       if portal.columns != nil { try requireNotFailed(portal.statement) }
       return portal.columns
     } catch {
-      await fail()
+      await fail(with: error)
       throw error
     }
   }
@@ -190,9 +190,15 @@ extension SQLSession {
       place = StatementPlace(isAlone: transaction == nil, isLast: syncFollows)
       current = .portal(portal)
       defer { current = nil }
-      return try await run { session throws(SQLError) in try await session.execute(maxRows: maxRows, sink: sink) }
+      func rows(_ outcome: ExecuteOutcome) -> Int {
+        if case .complete(let tag) = outcome { CommandTag.count(in: tag) } else { maxRows }
+      }
+      let started = beginRun(of: portal.statement, isNewCall: portal.rows == nil)
+      return try await measured(started, rows: rows) { session throws(SQLError) in
+        try await session.execute(maxRows: maxRows, sink: sink)
+      }
     } catch {
-      await fail()
+      await fail(with: error)
       throw error
     }
   }
@@ -278,7 +284,7 @@ extension SQLSession {
       }
       dropPortals()
     } catch {
-      await fail()
+      await fail(with: error)
       throw error
     }
   }

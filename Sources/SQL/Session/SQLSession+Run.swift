@@ -430,6 +430,11 @@ extension SQLSession {
       var values: [Datum] = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
       return try await call(change, values)
+    case .resetStatements(let arguments):
+      try rights(in: function).requireSuperuser(to: "reset the statistics of statements")
+      var values: [Datum] = []
+      for argument in arguments { values.append(try await evaluate(argument, context)) }
+      return try await resetStatements(values)
     case .sleep(let seconds):
       guard case .float8(let seconds) = try await evaluate(seconds, context), seconds > 0 else { return .null }
       let nanoseconds = UInt64(min(seconds, 1e9) * 1e9)
@@ -468,6 +473,7 @@ extension SQLSession {
       try await report(sink)
       return try settings.value(key)
     }
+    try rights(in: function).requireMaySet(key)
     if key == "apus.read_time", let value, !value.isEmpty {
       _ = try SystemTime.parse(value, now: transaction?.startTime ?? statementTime, settings: settings.format)
     }

@@ -31,6 +31,7 @@ extension SQLSession {
       await rollBackTransaction()
       throw error
     }
+    let began = ending.data.map { _ in clock.monotonicNanoseconds() }
     if let data = ending.data {
       do throws(SQLError) {
         try await data.commit(deadline: statementDeadline())
@@ -41,12 +42,13 @@ extension SQLSession {
         throw error
       }
     }
-    haveCommitted(ending)
+    haveCommitted(ending, began: began)
     await advisoryLocks.transactionEnded()
     await publish(ending.channels)
   }
 
-  private func haveCommitted(_ ending: SessionTransaction) {
+  private func haveCommitted(_ ending: SessionTransaction, began: UInt64? = nil) {
+    countCommit(of: ending, began: began)
     transaction = nil
     dropPortals()
     settings.endTransaction()

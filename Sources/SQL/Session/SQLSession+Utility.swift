@@ -221,7 +221,7 @@ extension SQLSession {
   /// `plpgsql` is there from the start in PostgreSQL, and schema files ask for it.
   private func createExtension(_ name: String, ifNotExists: Bool, sink: any ResultSink) async throws(SQLError) {
     // Their functions are there from the start.
-    if ["pgcrypto", "uuid-ossp"].contains(name) { return }
+    if ["pg_stat_statements", "pgcrypto", "uuid-ossp"].contains(name) { return }
     guard name == "plpgsql" else {
       throw SQLError(
         .featureNotSupported, "extension \"\(name)\" is not available",

@@ -44,6 +44,7 @@ package actor SQLSession: Session {
   var reported: (generation: Int, values: [(name: String, value: String)])
   nonisolated let activity: SessionActivity
   let registry: SessionRegistry
+  let meter: StatementMeter
   var cache: StatementCache
   /// What the running statement's task works on; the task cannot be given it, as it belongs to this actor.
   var current: Work?
@@ -86,6 +87,7 @@ package actor SQLSession: Session {
     cache = StatementCache(countMax: limits.cachedTextsMax)
     reported = (settings.changeCount, settings.reported)
     self.registry = registry
+    meter = registry.statements.meter(of: loop)
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
     registry.add(activity, cancel: { [running] in running.cancel(.userRequest) })
   }
@@ -128,10 +130,12 @@ package actor SQLSession: Session {
         place = StatementPlace(isAlone: statements.count == 1, isLast: index == statements.count - 1)
         current = .statement(statement)
         defer { current = nil }
-        try await run { session throws(SQLError) in try await session.runSimple(sink: sink) }
+        _ = try await measured(beginRun(of: statement), rows: CommandTag.count(in:)) { session throws(SQLError) in
+          try await session.runSimple(sink: sink)
+        }
       }
     } catch {
-      await fail()
+      await fail(with: error)
       throw error
     }
   }
@@ -145,7 +149,8 @@ package actor SQLSession: Session {
       applicationName: settings.applicationName)
   }
 
-  private func runSimple(sink: any ResultSink) async throws(SQLError) {
+  /// - Returns: the command tag.
+  private func runSimple(sink: any ResultSink) async throws(SQLError) -> String {
     guard case .statement(let statement) = current else { throw SQLError(.internalError, "no statement to run") }
     try await requireCurrentCatalog(for: statement)
     try await planIfLong(statement)
@@ -167,6 +172,7 @@ package actor SQLSession: Session {
     }
     if place.isLast { try await commitImplicitTransaction() }
     try await sink.complete(tag: tag)
+    return tag
   }
 
   static func noStatement(_ name: String) -> SQLError {

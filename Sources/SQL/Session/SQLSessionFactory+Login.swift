@@ -37,11 +37,14 @@ extension SQLSessionFactory {
 
   /// The settings of the database, of the role, of the role in the database, and of the client: the later ones count.
   func settings(
-    of facts: SessionFacts, given: [(name: String, value: String)], connectionsMax: Int, in catalog: CatalogSnapshot
+    of facts: SessionFacts, given: [(name: String, value: String)], limits: SessionLimits, in catalog: CatalogSnapshot
   ) throws(SQLError) -> Settings {
     let rights = facts.rights(of: facts.loginRole, in: catalog)
     var settings = Settings(
-      user: facts.user, role: facts.loginRole, isSuperuser: rights.isSuperuser, connectionsMax: connectionsMax)
+      user: facts.user, role: facts.loginRole, isSuperuser: rights.isSuperuser, connectionsMax: limits.connectionsMax)
+    if limits.logMinDurationMilliseconds >= 0 {
+      try settings.start("log_min_duration_statement", "\(limits.logMinDurationMilliseconds)")
+    }
     func start(_ name: String, _ value: String) throws(SQLError) {
       guard name.lowercased() == "role" else { return try settings.start(name, value) }
       let role = try facts.role(named: value, in: catalog)
@@ -54,7 +57,10 @@ extension SQLSessionFactory {
       + ofDatabase.filter { $0.role == rights.role }
     // One that was valid when it was stored, and is no longer, keeps no client out.
     for setting in stored { try? start(setting.name, setting.value) }
-    for (name, value) in given { try start(name, value) }
+    for (name, value) in given {
+      try rights.requireMaySet(name)
+      try start(name, value)
+    }
     return settings
   }
 }

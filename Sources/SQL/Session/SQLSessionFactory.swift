@@ -20,6 +20,9 @@ package struct SessionLimits: Sendable {
   package var trustsAnyName = true
   /// Called for each statement that has changed a definition, a role or a privilege. The text has no passwords.
   package var audit: (@Sendable (_ user: String, _ database: String, _ tag: String, _ redactedText: String) -> Void)?
+  /// The node's `log_min_duration_statement`, with which sessions begin.
+  package var logMinDurationMilliseconds = -1
+  package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
   package init() {}
 
   /// A session may have a quarter of what the node has for all.
@@ -126,8 +129,7 @@ package struct SQLSessionFactory: SessionFactory {
     try await admit(&facts, trustsAnyName: limits.trustsAnyName, dataPlane)
     var given: [(name: String, value: String)] = []
     for setting in settings { given += setting.name == "options" ? try Self.commandLine(setting.value) : [setting] }
-    let initial = try self.settings(
-      of: facts, given: given, connectionsMax: limits.connectionsMax, in: dataPlane.catalog)
+    let initial = try self.settings(of: facts, given: given, limits: limits, in: dataPlane.catalog)
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,
       facts: facts,

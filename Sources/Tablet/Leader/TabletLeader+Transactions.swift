@@ -129,7 +129,7 @@ extension TabletLeader {
     transactionOwners[transaction.owner] = nil
     if handOver != nil { turns.mark(tablet) }
     for (_, operation) in transaction.running.sorted(by: { $0.key < $1.key }) {
-      waitingForLocks[operation.lockRequest] = nil
+      endWait(operation.lockRequest)
       answer(operation, .failed(.transactionLost))
     }
     transaction.running = [:]

@@ -105,7 +105,7 @@ extension TabletLeader {
       wish, request: operation.lockRequest, owner: operation.owner, holdsWhileWaiting: operation.transaction != nil,
       statement: statement)
     if isGranted { return evaluate(operation) }
-    operation.hasWaited = true
+    (operation.hasWaited, operation.waitBegan) = (true, now)
     probe("write waits for a row lock")
     operation.contenderCount = 1
     waitingForLocks[operation.lockRequest] = operation
@@ -394,7 +394,7 @@ extension TabletLeader {
 
   /// Answers an operation and lets its locks go, which lets others run.
   func complete(_ operation: WriteOperation, _ answer: TabletAnswer<MutateAnswer>) {
-    waitingForLocks[operation.lockRequest] = nil
+    endWait(operation.lockRequest)
     let granted: [LockTable.RequestNumber]
     if let transaction = operation.transaction {
       // Its locks stay until the transaction ends, also those of a statement that failed.
@@ -411,8 +411,16 @@ extension TabletLeader {
   /// Those who have their locks now go on.
   func run(_ granted: [LockTable.RequestNumber]) {
     for request in granted {
-      if let next = waitingForLocks.removeValue(forKey: request) { evaluate(next) }
+      if let next = endWait(request) { evaluate(next) }
     }
+  }
+
+  /// - Returns: the operation, if it was waiting.
+  @discardableResult
+  func endWait(_ request: LockTable.RequestNumber) -> WriteOperation? {
+    guard let operation = waitingForLocks.removeValue(forKey: request) else { return nil }
+    environment.counters.waitedForLock(nanoseconds: now &- operation.waitBegan)
+    return operation
   }
 
   func expireWaiters(now: UInt64) {

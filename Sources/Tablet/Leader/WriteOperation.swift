@@ -31,6 +31,8 @@ final class WriteOperation {
   var computed: (result: Result<EvaluatedMutation, MVCCError>, changeCount: Int?)?
   /// Whether it had to wait for a lock.
   var hasWaited = false
+  /// When its last wait began, in monotonic nanoseconds.
+  var waitBegan: UInt64 = 0
   /// Requests of others that wanted its rows: those for which it waited itself, and those that wait for it.
   var contenderCount = 0
   /// Where there may be more rows than those that were found at first.

@@ -62,7 +62,8 @@ SELECT 1
 SELECT name, installed_version IS NOT NULL AS is_installed FROM pg_available_extensions ORDER BY name;
 ----
 name:name|is_installed:boolean
+pg_stat_statements|t
 pgcrypto|t
 plpgsql|t
 uuid-ossp|t
-SELECT 3
+SELECT 4

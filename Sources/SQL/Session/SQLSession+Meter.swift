@@ -1,0 +1,142 @@
+import Keys
+import Schema
+import SessionState
+import Syntax
+import SystemCatalog
+import Values
+
+/// A statement that took at least `log_min_duration_statement`.
+package struct SlowStatement: Sendable {
+  package var text: String
+  package var key: StatementTotals.Key
+  /// The name of the login.
+  package var user: String
+  package var nanoseconds: UInt64
+  package var rows: Int
+  package var processID: Int32
+  package var applicationName: String
+  /// Nil if it succeeded.
+  package var state: SQLState?
+}
+
+/// One run of a client's statement, from its start.
+struct StatementRun {
+  var statement: CachedStatement
+  var role: RoleID
+  var beganNanoseconds: UInt64
+  /// False for a further Execute of a portal.
+  var isNewCall: Bool
+}
+
+// Counts statements for the metrics and `pg_stat_statements`, and logs slow ones.
+extension SQLSession {
+  func beginRun(of statement: CachedStatement, isNewCall: Bool = true) -> StatementRun {
+    StatementRun(
+      statement: statement, role: settings.role, beganNanoseconds: clock.monotonicNanoseconds(), isNewCall: isNewCall)
+  }
+
+  /// Runs a statement that may have to wait, and counts it.
+  /// - Parameter rows: how many it has returned or changed.
+  func measured<Outcome: Sendable>(
+    _ started: StatementRun, rows: (Outcome) -> Int,
+    _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> Outcome
+  ) async throws(SQLError) -> Outcome {
+    do throws(SQLError) {
+      let outcome = try await run(work)
+      end(started, rows: rows(outcome))
+      return outcome
+    } catch {
+      end(started, rows: 0, failure: error.state)
+      throw error
+    }
+  }
+
+  /// Answers a statement without waiting, and counts it. Where `answer` declines, the general path counts it.
+  func measured(_ statement: CachedStatement, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
+    let started = beginRun(of: statement)
+    guard let result = answer() else { return nil }
+    end(started, rows: CommandTag.count(in: result.tag))
+    return result
+  }
+
+  /// As in PostgreSQL, `pg_stat_statements` omits failed statements, PREPARE and DEALLOCATE, and counts EXECUTE for the
+  /// prepared statement.
+  private func end(_ run: StatementRun, rows: Int, failure: SQLState? = nil) {
+    let nanoseconds = clock.monotonicNanoseconds() &- run.beganNanoseconds
+    var (counted, hasRow) = (run.statement, failure == nil)
+    if counted.kind == .other {
+      switch counted.statement.syntax {
+      case .execute(let name, _): counted = prepared[name] ?? counted
+      case .prepare, .deallocate: hasRow = false
+      default: break
+      }
+    }
+    let normalized = counted.normalized
+    let key = StatementTotals.Key(id: normalized.id, role: run.role, database: facts.database)
+    if hasRow {
+      meter.count(
+        counted.kind, key, text: normalized.text, nanoseconds: nanoseconds, rows: rows, isNewCall: run.isNewCall)
+    } else if run.isNewCall {
+      meter.count(counted.kind, nanoseconds: nanoseconds)
+    }
+    let threshold = settings.logMinDurationMilliseconds
+    guard threshold >= 0, nanoseconds / 1_000_000 >= threshold else { return }
+    limits.logSlowStatement?(
+      SlowStatement(
+        text: loggedText(of: run.statement), key: key, user: facts.user, nanoseconds: nanoseconds, rows: rows,
+        processID: facts.processID, applicationName: settings.applicationName, state: failure))
+  }
+
+  /// Constants are values of rows. Once there are tablespaces, a rule may forbid storing them on this node.
+  private func loggedText(of statement: CachedStatement) -> String {
+    let text = statement.statement.text
+    guard dataPlane.catalog.tablespaces.isEmpty, text.utf8.count <= NormalizedStatement.textBytesMax else {
+      return statement.normalized.text
+    }
+    return SQLParser.redacted(text)
+  }
+
+  /// `pg_stat_statements_reset(userid, dbid, queryid)`, on all live nodes; 0 matches all.
+  func resetStatements(_ arguments: [Datum]) async throws(SQLError) -> Datum {
+    guard case .oid(let user) = arguments[0], case .oid(let database) = arguments[1], case .int8(let id) = arguments[2]
+    else { return .null }
+    var filter = StatementFilter()
+    if id != 0 { filter.id = id }
+    if user != 0 { filter.role = RoleID(user) }
+    if database != 0 {
+      filter.database = ServerCatalog.databases(dataPlane, facts).first { $0.oid == database }?.name ?? ""
+    }
+    await registry.statements.resetCluster(filter)
+    return .text("")
+  }
+
+  /// An error goes to the client: it is counted, and fails the transaction.
+  func fail(with error: SQLError) async {
+    meter.count(error)
+    await fail()
+  }
+
+  /// Counts the commit of a transaction that has written.
+  /// - Parameter began: nil where its only statement committed by itself; then the whole statement counts.
+  func countCommit(of ending: SessionTransaction, began: UInt64?) {
+    guard began == nil ? ending.phase == .implicit && !ending.rowsChanged.isEmpty : ending.mayHaveWritten else {
+      return
+    }
+    meter.countCommit(nanoseconds: clock.monotonicNanoseconds() &- (began ?? ending.startNanoseconds))
+  }
+}
+
+extension StatementKind {
+  init(_ syntax: StatementSyntax) {
+    self =
+      switch syntax {
+      case .select: .select
+      case .insert: .insert
+      case .update: .update
+      case .delete: .delete
+      case .copy: .copy
+      case .transaction: .transaction
+      default: syntax.changesSchema ? .schema : .other
+      }
+  }
+}

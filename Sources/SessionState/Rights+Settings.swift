@@ -1,0 +1,10 @@
+import Schema
+import Values
+
+extension Rights {
+  /// Only a superuser decides which statements the log gets.
+  package func requireMaySet(_ setting: String) throws(SQLError) {
+    guard !isSuperuser, setting.lowercased() == "log_min_duration_statement" else { return }
+    throw SQLError(.insufficientPrivilege, "permission denied to set parameter \"log_min_duration_statement\"")
+  }
+}

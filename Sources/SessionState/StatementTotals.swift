@@ -1,0 +1,107 @@
+import Coding
+import Keys
+import Schema
+
+/// One row of `pg_stat_statements`: the runs of one normalized statement by one role in one database.
+package struct StatementTotals: Hashable, Sendable {
+  package struct Key: Hashable, Sendable {
+    package var id: Int64
+    package var role: RoleID
+    package var database: String
+
+    package init(id: Int64, role: RoleID, database: String) {
+      self.id = id
+      self.role = role
+      self.database = database
+    }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(id) }
+
+    package static func == (one: Self, other: Self) -> Bool {
+      one.id == other.id && one.role == other.role
+        && one.database.utf8.elementsEqual(other.database.utf8)
+    }
+  }
+
+  package let key: Key
+  package let text: String
+  package private(set) var calls: UInt64 = 0
+  package private(set) var rows: UInt64 = 0
+  /// Times are milliseconds.
+  package private(set) var total = 0.0
+  package private(set) var minimum = Double.infinity
+  package private(set) var maximum = 0.0
+  private var sumOfSquares = 0.0
+
+  package init(key: Key, text: String) {
+    self.key = key
+    self.text = text
+  }
+
+  package var mean: Double { total / Double(max(calls, 1)) }
+  package var deviation: Double { max(0, sumOfSquares / Double(max(calls, 1)) - mean * mean).squareRoot() }
+
+  /// - Parameter isNewCall: false for a further Execute of a portal, which adds only time and rows.
+  package mutating func add(nanoseconds: UInt64, rows: Int, isNewCall: Bool) {
+    let time = Double(nanoseconds) / 1e6
+    total += time
+    self.rows &+= UInt64(clamping: rows)
+    guard isNewCall else { return }
+    calls &+= 1
+    (minimum, maximum) = (min(minimum, time), max(maximum, time))
+    sumOfSquares += time * time
+  }
+
+  /// Adds up the totals with equal keys. The costliest comes first.
+  package static func merged(_ all: some Sequence<StatementTotals>) -> [StatementTotals] {
+    let byKey = Dictionary(all.lazy.map { ($0.key, $0) }) { one, other in
+      var sum = one
+      (sum.calls, sum.rows, sum.total) = (one.calls &+ other.calls, one.rows &+ other.rows, one.total + other.total)
+      (sum.minimum, sum.maximum) = (min(one.minimum, other.minimum), max(one.maximum, other.maximum))
+      sum.sumOfSquares += other.sumOfSquares
+      return sum
+    }
+    return byKey.values.sorted { ($1.total, $0.key.id) < ($0.total, $1.key.id) }
+  }
+
+  package func write(to writer: inout ByteWriter) {
+    writer.writeSigned(key.id)
+    writer.writeVarint(UInt64(key.role.rawValue))
+    for text in [key.database, text] { writer.write(text) }
+    for count in [calls, rows] { writer.writeVarint(count) }
+    for time in [total, minimum, maximum, sumOfSquares] { writer.write(time) }
+  }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    key = Key(id: try reader.readSigned(), role: RoleID(try reader.readNarrow()), database: try reader.readString())
+    text = try reader.readString()
+    (calls, rows) = (try reader.readVarint(), try reader.readVarint())
+    (total, minimum) = (try reader.readDouble(), try reader.readDouble())
+    (maximum, sumOfSquares) = (try reader.readDouble(), try reader.readDouble())
+  }
+}
+
+/// The rows that `pg_stat_statements_reset` discards. Nil matches all.
+package struct StatementFilter: Hashable, Sendable {
+  package var id: Int64?
+  package var role: RoleID?
+  package var database: String?
+
+  package init() {}
+
+  func matches(_ key: StatementTotals.Key) -> Bool {
+    key == StatementTotals.Key(id: id ?? key.id, role: role ?? key.role, database: database ?? key.database)
+  }
+
+  package func write(to writer: inout ByteWriter) {
+    writer.writeOptional(id) { $0.writeSigned($1) }
+    writer.writeOptional(role) { $0.writeVarint(UInt64($1.rawValue)) }
+    writer.writeOptional(database) { $0.write($1) }
+  }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    id = try reader.readOptional { reader throws(CodingError) in try reader.readSigned() }
+    role = try reader.readOptional { reader throws(CodingError) in RoleID(try reader.readNarrow()) }
+    database = try reader.readOptional { reader throws(CodingError) in try reader.readString() }
+  }
+}
