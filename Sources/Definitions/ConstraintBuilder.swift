@@ -255,7 +255,8 @@ struct ConstraintBuilder {
       throw SQLError(
         "42830", "number of referencing and referenced columns for foreign key disagree", at: constraint.location)
     }
-    let isTaken = { (name: String) in table.constraintNames.contains(name) }
+    let ofPartitions = context.catalog.partitions(of: table).flatMap(\.checks).map(\.name)
+    let isTaken = { (name: String) in table.constraintNames.contains(name) || ofPartitions.contains(name) }
     let name = constraint.name ?? freeName(names, "fkey", isTaken: isTaken)
     if constraint.name != nil { try requireFree(name, at: constraint.location) }
     for (column, position) in zip(columns, positions) {

@@ -14,7 +14,14 @@ extension KeyPlan {
     if isWhole, !skipsNulls { return .ranges([table.wholeRange]) }
     if !alternatives.isEmpty {
       var ranges: [KeyRange] = []
-      for keys in alternatives { ranges += try keys.selection(in: table, context, isSearch: isSearch)?.asRanges ?? [] }
+      for keys in alternatives {
+        switch try keys.selection(in: table, context, isSearch: isSearch) {
+        // The versions of a row lie behind its key, and a scan's range has to include them.
+        case .points(let points): ranges += points.compactMap { KeyRange(prefix: $0) }
+        case .ranges(let some): ranges += some
+        case nil: break
+        }
+      }
       return ranges.isEmpty ? nil : .ranges(ranges.merged)
     }
     let keyColumns = table.primaryKey.columns

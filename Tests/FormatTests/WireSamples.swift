@@ -25,9 +25,10 @@ extension Sample {
       return Array(buffer.readableBytesView)
     }
     let frame = Frame(kind: .request, selector: 2, id: 3, time: Example.time, argument: 4, payload: [5, 6])
-    let introduction = Introduction(
+    var introduction = Introduction(
       identity: NodeIdentity(cluster: ClusterID(high: 8, low: 9), node: NodeID(2), incarnation: 7),
       recipient: NodeID(3), address: "h:1", progress: 500)
+    introduction.versions = NodeVersions(known: 10...10)
     return [
       Sample("frame", bytes: encode(frame)) { bytes in
         var decoder = FrameDecoder(payloadBytesMax: 100)

@@ -14,6 +14,7 @@ struct HostRulesTests {
       127.0.0.1/32 trust
     hostssl all all 2001:db8::/33 md5 clientcert=verify-ca
     host all all 10.128.0.0/9 scram-sha-256
+    host apus cy all reject
     """
 
   private static func rules(_ bytes: some Sequence<UInt8>) throws -> HostRules {
@@ -30,7 +31,8 @@ struct HostRulesTests {
       ("ann", "shop", "10.1.2.3", false, nil), ("ann", nil, "10.1.2.3", true, nil), ("bo", "bo", "127.0.0.1", false, 6),
       ("bo", "bo", "127.0.0.2", false, nil), ("bo", "x", "2001:db8:7fff::1", true, 7),
       ("bo", "x", "2001:db8:8000::1", true, nil),
-      ("bo", nil, "10.200.0.1", false, 8), ("bo", "replication", "10.127.0.1", false, nil),
+      ("bo", nil, "10.200.0.1", false, 8), ("cy", "postgres", "::1", true, 9),
+      ("bo", "replication", "10.127.0.1", false, nil),
     ]
     for file in files {
       for (user, database, address, hasTLS, line) in cases {

@@ -98,7 +98,10 @@ extension ExpressionBinder {
       let nulls = types.map { "NULL::" + Deparser.name(ofConstant: $0) }
       function.body = "SELECT \(nulls.joined(separator: ", ")) WHERE true"
     }
-    return OwnCall(function: function, arguments: arguments, context: inner, location: call.location)
+    // A body that is a string is the user's text, which must not name objects by their ids.
+    var body = inner
+    body.isStored = function.dependencies != nil
+    return OwnCall(function: function, arguments: arguments, context: body, location: call.location)
   }
 
   /// - Parameter all: in the order of the search path.

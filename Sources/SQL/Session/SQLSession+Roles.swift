@@ -106,9 +106,11 @@ extension SQLSession {
 
   /// The error of a constraint quotes a row. A role that may not read all of the table gets it without the row.
   func withoutForbiddenValues(_ error: SQLError) -> SQLError {
-    guard error.detail != nil, error.state.code.hasPrefix("23"), let name = error.table, !rights.isSuperuser else {
-      return error
-    }
+    guard error.detail != nil, error.state.code.hasPrefix("23"), !rights.isSuperuser else { return error }
+    var bare = error
+    bare.detail = nil
+    // That of a partition's bound names no table.
+    guard let name = error.table else { return bare }
     let schema = error.schema?.split(separator: DatabaseName.mark).last.map(String.init) ?? ""
     let table = catalog.relation(schema: schema, name: name)
     // That of a foreign key may quote the table that is referred to.
@@ -117,8 +119,6 @@ extension SQLSession {
       error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
     // A failed transaction may have taken its new table along.
     guard let quoted, !rights.has(.select, on: quoted) else { return error }
-    var bare = error
-    bare.detail = nil
     return bare
   }
 }

@@ -56,7 +56,10 @@ package struct HostRules: Sendable {
       if word.isKeyword("all") { return true }
       guard let database, !word.isKeyword("replication") else { return false }
       if word.isKeyword("sameuser") { return database.utf8.elementsEqual(user.utf8) }
-      return word.isKeyword("samerole") || word.isKeyword("samegroup") ? isMember(database) : word.names(database)
+      if word.isKeyword("samerole") || word.isKeyword("samegroup") { return isMember(database) }
+      // These are names of one database, so a client must not get past a rule by choosing another of them.
+      let aliases = ["apus", "postgres", "yugabyte"]
+      return aliases.contains(database) ? aliases.contains(where: word.names) : word.names(database)
     }
     func matches(user word: Word) -> Bool {
       if !word.isQuoted, word.text.utf8.first == UInt8(ascii: "+") {
