@@ -28,3 +28,11 @@ UPDATE p1 SET r = 2; -- fails
 PREPARE q AS SELECT * FROM c;
 ALTER TABLE c RENAME n TO m;
 EXECUTE q; -- fails
+-- Alternatives that name whole keys.
+CREATE TABLE or_keys (a int, b int, v int, PRIMARY KEY (a, b))
+INSERT INTO or_keys SELECT g, g, 0 FROM generate_series(1, 9) g
+SELECT * FROM or_keys WHERE (a = 1 AND b = 1) OR (a = 2 AND b = 2)
+SELECT * FROM or_keys WHERE (a, b) IN ((1, 1), (3, 3)) OR a > 8 FOR UPDATE
+UPDATE or_keys SET v = 1 WHERE (a = 1 AND b = 1) OR (a = 2 AND b = 2) RETURNING a
+DELETE FROM or_keys WHERE a < 2 OR (a = 8 AND b = 8) RETURNING a
+SELECT * FROM or_keys

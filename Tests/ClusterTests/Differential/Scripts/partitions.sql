@@ -151,3 +151,8 @@ CREATE TABLE stocked_n PARTITION OF stocked FOR VALUES IN ('n')
 INSERT INTO stocked VALUES (1, 'n', 1)
 INSERT INTO stocked VALUES (1, 'n', 2) ON CONFLICT (sku, shop) DO UPDATE SET shop = excluded.shop, n = excluded.n RETURNING *
 INSERT INTO stocked_n VALUES (1, 'n', 3) ON CONFLICT (sku, shop) DO UPDATE SET shop = excluded.shop RETURNING *
+-- A partition keeps its own check, so the parent cannot take that name.
+CREATE TABLE named (k int PRIMARY KEY) PARTITION BY RANGE (k)
+CREATE TABLE named_low (k int PRIMARY KEY, CONSTRAINT within CHECK (k >= 0 AND k < 10))
+ALTER TABLE named ATTACH PARTITION named_low FOR VALUES FROM (0) TO (10)
+ALTER TABLE named ADD CONSTRAINT within CHECK (k <> 5) -- fails
