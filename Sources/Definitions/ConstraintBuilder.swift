@@ -255,8 +255,7 @@ struct ConstraintBuilder {
       throw SQLError(
         "42830", "number of referencing and referenced columns for foreign key disagree", at: constraint.location)
     }
-    let ofPartitions = context.catalog.partitions(of: table).flatMap(\.checks).map(\.name)
-    let isTaken = { (name: String) in table.constraintNames.contains(name) || ofPartitions.contains(name) }
+    let isTaken = { (name: String) in table.constraintNames.contains(name) }
     let name = constraint.name ?? freeName(names, "fkey", isTaken: isTaken)
     if constraint.name != nil { try requireFree(name, at: constraint.location) }
     for (column, position) in zip(columns, positions) {
@@ -346,7 +345,8 @@ struct ConstraintBuilder {
     bound = try binder.coerce(bound, to: .boolean, .implicit, at: condition.location)
     let used = bound.columnsUsed.sorted()
     let middle = used.count == 1 ? table.columns[used[0]].name : column
-    let isTaken = { (name: String) in table.constraintNames.contains(name) }
+    let ofPartitions = context.catalog.partitions(of: table).flatMap(\.checks).map(\.name)
+    let isTaken = { (name: String) in table.constraintNames.contains(name) || ofPartitions.contains(name) }
     if let name = constraint.name, isTaken(name) {
       let what = table.checks.contains { $0.name == name } ? "check constraint \"\(name)\"" : "constraint \"\(name)\""
       throw SQLError(.duplicateObject, "\(what) already exists", at: constraint.location)

@@ -142,7 +142,10 @@ CREATE TABLE zoned (zone varchar(5), at timestamptz) PARTITION BY LIST (zone)
 CREATE TABLE zoned_n (zone varchar(5), at timestamptz, CHECK (zone IN ('n', 'ne')))
 CREATE TABLE zoned_s PARTITION OF zoned FOR VALUES IN ('s') PARTITION BY RANGE (at)
 CREATE TABLE zoned_s24 (zone varchar(5), at timestamptz, CHECK (zone = 's' AND '2024-01-01' <= at AND at < '2025-01-01'))
-BEGIN; ALTER TABLE zoned ATTACH PARTITION zoned_n FOR VALUES IN ('n', 'ne'); ALTER TABLE zoned_n DROP CONSTRAINT zoned_n_zone_check; COMMIT
+BEGIN
+ALTER TABLE zoned ATTACH PARTITION zoned_n FOR VALUES IN ('n', 'ne')
+ALTER TABLE zoned_n DROP CONSTRAINT zoned_n_zone_check
+COMMIT
 ALTER TABLE zoned_s ATTACH PARTITION zoned_s24 FOR VALUES FROM ('2024-01-01') TO ('2025-01-01')
 INSERT INTO zoned VALUES ('ne', NULL), ('s', '2024-06-01') RETURNING tableoid::regclass
 -- An upsert may set the partition key to the value that it has.

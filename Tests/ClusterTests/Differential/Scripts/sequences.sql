@@ -51,11 +51,26 @@ SELECT nextval('round')
 -- A rollback undoes setval only together with a restart.
 CREATE SEQUENCE lasting
 SELECT nextval('lasting')
-BEGIN; ALTER SEQUENCE lasting RENAME TO renamed_once; SELECT setval('renamed_once', 500); SELECT nextval('renamed_once'); ROLLBACK
+BEGIN
+ALTER SEQUENCE lasting RENAME TO renamed_once
+SELECT setval('renamed_once', 500)
+SELECT nextval('renamed_once')
+ROLLBACK
 SELECT nextval('lasting') > 501
-BEGIN; ALTER SEQUENCE lasting RESTART 7; SELECT setval('lasting', 9000); ROLLBACK
+BEGIN
+ALTER SEQUENCE lasting RESTART 7
+SELECT setval('lasting', 9000)
+ROLLBACK
 SELECT nextval('lasting') BETWEEN 502 AND 8999
-BEGIN; ALTER SEQUENCE lasting RESTART 7; SAVEPOINT s; SELECT setval('lasting', 9000); ROLLBACK TO s; COMMIT
+BEGIN
+ALTER SEQUENCE lasting RESTART 7
+SAVEPOINT s
+SELECT setval('lasting', 9000)
+ROLLBACK TO s
+COMMIT
 SELECT nextval('lasting')
-BEGIN; ALTER SEQUENCE lasting RENAME TO renamed_twice; SELECT setval('renamed_twice', 20); COMMIT
+BEGIN
+ALTER SEQUENCE lasting RENAME TO renamed_twice
+SELECT setval('renamed_twice', 20)
+COMMIT
 SELECT nextval('renamed_twice')
