@@ -64,7 +64,7 @@ import Values
   func otherHosts() {
     let wire = TestWire(peer: ClientAddress(host: "192.0.2.7", isLoopback: false))
     wire.send("Startup user=me")
-    let hint = "H=Connect over the loopback interface of the node's machine."
+    let hint = "H=Connect over loopback, or give the node certificates: see the manual's page on security."
     #expect(
       wire.answers() == [
         "Error S=FATAL | V=FATAL | C=28000 | M=connections from other hosts are not accepted | \(hint)"

@@ -95,7 +95,7 @@ import Values
     #expect(await session.transcript(long).hasPrefix("ERROR: 54000"))
     let many = String(repeating: "SELECT 1;", count: SQLParser.statementCountMax + 1)
     #expect(await session.transcript(many).hasPrefix("ERROR: 54000"))
-    let list = "SELECT 1 IN (" + String(repeating: "1, ", count: 40_000) + "1)"
+    let list = "SELECT (1, 1) IN (" + String(repeating: "(1, 1), ", count: 40_000) + "(1, 1))"
     #expect(await session.transcript(list).hasPrefix("ERROR: 54000"))
     let flat = "SELECT 1 WHERE " + String(repeating: "1 = 1 AND ", count: 5_000) + "true"
     #expect(await session.transcript(flat) == "?column?:integer\n1\nSELECT 1")
