@@ -97,7 +97,10 @@ extension ClusterTests {
     }
     let page = try get("")
     #expect(page.hasPrefix("<!DOCTYPE html>") && page.contains("fetch(\"/cluster\""))
-    #expect(!page.contains("http://") && !page.contains("https://") && !page.contains(" src="))
+    // SVG's namespace is a name, which no browser fetches.
+    #expect(
+      !page.replacing("http://www.w3.org/2000/svg", with: "").contains("http://") && !page.contains("https://")
+        && !page.contains(" src="))
     let json = try JSONSerialization.jsonObject(with: Data(try get("cluster").utf8)) as? [String: Any]
     let figures = try #require(json)
     let regions = try #require(figures["regions"] as? [[String: Any]])
