@@ -5,9 +5,7 @@ extension SelectPlan {
   /// Whether it may begin on the session's loop (`Executor.shortRows`): its work grows with the rows that it reads and joins
   /// alone, and running it a second time does no harm.
   package var mayBeShort: Bool {
-    guard locking == nil, joinLocks.isEmpty, sets.isEmpty, windows.isEmpty, groupingSets == nil, !isVolatile else {
-      return false
-    }
+    guard locking == nil, joinLocks.isEmpty, sets.isEmpty, windows.isEmpty, groupingSets == nil else { return false }
     var budget = CostBudget()
     budget.charge([filter, limit, offset].compactMap { $0 })
     switch shape {
@@ -30,7 +28,8 @@ extension SelectPlan {
       budget.charge(tree.conditions + tree.leaves.flatMap(\.lateral).map(\.value))
     case .view, .functions, .values, .common: return false
     }
-    return budget.holds && inner.count <= Self.shortJoinMax && inner.allSatisfy(\.mayBeShort)
+    // Last, because it walks all inner queries again.
+    return budget.holds && inner.count <= Self.shortJoinMax && inner.allSatisfy(\.mayBeShort) && !isVolatile
   }
 
   /// Ordering more relations is a long computation itself.

@@ -113,15 +113,15 @@ struct MonitoringTests {
   @Test("Errors and waits for locks are counted")
   func errorsAndWaits() throws {
     let (holder, waiter) = (try connect(), try connect(2))
-    _ = try holder.execute("CREATE TABLE awaited (k int PRIMARY KEY); INSERT INTO awaited VALUES (1)")
-    defer { _ = try? holder.execute("ROLLBACK; DROP TABLE awaited") }
-    _ = try holder.execute("BEGIN; DELETE FROM awaited WHERE k = 1")
+    _ = try holder.execute("CREATE TABLE contended (k int PRIMARY KEY); INSERT INTO contended VALUES (1)")
+    defer { _ = try? holder.execute("ROLLBACK; DROP TABLE contended") }
+    _ = try holder.execute("BEGIN; DELETE FROM contended WHERE k = 1")
     _ = try waiter.execute("SET lock_timeout = 100")
     let series =
       ["42601", "22012", "55P03"].map { "apus_sql_errors_total{code=\"\($0)\"}" }
       + ["row", "table"].map { "apus_lock_wait_duration_seconds_sum{lock=\"\($0)\"}" }
     let counted = try growth(of: series) {
-      for sql in ["SELEC", "SELECT 1 / 0", "DELETE FROM awaited WHERE k = 1", "TRUNCATE awaited"] {
+      for sql in ["SELEC", "SELECT 1 / 0", "DELETE FROM contended WHERE k = 1", "TRUNCATE contended"] {
         #expect(throws: PostgresError.self) { try waiter.execute(sql) }
       }
       #expect(throws: PostgresError.self) { try waiter.execute("SELEC $1", ["1"]) }
