@@ -72,7 +72,8 @@ struct JoinService: Sendable {
       throw Refusal(reason: "the new node has neither a certificate nor a token", isSecret: true)
     }
     guard let authority = credentials.authority else {
-      throw Refusal(reason: "this node has no ca.key, so it cannot take a token", isSecret: true)
+      // The operator may have put it there a moment ago.
+      throw Refusal(reason: "this node has no ca.key, so it cannot take a token", isSecret: true, mayPass: true)
     }
     guard token.isSigned(by: authority, cluster: cluster) else {
       throw Refusal(reason: "the token is not from this cluster's authority", isSecret: true)
