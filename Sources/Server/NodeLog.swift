@@ -14,6 +14,7 @@ import class Foundation.Thread
 /// A node's log. A thread of its own writes the lines, so that a reader that stops reading blocks no event loop: lines
 /// beyond a bounded queue are dropped and counted.
 package final class NodeLog: @unchecked Sendable {
+  // `@unchecked`: `condition` guards all that changes.
   package static let queueBytesMax = 4 << 20
 
   private let format: LogFormat

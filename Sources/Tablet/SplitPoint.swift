@@ -18,8 +18,6 @@ package struct SplitPoint: Sendable {
   package func key(ifAtLeast bytesMin: Int) throws(StorageError) -> [UInt8]? {
     let total = size(before: bounds.upper)
     guard total > 0, total >= bytesMin, let middle = try middle(of: total) else { return nil }
-    // The tablet has little but its schema fences, which lie before all rows.
-    if KeyRange.isLess(middle, KeyRange.firstRow) { return nil }
     func share(before key: [UInt8]) -> Double { Double(size(before: key)) / Double(total) }
     // A table with its indexes, then one of them.
     for count in [4, 8] {
@@ -66,7 +64,7 @@ package struct SplitPoint: Sendable {
       if (size(before: end) - size(before: prefix)) * Self.precision < total { break }
     }
     // What a tablet keeps for itself, before all rows, stays with it.
-    let start = [prefix, bounds.lower, [0, 0, 0, 1]].max(by: KeyRange.isLess) ?? prefix
+    let start = [prefix, bounds.lower, KeyRange.firstRow].max(by: KeyRange.isLess) ?? prefix
     return try store.firstDocument(in: KeyRange(lower: start, upper: bounds.upper))
   }
 

@@ -163,7 +163,7 @@ private final class Flag: Sendable {
 extension Store {
   /// Rewrites all files that have other documents than those of a tablet's relations. Blocks.
   fileprivate func erase(outside bounds: KeyRange, keeping kept: KeptRelations) throws(StorageError) {
-    let (first, end): ([UInt8], [UInt8]) = ([0, 0, 0, 1], [0xff])
+    let (first, end): ([UInt8], [UInt8]) = (KeyRange.firstRow, [0xff])
     if bounds.isEmpty {
       setBounds(lower: end, upper: end)
       return try compact()

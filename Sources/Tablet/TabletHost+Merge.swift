@@ -158,7 +158,7 @@ extension Store {
     in bounds: KeyRange, after key: [UInt8], bytesMax: Int
   ) throws(StorageError) -> (versions: [StoredVersion], isLast: Bool) {
     // What a tablet keeps for itself lies before all rows.
-    let start = [bounds.lower, [0, 0, 0, 1], key.isEmpty ? [] : key + [0]].max(by: KeyRange.isLess) ?? []
+    let start = [bounds.lower, KeyRange.firstRow, key.isEmpty ? [] : key + [0]].max(by: KeyRange.isLess) ?? []
     var cursor = try self.cursor(.regular, lower: start, upper: bounds.upper, pointPrefix: nil)
     var (versions, bytes): ([StoredVersion], Int) = ([], 0)
     while cursor.isValid {
