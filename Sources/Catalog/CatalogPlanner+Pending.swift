@@ -172,6 +172,8 @@ extension CatalogPlanner {
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       plan.removals.append(.pending(id))
       if var table = pending.newest {
+        // States that a savepoint has taken back had later versions, and tablets may still remember their columns.
+        if table.version < pending.lastVersion { table.version = pending.lastVersion + 1 }
         // Old versions of rows need not lie where a new key looks for them.
         let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
         // Nor do they have the values of a column that was written anew, under another id.

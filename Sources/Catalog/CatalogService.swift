@@ -77,16 +77,20 @@ package actor CatalogService {
     if case .settle(let version) = request.action {
       let fate = await host.fate(of: LoggedWrite.nobody, in: .catalog)
       if let refusal = fate.refusal(as: CatalogChangeOutcome.self) { return refusal }
-      await settle(version)
-      return .done(CatalogChangeOutcome(result: .done(skipped: []), version: version))
+      return await settled(CatalogChangeOutcome(result: .done(skipped: []), version: version))
     }
     await enter()
     let answer = await changeAlone(request)
     leave()
     guard case .done(let outcome) = answer else { return answer }
     if case .commit = request.action { return answer }
+    return await settled(outcome)
+  }
+
+  /// A cancel or a timeout ends the wait early, while a node may still serve the older catalog. Then the gateway has to ask again.
+  private func settled(_ outcome: CatalogChangeOutcome) async -> TabletAnswer<CatalogChangeOutcome> {
     await settle(outcome.version)
-    return answer
+    return Task.isCancelled ? .outcomeUnknown : .done(outcome)
   }
 
   private func changeAlone(_ request: CatalogChangeRequest) async -> TabletAnswer<CatalogChangeOutcome> {

@@ -49,6 +49,22 @@ struct ConcurrentDefinitionTests {
     return answer
   }
 
+  @Test("give no later change the version of one that a savepoint took back", arguments: 1...4)
+  func takenBack(laterChanges: Int) throws {
+    try run("CREATE TABLE t (k int PRIMARY KEY, v int); INSERT INTO t VALUES (0, 0)")
+    try run("BEGIN; COMMENT ON TABLE t IS 'a'; SAVEPOINT s; ALTER TABLE t ADD x serial; ROLLBACK TO s; COMMIT")
+    for change in 1...laterChanges { #expect(try run("COMMENT ON TABLE t IS '\(change)'") == "") }
+    #expect(try run("INSERT INTO t VALUES (1, 1) RETURNING v::text") == "1")
+  }
+
+  @Test("answer a change whose time is over only when no node serves the older catalog")
+  func timedOut() throws {
+    try run("CREATE TABLE t (k int PRIMARY KEY)")
+    cluster.world.network.partition([[1, 2], [3]])
+    try cluster.run(on: 1) { _ = try await $0.run("CREATE VIEW w AS SELECT 1", timeout: "200ms") }
+    #expect(try cluster.run(on: 3) { !$0.gateway.catalogIsCurrent })
+  }
+
   @Test("let readers see all rows while a partition is detached and attached again")
   func reattached() throws {
     try run(
