@@ -83,14 +83,17 @@ struct SimulateCommand: ParsableCommand {
     }
   }
 
-  /// Runs seeds one after the other, up to the first that fails.
+  /// Runs seeds one after the other, up to the first that fails unless it is to keep going.
   private func writeOutcomes(_ campaign: Campaign, _ seeds: Range<UInt64>) throws {
+    var hasFailed = false
     for seed in seeds {
       var outcome = SeedOutcome(seed: seed)
       do { outcome.report = try campaign.run(seed: seed) } catch { outcome.failure = "\(error)" }
       say(try outcome.line)
-      if outcome.failure != nil { throw ExitCode(1) }
+      hasFailed = hasFailed || outcome.failure != nil
+      if hasFailed, !keepGoing { break }
     }
+    if hasFailed { throw ExitCode(1) }
   }
 
   /// Runs a seed in this process, whose standard error has what the nodes log.
