@@ -49,7 +49,8 @@ package final class TLSSession {
     if isClosedByPeer { return ByteBuffer() }
     wire.input = bytes
     defer { wire.input = ByteBuffer() }
-    ERR_clear_error()
+    // `SSL_get_error` needs an empty queue. To look is much cheaper than to clear.
+    if ERR_peek_error() != 0 { ERR_clear_error() }
     do throws(SecurityError) {
       if !isEstablished { try shakeHands() }
       return isEstablished ? try read() : ByteBuffer()
@@ -163,8 +164,9 @@ private final class Wire {
     BIO_meth_set_read(method) { bio, into, capacity in
       let wire = Wire.of(bio)
       let count = wire.input.readWithUnsafeReadableBytes {
-        $0.copyBytes(
-          to: UnsafeMutableRawBufferPointer(start: into, count: Int(capacity)), count: min($0.count, Int(capacity)))
+        let taken = UnsafeRawBufferPointer(rebasing: $0.prefix(Int(capacity)))
+        UnsafeMutableRawBufferPointer(start: into, count: taken.count).copyMemory(from: taken)
+        return taken.count
       }
       apus_set_retry(bio, count == 0 ? 1 : 0)
       return count == 0 ? -1 : CInt(count)
