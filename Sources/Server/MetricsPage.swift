@@ -79,6 +79,9 @@ struct MetricsPage {
       "apus_sql_statement_restarts_total",
       "Statements that lost against another transaction and ran again by themselves.",
       Double(sessions.statementRestarts))
+    page.counter(
+      "apus_sql_lifted_statements_total", "Statements sent as text that ran with a cached plan for other literals.",
+      Double(sessions.liftedRuns))
     addStatements(to: &page)
     page.counter(
       "apus_log_lines_dropped_total", "Lines of the node's log that could not be written.", Double(droppedLogLines))

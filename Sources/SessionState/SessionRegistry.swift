@@ -105,12 +105,18 @@ package final class SessionRegistry: Sendable {
   package let rowsChanged = ChangedRows()
   /// The statements that they have run.
   package let statements = StatementStatistics()
+  private let lifted = Atomic<UInt64>(0)
   private let restarts = Atomic<UInt64>(0)
 
   package init() {}
 
   /// Statements that lost against another transaction and ran again without their clients noticing, since the start.
   package var statementRestarts: UInt64 { restarts.load(ordering: .relaxed) }
+
+  /// Statements that ran with the plan of another text.
+  package var liftedRuns: UInt64 { lifted.load(ordering: .relaxed) }
+
+  package func countLiftedRun() { lifted.add(1, ordering: .relaxed) }
 
   package func countRestart() { restarts.add(1, ordering: .relaxed) }
 

@@ -81,6 +81,12 @@ package struct Settings: Sendable {
   package var currentCharacteristics: TransactionCharacteristics { characteristics ?? defaultCharacteristics }
   package var isReadOnly: Bool { currentCharacteristics.isReadOnly }
 
+  /// Equal for two sessions whose settings give the same plans.
+  package var planningValues: [String] {
+    let own = values.filter { $0.key != "application_name" && !$0.key.contains(".") || $0.key.hasPrefix("apus.") }
+    return own.sorted { $0.key < $1.key }.flatMap { [$0.key, $0.value] }
+  }
+
   package var reported: [(name: String, value: String)] {
     SettingCatalog.own.filter(\.isReported).map { ($0.name, values[$0.name.lowercased()] ?? "") }
   }

@@ -234,7 +234,9 @@ extension ExpressionBinder {
     case ("version", 0): return .constant(.text(ServerVersion.text), .text)
     case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
     case ("current_schema", 0): return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
-    case ("pg_backend_pid", 0): return .constant(.int4(context.facts.processID), .int4)
+    case ("pg_backend_pid", 0):
+      context.sessionUse.note()
+      return .constant(.int4(context.facts.processID), .int4)
     case ("pg_my_temp_schema", 0):
       let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
       return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))

@@ -39,6 +39,7 @@ package struct BindingContext: Sendable {
   /// Whether it needs no more of the functions that it calls than their signatures.
   var skipsBodies = false
   package let shapes = RowShapes()
+  package let sessionUse = SessionUse()
   let depth = BindingDepth()
   let volatileReads = VolatileReads()
 

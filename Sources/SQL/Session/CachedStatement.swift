@@ -16,6 +16,8 @@ final class CachedStatement {
   /// Types that the client gave for parameters.
   let given: [SQLType]
   let kind: StatementKind
+  /// Set where it stands for many texts. It is never planned anew.
+  private(set) var lifted: LiftedPlan?
   private(set) lazy var normalized = NormalizedStatement(statement.text)
   private(set) var plan: StatementPlan?
   /// How long it took to make the plan.
@@ -49,6 +51,12 @@ final class CachedStatement {
     kind = StatementKind(statement.syntax)
   }
 
+  convenience init(_ lifted: LiftedPlan, in catalog: CatalogSnapshot, settingsGeneration: Int) {
+    self.init(lifted.statement, text: lifted.statement.text)
+    self.lifted = lifted
+    keep(lifted.plan, catalog, nil, settingsGeneration, nanoseconds: 0)
+  }
+
   /// The plan for this catalog and these settings, made anew if it is not.
   /// - Parameters:
   ///   - context: made only if the plan is.
@@ -59,7 +67,7 @@ final class CachedStatement {
     in context: @autoclosure () -> BindingContext, catalogVersion: UInt64, viewOf: TransactionID?,
     settingsGeneration: Int, clock: any Clock
   ) throws(SQLError) -> StatementPlan {
-    if let plan, isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
+    if let plan, lifted != nil || isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
     var context = context()
     context.arguments = arguments
@@ -94,7 +102,7 @@ final class CachedStatement {
     keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
   }
 
-  private static func bind(_ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext)
+  static func bind(_ statement: ParsedScript.Statement, given: [SQLType], context: BindingContext)
     throws(SQLError) -> StatementPlan
   {
     let plan = try StatementBinder.plan(statement, given: given, context: context)
@@ -159,7 +167,7 @@ final class CachedStatement {
 }
 
 extension StatementPlan {
-  fileprivate func yieldsSameColumns(as other: StatementPlan) -> Bool {
+  func yieldsSameColumns(as other: StatementPlan) -> Bool {
     guard let columns, let others = other.columns else { return (columns == nil) == (other.columns == nil) }
     return columns.elementsEqual(others) { $0.type == $1.type && $0.name.utf8.elementsEqual($1.name.utf8) }
   }
@@ -179,12 +187,18 @@ struct StatementCache {
   mutating func statements(
     of text: String, catalogVersion: UInt64, settingsGeneration: Int
   ) throws(SQLError) -> [CachedStatement] {
-    if let known = entries[text], known.first?.text.utf8.elementsEqual(text.utf8) ?? true,
+    if let known = known(text, catalogVersion: catalogVersion, settingsGeneration: settingsGeneration) { return known }
+    return add(try SQLParser.parse(text), of: text)
+  }
+
+  func known(_ text: String, catalogVersion: UInt64, settingsGeneration: Int) -> [CachedStatement]? {
+    guard let known = entries[text], known.first?.text.utf8.elementsEqual(text.utf8) ?? true,
       known.allSatisfy({ $0.isAsNew(catalogVersion, settingsGeneration) })
-    {
-      return known
-    }
-    let script = try SQLParser.parse(text)
+    else { return nil }
+    return known
+  }
+
+  mutating func add(_ script: ParsedScript, of text: String) -> [CachedStatement] {
     let statements = script.statements.map { CachedStatement($0, text: text) }
     if text.utf8.count <= Self.textBytesMax {
       // Texts with literals inlined never come again; throwing all away now and then is cheap and keeps no order.

@@ -11,6 +11,8 @@ final class Portal {
   /// Microseconds since 2000.
   var began: Int64 = 0
   let parameters: [Datum]
+  /// The text that the parameters were lifted from.
+  var sentText: String?
   /// Nil where these are small.
   var parameterMemory: MemoryShare?
   var columns: [ResultColumn]?

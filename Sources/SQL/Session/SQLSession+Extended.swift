@@ -193,7 +193,7 @@ extension SQLSession {
       func rows(_ outcome: ExecuteOutcome) -> Int {
         if case .complete(let tag) = outcome { CommandTag.count(in: tag) } else { maxRows }
       }
-      let started = beginRun(of: portal.statement, isNewCall: portal.rows == nil)
+      let started = beginRun(of: portal)
       return try await measured(started, rows: rows) { session throws(SQLError) in
         try await session.execute(maxRows: maxRows, sink: sink)
       }

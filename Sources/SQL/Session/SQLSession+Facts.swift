@@ -24,7 +24,7 @@ extension SQLSession {
     case .query:
       switch current {
       case .statement(let statement)?: return .text(statement.text)
-      case .portal(let portal)?: return .text(portal.statement.text)
+      case .portal(let portal)?: return .text(portal.sentText ?? portal.statement.text)
       case nil: return .null
       }
     case .encoding: return .text(settings.clientEncoding.name)

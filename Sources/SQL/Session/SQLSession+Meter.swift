@@ -22,6 +22,8 @@ package struct SlowStatement: Sendable {
 /// One run of a client's statement, from its start.
 struct StatementRun {
   var statement: CachedStatement
+  /// What the client has sent, where the statement stands for many texts.
+  var sentText: String?
   var role: RoleID
   var beganNanoseconds: UInt64
   /// False for a further Execute of a portal.
@@ -33,6 +35,12 @@ extension SQLSession {
   func beginRun(of statement: CachedStatement, isNewCall: Bool = true) -> StatementRun {
     StatementRun(
       statement: statement, role: settings.role, beganNanoseconds: clock.monotonicNanoseconds(), isNewCall: isNewCall)
+  }
+
+  func beginRun(of portal: Portal) -> StatementRun {
+    var run = beginRun(of: portal.statement, isNewCall: portal.rows == nil)
+    run.sentText = portal.sentText
+    return run
   }
 
   /// Runs a statement that may have to wait, and counts it.
@@ -83,13 +91,14 @@ extension SQLSession {
     guard threshold >= 0, nanoseconds / 1_000_000 >= threshold else { return }
     limits.logSlowStatement?(
       SlowStatement(
-        text: loggedText(of: run.statement), key: key, user: facts.user, nanoseconds: nanoseconds, rows: rows,
+        text: loggedText(of: run), key: key, user: facts.user, nanoseconds: nanoseconds, rows: rows,
         processID: facts.processID, applicationName: settings.applicationName, state: failure))
   }
 
   /// Constants are values of rows. Once there are tablespaces, a rule may forbid storing them on this node.
-  private func loggedText(of statement: CachedStatement) -> String {
-    let text = statement.statement.text
+  private func loggedText(of run: StatementRun) -> String {
+    let statement = run.statement
+    let text = run.sentText.flatMap { try? SQLParser.parse($0).statements.first?.text } ?? statement.statement.text
     guard dataPlane.catalog.tablespaces.isEmpty, text.utf8.count <= NormalizedStatement.textBytesMax else {
       return statement.normalized.text
     }

@@ -48,7 +48,7 @@ extension SQLSession {
         // It has waited for a transaction that gave the name of its table to another one.
         let isReplaced =
           error.state == .undefinedTable && catalog.version != catalogVersion
-          && (try? plan(of: execution.statement)) != nil
+          && (try? replanned(execution)) != nil
         guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone || isReplaced,
           restarts < RestartPolicy.restartsMax,
           await undo(data, to: mark)
@@ -59,7 +59,7 @@ extension SQLSession {
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
       guard await loop.sleep(nanoseconds: pause) else { throw RunningStatement.Reason.userRequest.error }
       // What it lost against may have been a change of the table.
-      execution.plan = try plan(of: execution.statement)
+      execution = try replanned(execution)
     }
   }
 

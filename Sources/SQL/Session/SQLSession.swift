@@ -46,6 +46,8 @@ package actor SQLSession: Session {
   let registry: SessionRegistry
   let meter: StatementMeter
   var cache: StatementCache
+  var liftedStatements: LiftedStatements
+  let sharedPlans: SharedPlans
   /// What the running statement's task works on; the task cannot be given it, as it belongs to this actor.
   var current: Work?
   /// Made anew when the catalog or the search path is another.
@@ -73,7 +75,7 @@ package actor SQLSession: Session {
 
   init(
     dataPlane: any DataPlane, clock: any Clock, random: any RandomSource, limits: SessionLimits, settings: Settings,
-    facts: SessionFacts, registry: SessionRegistry, loop: any Loop, queryLoop: any Loop
+    facts: SessionFacts, registry: SessionRegistry, sharedPlans: SharedPlans, loop: any Loop, queryLoop: any Loop
   ) {
     self.dataPlane = dataPlane
     self.clock = clock
@@ -85,6 +87,8 @@ package actor SQLSession: Session {
     self.loop = loop
     self.queryLoop = queryLoop
     cache = StatementCache(countMax: limits.cachedTextsMax)
+    liftedStatements = LiftedStatements(countMax: limits.cachedTextsMax)
+    self.sharedPlans = sharedPlans
     reported = (settings.changeCount, settings.reported)
     self.registry = registry
     meter = registry.statements.meter(of: loop)
@@ -104,6 +108,7 @@ package actor SQLSession: Session {
     portals.removeAll()
     prepared.removeAll()
     cache.removeAll()
+    liftedStatements.shapes.removeAll()
     await rollBackTransaction()
     giveBackMemory()
     await advisoryLocks.releaseAll()
@@ -118,19 +123,19 @@ package actor SQLSession: Session {
     do throws(SQLError) {
       let statements =
         if let script = try await scriptIfLong(sql) {
-          script.statements.map { CachedStatement($0, text: sql) }
+          script.statements.map { Portal(statement: CachedStatement($0, text: sql), parameters: [], columns: nil) }
         } else {
-          try cache.statements(of: sql, catalogVersion: catalog.version, settingsGeneration: settings.generation)
+          try self.statements(of: sql)
         }
       if statements.isEmpty {
         try await sink.emptyQuery()
         return
       }
-      for (index, statement) in statements.enumerated() {
+      for (index, portal) in statements.enumerated() {
         place = StatementPlace(isAlone: statements.count == 1, isLast: index == statements.count - 1)
-        current = .statement(statement)
+        current = .portal(portal)
         defer { current = nil }
-        _ = try await measured(beginRun(of: statement), rows: CommandTag.count(in:)) { session throws(SQLError) in
+        _ = try await measured(beginRun(of: portal), rows: CommandTag.count(in:)) { session throws(SQLError) in
           try await session.runSimple(sink: sink)
         }
       }
@@ -151,10 +156,11 @@ package actor SQLSession: Session {
 
   /// - Returns: the command tag.
   private func runSimple(sink: any ResultSink) async throws(SQLError) -> String {
-    guard case .statement(let statement) = current else { throw SQLError(.internalError, "no statement to run") }
+    guard let portal = runningPortal else { throw SQLError(.internalError, "no statement to run") }
+    let statement = portal.statement
     try await requireCurrentCatalog(for: statement)
     try await planIfLong(statement)
-    let result = try await start(try begin(statement, parameters: []), sink: sink)
+    let result = try await start(try begin(statement, parameters: portal.parameters), sink: sink)
     let tag: String
     switch result {
     case .command(let done): tag = done

@@ -9,6 +9,10 @@ package struct SessionLimits: Sendable {
   package var preparedStatementsMax = 10_000
   package var portalsMax = 1_000
   package var cachedTextsMax = 256
+  /// When a simple query gets a plan with parameters in the place of its literals.
+  package var lifting = Lifting.whenRepeated
+  /// For such plans, which all sessions of the node share.
+  package var sharedPlanBytesMax = 32 << 20
   package var execution = ExecutionLimits()
   /// Whether tables are analyzed when many of their rows have changed. Else only ANALYZE does it.
   package var analyzesByItself = false
@@ -23,6 +27,8 @@ package struct SessionLimits: Sendable {
   /// The node's `log_min_duration_statement`, with which sessions begin.
   package var logMinDurationMilliseconds = -1
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
+  package enum Lifting: Sendable { case never, whenRepeated, always }
+
   package init() {}
 
   /// A session may have a quarter of what the node has for all.
@@ -43,6 +49,7 @@ package struct SQLSessionFactory: SessionFactory {
   private let limits: SessionLimits
   private let queryLoops: [any Loop]
   private let planes = DatabasePlanes()
+  private let sharedPlans: SharedPlans
   private let start: UInt64
   /// The sessions that it made and that still live.
   package let registry = SessionRegistry()
@@ -65,6 +72,7 @@ package struct SQLSessionFactory: SessionFactory {
     self.clock = clock
     self.random = random
     self.limits = limits
+    sharedPlans = SharedPlans(bytesMax: limits.sharedPlanBytesMax)
     start = clock.wallMicroseconds()
   }
 
@@ -133,7 +141,7 @@ package struct SQLSessionFactory: SessionFactory {
     return SQLSession(
       dataPlane: dataPlane, clock: clock, random: random, limits: limits, settings: initial,
       facts: facts,
-      registry: registry,
+      registry: registry, sharedPlans: sharedPlans,
       loop: loop, queryLoop: queryLoops.isEmpty ? loop : queryLoops[Int(processID.magnitude) % queryLoops.count])
   }
 }

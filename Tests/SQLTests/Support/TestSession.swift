@@ -48,6 +48,14 @@ struct TestSession {
       user: "tester", database: "apus", settings: [], processID: processID, loop: loop)
   }
 
+  /// One of several sessions of a node.
+  init(of factory: SQLSessionFactory, on plane: MemoryDataPlane, processID: Int32) async throws {
+    self.plane = plane
+    loop = TestLoop()
+    session = try await factory.makeSession(
+      user: "tester", database: "apus", settings: [], processID: processID, loop: loop)
+  }
+
   /// Runs a simple query and gives its transcript.
   func transcript(_ sql: String, copyInput: [[UInt8]] = []) async -> String {
     let sink = TranscriptSink(copyInput: copyInput)

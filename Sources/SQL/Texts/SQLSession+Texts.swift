@@ -1,0 +1,150 @@
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// The lifted plans that a session has used, for one catalog and its settings.
+struct LiftedStatements {
+  final class Shape {
+    let mask: [Bool]?
+    /// By the literals that are not lifted.
+    var statements: [[UInt8]: CachedStatement] = [:]
+
+    init(mask: [Bool]?) { self.mask = mask }
+  }
+
+  var shapes: RecentValues<[UInt8], Shape>
+  var scope: SharedPlans.Scope?
+  var settingsGeneration = 0
+
+  static let statementsPerShapeMax = 32
+
+  init(countMax: Int) { shapes = RecentValues(weightMax: 2 * countMax) }
+}
+
+// A simple query finds the plan of an earlier text that differs only in literals ("Statements sent as text" on the module's page).
+extension SQLSession {
+  /// The statements of a simple query, each with the values of its lifted literals.
+  func statements(of sql: String) throws(SQLError) -> [Portal] {
+    let known = cache.known(sql, catalogVersion: catalog.version, settingsGeneration: settings.generation)
+    var script: ParsedScript?
+    if known == nil, let portal = try lifted(sql, script: &script) { return [portal] }
+    if known == nil, script == nil { script = try SQLParser.parse(sql) }
+    let statements = known ?? script.map { cache.add($0, of: sql) } ?? []
+    return statements.map { Portal(statement: $0, parameters: [], columns: nil) }
+  }
+
+  /// - Parameter script: set where the text had to be parsed.
+  private func lifted(_ sql: String, script: inout ParsedScript?) throws(SQLError) -> Portal? {
+    guard limits.lifting != .never, mayUseLiftedPlans, let text = TextShape(sql) else { return nil }
+    let scope = currentScope()
+    func parsed() throws(SQLError) -> ParsedScript.Statement? {
+      if script == nil { script = try SQLParser.parse(sql) }
+      return script?.statements.count == 1 ? script?.statements[0] : nil
+    }
+    let shape = try shape(of: text, in: scope, parsed)
+    guard let mask = shape.mask else { return nil }
+    let fixed = text.fixedLiterals(besides: mask)
+    var found = shape.statements[fixed]
+    if found == nil,
+      let lifted = try plan(of: text, mask, as: .init(scope: scope, shape: text.key, fixed: fixed), parsed)
+    {
+      if shape.statements.count >= LiftedStatements.statementsPerShapeMax { shape.statements = [:] }
+      found = CachedStatement(lifted, in: catalog, settingsGeneration: settings.generation)
+      shape.statements[fixed] = found
+      liftedStatements.shapes.set(shape, of: text.key, weight: shape.statements.count)
+    }
+    guard let found, let lifted = found.lifted, !(lifted.plan.writes && settings.isReadOnly),
+      let values = lifted.parameters(of: text, formatSettings, now: transaction?.startTime ?? statementTime)
+    else { return nil }
+    registry.countLiftedRun()
+    let portal = Portal(statement: found, parameters: values, columns: lifted.plan.columns)
+    portal.sentText = sql
+    return portal
+  }
+
+  /// Whether names mean what they mean for every other session with these settings.
+  private var mayUseLiftedPlans: Bool {
+    transaction?.phase != .failed && transaction?.data?.seesOwnCatalog != true && readTime == nil
+      && dataPlane.catalogIsCurrent
+  }
+
+  /// Forgets the plans of another catalog or of other settings.
+  private func currentScope() -> SharedPlans.Scope {
+    let version = catalog.version
+    if let scope = liftedStatements.scope, scope.catalogVersion == version,
+      liftedStatements.settingsGeneration == settings.generation
+    {
+      return scope
+    }
+    let names = [facts.database, facts.user, temporarySchema ?? ""] + settings.planningValues
+    let scope = SharedPlans.Scope(catalogVersion: version, session: names.flatMap { Array($0.utf8) + [0] })
+    liftedStatements.shapes.removeAll()
+    (liftedStatements.scope, liftedStatements.settingsGeneration) = (scope, settings.generation)
+    return scope
+  }
+
+  private func shape(
+    of text: TextShape, in scope: SharedPlans.Scope, _ parsed: () throws(SQLError) -> ParsedScript.Statement?
+  ) throws(SQLError) -> LiftedStatements.Shape {
+    if let known = liftedStatements.shapes.value(of: text.key) { return known }
+    let key = SharedPlans.Key(scope: scope, shape: text.key)
+    let mask: [Bool]?
+    if case .shape(let known)? = sharedPlans.entry(of: key) {
+      mask = known
+    } else {
+      var lifter = LiteralLifter(text, in: bindingContext())
+      mask = try parsed().flatMap { lifter.lift($0) }.map { _ in lifter.mask }
+      sharedPlans.keep(.shape(mask: mask), as: key)
+    }
+    let shape = LiftedStatements.Shape(mask: mask)
+    liftedStatements.shapes.set(shape, of: text.key, weight: 1)
+    return shape
+  }
+
+  /// A statement is lifted when it comes for the second time: that costs two plans, and many statements come once.
+  private func plan(
+    of text: TextShape, _ mask: [Bool], as key: SharedPlans.Key,
+    _ parsed: () throws(SQLError) -> ParsedScript.Statement?
+  ) throws(SQLError) -> LiftedPlan? {
+    switch sharedPlans.entry(of: key) {
+    case .lifted(let lifted): return lifted
+    case .unlifted, .shape: return nil
+    case nil where limits.lifting == .whenRepeated:
+      sharedPlans.keep(.seen, as: key)
+      return nil
+    case nil, .seen: break
+    }
+    guard let written = try parsed() else { return nil }
+    switch LiftedPlan.make(written, text, mask: mask, context: bindingContext) {
+    // Another literal may be right.
+    case .fails: return nil
+    case .isWorse:
+      sharedPlans.keep(.unlifted, as: key)
+      return nil
+    case .made(let lifted):
+      // The catalog may have changed while it was bound.
+      guard catalog.version == key.scope.catalogVersion else { return nil }
+      if lifted.isShareable { sharedPlans.keep(.lifted(lifted), as: key) }
+      return lifted
+    }
+  }
+
+  /// The same execution with a plan for the present catalog. A lifted statement is planned anew from the text that was sent,
+  /// since its literals may have other types by now.
+  func replanned(_ execution: Execution) throws(SQLError) -> Execution {
+    guard execution.statement.lifted != nil, let sql = runningPortal?.sentText,
+      let written = try SQLParser.parse(sql).statements.first
+    else {
+      var execution = execution
+      execution.plan = try plan(of: execution.statement)
+      return execution
+    }
+    let statement = CachedStatement(written, text: sql)
+    let plan = try plan(of: statement)
+    if case .utility(.refused(let refusal)) = plan.body { throw refusal }
+    guard plan.slots.isEmpty else { throw SQLError(.serializationFailure, "the statement has another meaning by now") }
+    return Execution(plan: plan, statement: statement, executor: execution.executor.with(parameters: []))
+  }
+}

@@ -1,0 +1,39 @@
+import Synchronization
+
+/// What the sessions of a node know of the texts that their clients send.
+final class SharedPlans: Sendable {
+  /// All that a plan depends on besides its text. Only sessions that agree in it share plans.
+  struct Scope: Hashable {
+    var catalogVersion: UInt64
+    /// The database, the login, and every setting that is not only shown, as bytes.
+    var session: [UInt8]
+  }
+
+  enum Entry: Sendable {
+    /// Of a shape: which of its literals are lifted; nil where it is no statement for that.
+    case shape(mask: [Bool]?)
+    /// Of a shape with its other literals.
+    case seen
+    case lifted(LiftedPlan)
+    case unlifted
+  }
+
+  struct Key: Hashable {
+    var scope: Scope
+    var shape: [UInt8]
+    /// Nil for the entry of the shape itself.
+    var fixed: [UInt8]?
+  }
+
+  private let entries: Mutex<RecentValues<Key, Entry>>
+
+  init(bytesMax: Int) { entries = Mutex(RecentValues(weightMax: bytesMax)) }
+
+  func entry(of key: Key) -> Entry? { entries.withLock { $0.value(of: key) } }
+
+  func keep(_ entry: Entry, as key: Key) {
+    var weight = 200 + key.scope.session.count + key.shape.count + (key.fixed?.count ?? 0)
+    if case .lifted(let lifted) = entry { weight += 2_000 + 32 * lifted.statement.text.utf8.count }
+    entries.withLock { [weight] in $0.set(entry, of: key, weight: weight) }
+  }
+}
