@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Planner
 import Runtime
 import Synchronization
 import Values
@@ -90,13 +91,8 @@ extension Executor {
     }
     // Without a key there would be a group even of no rows.
     let keys = columns.isEmpty ? [Expression.constant(.int4(0), .int4)] : columns
-    let groups = try PipelineCursor(
-      AppendCursor(operation.branches, self, countsBranches: true),
-      RowPipeline(filter: nil, output: .groups(by: keys, aggregates: counts)), evaluation,
-      memoryMax: limits.memoryBytesMax)
-    let merged = GroupCursor(
-      groups, by: keys, aggregates: counts, having: nil,
-      projection: columns + counts.indices.map { .column(keys.count + $0, .int8) }, evaluation, limits)
+    let groups = try grouping(AppendCursor(operation.branches, self, countsBranches: true), by: keys, counts)
+    let merged = projecting(groups, to: columns + counts.indices.map { .column(keys.count + $0, .int8) })
     return RepeatingCursor(merged, operation)
   }
 }

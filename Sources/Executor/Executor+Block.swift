@@ -7,20 +7,10 @@ import Values
 
 /// Queries that no tablet can answer alone: over several relations, or with queries in their expressions.
 extension Executor {
-  /// The output rows of such a query, before its order and its limit, and their types.
-  func openBlock(_ plan: SelectPlan) async throws(SQLError) -> (any RowCursor, [SQLType]) {
+  /// The output rows of such a query, before its order and its limit.
+  func openBlock(_ plan: SelectPlan) async throws(SQLError) -> any RowCursor {
     var types = plan.source.types
-    var tree: JoinTree
-    if case .joined(let joined) = plan.source {
-      tree = joined
-    } else {
-      // The relation alone: everything else of the query happens here.
-      let query = SelectPlan(
-        source: plan.source, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
-        visibleCount: 0, columns: [], locking: plan.locking)
-      tree = .leaf(JoinLeaf(offset: 0, types: types, name: "", columnNames: [], query: query))
-    }
-
+    var tree = plan.joinTree
     // The value of each query in an expression gets a column behind those of the relations.
     // One may read the value of another that stands before it.
     var applied: [AppliedSubquery] = []
@@ -135,14 +125,11 @@ extension Executor {
   /// Groups and projects.
   private func output(
     of shape: SelectPlan.Shape, _ plan: SelectPlan, over input: any BatchCursor
-  ) throws(SQLError) -> (any RowCursor, [SQLType]) {
+  ) throws(SQLError) -> any RowCursor {
     switch shape {
     case .plain(let projection):
-      let types = projection.map(\.type)
-      if plan.isDistinct {
-        return (GroupStage(input, by: projection, aggregates: [], evaluation, limits), types)
-      }
-      return (ProjectStage(input, projection, evaluation), types)
+      if plan.isDistinct { return GroupStage(input, by: projection, aggregates: [], evaluation, limits) }
+      return ProjectStage(input, projection, evaluation)
     case .grouped(let keys, let aggregates, let having, let projection):
       let groups: any RowCursor =
         if let sets = plan.groupingSets {
@@ -153,7 +140,7 @@ extension Executor {
       var rows = WidenedRows(groups, keys.map(\.type.kind) + aggregates.map(\.type.kind), self)
       if let having {
         rows.add(subqueries: plan.subqueries.asked(by: having.columnsUsed), of: plan)
-        try rows.keep(where: having)
+        rows.keep(where: having)
       }
       return try output(
         projection, of: plan, over: rows, with: plan.subqueriesAsked.filter { plan.subqueries[$0].isOverGroups })
@@ -163,13 +150,13 @@ extension Executor {
   /// Computes window functions, set-returning functions and these subqueries, and then the output.
   private func output(
     _ projection: [Expression], of plan: SelectPlan, over input: WidenedRows, with subqueries: Set<Int>
-  ) throws(SQLError) -> (any RowCursor, [SQLType]) {
+  ) throws(SQLError) -> any RowCursor {
     var rows = input
     rows.add(subqueries: subqueries, of: plan)
     rows.add(plan.windows)
     rows.addSets(of: plan, inKeys: false, with: subqueries)
-    let (output, types) = (try rows.projected(projection), projection.map(\.type))
-    return (plan.isDistinct ? try distinct(output, types) : output, types)
+    let output = rows.projected(projection)
+    return plan.isDistinct ? try distinct(output, projection.map(\.type)) : output
   }
 }
 

@@ -16,7 +16,8 @@ extension Executor {
   /// there, the whole query runs again on a newer snapshot, and keeps the locks that it has.
   func openLocked(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
     guard let transaction else { throw SQLError(.internalError, "row locks without a transaction") }
-    let slice = try slice(of: bound.subqueries.contains(where: \.runsFirst) ? try await resolved(bound) : bound)
+    let clause = RowLimit(of: bound.subqueries.contains(where: \.runsFirst) ? try await resolved(bound) : bound)
+    let slice = try Slice(clause, evaluation)
     let (limit, offset) = (slice.limit, slice.offset)
     guard case .plain(let output) = bound.shape else { throw SQLError(.internalError, "locks of grouped rows") }
     var plan = bound
@@ -31,7 +32,7 @@ extension Executor {
         skips ? limit.map { $0.addingReportingOverflow(offset) }.map { $0.overflow ? .max : $0.partialValue } : nil
       if let locked = try await lock(rows, bound.joinLocks, wanted: wanted) {
         let cursor = ListCursor(locked)
-        return SliceCursor(
+        return slicing(
           cursor, offset: skips ? offset : 0, limit: skips ? limit : nil, visibleCount: bound.visibleCount)
       }
       transaction.beginStatement()

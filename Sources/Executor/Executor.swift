@@ -100,11 +100,8 @@ package struct Executor: Sendable {
     return copy
   }
 
-  /// Counts the rows of a step for EXPLAIN ANALYZE, or those of a scan against the budget.
-  func counted(_ cursor: any RowCursor, as step: String) -> any RowCursor {
-    if let budget, step == PlanStep.scan { return budget.charging(cursor) }
-    return counters.map { CountingCursor(cursor, $0, part + step, evaluation.clock) } ?? cursor
-  }
+  /// Counts the rows of a scan against the budget.
+  private func charged(_ cursor: any RowCursor) -> any RowCursor { budget?.charging(cursor) ?? cursor }
 
   /// Counts the reads of this part's scan for EXPLAIN ANALYZE.
   package var meter: ReadMeter? { counters?.meter(of: part + PlanStep.scan) }
@@ -156,86 +153,8 @@ package struct Executor: Sendable {
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
     let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation)
     if plan.locking != nil, plan.limit != nil, let cursor = try await openLockingFirst(plan) { return cursor }
-    let slice = try slice(of: plan)
-    let needed = slice.needed
-    let isSorted = plan.sort.isEmpty || plan.isSortedBySource
-    let filter = plan.filter.map { $0.foldConstants(evaluation) }
-
-    var cursor: any RowCursor
-    var types: [SQLType]
-    switch plan.shape {
-    case _ where plan.needsBlock: (cursor, types) = try await openBlock(plan)
-    case .plain(let projection) where plan.isDistinct:
-      let keys = projection.map { $0.foldConstants(evaluation) }
-      types = keys.map(\.type)
-      let partial = try await read(plan.source, RowPipeline(filter: filter, output: .groups(by: keys, aggregates: [])))
-      cursor = GroupCursor(
-        partial, by: keys, aggregates: [], having: nil,
-        projection: types.enumerated().map { .column($0.offset, $0.element) }, evaluation, limits)
-    case .plain(let projection):
-      let projection = projection.map { $0.foldConstants(evaluation) }
-      types = projection.map(\.type)
-      cursor = try await read(
-        plan.source, RowPipeline(filter: filter, output: output(of: projection, in: plan, needed: needed)),
-        direction: plan.direction, locking: plan.locking)
-    case .grouped(let keys, let aggregates, let having, let projection):
-      let keys = keys.map { $0.foldConstants(evaluation) }
-      let aggregates = aggregates.map { folded($0) }
-      types = projection.map(\.type)
-      let partial = try await read(
-        plan.source, RowPipeline(filter: filter, output: .groups(by: keys, aggregates: aggregates)))
-      cursor = GroupCursor(
-        partial, by: keys, aggregates: aggregates, having: having?.foldConstants(evaluation),
-        projection: projection.map { $0.foldConstants(evaluation) }, evaluation, limits)
-      if plan.isDistinct { cursor = try distinct(cursor, types) }
-    }
-    switch plan.shape {
-    case .grouped: cursor = counted(cursor, as: PlanStep.group)
-    case .plain: if plan.isDistinct { cursor = counted(cursor, as: PlanStep.group) }
-    }
-    // Top rows of tablets still have to be merged.
-    if !isSorted {
-      cursor = SortCursor(
-        cursor, RowSorter(keys: plan.sort, types: types), limit: needed.flatMap { $0 <= Self.topRowsMax ? $0 : nil },
-        limits)
-      cursor = counted(cursor, as: PlanStep.sort)
-    }
-    if !plan.distinctOn.isEmpty {
-      cursor = FirstRowsCursor(cursor, of: plan.distinctOn, types)
-    }
-    if slice.offset == 0, slice.limit == nil, types.count == plan.visibleCount { return cursor }
-    return counted(
-      SliceCursor(
-        cursor, offset: slice.offset, limit: slice.limit,
-        ties: plan.hasTies ? RowSorter(keys: plan.sort, types: types) : nil, visibleCount: plan.visibleCount),
-      as: PlanStep.limit)
-  }
-
-  /// What LIMIT and OFFSET leave of a query's rows.
-  struct Slice {
-    var limit: Int?
-    var offset: Int
-    /// How many rows the client can need from the front of the order.
-    var needed: Int?
-  }
-
-  func slice(of plan: SelectPlan) throws(SQLError) -> Slice {
-    let limit = try count(plan.limit, "LIMIT")
-    let offset = try count(plan.offset, "OFFSET") ?? 0
-    let skipped = plan.keepsSkippedRows ? 0 : offset
-    guard let limit, plan.distinctOn.isEmpty, !plan.hasTies else { return Slice(limit: limit, offset: skipped) }
-    let (needed, overflow) = limit.addingReportingOverflow(offset)
-    let wanted = overflow ? nil : needed
-    return Slice(limit: plan.keepsSkippedRows ? wanted : limit, offset: skipped, needed: wanted)
-  }
-
-  /// What each tablet yields of a query without groups.
-  package func output(of projection: [Expression], in plan: SelectPlan, needed: Int?) -> RowPipeline.Output {
-    let isSorted = plan.sort.isEmpty || plan.isSortedBySource
-    if !isSorted, let needed, needed <= Self.topRowsMax, plan.locking == nil, plan.source.isTable {
-      return .top(projection: projection, keys: plan.sort, limit: needed)
-    }
-    return .rows(projection: projection, limit: isSorted ? needed : nil)
+    var compiler = PlanCompiler(folding: evaluation, isCounted: counters != nil)
+    return Driver(try compiler.compile(PlanNode(atGateway: plan))(Run(self), evaluation, .all))
   }
 
   /// The read of a table's rows at these keys; nil where no row can match.
@@ -262,59 +181,51 @@ package struct Executor: Sendable {
     return read
   }
 
-  /// A LIMIT up to this many rows is kept at the tablets in a heap; a greater one is a sort.
-  static let topRowsMax = 100_000
-
-  func folded(_ call: AggregateCall) -> AggregateCall {
-    var call = call
-    call.arguments = call.arguments.map { $0.foldConstants(evaluation) }
-    call.filter = call.filter?.foldConstants(evaluation)
-    for index in call.order.indices { call.order[index].key = call.order[index].key.foldConstants(evaluation) }
-    return call
-  }
-
   package func count(_ expression: Expression?, _ clause: String) throws(SQLError) -> Int? {
-    guard let expression else { return nil }
-    guard case .int8(let value) = try expression.evaluate(row: [], evaluation) else { return nil }
-    guard value >= 0 else {
-      throw SQLError(SQLState(code: clause == "LIMIT" ? "2201W" : "2201X"), "\(clause) must not be negative")
-    }
-    return Int(value)
+    try Slice.count(expression, clause, evaluation)
   }
 
-  private func read(
-    _ source: RowSource, _ pipeline: RowPipeline, direction: ScanDirection? = nil, locking: RowLocking? = nil
-  ) async throws(SQLError) -> any RowCursor {
-    let input: any RowCursor
-    switch source {
+  /// The rows of a scan from its tablets.
+  /// - Parameter bound: how many rows the caller takes at most.
+  func open(_ scan: TableScan, bound: Int?) async throws(SQLError) -> any RowCursor {
+    func folded(_ expressions: [Expression]) -> [Expression] { expressions.map { $0.foldConstants(evaluation) } }
+    let output: RowPipeline.Output
+    switch scan.output {
+    case .rows(let projection): output = .rows(projection: folded(projection), limit: bound)
+    case .top(let projection, let keys):
+      let limit = bound.flatMap { $0 <= SortOperator.topRowsMax ? $0 : nil }
+      output =
+        limit.map { .top(projection: folded(projection), keys: keys, limit: $0) }
+        ?? .rows(projection: folded(projection), limit: nil)
+    case .groups(let keys, let aggregates):
+      output = .groups(by: folded(keys), aggregates: aggregates.map { $0.folded(evaluation) })
+    }
+    let pipeline = RowPipeline(filter: scan.filter?.foldConstants(evaluation), output: output)
+    if pipeline.filter?.isNeverTrue == true { return ListCursor([]) }
+    switch scan.access {
     case .index(let path):
-      guard !(pipeline.filter?.isNeverTrue ?? false),
-        let rows = try await open(path, pipeline, direction: direction, locking: locking)
-      else { return try PipelineCursor(ListCursor([]), pipeline, evaluation, memoryMax: limits.memoryBytesMax) }
-      return counted(rows, as: PlanStep.scan)
-    case .indexOnly(let path, _):
-      try requireReadable(path.index)
-      return try await read(.table(path.relation, path.keys), pipeline, direction: direction)
-    case .table(let table, let keys):
-      guard let read = try tableRead(table, keys, pipeline, direction: direction, isLocking: locking != nil) else {
-        // A grouping without keys still has its one row.
-        return try PipelineCursor(ListCursor([]), pipeline, evaluation, memoryMax: limits.memoryBytesMax)
-      }
-      let rows: any RowCursor =
-        if locking == nil, let found = readAtOnce(read) {
-          ListCursor(found)
-        } else {
-          TabletCursor(try await self.read(read, locking: locking))
-        }
-      return counted(rows, as: PlanStep.scan)
-    case .nothing: input = ListCursor([[]])
+      return charged(try await open(path, pipeline, direction: scan.direction, locking: scan.locking) ?? ListCursor([]))
+    case .indexOnly(let path): try requireReadable(path.index)
+    case .table: break
+    }
+    let (relation, keys) = scan.access.searches[0]
+    guard let read = try tableRead(relation, keys, pipeline, direction: scan.direction, isLocking: scan.locking != nil)
+    else { return ListCursor([]) }
+    if scan.locking == nil, let found = readAtOnce(read) { return charged(ListCursor(found)) }
+    return charged(TabletCursor(try await self.read(read, locking: scan.locking)))
+  }
+
+  /// Rows that are no table's.
+  /// - Parameter filter: a system view may leave out the rows that fail it.
+  func open(_ source: RowSource, where filter: Expression?) async throws(SQLError) -> any RowCursor {
+    switch source {
     case .view(let view):
-      let viewInput = VirtualTables.Input(
+      let input = VirtualTables.Input(
         catalog: catalog, dataPlane: dataPlane, settings: settings, facts: facts, registry: registry,
-        views: session.virtualTables, filter: pipeline.filter)
-      input = ListCursor(await view.rows(viewInput))
+        views: session.virtualTables, filter: filter)
+      return ListCursor(await view.rows(input))
     case .functions(let functions, let hasOrdinality):
-      input = try FunctionCursor(functions, hasOrdinality: hasOrdinality, evaluation)
+      return try FunctionCursor(functions, hasOrdinality: hasOrdinality, evaluation)
     case .values(let rows):
       var evaluated: [Row] = []
       evaluated.reserveCapacity(rows.count)
@@ -327,13 +238,11 @@ package struct Executor: Sendable {
         size += values.sizeEstimate
         guard memory.holds(size) else { throw .tooMuchMemory("VALUES", memory) }
       }
-      input = ListCursor(evaluated)
-    case .subquery(let plan): input = try await within(PlanStep.subquery).open(plan)
-    case .setOperation(let operation): input = try await open(operation)
-    case .common(let table): input = try await within(PlanStep.common).open(table)
-    case .joined: throw SQLError(.internalError, "a join is read as one relation")
+      return ListCursor(evaluated)
+    case .subquery(let plan): return charged(try await within(PlanStep.subquery).open(plan))
+    case .setOperation(let operation): return charged(try await open(operation))
+    case .common(let table): return try await within(PlanStep.common).open(table)
+    case .nothing, .table, .index, .indexOnly, .joined: throw SQLError(.internalError, "a source has its own operator")
     }
-    return try PipelineCursor(
-      counted(input, as: PlanStep.scan), pipeline, evaluation, memoryMax: limits.memoryBytesMax)
   }
 }

@@ -39,7 +39,7 @@ extension Executor {
     if !plan.sort.isEmpty, !plan.isSortedBySource {
       // No LIMIT here: which of the first rows can be locked is not known yet.
       let sorter = RowSorter(keys: plan.sort, types: (output + keyColumns).map(\.type))
-      candidates = SortCursor(candidates, sorter, limit: nil, limits)
+      candidates = sorting(candidates, by: sorter)
     }
     let (wanted, isOverflow) = limit.addingReportingOverflow(offset)
     let locked = LockingCursor(
@@ -50,7 +50,7 @@ extension Executor {
       self.transaction?.beginStatement()
       return try await self.read(read(.points(keys), direction: nil), locking: locking)
     }
-    return SliceCursor(locked, offset: offset, limit: limit, visibleCount: plan.visibleCount)
+    return slicing(locked, offset: offset, limit: limit, visibleCount: plan.visibleCount)
   }
 }
 

@@ -33,13 +33,3 @@ private actor QueryRun {
     return try await cursor.next()
   }
 }
-
-extension SelectPlan {
-  /// Whether it reads rows by their whole keys and computes next to nothing here: a switch of threads would cost more.
-  package var isLookup: Bool {
-    guard case .table(_, let keys) = source, keys.isPoints, !keys.hasSpan, subqueries.isEmpty, sort.isEmpty else {
-      return false
-    }
-    if case .plain = shape { return true } else { return false }
-  }
-}

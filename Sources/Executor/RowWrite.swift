@@ -19,7 +19,7 @@ package final class RowWrite: Sendable {
 
   /// Nil for every other statement.
   /// - Parameter plan: a cheap one, so it has no subqueries.
-  init?(_ plan: StatementPlan) {
+  package init?(_ plan: StatementPlan) {
     guard plan.slots.isEmpty, plan.rowAccess == .single else { return nil }
     switch plan.body {
     case .insert(let insert):

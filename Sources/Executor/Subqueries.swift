@@ -236,24 +236,7 @@ extension Executor {
   /// condition with one can go to the tablets, and choose a key.
   func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
     guard !plan.subqueries.isEmpty else { return plan }
-    let results = try await results(of: plan.subqueries, mayPostpone: true)
-    var plan = plan
-    func put(_ expression: Expression) -> Expression { expression.putting(results) }
-    plan.filter = plan.filter.map(put)
-    plan.shape = plan.shape.mapped(put)
-    plan.windows = plan.windows.map { $0.mapped(put) }
-    plan.sets = plan.sets.map { $0.mapped(put) }
-    (plan.limit, plan.offset) = (plan.limit.map(put), plan.offset.map(put))
-    switch plan.source {
-    case .joined(let tree): plan.source = .joined(tree.mapped(put))
-    case .values(let rows): plan.source = .values(rows.map { $0.map(put) })
-    case .functions(var functions, let hasOrdinality):
-      for index in functions.indices { functions[index].call = put(functions[index].call) }
-      plan.source = .functions(functions, hasOrdinality: hasOrdinality)
-    default: break
-    }
-    plan.subqueries = plan.subqueries.putting(results)
-    return plan.improved(in: catalog)
+    return plan.putting(try await results(of: plan.subqueries, mayPostpone: true)).improved(in: catalog)
   }
 
   /// What stands for the value of each subquery; nil where it differs from row to row, or is too large to be written out.

@@ -1,6 +1,7 @@
 import Batches
 import Expressions
 import Plan
+import Planner
 import Schema
 import Values
 

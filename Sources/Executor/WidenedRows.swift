@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Planner
 import Values
 
 /// Rows behind whose columns stages put the values of subqueries, window functions and set-returning functions.
@@ -20,14 +21,12 @@ struct WidenedRows {
   /// The expression over these rows.
   func settled(_ expression: Expression) -> Expression { expression.mapColumns { places[$0] ?? $0 } }
 
-  mutating func keep(where condition: Expression) throws(SQLError) {
-    rows = try projected(types.enumerated().map { .column($0.offset, SQLType($0.element)) }, where: condition)
+  mutating func keep(where condition: Expression) {
+    rows = projected(types.enumerated().map { .column($0.offset, SQLType($0.element)) }, where: condition)
   }
 
-  func projected(_ output: [Expression], where condition: Expression? = nil) throws(SQLError) -> any RowCursor {
-    try PipelineCursor(
-      rows, RowPipeline(filter: condition.map(settled), output: .rows(projection: output.map(settled), limit: nil)),
-      executor.evaluation, memoryMax: executor.limits.memoryBytesMax)
+  func projected(_ output: [Expression], where condition: Expression? = nil) -> any RowCursor {
+    executor.projecting(rows, to: output.map(settled), where: condition.map(settled))
   }
 
   mutating func add(_ windows: [WindowCall]) {

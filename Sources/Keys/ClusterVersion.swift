@@ -7,6 +7,8 @@ package enum ClusterVersion {
   package static let initial: UInt32 = 10
   /// From here on the catalog records the join tokens that were used.
   package static let joinTokens: UInt32 = 11
+  /// From here on a gateway sends whole queries to leaders.
+  package static let leaderReads: UInt32 = 11
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

@@ -40,7 +40,7 @@ package struct RowReader: Sendable {
   }
 
   /// As the other `get`, into a row that is used again; whether there is one.
-  func get(
+  package func get(
     _ documentKey: [UInt8], at time: HybridTime, columns: [Int]?, into row: inout Row
   ) throws(MVCCError) -> Bool {
     if let own = try ownWrite(of: documentKey) { return try codec.unpack(own, columns: columns, into: &row) }

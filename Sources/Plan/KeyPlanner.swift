@@ -227,7 +227,7 @@ package struct KeyPlanner {
     column == value || (isInteger(column) && isInteger(value)) || (isText(column) && isText(value))
   }
 
-  static func hasExactKeys(_ kind: TypeKind) -> Bool {
+  package static func hasExactKeys(_ kind: TypeKind) -> Bool {
     switch kind {
     case .boolean, .int2, .int4, .int8, .oid, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ: true
     default: false

@@ -25,7 +25,7 @@ extension SelectPlan {
       || inner.contains(where: \.callsVolatile)
   }
 
-  var ownExpressions: [Expression] {
+  package var ownExpressions: [Expression] {
     var all = shape.inputExpressions + windows.flatMap(\.expressions) + sets.map(\.call)
     if case .grouped(_, _, let having, let projection) = shape { all += projection + (having.map { [$0] } ?? []) }
     return all + [filter, limit, offset].compactMap { $0 }

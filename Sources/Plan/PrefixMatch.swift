@@ -29,6 +29,12 @@ package struct PrefixMatch {
     return operands[0]
   }
 
+  /// The range of the texts for which a condition with a constant pattern can hold; nil where it has no two ends.
+  package static func bounds(of condition: Expression) -> (lower: String, upper: String)? {
+    guard let match = PrefixMatch(condition), let upper = match.successor else { return nil }
+    return (match.prefix, upper)
+  }
+
   /// The least text that is greater than all texts with the prefix; nil if there is none.
   var successor: String? {
     var scalars = Array(prefix.unicodeScalars)

@@ -98,3 +98,44 @@ extension SelectPlan.Shape {
     }
   }
 }
+
+extension SelectPlan {
+  /// The same query with what is known of its subqueries in the place of their values.
+  package func putting(_ results: [Expression?]) -> SelectPlan {
+    var plan = self
+    func put(_ expression: Expression) -> Expression { expression.putting(results) }
+    plan.filter = filter.map(put)
+    plan.shape = shape.mapped(put)
+    plan.windows = windows.map { $0.mapped(put) }
+    plan.sets = sets.map { $0.mapped(put) }
+    (plan.limit, plan.offset) = (limit.map(put), offset.map(put))
+    switch source {
+    case .joined(let tree): plan.source = .joined(tree.mapped(put))
+    case .values(let rows): plan.source = .values(rows.map { $0.map(put) })
+    case .functions(var functions, let hasOrdinality):
+      for index in functions.indices { functions[index].call = put(functions[index].call) }
+      plan.source = .functions(functions, hasOrdinality: hasOrdinality)
+    default: break
+    }
+    plan.subqueries = subqueries.putting(results)
+    return plan
+  }
+}
+
+extension SelectPlan.Shape {
+  /// The output columns, with those that are only there to sort by.
+  package var projection: [Expression] {
+    get {
+      switch self {
+      case .plain(let projection), .grouped(_, _, _, let projection): projection
+      }
+    }
+    set {
+      switch self {
+      case .plain: self = .plain(newValue)
+      case .grouped(let keys, let aggregates, let having, _):
+        self = .grouped(by: keys, aggregates: aggregates, having: having, projection: newValue)
+      }
+    }
+  }
+}

@@ -107,6 +107,12 @@ package final class DatabasePlane: DataPlane {
 
   package func readAtOnce(_ read: TableRead) -> [Row]? { outer.readAtOnce(read) }
 
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { outer.runAtOnce(read) }
+
+  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
+    try await outer.run(read, deadline: deadline)
+  }
+
   package func mutate(
     _ mutation: TableMutation, options: TransactionOptions, deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
@@ -235,6 +241,12 @@ private final class DatabaseTransaction: Transaction {
   }
 
   func readAtOnce(_ read: TableRead) -> [Row]? { cluster.readAtOnce(read) }
+
+  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { cluster.runAtOnce(read) }
+
+  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
+    try await cluster.run(read, deadline: deadline)
+  }
   func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { cluster.mutateAtOnce(mutation) }
 
   func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {

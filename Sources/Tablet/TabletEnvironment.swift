@@ -273,6 +273,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case historyHolds = 40
   /// A time for a snapshot of some keys, from their tablet's leader.
   case snapshotTime = 45
+  /// A whole query, for its tablet's leader.
+  case leaderRead = 46
   /// The rows of `pg_stat_statements` that a node has counted.
   case statements = 50
   /// `pg_stat_statements_reset`.

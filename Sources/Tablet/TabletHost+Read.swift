@@ -39,7 +39,7 @@ extension TabletHost {
     _ request: ReadRequest, of known: RetiredRelation, _ held: TabletReplica.HeldRelation, at time: HybridTime,
     by replica: TabletReplica
   ) async -> TabletAnswer<ReadAnswer> {
-    switch reader(for: request, of: known, held, at: time, by: replica) {
+    switch Self.reader(for: request, of: known, held, at: time, by: replica) {
     case .failure(let refusal): return refusal.answer
     case .success(let reader):
       let slice = ReadSlice(request, by: reader, held, at: time, of: replica)
@@ -67,13 +67,13 @@ extension TabletHost {
   }
 
   /// What is said in place of rows.
-  private struct Refusal: Error {
+  struct Refusal: Error {
     var answer: TabletAnswer<ReadAnswer>
     init(_ answer: TabletAnswer<ReadAnswer>) { self.answer = answer }
   }
 
   /// All that a batch of a read sees.
-  private func reader(
+  static func reader(
     for request: ReadRequest, of known: RetiredRelation, _ held: TabletReplica.HeldRelation, at time: HybridTime,
     by replica: TabletReplica
   ) -> Result<RowReader, Refusal> {
@@ -104,7 +104,7 @@ extension TabletHost {
       let time = replica.leader?.readTimeAtOnce(request.time, of: request.read.selection, for: request.transaction?.id),
       let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
       let held = replica.held(known.relation),
-      case .success(let reader) = reader(for: request, of: known, held, at: time, by: replica)
+      case .success(let reader) = Self.reader(for: request, of: known, held, at: time, by: replica)
     else { return nil }
     let batch: ReadBatch
     do throws(MVCCError) {

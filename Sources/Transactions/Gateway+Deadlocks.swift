@@ -82,6 +82,7 @@ extension Gateway {
   package func serve() {
     let transport = router.transport
     let loop = router.loop
+    serveLeaderReads()
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }
     transport.handle(NodeService.heartbeat.rawValue, on: loop) { _, bytes, _ in

@@ -74,15 +74,4 @@ extension KeySelection {
     case .ranges(let ranges): ranges.last.map { KeyRange(lower: ranges[0].lower, upper: $0.upper) }
     }
   }
-
-  /// - Parameter scope: ranges that do not meet.
-  func isWithin(_ scope: [KeyRange]) -> Bool {
-    func isCovered(_ range: KeyRange) -> Bool {
-      scope.contains { !KeyRange.isLess(range.lower, $0.lower) && !KeyRange.isLess($0.upper, range.upper) }
-    }
-    switch self {
-    case .points(let keys): return keys.allSatisfy { scope.contains($0) }
-    case .ranges(let ranges): return ranges.allSatisfy(isCovered)
-    }
-  }
 }

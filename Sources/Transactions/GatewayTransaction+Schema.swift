@@ -232,7 +232,7 @@ extension GatewayTransaction {
     return table
   }
 
-  private func requireSnapshot(has columns: @autoclosure () -> [Int], of table: TableDescriptor) throws(SQLError) {
+  func requireSnapshot(has columns: @autoclosure () -> [Int], of table: TableDescriptor) throws(SQLError) {
     guard options.isolation > .readCommitted || options.readTime != nil else { return }
     let time = options.readTime ?? id.start
     guard table.columns.contains(where: { time < $0.readableFrom }) else { return }

@@ -33,7 +33,8 @@ import Values
       Query(sql: "SELECT s FROM t WHERE n >= $1 ORDER BY n DESC LIMIT 2 OFFSET 1", parameters: ["30"]),
       Query(sql: "SELECT n % 3, max(s) FROM t GROUP BY 1 HAVING count(*) > 2 ORDER BY 2 DESC"),
       Query(sql: "SELECT 1"),
-      Query(sql: "SELECT a.id FROM t a JOIN t b USING (id)", isImmediate: false),
+      Query(sql: "SELECT a.id FROM t a JOIN t b USING (id)"),
+      Query(sql: "SELECT row_number() OVER () FROM t", isImmediate: false),
       // Its error comes the other way.
       Query(sql: "SELECT id / 0 FROM t WHERE id = 1", isImmediate: false),
       Query(sql: "SELECT id FROM t WHERE id = $1 FOR UPDATE", parameters: ["3"], isImmediate: false),
@@ -93,7 +94,7 @@ import Values
     _ = test.plane.takeCalls()
     test.plane.state.withLock { $0.readsAtOnce = true }
     #expect(await test.transcript(sql) == expected)
-    #expect(test.plane.takeCalls() == "read at once")
+    #expect(test.plane.takeCalls() == "run at the leader")
   }
 
   @Test("BEGIN opens a block at once where there is none")

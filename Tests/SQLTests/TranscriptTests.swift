@@ -11,11 +11,28 @@ import Testing
     ((try? FileManager.default.contentsOfDirectory(atPath: directory.path)) ?? []).filter { $0.hasSuffix(".sql") }
     .sorted()
 
+  @Test("The gateway alone yields the rows that leaders do", arguments: scripts)
+  func atGateway(_ name: String) async throws {
+    let text = try String(contentsOf: Self.directory.appending(path: name), encoding: .utf8)
+    let session = try await TestSession()
+    for block in Script.blocks(text) {
+      guard let statement = block.statement else { continue }
+      let said = await session.transcript(statement, copyInput: block.input)
+      if statement.uppercased().contains("EXPLAIN") { continue }
+      func lines(_ text: String) -> [Substring] {
+        let lines = text.split(separator: "\n")
+        return statement.uppercased().contains("ORDER BY") ? lines : lines.sorted()
+      }
+      #expect(lines(said) == lines(block.expected), "\(name): \(statement)")
+    }
+  }
+
   @Test("Sessions say what their transcripts say", arguments: scripts)
   func script(_ name: String) async throws {
     let url = Self.directory.appending(path: name)
     let text = try String(contentsOf: url, encoding: .utf8)
     let session = try await TestSession()
+    session.plane.state.withLock { $0.hasLeaders = true }
     var rewritten = ""
     for block in Script.blocks(text) {
       guard let statement = block.statement else {

@@ -13,6 +13,8 @@ package final class ExecutionCounters: Sendable {
     /// Microseconds until the first rows came, and until the last.
     package var first: UInt64 = 0
     package var total: UInt64 = 0
+    /// Of a leader's scan: the rows and index entries that it looked at.
+    var rowsRead: Int?
 
     package init(rows: Int = 0, runs: Int = 0, first: UInt64 = 0, total: UInt64 = 0) {
       self.rows = rows
@@ -20,6 +22,8 @@ package final class ExecutionCounters: Sendable {
       self.first = first
       self.total = total
     }
+
+    fileprivate mutating func add(rowsRead more: Int) { rowsRead = (rowsRead ?? 0) + more }
   }
 
   /// All reads of the statement.
@@ -54,6 +58,30 @@ package final class ExecutionCounters: Sendable {
   /// Nil for a step that did not run.
   package subscript(step: String) -> Step? { steps.withLock { $0[step] } }
 
+  func count(rowsRead: Int, in step: String) { steps.withLock { $0[step]?.add(rowsRead: rowsRead) } }
+
+  /// The steps as a leader sends them.
+  var asRows: [Row] {
+    steps.withLock { $0 }.sorted { $0.key < $1.key }.map { name, step in
+      [.text(name)]
+        + [step.rows, step.runs, Int(step.first), Int(step.total), step.rowsRead ?? -1].map { .int8(Int64($0)) }
+    }
+  }
+
+  /// Takes over the steps that a leader has counted.
+  package func add(_ rows: ArraySlice<Row>, returning count: Int) {
+    reads.count(rowsReturned: count)
+    for row in rows {
+      let figures = row.compactMap(\.integer)
+      guard case .text(let name)? = row.first, figures.count == 5 else { continue }
+      var step = Step(
+        rows: Int(figures[0]), runs: Int(figures[1]), first: UInt64(clamping: figures[2]),
+        total: UInt64(clamping: figures[3]))
+      if figures[4] >= 0 { step.rowsRead = Int(figures[4]) }
+      steps.withLock { [step] in $0[name] = step }
+    }
+  }
+
   fileprivate func began(_ step: String) { steps.withLock { $0[step, default: Step()].runs += 1 } }
 
   fileprivate func gave(_ rows: Int, _ step: String, after microseconds: Int64, isFirst: Bool) {
@@ -65,44 +93,35 @@ package final class ExecutionCounters: Sendable {
   }
 }
 
-/// Names the steps of a plan, each within the query that it belongs to.
-enum PlanStep {
-  static let scan = "scan"
-  static let group = "group"
-  static let sort = "sort"
-  static let limit = "limit"
-  static let subquery = "subquery"
-  static let common = "common"
-  static let expression = "expression"
-  static func branch(_ number: Int) -> String { "branch \(number)" }
-  static func relation(_ leaf: JoinLeaf) -> String { "relation \(leaf.offset)" }
-  static func join(_ tree: JoinTree) -> String { "join \(tree.leaves.map(\.offset).sorted())" }
-}
-
 /// Counts the rows that pass, and the time that they take with all that is below.
-final class CountingCursor: RowCursor {
-  private let input: any RowCursor
+final class CountingOperator: Operator {
+  private let input: any Operator
   private let counters: ExecutionCounters
   private let step: String
   private let clock: @Sendable () -> Int64
+  /// When the caller first asked for the next rows.
+  private var start: Int64?
   private var isFirst = true
 
   /// - Parameter clock: in microseconds.
-  init(_ input: any RowCursor, _ counters: ExecutionCounters, _ step: String, _ clock: @escaping @Sendable () -> Int64)
-  {
-    self.input = input
-    self.counters = counters
-    self.step = step
-    self.clock = clock
+  init(_ input: any Operator, _ counters: ExecutionCounters, _ step: String, _ clock: @escaping @Sendable () -> Int64) {
+    (self.input, self.counters, self.step, self.clock) = (input, counters, step, clock)
     counters.began(step)
   }
 
-  func next() async throws(SQLError) -> [Row]? {
-    let start = clock()
-    let rows = try await input.next()
-    counters.gave(rows?.count ?? 0, step, after: clock() - start, isFirst: isFirst)
-    isFirst = false
-    return rows
+  func next() throws(SQLError) -> Step {
+    let began = start ?? clock()
+    start = began
+    let result = try input.next()
+    var count = 0
+    switch result {
+    case .wait: return result
+    case .rows(let rows): count = rows.count
+    case .end: break
+    }
+    counters.gave(count, step, after: clock() - began, isFirst: isFirst)
+    (start, isFirst) = (nil, false)
+    return result
   }
 }
 

@@ -19,6 +19,8 @@ package struct ExplainNode {
   /// Set once it was to run.
   package var actual: ExecutionCounters.Step?
   var children: [ExplainNode] = []
+  /// How often the gateway is expected to wait for another region, for this node alone.
+  var remoteReads = 0
   /// What it is to the node above, where that has it in an expression: `SubPlan`, `SubPlan 1`.
   var subplan: (relationship: String, name: String)?
 
@@ -64,6 +66,21 @@ package struct ExplainNode {
 }
 
 extension ExplainNode {
+  /// A node that yields about what its child does.
+  init(_ type: String, over child: ExplainNode, step: String? = nil) {
+    self.init(
+      title: type, members: [("Node Type", type)], rows: child.rows, width: child.width, step: step, children: [child])
+  }
+
+  /// - Parameter mode: `Simple`, or `Partial` for a tablet's groups and `Finalize` for their merging.
+  func aggregated(by keys: [String], mode: String = "Simple", rows: Int, step: String?) -> ExplainNode {
+    ExplainNode(
+      title: (mode == "Simple" ? "" : mode + " ") + (keys.isEmpty ? "Aggregate" : "HashAggregate"),
+      members: [("Node Type", "Aggregate"), ("Strategy", keys.isEmpty ? "Plain" : "Hashed"), ("Partial Mode", mode)],
+      details: keys.isEmpty ? [] : [.init(name: "Group Key", value: .list(keys))], rows: rows, width: width, step: step,
+      children: [self])
+  }
+
   /// Shows what a scan's relation is called in the query, where that is another name.
   package mutating func rename(to alias: String) {
     guard let place = members.firstIndex(where: { $0.name == "Alias" }), members[place].value != alias else { return }
@@ -83,6 +100,7 @@ extension ExplainNode {
     if let step {
       actual = counters[step] ?? ExecutionCounters.Step()
       details += counters.meter(of: step).figures.details
+      if let count = actual?.rowsRead { details.append(.init(name: "Storage Rows Read", value: .number(count))) }
     }
     for index in children.indices { children[index].fill(from: counters) }
   }

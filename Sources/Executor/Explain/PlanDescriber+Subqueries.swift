@@ -6,8 +6,8 @@ import Values
 
 /// Counts the subqueries of a statement, as PostgreSQL numbers them: those that run once, and those that run for each row.
 package final class SubqueryNumbers {
-  fileprivate var latest = 0
-  fileprivate var latestValue = -1
+  var latest = 0
+  var latestValue = -1
 }
 
 extension PlanDescriber {

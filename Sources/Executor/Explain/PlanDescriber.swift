@@ -19,7 +19,7 @@ package struct PlanDescriber {
     self.isVerbose = isVerbose
   }
 
-  private var estimator: RowEstimator { RowEstimator(catalog: executor.catalog, context: executor.evaluation) }
+  var estimator: RowEstimator { RowEstimator(catalog: executor.catalog, context: executor.evaluation) }
 
   package func describe(_ plan: StatementPlan) -> ExplainNode {
     switch plan.body {
@@ -81,79 +81,34 @@ package struct PlanDescriber {
   }
 
   private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {
+    var tree = TreeDescriber(self, part: part, query: plan, subplans: subplans)
+    return tree.describe(PlanNode(atGateway: plan))
+  }
+
+  /// The stages of a block, and the names of its output columns.
+  func describe(block plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> (ExplainNode, names: [String])
+  {
     let (way, filter, rest) = way(to: plan)
-    let (source, names) = describe(way, filter: filter, isOrdered: plan.isSortedBySource, part)
+    var (node, names) = describe(way, filter: filter, isOrdered: plan.isSortedBySource, part)
     let deparser = if case .joined = plan.source { self.deparser(verbatim: names) } else { self.deparser(names) }
-    var node = source
-    if plan.direction == .backward { node.turnBackward() }
     if let rest { node.details.append(.init(name: "Filter", value: .text(deparser.text(rest)))) }
     node.children += subplans
-    func step(_ name: String) -> String? { part.map { $0 + name } }
-    if case .joined = plan.source {} else { node.rows = shown(estimator.inputRows(of: plan.overRows)) }
-    let groupRows = shown(estimator.shaped(Double(node.rows), plan.overRows))
-    let isTable = plan.source.isTable && !plan.needsBlock
-    var output: [Expression]
-    var outputNames: [String]
-    switch plan.shape {
-    case .plain(let projection):
-      output = projection
-      outputNames = projection.map { deparser.text($0) }
-      node = windows(of: plan, over: node)
-      if plan.isDistinct { node = aggregate(node, keys: outputNames, isPartial: isTable, groupRows, part) }
-    case .grouped(let keys, let aggregates, let having, let projection):
-      let groupNames = keys.map { deparser.text($0) } + aggregates.map { deparser.text($0) }
+    if case .joined = plan.source {} else { node.rows = shown(estimator.inputRows(of: plan)) }
+    let groupRows = shown(estimator.shaped(Double(node.rows), plan))
+    var step = part.map { $0 + PlanStep.group }
+    var upper = deparser
+    if case .grouped(let keys, let aggregates, let having, _) = plan.shape {
       let shown = keys.prefix(plan.groupingSets?.keyCount ?? keys.count).map { deparser.text($0) }
-      node = aggregate(node, keys: shown, isPartial: isTable && plan.groupingSets == nil, groupRows, part)
-      let upper = self.deparser(verbatim: groupNames)
+      node = node.aggregated(by: shown, rows: groupRows, step: step.take())
+      upper = self.deparser(verbatim: keys.map { deparser.text($0) } + aggregates.map { deparser.text($0) })
       if let having { node.details.append(.init(name: "Filter", value: .text(upper.text(having)))) }
-      node = windows(of: plan, over: node)
-      output = projection
-      outputNames = projection.map { upper.text($0) }
-      if plan.isDistinct { node = aggregate(node, keys: outputNames, isPartial: false, groupRows, nil) }
     }
-    let width = output.prefix(plan.visibleCount).reduce(0) { $0 + Self.width(of: $1.type) }
-    node.width = width
-    if isVerbose {
-      node.details.insert(
-        .init(name: "Output", value: .list(Array(outputNames.prefix(plan.visibleCount)))), at: 0)
-    }
-    let limit = constant(plan.limit)
-    if !plan.sort.isEmpty, !plan.isSortedBySource {
-      let keys = plan.sort.map { key in
-        outputNames[key.column] + (key.descending ? " DESC" : "")
-          + (key.nullsFirst == key.descending ? "" : key.nullsFirst ? " NULLS FIRST" : " NULLS LAST")
-      }
-      if isTable, limit != nil, !plan.hasTies, case .plain = plan.shape, !plan.isDistinct, plan.locking == nil {
-        // Each tablet sends the first of its rows only.
-        node.details.append(.init(name: "Storage Sort Key", value: .list(keys)))
-        node.details.append(
-          .init(name: "Storage Limit", value: .number(limit.map { $0 + (constant(plan.offset) ?? 0) } ?? 0)))
-      }
-      node = ExplainNode(
-        title: "Sort", members: [("Node Type", "Sort")], details: [.init(name: "Sort Key", value: .list(keys))],
-        rows: node.rows, width: width, step: step(PlanStep.sort), children: [node])
-    }
-    if plan.locking != nil {
-      node = ExplainNode(
-        title: "LockRows", members: [("Node Type", "LockRows")], rows: node.rows, width: width, children: [node])
-    }
-    if plan.limit != nil || plan.offset != nil {
-      let rows = min(limit ?? node.rows, node.rows)
-      node = ExplainNode(
-        title: "Limit", members: [("Node Type", "Limit")], rows: rows, width: width, step: step(PlanStep.limit),
-        children: [node])
-    }
-    return node
+    if !plan.windows.isEmpty { node = ExplainNode("WindowAgg", over: node) }
+    names = plan.shape.projection.map { upper.text($0) }
+    return (plan.isDistinct ? node.aggregated(by: names, rows: groupRows, step: step) : node, names)
   }
 
-  private func shown(_ rows: Double) -> Int { Int(min(max(1, rows.rounded()), 1e15)) }
-
-  private func constant(_ expression: Expression?) -> Int? {
-    guard let expression, case .int8(let value)? = try? expression.evaluate(row: [], executor.evaluation) else {
-      return nil
-    }
-    return Int(clamping: value)
-  }
+  func shown(_ rows: Double) -> Int { Int(min(max(1, rows.rounded()), 1e15)) }
 
   /// How a query reads its only table. Where the gateway does the rest, that is chosen when the query runs; conditions with
   /// subqueries are tested behind it.
@@ -171,51 +126,17 @@ package struct PlanDescriber {
     return (query.source, query.filter, Expression.conjunction(conditions.filter(hasSubquery)))
   }
 
-  private func windows(of plan: SelectPlan, over child: ExplainNode) -> ExplainNode {
-    guard !plan.windows.isEmpty else { return child }
-    return ExplainNode(
-      title: "WindowAgg", members: [("Node Type", "WindowAgg")], rows: child.rows, width: child.width, children: [child]
-    )
-  }
-
-  private func aggregate(
-    _ child: ExplainNode, keys: [String], isPartial: Bool, _ rows: Int, _ part: String?
-  ) -> ExplainNode {
-    let name = keys.isEmpty ? "Aggregate" : "HashAggregate"
-    func make(_ prefix: String, _ mode: String, _ step: String?, _ child: ExplainNode) -> ExplainNode {
-      ExplainNode(
-        title: prefix + name,
-        members: [
-          ("Node Type", "Aggregate"), ("Strategy", keys.isEmpty ? "Plain" : "Hashed"), ("Partial Mode", mode),
-        ], details: keys.isEmpty ? [] : [.init(name: "Group Key", value: .list(keys))],
-        rows: rows, width: child.width, step: step, children: [child])
-    }
-    let step = part.map { $0 + PlanStep.group }
-    guard isPartial else { return make("", "Simple", step, child) }
-    // Of what tablets group, only the groups are seen.
-    var scan = child
-    scan.step = nil
-    return make("Finalize ", "Finalize", step, make("Partial ", "Partial", child.step, scan))
-  }
-
-  private func describe(
+  func describe(
     _ source: RowSource, filter: Expression?, isOrdered: Bool, _ part: String?
   ) -> (ExplainNode, names: [String]) {
     var node: ExplainNode
     var names: [String] = []
     switch source {
-    case .table(let table, let keys):
-      node = scan(table, keys, filter: filter, isOrdered: isOrdered)
+    case .table, .index, .indexOnly:
+      guard let access = TableScan.Access(source) else { return (self.node("Result", width: 0), []) }
+      (node, names) = describe(access, filter: filter, isOrdered: isOrdered)
       node.step = part.map { $0 + PlanStep.scan }
-      return (node, table.columns.map(\.name))
-    case .index(let path):
-      node = scan(path, filter: filter, isIndexOnly: false)
-      node.step = part.map { $0 + PlanStep.scan }
-      return (node, path.table.columns.map(\.name))
-    case .indexOnly(let path, _):
-      node = scan(path, filter: filter, isIndexOnly: true)
-      node.step = part.map { $0 + PlanStep.scan }
-      return (node, path.relation.columns.map(\.name))
+      return (node, names)
     case .nothing: node = self.node("Result", rows: 1, width: 0)
     case .view(let view):
       names = view.columns.map(\.name)
@@ -256,6 +177,16 @@ package struct PlanDescriber {
       node.details.append(.init(name: name, value: .text(deparser(names).text(filter))))
     }
     return (node, names)
+  }
+
+  /// A scan, and the names of the columns that its expressions read.
+  func describe(_ access: TableScan.Access, filter: Expression?, isOrdered: Bool) -> (ExplainNode, names: [String]) {
+    switch access {
+    case .table(let table, let keys):
+      (scan(table, keys, filter: filter, isOrdered: isOrdered), table.columns.map(\.name))
+    case .index(let path): (scan(path, filter: filter, isIndexOnly: false), path.table.columns.map(\.name))
+    case .indexOnly(let path): (scan(path, filter: filter, isIndexOnly: true), path.relation.columns.map(\.name))
+    }
   }
 
   /// Joins as they are planned.
@@ -404,6 +335,8 @@ package struct PlanDescriber {
       node.addFilter("Storage Filter", filter, besides: conditions, deparser)
     }
     addReach(of: selection, path.relation, to: &node)
+    // The rows lie where their entries do.
+    if !isIndexOnly { node.remoteReads *= 2 }
     return node
   }
 
@@ -420,8 +353,12 @@ package struct PlanDescriber {
 
   /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
   private func addReach(of selection: KeySelection?, _ table: TableDescriptor, to node: inout ExplainNode) {
-    if selection == nil, !outerNames.isEmpty { return }
+    if selection == nil, !outerNames.isEmpty {
+      node.remoteReads += reachesOtherRegion(.ranges([table.wholeRange])) ? 1 : 0
+      return
+    }
     let reached = selection.map { executor.dataPlane.tabletCount(of: $0, in: table) } ?? 0
+    if let selection { node.remoteReads += reachesOtherRegion(selection) ? 1 : 0 }
     node.details.append(.init(name: "Tablets", value: .text("\(reached) of \(tabletCount(of: table))")))
   }
 
@@ -493,7 +430,7 @@ package struct PlanDescriber {
   }
 
   /// Bytes that PostgreSQL takes a value to have where it knows no better.
-  private static func width(of type: SQLType) -> Int {
+  static func width(of type: SQLType) -> Int {
     let length = Int(TypeCatalog.entry(type.kind).length)
     if length > 0 { return length }
     if case .length(let count) = type.modifier { return Int(count) + 4 }
@@ -518,7 +455,7 @@ extension ExplainNode {
 
 extension SelectPlan {
   /// The same over the table's rows, where an index has all that it reads: only there are statistics.
-  fileprivate var overRows: SelectPlan { if case .indexOnly(_, let instead) = source { instead } else { self } }
+  var overRows: SelectPlan { if case .indexOnly(_, let instead) = source { instead } else { self } }
 }
 
 extension SetOperationPlan {

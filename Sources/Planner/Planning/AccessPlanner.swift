@@ -10,6 +10,8 @@ import Values
 struct AccessPlanner {
   let table: TableDescriptor
   let catalog: CatalogSnapshot
+  /// Typical values of the parameters, for estimates; none where they are not known.
+  var parameters: [Datum] = []
 
   enum Access {
     /// By the primary key, or all rows: the keys, and what is left to be tested.
@@ -142,7 +144,8 @@ struct AccessPlanner {
     guard catalog.statistics(of: table) != nil else { return false }
     // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
     let estimator = RowEstimator(
-      catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true }))
+      catalog: catalog,
+      context: EvaluationContext(statementTime: 0, transactionTime: 0, parameters: parameters, isCanceled: { true }))
     let selectivity = estimator.selectivity(over: .table(table, .whole))
     // As for a table that was never analyzed.
     if conditions.contains(where: selectivity.lacksValues) { return false }

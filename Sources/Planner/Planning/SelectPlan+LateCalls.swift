@@ -47,21 +47,3 @@ extension SelectPlan {
     visibleCount = columns.count
   }
 }
-
-extension SelectPlan.Shape {
-  /// The output columns, with those that are only there to sort by.
-  package var projection: [Expression] {
-    get {
-      switch self {
-      case .plain(let projection), .grouped(_, _, _, let projection): projection
-      }
-    }
-    set {
-      switch self {
-      case .plain: self = .plain(newValue)
-      case .grouped(let keys, let aggregates, let having, _):
-        self = .grouped(by: keys, aggregates: aggregates, having: having, projection: newValue)
-      }
-    }
-  }
-}

@@ -1,11 +1,15 @@
 import Expressions
 import Plan
 import Schema
+import Values
 
 /// What can be decided about a query from its plan alone.
 package enum SelectPlanner {
   /// - Parameter isLate: whether the plan is for one execution, and has the values of its parameters.
-  package static func improve(_ plan: inout SelectPlan, in catalog: CatalogSnapshot, isLate: Bool = false) {
+  /// - Parameter parameters: typical values of those that the plan still has.
+  package static func improve(
+    _ plan: inout SelectPlan, in catalog: CatalogSnapshot, isLate: Bool = false, parameters: [Datum] = []
+  ) {
     plan.isPlannedLate = false
     while case .subquery(var view) = plan.source, view.isUnplanned {
       if let merged = plan.merged(with: view) {
@@ -31,7 +35,7 @@ package enum SelectPlanner {
       return
     }
     let query = plan
-    let access = AccessPlanner(table: table, catalog: catalog).access(
+    let access = AccessPlanner(table: table, catalog: catalog, parameters: parameters).access(
       for: plan.filter,
       // Only the first rows are worth a way through the rows in another order.
       isSorted: { relation, keys, translation in

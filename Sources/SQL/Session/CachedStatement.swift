@@ -24,7 +24,8 @@ final class CachedStatement {
   private(set) var planningNanoseconds: UInt64 = 0
   /// Whether the session's loop may carry the plan out.
   private(set) var isCheap = false
-  private var briefPlan: BriefPlan?
+  private(set) var rowWrite: RowWrite?
+  private(set) var leaderQuery: LeaderQuery?
   private var mayBeShort = false
   private(set) var joinPlans: JoinPlanCache?
   /// Executions that go to a query thread at once, as an earlier one was long.
@@ -132,7 +133,8 @@ final class CachedStatement {
     isCheap = made.isCheap(in: catalog)
     joinPlans = isCheap || !made.isReusable ? nil : JoinPlanCache()
     mayBeShort = if case .select(let query) = made.body { made.changes.isEmpty && query.mayBeShort } else { false }
-    briefPlan = statement.readTime == nil && isCheap ? BriefPlan(made) : nil
+    rowWrite = statement.readTime == nil && isCheap ? RowWrite(made) : nil
+    leaderQuery = statement.readTime == nil ? LeaderQuery(made) : nil
     catalogVersion = catalog.version
     self.viewOf = viewOf
     self.settingsGeneration = settingsGeneration
@@ -156,13 +158,8 @@ final class CachedStatement {
     !isPrepared || isOf(catalogVersion, settingsGeneration) && !keepsOldTypes
   }
 
-  private func isCurrent(_ catalogVersion: UInt64, _ viewOf: TransactionID?, _ settingsGeneration: Int) -> Bool {
+  func isCurrent(_ catalogVersion: UInt64, _ viewOf: TransactionID?, _ settingsGeneration: Int) -> Bool {
     isOf(catalogVersion, settingsGeneration) && self.viewOf == viewOf && plan?.isReusable == true
-  }
-
-  /// How it can be answered at once; nil if it cannot, or has no plan for this catalog and these settings.
-  func briefPlan(catalogVersion: UInt64, viewOf: TransactionID?, settingsGeneration: Int) -> BriefPlan? {
-    isCurrent(catalogVersion, viewOf, settingsGeneration) ? briefPlan : nil
   }
 }
 

@@ -29,8 +29,6 @@ final class Portal {
   var isStarted = false
   /// It ran to its end and cannot run again.
   var isDone = false
-  /// It was tried at once, and takes longer.
-  var isLong = false
 
   enum Hold {
     case none

@@ -34,14 +34,11 @@ extension SQLSession {
       guard maxRows == 0, !session.settings.clientEncoding.converts, let portal = session.portals[name],
         portal.rows == nil, !portal.isDone
       else { return nil }
-      if let declined = session.declinedPortal.take(), declined.statement === portal.statement {
-        portal.isLong = declined.isLong
-        return nil
-      }
+      if session.declinedStatement.take() === portal.statement { return nil }
       return session.measured(portal.statement) {
         if let begun = session.beginBlock(portal) { return begun }
         guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
-        return session.briefPlan(of: portal.statement).flatMap { session.answer(portal, by: $0) }
+        return session.isReady(portal.statement) ? session.answer(portal) : nil
       }
     }
   }
@@ -81,41 +78,42 @@ extension SQLSession {
     _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard transaction?.phase == .block, let plan = briefPlan(of: statement) else {
-      return nil
-    }
+    guard transaction?.phase == .block, isReady(statement) else { return nil }
     let portal = try makePortal("", of: name, parameters, parameterFormats, resultFormats)
-    let result = answer(portal, by: plan)
-    if result == nil { declinedPortal = portal }
+    let result = answer(portal)
+    if result == nil { declinedStatement = statement }
     return result
   }
 
-  /// Nil where the statement has none, or the session may not use it now.
-  func briefPlan(of statement: CachedStatement) -> BriefPlan? {
-    guard readsThePresent, !settings.isHomeRegionOnly else { return nil }
+  /// Whether the statement has a plan that may run at once, and the session may use it now.
+  func isReady(_ statement: CachedStatement) -> Bool {
+    guard statement.rowWrite != nil || statement.leaderQuery?.isComplete == true, readsThePresent,
+      !settings.isHomeRegionOnly
+    else { return false }
     let data = transaction?.data
-    return statement.briefPlan(
-      catalogVersion: catalog.version, viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
-      settingsGeneration: settings.generation)
+    return statement.isCurrent(catalog.version, data?.seesOwnCatalog == true ? data?.id : nil, settings.generation)
   }
 
   private func lookUp(
     _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard case .lookup(let lookup)? = briefPlan(of: statement),
-      let plan = statement.plan
-    else { return nil }
+    guard let query = statement.leaderQuery, isReady(statement), let plan = statement.plan else { return nil }
     try requireNotFailed(statement)
     messageCame(statement.text)
     let format = formatSettings
     let values = try plan.values(
       of: parameters, parameterFormats, named: name, format, settings.clientEncoding, now: statementTime)
-    guard let columns = try plan.columns?.formatted(resultFormats), let read = try lookup.read(values),
-      let rows = dataPlane.readAtOnce(read)
-    else { return nil }
+    let columns = try plan.columns?.formatted(resultFormats)
+    guard let attempt = query.attempt(evaluation(parameters: values), in: catalog),
+      let rows = query.rowsAtOnce(attempt, by: dataPlane, in: nil)
+    else {
+      declinedStatement = statement
+      return nil
+    }
     counts.commits += 1
-    return ImmediateResult(rows: rows, columns: columns, settings: format, tag: rows.isEmpty ? "SELECT 0" : "SELECT 1")
+    return ImmediateResult(
+      rows: rows, columns: columns, settings: format, tag: CommandTag.select.tag(count: rows.count))
   }
 
   private var readsThePresent: Bool {
@@ -135,11 +133,11 @@ extension SQLSession {
   }
 
   /// Runs a query of a few rows, alone or in a block, or a block's write of a few.
-  private func answer(_ portal: Portal, by plan: BriefPlan) -> ImmediateResult? {
+  private func answer(_ portal: Portal) -> ImmediateResult? {
     do throws(SQLError) {
       messageCame(portal.statement.text)
-      if case .write(let write) = plan { return try run(write, portal) }
-      guard let found = try rows(of: plan, portal) else { return nil }
+      if let write = portal.statement.rowWrite { return try run(write, portal) }
+      guard let found = try rows(of: portal) else { return nil }
       if transaction != nil {
         transaction?.statementCount += 1
         // Another Execute of it has nothing left to yield.
@@ -176,26 +174,13 @@ extension SQLSession {
     return write.tag.tag(count: result.affectedCount)
   }
 
-  private func rows(of plan: BriefPlan, _ portal: Portal) throws(SQLError) -> [Row]? {
-    switch plan {
-    case .lookup(let lookup):
-      guard let read = try lookup.read(portal.parameters) else { return transaction == nil ? [] : nil }
-      guard try beginStatement() else { return nil }
-      return if let data = transaction?.data { data.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
-    case .write: return nil
-    case .query(let plan):
+  private func rows(of portal: Portal) throws(SQLError) -> [Row]? {
+    guard let query = portal.statement.leaderQuery,
+      let attempt = query.attempt(evaluation(parameters: portal.parameters), in: catalog),
       // What reads no table does not begin the transaction of a block.
-      if transaction != nil, case .nothing = plan.source { return nil }
-      // Above READ COMMITTED it has to be a transaction.
-      guard transaction != nil || settings.currentCharacteristics.level.isolation == .readCommitted,
-        try beginStatement()
-      else { return nil }
-      var executor = executor(parameters: portal.parameters)
-      executor.transaction = transaction?.data
-      let found = executor.rowsAtOnce(plan)
-      portal.isLong = found == nil
-      return found
-    }
+      transaction == nil || attempt.tablet != nil, try beginStatement()
+    else { return nil }
+    return query.rowsAtOnce(attempt, by: dataPlane, in: transaction?.data)
   }
 
   /// Begins a statement of the block's transaction, if there is a block.

@@ -8,11 +8,16 @@ extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
   func explain(_ plan: ExplainPlan, _ execution: Execution) async throws(SQLError) -> [Row] {
     let executor = execution.executor
-    func describe(_ executor: Executor) async throws(SQLError) -> ExplainNode {
+    func describe(_ executor: Executor, _ attempt: LeaderQuery.Attempt?) async throws(SQLError) -> ExplainNode {
       try await queryLoop.compute {
-        PlanDescriber(executor: executor, isVerbose: plan.isVerbose).describe(plan.statement)
+        let describer = PlanDescriber(executor: executor, isVerbose: plan.isVerbose)
+        return attempt.map(describer.describe) ?? describer.describeAtGateway(plan.statement)
       }
     }
+    let mayUseLeader =
+      readTime == nil && settings.stalenessMilliseconds == 0 && transaction?.data?.seesOwnCatalog != true
+    let query = mayUseLeader ? LeaderQuery(plan.statement, isCounted: plan.isAnalyze) : nil
+    var attempt = query?.attempt(executor.evaluation, in: executor.catalog)
     var root: ExplainNode
     var summary: [ExplainNode.Detail] = [
       .init(name: "Planning Time", value: .milliseconds(Double(execution.statement.planningNanoseconds) / 1e6))
@@ -23,16 +28,26 @@ extension SQLSession {
       counted.counters = counters
       counted.limits.spillSpace?.meter = counters.spills
       let start = clock.monotonicNanoseconds()
-      let rows = try await count(plan.statement, counted)
+      let rows: Int
+      if let attempt,
+        let figures = try await query?.rows(
+          attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline, meter: counters.reads)
+      {
+        rows = Int(figures.first?.first?.integer ?? 0)
+        counters.add(figures.dropFirst(), returning: rows)
+      } else {
+        attempt = nil
+        rows = try await count(plan.statement, counted)
+      }
       let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
-      root = try await describe(counted)
+      root = try await describe(counted, attempt)
       root.fill(from: counters)
       root.actual = ExecutionCounters.Step(
         rows: rows, runs: 1, first: root.actual?.first ?? 0, total: UInt64(max(0, elapsed * 1_000)))
       if plan.showsBuffers { root.details += counters.spills.buffers(isText: plan.format == .text) }
       summary += counters.totals + [.init(name: "Execution Time", value: .milliseconds(elapsed))]
     } else {
-      root = try await describe(executor)
+      root = try await describe(executor, attempt)
     }
     let writer = ExplainWriter(
       showsCosts: plan.showsCosts, isAnalyze: plan.isAnalyze, showsTiming: plan.showsTiming)

@@ -253,7 +253,7 @@ extension SQLSession {
       return "COMMIT"
     }
     guard transaction == nil, mayCommitByItself, !settings.isReadOnly, settings.lockTimeoutMilliseconds == 0,
-      case .write(let write)? = briefPlan(of: portal.statement),
+      let write = portal.statement.rowWrite, isReady(portal.statement),
       let mutation = try? write.mutation(evaluation(parameters: portal.parameters))
     else { return nil }
     beginImplicitTransaction()

@@ -25,6 +25,9 @@ extension SQLSession {
     var execution = begun
     var restarts = 0
     try await keepOpenRows(from: execution.plan)
+    if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(execution) {
+      return .rows(ListCursor(rows), columns: execution.plan.columns, .select, count: nil)
+    }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
       let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)

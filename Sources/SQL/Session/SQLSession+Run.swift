@@ -228,7 +228,6 @@ extension SQLSession {
   }
 
   private func carryOutBody(_ execution: Execution) async throws(SQLError) -> StatementResult {
-    let executor = execution.executor
     switch execution.plan.body {
     case .joinedWrite(let plan):
       let isUpdate = plan.assigned != nil
@@ -236,14 +235,7 @@ extension SQLSession {
       return try await write(plan.table, execution, isUpdate ? .update : .delete)
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
-      let rows: any RowCursor =
-        if execution.statement.isCheap, runningPortal?.isLong != true, let found = executor.rowsAtOnce(plan) {
-          ListCursor(found)
-        } else if execution.statement.isCheap, plan.isLookup {
-          try await executor.open(plan)
-        } else {
-          try await open(plan, of: execution)
-        }
+      let rows = try await open(plan, of: execution)
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
     case .insert(let plan):
       try requireWritable("INSERT")
@@ -261,8 +253,25 @@ extension SQLSession {
     }
   }
 
-  /// A query begins on the session's loop, and runs again on a query thread if it turns out to be long.
+  /// Whether the running statement is a whole transaction that reads the present. One call of a leader then needs no other.
+  var runsAlone: Bool {
+    transaction?.phase == .implicit && transaction?.statementCount == 0 && mayCommitByItself && readTime == nil
+      && settings.stalenessMilliseconds == 0 && !settings.isHomeRegionOnly
+  }
+
+  /// The rows of a query from its tablet's leader; nil where the gateway has to run it.
+  func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
+    let executor = execution.executor
+    guard let query = execution.statement.leaderQuery,
+      let attempt = query.attempt(executor.evaluation, in: executor.catalog)
+    else { return nil }
+    return try await query.rows(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
+  }
+
+  /// At the gateway a query begins on the session's loop, and runs again on a query thread if it turns out to be long.
   private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
+    if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
+    if execution.statement.isCheap, plan.isLookup { return try await execution.executor.open(plan) }
     if execution.statement.beginsShort() {
       if let rows = try await execution.executor.shortRows(of: plan) { return ListCursor(rows) }
       execution.statement.wasLong()
@@ -523,5 +532,15 @@ extension SQLSession {
       _ = try await dataPlane.change(change, deadline: statementDeadline())
     }
     if isCalled { sequenceValues.set(value, of: object.id) }
+  }
+}
+
+extension SelectPlan {
+  /// Whether it reads or locks rows by their whole keys and computes next to nothing here: a switch of threads would cost more.
+  fileprivate var isLookup: Bool {
+    guard case .table(_, let keys) = source, keys.isPoints, !keys.hasSpan, subqueries.isEmpty, sort.isEmpty else {
+      return false
+    }
+    if case .plain = shape { return true } else { return false }
   }
 }

@@ -26,7 +26,7 @@ package actor SQLSession: Session {
   var prepared = PreparedStatements()
   var portals: TextMap<Portal> = [:]
   /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
-  var declinedPortal: Portal?
+  var declinedStatement: CachedStatement?
   /// See `requireRoom`.
   let keptMemory: MemoryShare
   var nextPortalNumber: UInt64 = 1

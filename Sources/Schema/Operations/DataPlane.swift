@@ -26,6 +26,15 @@ package protocol DataPlane: Sendable {
   /// or if there is anything to say but rows: then `read` does it, or says it. Groups are whole.
   func readAtOnce(_ read: TableRead) -> [Row]?
 
+  /// Runs a query at its tablet's leader, if that is on the caller's loop and need not wait.
+  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome
+
+  /// Runs a query at its tablet's leader, in one round trip. The outcome is never `waits`.
+  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
+
+  /// Lets this node run the plans that other nodes send.
+  func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder)
+
   /// Carries out a mutation of rows of any number of tablets, as a transaction of its own: all of it or nothing, once.
   /// - Parameter options: of that transaction, where one is needed.
   func mutate(
@@ -92,6 +101,9 @@ extension DataPlane {
   package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {}
 
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
+  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
+  package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
 
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     try await mutate(mutation, options: TransactionOptions(), deadline: deadline)

@@ -64,3 +64,16 @@ extension TableRead {
       pipeline: RowPipeline(filter: nil, output: .rows(projection: [], limit: 1)), isOrdered: false)
   }
 }
+
+extension KeySelection {
+  /// - Parameter scope: ranges that do not meet.
+  package func isWithin(_ scope: [KeyRange]) -> Bool {
+    func isCovered(_ range: KeyRange) -> Bool {
+      scope.contains { !KeyRange.isLess(range.lower, $0.lower) && !KeyRange.isLess($0.upper, range.upper) }
+    }
+    switch self {
+    case .points(let keys): return keys.allSatisfy { scope.contains($0) }
+    case .ranges(let ranges): return ranges.allSatisfy(isCovered)
+    }
+  }
+}

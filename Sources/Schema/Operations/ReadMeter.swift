@@ -28,6 +28,9 @@ package final class ReadMeter: Sendable {
     total?.countRoundTrip()
   }
 
+  /// For a leader that has sent its counters in place of the query's rows.
+  package func count(rowsReturned: Int) { state.withLock { $0.rowsReturned += rowsReturned } }
+
   package func countAnswer(of node: NodeID, rowsRead: Int, rowsReturned: Int) {
     state.withLock { figures in
       figures.requests += 1

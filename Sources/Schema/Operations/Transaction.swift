@@ -167,6 +167,12 @@ package protocol Transaction: AnyObject, Sendable {
   /// not, or if there is anything to say but rows: then `read` does it, or says it.
   func readAtOnce(_ read: TableRead) -> [Row]?
 
+  /// As `DataPlane.runAtOnce`, for a query that is the whole statement. It sees the transaction's writes.
+  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome
+
+  /// As `DataPlane.run`.
+  func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
+
   /// Carries out a mutation of rows of any number of tablets, as part of the transaction.
   func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
 
@@ -222,6 +228,8 @@ extension Transaction {
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
   package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
+  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
   package func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { nil }
 
   /// Inserts many rows, at once where that is possible (`load`).

@@ -13,7 +13,7 @@ extension ClusterTests {
         "values",
         "sessions",
         "names_and_rows", "views", "names", "clauses",
-        "column_types", "partitions", "sequences", "constraints", "roles",
+        "column_types", "partitions", "sequences", "constraints", "roles", "lookups",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")

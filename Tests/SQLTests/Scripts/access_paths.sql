@@ -29,11 +29,8 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id, note FROM peopl
 QUERY PLAN:text
 Bitmap Heap Scan on people (actual rows=3 loops=1)
   Storage Filter: (((email)::text = 'e5'::text) OR (name = 'n5'::text) OR ((id >= 7) AND (id <= 8)))
-  Storage Nodes: 1
-  Storage Round Trips: 4
-  Storage Read Requests: 4
+  Runs At: leader of tablet 1000
   Storage Rows Read: 7
-  Storage Rows Returned: 7
   ->  BitmapOr
         ->  Bitmap Index Scan on people_email_key
               Index Cond: (email = 'e5'::text)
@@ -60,11 +57,8 @@ QUERY PLAN:text
 Index Scan using people_pkey on people (actual rows=4 loops=1)
   Index Cond: ((id < 3) OR (id > 998))
   Tablets: 1 of 1
-  Storage Nodes: 1
-  Storage Round Trips: 1
-  Storage Read Requests: 1
+  Runs At: leader of tablet 1000
   Storage Rows Read: 4
-  Storage Rows Returned: 4
 EXPLAIN
 
 EXPLAIN (COSTS OFF) UPDATE people SET note = 'x' WHERE email = 'e5' OR name = 'n6';
@@ -102,6 +96,7 @@ QUERY PLAN:text
 Seq Scan on people
   Storage Filter: (((email)::text = 'e5'::text) OR (note = 'x'::text))
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT note FROM people WHERE email = 'e5' OR score > 5;
@@ -110,6 +105,7 @@ QUERY PLAN:text
 Seq Scan on people
   Storage Filter: (((email)::text = 'e5'::text) OR (score > 5))
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 # IS NULL
@@ -119,17 +115,15 @@ QUERY PLAN:text
 Index Scan using people_boss_idx on people (actual rows=2 loops=1)
   Index Cond: (boss IS NULL)
   Tablets: 1 of 1
-  Storage Nodes: 1
-  Storage Round Trips: 2
-  Storage Read Requests: 2
+  Runs At: leader of tablet 1000
   Storage Rows Read: 4
-  Storage Rows Returned: 4
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT id, name FROM people WHERE boss IS NULL AND id > 5 ORDER BY id LIMIT 3;
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1000
   ->  Index Scan using people_boss_idx on people
         Index Cond: ((boss IS NULL) AND (id > 5))
         Tablets: 1 of 1
@@ -140,28 +134,20 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT score, note FROM pe
 ----
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
-  ->  Sort (actual rows=4 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Sort (actual rows=6 loops=1)
         Sort Key: score DESC NULLS LAST
         ->  Append (actual rows=6 loops=1)
               ->  Limit (actual rows=4 loops=1)
                     ->  Index Scan using people_score_idx on people (actual rows=4 loops=1)
                           Index Filter: (score IS NOT NULL)
-                          Storage Filter: (score IS NOT NULL)
                           Tablets: 1 of 1
-                          Storage Nodes: 1
-                          Storage Round Trips: 2
-                          Storage Read Requests: 2
                           Storage Rows Read: 8
-                          Storage Rows Returned: 8
               ->  Limit (actual rows=2 loops=1)
                     ->  Index Scan using people_score_idx on people (actual rows=2 loops=1)
                           Index Cond: (score IS NULL)
                           Tablets: 1 of 1
-                          Storage Nodes: 1
-                          Storage Round Trips: 2
-                          Storage Read Requests: 2
                           Storage Rows Read: 4
-                          Storage Rows Returned: 4
 EXPLAIN
 
 SELECT score FROM people ORDER BY score DESC NULLS LAST LIMIT 3 OFFSET 1;
@@ -200,6 +186,7 @@ EXPLAIN (COSTS OFF) SELECT score FROM people WHERE score < 9 ORDER BY score DESC
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1000
   ->  Index Only Scan using people_score_idx on people
         Index Cond: (score < 9)
         Tablets: 1 of 1
@@ -251,13 +238,11 @@ SELECT 0
 EXPLAIN (COSTS OFF) SELECT s.name, b.name FROM people p JOIN people s ON s.boss = p.id JOIN people b ON b.id = p.boss WHERE p.email = 'e30';
 ----
 QUERY PLAN:text
-Hash Join
-  Hash Cond: (s.boss = p.id)
-  ->  Hash Join
-        Hash Cond: (b.id = p.boss)
+Nested Loop
+  Runs At: leader of tablet 1000
+  ->  Nested Loop
         ->  Index Scan using people_email_key on people p
               Index Cond: (email = 'e30'::text)
-              Storage Filter: ((email)::text = 'e30'::text)
               Tablets: 1 of 1
         ->  Index Scan using people_pkey on people b
               Index Cond: (id = p.boss)
@@ -268,33 +253,19 @@ EXPLAIN
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT s.name, b.name FROM people p JOIN people s ON s.boss = p.id JOIN people b ON b.id = p.boss WHERE p.email = 'e30';
 ----
 QUERY PLAN:text
-Hash Join (actual rows=3 loops=1)
-  Hash Cond: (s.boss = p.id)
-  ->  Hash Join (actual rows=1 loops=1)
-        Hash Cond: (b.id = p.boss)
+Nested Loop (actual rows=3 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Nested Loop (actual rows=1 loops=1)
         ->  Index Scan using people_email_key on people p (actual rows=1 loops=1)
               Index Cond: (email = 'e30'::text)
-              Storage Filter: ((email)::text = 'e30'::text)
               Tablets: 1 of 1
-              Storage Nodes: 1
-              Storage Round Trips: 2
-              Storage Read Requests: 2
               Storage Rows Read: 2
-              Storage Rows Returned: 2
         ->  Index Scan using people_pkey on people b (actual rows=1 loops=1)
               Index Cond: (id = p.boss)
-              Storage Nodes: 1
-              Storage Round Trips: 1
-              Storage Read Requests: 1
               Storage Rows Read: 1
-              Storage Rows Returned: 1
   ->  Index Scan using people_boss_idx on people s (actual rows=3 loops=1)
         Index Cond: (boss = p.id)
-        Storage Nodes: 1
-        Storage Round Trips: 2
-        Storage Read Requests: 2
         Storage Rows Read: 6
-        Storage Rows Returned: 6
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT count(s.name) FROM people p JOIN people s ON s.boss = p.id;

@@ -17,6 +17,7 @@ QUERY PLAN:text
 Index Scan using acc_pkey on acc  (cost=0.00..0.01 rows=1 width=4)
   Index Cond: (aid = 5)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM acc WHERE aid IN (1, 2, 3) AND bid > 2;
@@ -26,19 +27,19 @@ Index Scan using acc_pkey on acc
   Index Cond: (aid = ANY ('{1,2,3}'::integer[]))
   Storage Filter: (bid > 2)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM acc WHERE abalance + 1 > 5 ORDER BY abalance DESC LIMIT 3;
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1000
   ->  Sort
         Sort Key: abalance DESC
         ->  Seq Scan on acc
               Storage Filter: ((abalance + 1) > 5)
               Tablets: 1 of 1
-              Storage Sort Key: abalance DESC
-              Storage Limit: 3
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT bid, count(*), sum(abalance) FROM acc GROUP BY bid HAVING count(*) > 1 ORDER BY 2 DESC;
@@ -46,19 +47,19 @@ EXPLAIN (COSTS OFF) SELECT bid, count(*), sum(abalance) FROM acc GROUP BY bid HA
 QUERY PLAN:text
 Sort
   Sort Key: count(*) DESC
-  ->  Finalize HashAggregate
+  Runs At: leader of tablet 1000
+  ->  HashAggregate
         Group Key: bid
         Filter: (count(*) > 1)
-        ->  Partial HashAggregate
-              Group Key: bid
-              ->  Seq Scan on acc
-                    Tablets: 1 of 1
+        ->  Seq Scan on acc
+              Tablets: 1 of 1
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT v FROM ev WHERE k = 'a' AND at >= 10 AND at < 20 ORDER BY at DESC LIMIT 5;
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1002
   ->  Index Scan using ev_pkey on ev
         Index Cond: ((k = 'a'::text) AND (at >= 10) AND (at < 20))
         Tablets: 1 of 3
@@ -78,17 +79,17 @@ QUERY PLAN:text
 Index Scan using rg_pkey on rg
   Index Cond: ((a >= 12) AND (a < 15))
   Tablets: 1 of 3
+  Runs At: leader of tablet 1005
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT DISTINCT bid FROM acc;
 ----
 QUERY PLAN:text
-Finalize HashAggregate
+HashAggregate
   Group Key: bid
-  ->  Partial HashAggregate
-        Group Key: bid
-        ->  Seq Scan on acc
-              Tablets: 1 of 1
+  Runs At: leader of tablet 1000
+  ->  Seq Scan on acc
+        Tablets: 1 of 1
 EXPLAIN
 
 EXPLAIN (COSTS OFF) UPDATE acc SET abalance = abalance + 1 WHERE aid = 5;
@@ -134,7 +135,8 @@ QUERY PLAN:json
       "Plan Rows": 1,
       "Plan Width": 4,
       "Index Cond": "(aid = 5)",
-      "Tablets": "1 of 1"
+      "Tablets": "1 of 1",
+      "Runs At": "leader of tablet 1000"
     }
   }
 ]
@@ -149,6 +151,7 @@ QUERY PLAN:text
     Async Capable: false
     Sort Key: 
       - "abalance"
+    Runs At: "leader of tablet 1000"
     Plans: 
       - Node Type: "Index Scan"
         Scan Direction: "Forward"
@@ -176,6 +179,7 @@ QUERY PLAN:text
       <Async-Capable>false</Async-Capable>
       <Index-Cond>(aid &lt; 5)</Index-Cond>
       <Tablets>1 of 1</Tablets>
+      <Runs-At>leader of tablet 1000</Runs-At>
     </Plan>
   </Query>
 </explain>
@@ -189,14 +193,11 @@ EXPLAIN (ANALYZE, COSTS OFF) SELECT * FROM rg WHERE a = 1 ORDER BY b LIMIT 1;
 ----
 QUERY PLAN:text
 Limit (actual time=0.000..0.000 rows=1 loops=1)
+  Runs At: leader of tablet 1004
   ->  Index Scan using rg_pkey on rg (actual time=0.000..0.000 rows=1 loops=1)
         Index Cond: (a = 1)
         Tablets: 1 of 3
-        Storage Nodes: 1
-        Storage Round Trips: 1
-        Storage Read Requests: 1
         Storage Rows Read: 1
-        Storage Rows Returned: 1
 Planning Time: 0.000 ms
 Storage Nodes: 1
 Storage Round Trips: 1
@@ -231,24 +232,26 @@ QUERY PLAN:text
 Index Scan using spans_pkey on spans  (cost=0.00..1.11 rows=111 width=4)
   Index Cond: ((k >= 3) AND (k <= 102))
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN SELECT sum(v) FROM spans WHERE k > 3 AND 7 >= k AND v > 0;
 ----
 QUERY PLAN:text
-Finalize Aggregate  (cost=0.00..0.39 rows=1 width=8)
-  ->  Partial Aggregate  (cost=0.00..0.38 rows=1 width=8)
-        ->  Index Scan using spans_pkey on spans  (cost=0.00..0.37 rows=37 width=8)
-              Index Cond: ((k > 3) AND (k <= 7))
-              Storage Filter: ((7 >= k) AND (v > 0))
-              Tablets: 1 of 1
+Aggregate  (cost=0.00..0.38 rows=1 width=8)
+  Runs At: leader of tablet 1000
+  ->  Index Scan using spans_pkey on spans  (cost=0.00..0.37 rows=37 width=8)
+        Index Cond: ((k > 3) AND (k <= 7))
+        Storage Filter: ((7 >= k) AND (v > 0))
+        Tablets: 1 of 1
 EXPLAIN
 
 EXPLAIN SELECT v FROM spans WHERE k >= 1 AND k < 1001 ORDER BY k LIMIT 2;
 ----
 QUERY PLAN:text
-Limit  (cost=0.00..1.13 rows=2 width=4)
-  ->  Index Scan using spans_pkey on spans  (cost=0.00..1.11 rows=111 width=4)
+Limit  (cost=0.00..1.13 rows=2 width=8)
+  Runs At: leader of tablet 1000
+  ->  Index Scan using spans_pkey on spans  (cost=0.00..1.11 rows=111 width=8)
         Index Cond: ((k >= 1) AND (k < 1001))
         Tablets: 1 of 1
 EXPLAIN
@@ -259,6 +262,7 @@ QUERY PLAN:text
 Index Scan using spans_pkey on spans  (cost=0.00..1.11 rows=111 width=4)
   Index Cond: ((k >= 1) AND (k <= 1001))
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN SELECT v FROM spans WHERE k BETWEEN -2147483648 AND 2147483647;
@@ -267,6 +271,7 @@ QUERY PLAN:text
 Index Scan using spans_pkey on spans  (cost=0.00..1.11 rows=111 width=4)
   Index Cond: ((k >= '-2147483648'::integer) AND (k <= 2147483647))
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN SELECT v FROM spans WHERE k >= 5;
@@ -275,6 +280,7 @@ QUERY PLAN:text
 Index Scan using spans_pkey on spans  (cost=0.00..3.33 rows=333 width=4)
   Index Cond: (k >= 5)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN UPDATE spans SET v = 0 WHERE k BETWEEN 3 AND 5;
@@ -341,44 +347,33 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER B
 ----
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
+  Runs At: leader of tablet 1000
   ->  Index Scan Backward using feed_pkey on feed (actual rows=3 loops=1)
         Tablets: 1 of 1
-        Storage Nodes: 1
-        Storage Round Trips: 1
-        Storage Read Requests: 1
         Storage Rows Read: 3
-        Storage Rows Returned: 3
 EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed WHERE author = 2 ORDER BY at DESC LIMIT 3;
 ----
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
+  Runs At: leader of tablet 1000
   ->  Index Scan Backward using feed_author_at_idx on feed (actual rows=3 loops=1)
         Index Cond: (author = 2)
         Tablets: 1 of 1
-        Storage Nodes: 1
-        Storage Round Trips: 2
-        Storage Read Requests: 2
         Storage Rows Read: 6
-        Storage Rows Returned: 6
 EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER BY author, at DESC LIMIT 3;
 ----
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
-  ->  Sort (actual rows=3 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Sort (actual rows=200 loops=1)
         Sort Key: author, at DESC
-        ->  Seq Scan on feed (actual rows=3 loops=1)
+        ->  Seq Scan on feed (actual rows=200 loops=1)
               Tablets: 1 of 1
-              Storage Sort Key: author, at DESC
-              Storage Limit: 3
-              Storage Nodes: 1
-              Storage Round Trips: 1
-              Storage Read Requests: 1
               Storage Rows Read: 200
-              Storage Rows Returned: 3
 EXPLAIN
 
 EXPLAIN (TIMING) SELECT 1;

@@ -68,6 +68,7 @@ QUERY PLAN:text
 Index Scan using t_k_idx on t
   Index Cond: (k = 10)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 SELECT id FROM t WHERE k = 10 ORDER BY id;
@@ -83,16 +84,17 @@ QUERY PLAN:text
 Index Only Scan using t_k_idx on t
   Index Cond: (k = 10)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT count(*) FROM t WHERE k BETWEEN 10 AND 20;
 ----
 QUERY PLAN:text
-Finalize Aggregate
-  ->  Partial Aggregate
-        ->  Index Only Scan using t_k_idx on t
-              Index Cond: ((k >= 10) AND (k <= 20))
-              Tablets: 1 of 1
+Aggregate
+  Runs At: leader of tablet 1000
+  ->  Index Only Scan using t_k_idx on t
+        Index Cond: ((k >= 10) AND (k <= 20))
+        Tablets: 1 of 1
 EXPLAIN
 
 SELECT count(*) FROM t WHERE k BETWEEN 10 AND 20;
@@ -108,6 +110,7 @@ Index Scan using t_k_idx on t
   Index Cond: (k > 10)
   Storage Filter: (c <> 'b'::text)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 SELECT c FROM t WHERE k > 10 AND c <> 'b';
@@ -122,6 +125,7 @@ QUERY PLAN:text
 Index Only Scan using t_lower on t
   Index Cond: (lower(c) = 'e'::text)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 SELECT id FROM t WHERE lower(c) = 'e';
@@ -134,6 +138,7 @@ EXPLAIN (COSTS OFF) SELECT * FROM t ORDER BY k LIMIT 3;
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1000
   ->  Index Scan using t_k_idx on t
         Tablets: 1 of 1
 EXPLAIN
@@ -150,6 +155,7 @@ EXPLAIN (COSTS OFF) SELECT k FROM t ORDER BY k LIMIT 2 OFFSET 1;
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1000
   ->  Index Only Scan using t_k_idx on t
         Tablets: 1 of 1
 EXPLAIN
@@ -167,6 +173,7 @@ QUERY PLAN:text
 Seq Scan on t
   Storage Filter: (c = 'a'::text)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM t WHERE c = 'a' AND k = 10;
@@ -176,6 +183,7 @@ Index Scan using t_k_idx on t
   Index Cond: (k = 10)
   Storage Filter: (c = 'a'::text)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM t WHERE n = 2.5;
@@ -184,6 +192,7 @@ QUERY PLAN:text
 Index Scan using t_n on t
   Index Cond: (n = 2.5)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 SELECT * FROM t WHERE n = 2.5;
@@ -199,6 +208,7 @@ Index Scan using t_pkey on t
   Index Cond: (id = 1)
   Storage Filter: (k = 10)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) UPDATE t SET c = 'x' WHERE k = 10;
@@ -419,6 +429,7 @@ QUERY PLAN:text
 Index Only Scan using t_hash on t
   Index Cond: ((k = 11) AND (c = 'x'::text))
   Tablets: 1 of 2
+  Runs At: leader of tablet 1002
 EXPLAIN
 
 # What is refused.

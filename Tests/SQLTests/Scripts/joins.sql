@@ -187,8 +187,8 @@ ERROR: 42703: column "nope" specified in USING clause does not exist in left tab
 EXPLAIN (COSTS off) SELECT a.t, b.y FROM a JOIN b ON a.id = b.a_id WHERE b.id = 1;
 ----
 QUERY PLAN:text
-Hash Join
-  Hash Cond: (a.id = b.a_id)
+Nested Loop
+  Runs At: leader of tablet 1000
   ->  Index Scan using b_pkey on b
         Index Cond: (id = 1)
         Tablets: 1 of 1

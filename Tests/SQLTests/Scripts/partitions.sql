@@ -97,6 +97,7 @@ Index Scan using users_pkey on users
   Index Cond: (apus_partition = '1'::smallint)
   Storage Filter: (region = 'eu'::text)
   Tablets: 1 of 3
+  Runs At: leader of tablet 1001
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM users WHERE region = 'eu' AND id = 1;
@@ -105,6 +106,7 @@ QUERY PLAN:text
 Index Scan using users_pkey on users
   Index Cond: ((apus_partition = '1'::smallint) AND (id = 1) AND (region = 'eu'::text))
   Tablets: 1 of 3
+  Runs At: leader of tablet 1001
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM users WHERE id = 1;
@@ -127,6 +129,7 @@ EXPLAIN (COSTS OFF) SELECT * FROM users WHERE region = 'us' ORDER BY id LIMIT 1;
 ----
 QUERY PLAN:text
 Limit
+  Runs At: leader of tablet 1000
   ->  Index Scan using users_pkey on users
         Index Cond: (apus_partition = '2'::smallint)
         Storage Filter: (region = 'us'::text)
@@ -147,6 +150,7 @@ QUERY PLAN:text
 Index Scan using users_pkey on users
   Index Cond: ((apus_partition = (1)::smallint) AND (id = 1))
   Tablets: 1 of 3
+  Runs At: leader of tablet 1001
 EXPLAIN
 
 EXPLAIN (COSTS OFF) UPDATE users SET email = 'a@eu' WHERE region = 'eu' AND id = 1;
@@ -485,6 +489,7 @@ Index Scan using events_pkey on events
   Index Cond: (apus_partition = ANY ('{NULL,2}'::smallint[]))
   Storage Filter: (at >= '2025-03-01'::date)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM events WHERE at < '2024-06-01';
@@ -494,6 +499,7 @@ Index Scan using events_pkey on events
   Index Cond: (apus_partition = ANY ('{1,NULL}'::smallint[]))
   Storage Filter: (at < '2024-06-01'::date)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM events WHERE at = '2024-06-01';
@@ -503,6 +509,7 @@ Index Scan using events_pkey on events
   Index Cond: (apus_partition = '1'::smallint)
   Storage Filter: (at = '2024-06-01'::date)
   Tablets: 1 of 1
+  Runs At: leader of tablet 1000
 EXPLAIN
 
 SELECT n FROM events WHERE at >= '2024-12-31' AND at < '2025-01-02' ORDER BY n;
@@ -1008,3 +1015,4 @@ POSITION: 20
 DELETE FROM ONLY logs_2 WHERE day = 77;
 ----
 DELETE 0
+

@@ -112,10 +112,9 @@ EXPLAIN (COSTS OFF) SELECT count(*) FROM orders, lines, region WHERE o_id = l_or
 ----
 QUERY PLAN:text
 Aggregate
-  ->  Hash Join
-        Hash Cond: (orders.o_id = lines.l_order)
-        ->  Hash Join
-              Hash Cond: (region.r_id = orders.o_id)
+  Runs At: leader of tablet 1000
+  ->  Nested Loop
+        ->  Nested Loop
               ->  Seq Scan on region
                     Tablets: 1 of 1
               ->  Index Scan using orders_pkey on orders
@@ -130,14 +129,13 @@ WHERE a.n_region = b.n_region AND (a.n_name = 'nation 1' AND b.n_name = 'nation 
 ----
 QUERY PLAN:text
 Aggregate  (cost=0.00..0.06 rows=1 width=8)
-  ->  Hash Join  (cost=0.00..0.05 rows=1 width=80)
-        Hash Cond: (a.n_region = b.n_region)
-        Join Filter: (((a.n_name = 'nation 1'::text) AND (b.n_name = 'nation 6'::text)) OR ((a.n_name = 'nation 6'::text) AND (b.n_name = 'nation 1'::text)))
-        ->  Seq Scan on nation a  (cost=0.00..0.02 rows=2 width=40)
+  Runs At: leader of tablet 1000
+  ->  Nested Loop  (cost=0.00..0.05 rows=2 width=72)
+        ->  Seq Scan on nation a  (cost=0.00..0.02 rows=2 width=36)
               Storage Filter: ((n_name = 'nation 1'::text) OR (n_name = 'nation 6'::text))
               Tablets: 1 of 1
-        ->  Seq Scan on nation b  (cost=0.00..0.02 rows=2 width=40)
-              Storage Filter: ((n_name = 'nation 6'::text) OR (n_name = 'nation 1'::text))
+        ->  Seq Scan on nation b  (cost=0.00..0.01 rows=1 width=36)
+              Storage Filter: ((a.n_region = n_region) AND (((a.n_name = 'nation 1'::text) AND (n_name = 'nation 6'::text)) OR ((a.n_name = 'nation 6'::text) AND (n_name = 'nation 1'::text))) AND ((n_name = 'nation 6'::text) OR (n_name = 'nation 1'::text)))
               Tablets: 1 of 1
 EXPLAIN
 
@@ -176,15 +174,13 @@ CREATE VIEW
 EXPLAIN (COSTS OFF) SELECT total FROM totals WHERE l_order = 17 AND total > 3;
 ----
 QUERY PLAN:text
-Subquery Scan
-  Filter: (total > 3)
-  ->  Finalize HashAggregate
-        Group Key: l_order
-        ->  Partial HashAggregate
-              Group Key: l_order
-              ->  Index Scan using lines_pkey on lines
-                    Index Cond: (l_order = 17)
-                    Tablets: 1 of 1
+HashAggregate
+  Group Key: l_order
+  Filter: (sum(l_price) > 3)
+  Runs At: leader of tablet 1000
+  ->  Index Scan using lines_pkey on lines
+        Index Cond: (l_order = 17)
+        Tablets: 1 of 1
 EXPLAIN
 
 SELECT total FROM totals WHERE l_order = 17 AND total > 3;
@@ -272,24 +268,24 @@ QUERY PLAN:json
       "Parallel Aware": false,
       "Async Capable": false,
       "Startup Cost": 0.00,
-      "Total Cost": 0.56,
+      "Total Cost": 0.36,
       "Plan Rows": 1,
       "Plan Width": 8,
       "Actual Rows": 1,
       "Actual Loops": 1,
+      "Runs At": "leader of tablet 1000",
       "Plans": [
         {
-          "Node Type": "Hash Join",
+          "Node Type": "Nested Loop",
           "Join Type": "Inner",
           "Parallel Aware": false,
           "Async Capable": false,
           "Startup Cost": 0.00,
-          "Total Cost": 0.55,
+          "Total Cost": 0.35,
           "Plan Rows": 25,
-          "Plan Width": 76,
+          "Plan Width": 8,
           "Actual Rows": 25,
           "Actual Loops": 1,
-          "Hash Cond": "(nation.n_region = region.r_id)",
           "Plans": [
             {
               "Node Type": "Seq Scan",
@@ -300,15 +296,11 @@ QUERY PLAN:json
               "Startup Cost": 0.00,
               "Total Cost": 0.05,
               "Plan Rows": 5,
-              "Plan Width": 36,
+              "Plan Width": 4,
               "Actual Rows": 5,
               "Actual Loops": 1,
               "Tablets": "1 of 1",
-              "Storage Nodes": ["1"],
-              "Storage Round Trips": 1,
-              "Storage Read Requests": 1,
-              "Storage Rows Read": 5,
-              "Storage Rows Returned": 5
+              "Storage Rows Read": 5
             },
             {
               "Node Type": "Seq Scan",
@@ -317,17 +309,14 @@ QUERY PLAN:json
               "Parallel Aware": false,
               "Async Capable": false,
               "Startup Cost": 0.00,
-              "Total Cost": 0.25,
-              "Plan Rows": 25,
-              "Plan Width": 40,
-              "Actual Rows": 25,
-              "Actual Loops": 1,
+              "Total Cost": 0.05,
+              "Plan Rows": 5,
+              "Plan Width": 4,
+              "Actual Rows": 5,
+              "Actual Loops": 5,
+              "Storage Filter": "(n_region = region.r_id)",
               "Tablets": "1 of 1",
-              "Storage Nodes": ["1"],
-              "Storage Round Trips": 1,
-              "Storage Read Requests": 1,
-              "Storage Rows Read": 25,
-              "Storage Rows Returned": 25
+              "Storage Rows Read": 125
             }
           ]
         }

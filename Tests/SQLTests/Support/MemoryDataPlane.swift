@@ -18,6 +18,8 @@ final class MemoryDataPlane: DataPlane {
     /// Selections of the reads so far, for tests that look at plans.
     var reads: [TableRead] = []
     var readsAtOnce = false
+    /// Whether whole queries run at leaders.
+    var hasLeaders = false
     /// The transactions so far, and what was asked of them.
     var begun: [TransactionOptions] = []
     var calls: [String] = []
@@ -100,7 +102,7 @@ final class MemoryDataPlane: DataPlane {
   }
 
   /// In key order.
-  private func rows(of table: TableDescriptor, _ selection: KeySelection) -> [(key: [UInt8], value: Row)] {
+  func rows(of table: TableDescriptor, _ selection: KeySelection) -> [(key: [UInt8], value: Row)] {
     let rows = state.withLock { $0.rows[table.storage] ?? [:] }
     return rows.filter { key, _ in
       switch selection {

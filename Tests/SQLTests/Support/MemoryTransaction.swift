@@ -70,7 +70,7 @@ final class MemoryTransaction: Transaction, RequestCarrier {
   let id: TransactionID
   let options: TransactionOptions
   let evaluation = EvaluationContext(statementTime: 0, transactionTime: 0)
-  private let plane: MemoryDataPlane
+  let plane: MemoryDataPlane
   private let state: Mutex<State>
 
   init(on plane: MemoryDataPlane, _ options: TransactionOptions) {
@@ -145,7 +145,7 @@ final class MemoryTransaction: Transaction, RequestCarrier {
   }
 
   /// A plane of its own over this transaction's rows.
-  private var view: MemoryDataPlane {
+  var view: MemoryDataPlane {
     let view = MemoryDataPlane()
     let catalog = plane.catalog
     let rows = state.withLock { $0.rows }

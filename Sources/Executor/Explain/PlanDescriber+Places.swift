@@ -1,0 +1,55 @@
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Values
+
+/// Where a plan runs, and how often it waits for other regions. A tablet's leader is expected at its preferred replica.
+extension PlanDescriber {
+  /// The plan of a query that runs at a leader.
+  package func describe(_ attempt: LeaderQuery.Attempt) -> ExplainNode {
+    var describer = PlanDescriber(executor: executor.with(parameters: attempt.context.parameters), isVerbose: isVerbose)
+    for first in attempt.program.tree.patterns.compactMap(\.boundsParameter) {
+      for number in [first, first + 1] {
+        describer.outerNames[number] = Deparser(columns: []).text(.constant(attempt.context.parameters[number], .text))
+      }
+    }
+    var tree = TreeDescriber(describer, part: "")
+    var root = tree.describe(attempt.program.tree.root)
+    guard let tablet = attempt.tablet else { return root }
+    root.details.append(.init(name: "Runs At", value: .text("leader of tablet \(tablet.rawValue)")))
+    return showing(roundTrips: isInOtherRegion(tablet) ? 1 : 0, in: root)
+  }
+
+  /// The plan of a statement that the gateway runs.
+  package func describeAtGateway(_ plan: StatementPlan) -> ExplainNode {
+    func reads(_ node: ExplainNode) -> Int { node.children.reduce(node.remoteReads) { $0 + reads($1) } }
+    let root = describe(plan)
+    guard case .select = plan.body else { return root }
+    // Several reads ask their leaders for a snapshot first.
+    return showing(roundTrips: reads(root) + (reads(root) > 0 && plan.readsInSteps ? 1 : 0), in: root)
+  }
+
+  private func showing(roundTrips: Int, in root: ExplainNode) -> ExplainNode {
+    guard executor.catalog.nodes.keys.contains(where: isInOtherRegion) else { return root }
+    var root = root
+    root.details.append(.init(name: "Cross-Region Round Trips", value: .number(roundTrips)))
+    return root
+  }
+
+  func reachesOtherRegion(_ selection: KeySelection) -> Bool {
+    let map = executor.catalog.map
+    return selection.asRanges.contains { map.parts(of: $0).contains { isInOtherRegion($0.tablet) } }
+  }
+
+  private func isInOtherRegion(_ tablet: TabletID) -> Bool {
+    executor.catalog.tablets[tablet]?.members.first.map(isInOtherRegion) ?? false
+  }
+
+  private func isInOtherRegion(_ node: NodeID) -> Bool {
+    let nodes = executor.catalog.nodes
+    guard let own = nodes[ProcessID.node(of: executor.facts.processID)], let other = nodes[node] else { return false }
+    return own.region != other.region || own.cloud != other.cloud
+  }
+}

@@ -1,0 +1,138 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Synchronization
+import Values
+
+/// A `LeaderTree`, compiled. The gateway has one for each statement, and so has each leader that it was sent to.
+package final class LeaderProgram: LeaderPlan {
+  package let tree: LeaderTree
+  package let relations: [RelationUse]
+  private let open: Opener
+  private let firstScan: LeaderScan.Compiled?
+  private let testedArrays: [Int]
+  /// A snapshot before this time may lack index entries, or have partitions that the plan leaves out.
+  private let readableFrom: HybridTime
+  private let knownEncoding = Mutex<EncodedPlan??>(nil)
+
+  /// Values of more bytes may make a cheap expression costly.
+  private static let parameterBytesMax = 128 << 10
+
+  package init(_ tree: LeaderTree) throws(SQLError) {
+    var compiler = PlanCompiler(folding: nil, isCounted: tree.isCounted)
+    for expression in tree.root.nodes.flatMap(\.expressions) {
+      _ = expression.contains { node in
+        if case .parameter(let number, let type) = node, type.kind.element != nil {
+          compiler.testedArrays.insert(number)
+        }
+        return false
+      }
+    }
+    self.tree = tree
+    open = try compiler.compile(tree.root)
+    (firstScan, testedArrays) = (compiler.scans.first, compiler.testedArrays.filter { $0 < tree.parameterCount })
+    relations = compiler.scans.flatMap { [$0.use] + $0.searches.filter { $0.toRow != nil }.map(\.use) }
+    let indexTimes = tree.root.scans.flatMap { scan in
+      let read = scan.access.searches.map(\.relation.id)
+      return scan.access.table.indexes.filter { read.contains($0.relation) }.map(\.readableFrom)
+    }
+    readableFrom = (indexTimes + relations.compactMap(\.partitionsKnownFrom)).filter { $0 < .max }.max() ?? .zero
+  }
+
+  /// For `DataPlane.acceptPlans`.
+  package static let decoder: LeaderPlanDecoder = { bytes, catalog in
+    (try? LeaderTree(decoding: bytes, in: catalog)).flatMap { try? LeaderProgram($0) }
+  }
+
+  // MARK: At the leader
+
+  package func rows(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row] {
+    guard context.parameters.count == tree.parameterCount else {
+      throw SQLError(.internalError, "a plan has other parameters than its execution")
+    }
+    let run = Run(at: tablet)
+    for number in testedArrays { run.compares(with: context.parameters[number]) }
+    if tree.isCounted { run.counters = ExecutionCounters() }
+    let rows = try open(run, context, .all).firstWithoutWaiting(nil)
+    // Rows are still to be sent.
+    try run.charge(rows.reduce(0) { $0 + $1.sizeEstimate } >> 10)
+    return run.counters.map { [[.int8(Int64(rows.count))]] + $0.asRows } ?? rows
+  }
+
+  // MARK: At the gateway
+
+  package var encoded: EncodedPlan? {
+    knownEncoding.withLock { known in
+      if known == nil { known = .some(encoding()) }
+      return known ?? nil
+    }
+  }
+
+  private func encoding() -> EncodedPlan? {
+    let all =
+      tree.root.nodes.flatMap(\.expressions) + tree.root.scans.flatMap(\.access.searches).flatMap(\.keys.expressions)
+    // A parameter counts as stable, though it needs no session.
+    let stable = all.filter { expression in
+      expression.replacing { if case .parameter(_, let type) = $0 { .constant(.null, type) } else { nil } }.volatility
+        > .immutable
+    }
+    let needsNames = stable.contains { expression in
+      expression.contains { node in
+        let kind = node.type.kind.element ?? node.type.kind
+        return kind.enumeration != nil || kind.isObjectName
+      }
+    }
+    return needsNames ? nil : EncodedPlan(bytes: tree.encoded(), readsSession: !stable.isEmpty)
+  }
+
+  /// Whether the snapshot of a transaction is too old for the plan.
+  func isTooNew(for transaction: any Transaction) -> Bool {
+    transaction.options.isolation > .readCommitted && transaction.id.start < readableFrom
+  }
+
+  /// The context of an execution, with the parameters that the plan adds; nil where its values do not suit the plan.
+  func context(for given: EvaluationContext) -> EvaluationContext? {
+    var bytes = 0
+    for value in given.parameters {
+      bytes += value.heapSizeEstimate
+      if case .numeric = value, !Expression.constant(value, .numeric).isCheap { return nil }
+    }
+    guard bytes <= Self.parameterBytesMax, given.parameters.count <= tree.parameterCount else { return nil }
+    if given.parameters.count == tree.parameterCount, tree.patterns.isEmpty { return given }
+    var parameters = given.parameters
+    parameters += repeatElement(.null, count: tree.parameterCount - parameters.count)
+    for pattern in tree.patterns {
+      guard case .call(let function, let operands, let type) = pattern.condition,
+        let value = try? operands[1].evaluate(row: [], given), case .text(let text) = value,
+        text.utf8.count <= LeaderTree.LikePattern.bytesMax
+      else { return nil }
+      guard let first = pattern.boundsParameter else { continue }
+      guard let bounds = PrefixMatch.bounds(of: .call(function, [operands[0], .constant(value, .text)], type)) else {
+        return nil
+      }
+      (parameters[first], parameters[first + 1]) = (.text(bounds.lower), .text(bounds.upper))
+    }
+    return given.with(parameters: parameters)
+  }
+
+  /// The tablet of an execution; nil where its first keys lie in several, or in none.
+  func tablet(in catalog: CatalogSnapshot, _ context: EvaluationContext) -> TabletID? {
+    guard tree.choosesTablet else { return tree.tablets.first }
+    guard let search = firstScan?.searches[0], let selection = try? search.keys.selection(in: search.relation, context),
+      let part = selection.firstKey.flatMap(catalog.map.part), selection.isWithin([part.range]),
+      relations.count == 1 || tree.tablets.contains(part.tablet)
+    else { return nil }
+    return part.tablet
+  }
+}
+
+/// Stands for the tablet of a query that reads no table.
+final class NoRows: LeaderRows {
+  func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) -> Bool { false }
+
+  func scan(
+    _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
+    _ take: (Row) throws(SQLError) -> Bool
+  ) -> ScanEnd { ScanEnd(stop: nil, versionCount: 0) }
+}

@@ -1,0 +1,51 @@
+import Keys
+import Schema
+import Storage
+import Values
+
+extension RowReader {
+  /// Hands each row of some ranges to `take`, until that returns false. `take` may read other rows meanwhile.
+  /// - Parameters:
+  ///   - ranges: sorted and disjoint.
+  ///   - row: gets the values of `columns`.
+  /// - Throws: `tooManyVersions` beyond `versionsMax`.
+  package func scan(
+    _ ranges: [KeyRange], isBackward: Bool, at time: HybridTime, columns: [Int], versionsMax: Int, into row: inout Row,
+    _ take: (Row) throws(SQLError) -> Bool
+  ) throws(MVCCError) -> ScanEnd {
+    try requireHistory(at: time)
+    func wantsMore(after row: Row) throws(MVCCError) -> Bool {
+      do { return try take(row) } catch { throw .statement(error) }
+    }
+    var count = 0
+    if isBackward {
+      for range in ranges.reversed() {
+        var scan = try BackwardScan(self, range, at: time)
+        while let step = try scan.previous(columns: columns, into: &row) {
+          guard count + scan.versionCount < versionsMax else { throw .tooManyVersions }
+          if step.isRow, try !wantsMore(after: row) {
+            return ScanEnd(stop: step.documentKey, versionCount: count + scan.versionCount)
+          }
+        }
+        count += scan.versionCount
+      }
+      return ScanEnd(stop: nil, versionCount: count)
+    }
+    // One cursor goes to all ranges, unless the transaction's own writes have to be looked for in each.
+    let sharesCursor = ranges.count > 1 && overlay == nil
+    for range in sharesCursor ? [KeyRange(lower: ranges[0].lower, upper: ranges[ranges.count - 1].upper)] : ranges {
+      var scan = try RowScan(store, range, at: time, overlay: overlay, versionsMax: versionsMax - count)
+      for part in 0..<(sharesCursor ? ranges.count : 1) {
+        if sharesCursor { try scan.restrict(to: ranges[part]) }
+        while try scan.next() {
+          try scan.unpack(codec, columns: columns, into: &row)
+          if try !wantsMore(after: row) {
+            return ScanEnd(stop: scan.documentKey, versionCount: count + scan.versionCount)
+          }
+        }
+      }
+      count += scan.versionCount
+    }
+    return ScanEnd(stop: nil, versionCount: count)
+  }
+}

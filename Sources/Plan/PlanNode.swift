@@ -1,0 +1,263 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// One operator of a physical plan, with the operators below it. The executor runs this tree, and EXPLAIN prints it.
+package struct PlanNode: Sendable {
+  package indirect enum Operation: Sendable {
+    case scan(TableScan)
+    /// One row without columns.
+    case result
+    /// Rows that are no table's. A system view may leave out rows that fail the filter.
+    case source(RowSource, filter: Expression?)
+    /// The output of a query that the gateway computes in batches of columns: hash joins, windows and their like.
+    case block(SelectPlan)
+    case project(PlanNode, filter: Expression?, [Expression])
+    /// Yields the keys of each group, and then its aggregates.
+    /// - Parameter merges: whether the input has the partial groups of tablets.
+    case group(PlanNode, by: [Expression], [AggregateCall], merges: Bool)
+    case sort(PlanNode, [SortKey])
+    /// The first of consecutive rows that are equal in these columns.
+    case unique(PlanNode, [Int])
+    case limit(PlanNode, RowLimit)
+    case append([PlanNode])
+    /// Runs the inner plan for each row of the outer one, which gives it parameters.
+    case nestedLoop(outer: PlanNode, inner: PlanNode, [OuterValue], NestedLoop)
+    /// Runs a query once, and gives its value to the body as a parameter.
+    case initPlan(PlanNode, SubqueryValue, parameter: Int, body: PlanNode)
+  }
+
+  package var operation: Operation
+  /// Estimated, for one run; nil where the planner made no estimate.
+  package var rowCount: Double?
+  /// What EXPLAIN ANALYZE counts it as; nil where it is not counted.
+  package var step: String?
+
+  package init(_ operation: Operation, rowCount: Double? = nil, step: String? = nil) {
+    self.operation = operation
+    self.rowCount = rowCount
+    self.step = step
+  }
+}
+
+/// A read of one table, by its primary key or by an index.
+package struct TableScan: Sendable {
+  package enum Access: Sendable {
+    case table(TableDescriptor, KeyPlan)
+    case index(IndexPath)
+    /// The expressions of the scan are over the index's entries.
+    case indexOnly(IndexPath)
+  }
+
+  package enum Output: Sendable {
+    case rows([Expression])
+    /// The same. Where the sort above needs its first rows only, each tablet sends no others.
+    case top([Expression], [SortKey])
+    /// Partial groups; at the leader, whole ones.
+    case groups(by: [Expression], [AggregateCall])
+  }
+
+  package var access: Access
+  package var filter: Expression?
+  package var output: Output
+  /// Nil where the order of the rows does not matter.
+  package var direction: ScanDirection?
+  package var locking: RowLocking?
+  /// What a query of several relations calls the table.
+  package var alias: String?
+  /// Rows and entries that one run is estimated to look at.
+  package var rowsLookedAt = 0.0
+
+  package init(_ access: Access, filter: Expression?, output: Output, direction: ScanDirection?) {
+    self.access = access
+    self.filter = filter
+    self.output = output
+    self.direction = direction
+  }
+}
+
+/// LIMIT and OFFSET, and the cut of columns that were there to sort by.
+package struct RowLimit: Sendable {
+  package var limit: Expression?
+  package var offset: Expression?
+  /// The order in which rows beside the last one come, too; nil without `WITH TIES`.
+  package var ties: [SortKey]?
+  /// Whether the rows that OFFSET skips come, too.
+  package var keepsSkippedRows: Bool
+  package var visibleCount: Int
+
+  package init(of plan: SelectPlan) {
+    (limit, offset, ties) = (plan.limit, plan.offset, plan.hasTies ? plan.sort : nil)
+    (keepsSkippedRows, visibleCount) = (plan.keepsSkippedRows, plan.visibleCount)
+  }
+
+  init(limit: Expression?, offset: Expression?, ties: [SortKey]?, keepsSkippedRows: Bool, visibleCount: Int) {
+    (self.limit, self.offset, self.ties) = (limit, offset, ties)
+    (self.keepsSkippedRows, self.visibleCount) = (keepsSkippedRows, visibleCount)
+  }
+}
+
+/// What a nested loop makes of an outer row and its inner rows.
+package enum NestedLoop: Sendable {
+  /// Each pair.
+  case inner
+  /// Each pair, or the outer row with NULLs.
+  case left
+  /// The outer row and one value. The value is NULL, and the inner plan does not run, where `guard` is not true.
+  case subplan(SubqueryValue, guard: Expression?)
+}
+
+/// How the rows of a subquery become one value.
+package enum SubqueryValue: Sendable {
+  case exists
+  case scalar(SQLType)
+  /// Of the first column's values.
+  case array(of: TypeKind)
+  /// Whether a comparison holds for any row, or for all. It reads the outer row, and the inner row behind it.
+  case quantified(Expression, isAll: Bool)
+
+  package var type: SQLType {
+    switch self {
+    case .exists, .quantified: .boolean
+    case .scalar(let type): type
+    case .array(let element): SQLType(element.array ?? element)
+    }
+  }
+}
+
+extension TableScan.Access {
+  /// Nil for a source that is no table.
+  package init?(_ source: RowSource) {
+    switch source {
+    case .table(let table, let keys): self = .table(table, keys)
+    case .index(let path): self = .index(path)
+    case .indexOnly(let path, _): self = .indexOnly(path)
+    case .nothing, .view, .functions, .values, .subquery, .joined, .setOperation, .common: return nil
+    }
+  }
+
+  package var table: TableDescriptor {
+    switch self {
+    case .table(let table, _): table
+    case .index(let path), .indexOnly(let path): path.table
+    }
+  }
+
+  /// The relations that are read by keys which the plan names: more than one for an OR.
+  package var searches: [(relation: TableDescriptor, keys: KeyPlan)] {
+    switch self {
+    case .table(let table, let keys): [(table, keys)]
+    case .index(let path), .indexOnly(let path):
+      [(path.relation, path.keys)]
+        + path.others.map { way in
+          switch way {
+          case .keys(let keys): (path.table, keys)
+          case .index(let other): (other.relation, other.keys)
+          }
+        }
+    }
+  }
+}
+
+extension TableScan.Output {
+  package var expressions: [Expression] {
+    switch self {
+    case .rows(let projection), .top(let projection, _): projection
+    case .groups(let keys, let aggregates):
+      SelectPlan.Shape.grouped(by: keys, aggregates: aggregates, having: nil, projection: []).inputExpressions
+    }
+  }
+
+  package var types: [SQLType] {
+    if case .groups(let keys, let aggregates) = self { return keys.map(\.type) + aggregates.map(\.type) }
+    return expressions.map(\.type)
+  }
+}
+
+extension PlanNode {
+  /// In the order in which they begin to run.
+  package var children: [PlanNode] {
+    switch operation {
+    case .scan, .result, .source, .block: []
+    case .project(let input, _, _), .group(let input, _, _, _), .sort(let input, _), .unique(let input, _),
+      .limit(let input, _):
+      [input]
+    case .append(let branches): branches
+    case .nestedLoop(let outer, let inner, _, _): [outer, inner]
+    case .initPlan(let query, _, _, let body): [query, body]
+    }
+  }
+
+  /// Itself and all below it.
+  package var nodes: [PlanNode] { [self] + children.flatMap(\.nodes) }
+
+  package var scans: [TableScan] { nodes.compactMap { if case .scan(let scan) = $0.operation { scan } else { nil } } }
+
+  /// Of its columns.
+  package var types: [SQLType] {
+    switch operation {
+    case .scan(let scan): scan.output.types
+    case .result: []
+    case .source(let source, _): source.types
+    case .block(let plan): plan.shape.projection.map(\.type)
+    case .project(_, _, let projection): projection.map(\.type)
+    case .group(_, let keys, let aggregates, _): TableScan.Output.groups(by: keys, aggregates).types
+    case .sort(let input, _), .unique(let input, _), .initPlan(_, _, _, let input): input.types
+    case .limit(let input, let limit): Array(input.types.prefix(limit.visibleCount))
+    case .append(let branches): branches.first?.types ?? []
+    case .nestedLoop(let outer, _, _, .subplan(let value, _)): outer.types + [value.type]
+    case .nestedLoop(let outer, let inner, _, _): outer.types + inner.types
+    }
+  }
+
+  /// What it computes itself, beside keys.
+  package var expressions: [Expression] {
+    switch operation {
+    case .scan(let scan):
+      var filters = [scan.filter]
+      if case .index(let path) = scan.access { filters.append(path.entryFilter) }
+      return scan.output.expressions + filters.compactMap { $0 }
+    case .project(_, let filter, let projection): return projection + [filter].compactMap { $0 }
+    case .group(_, let keys, let aggregates, _): return TableScan.Output.groups(by: keys, aggregates).expressions
+    case .limit(_, let limit): return [limit.limit, limit.offset].compactMap { $0 }
+    case .nestedLoop(_, _, let parameters, let kind):
+      var all = parameters.map(\.value)
+      if case .subplan(_, let condition?) = kind { all.append(condition) }
+      if case .subplan(.quantified(let comparison, _), _) = kind { all.append(comparison) }
+      return all
+    case .result, .source, .block, .sort, .unique, .append, .initPlan: return []
+    }
+  }
+}
+
+/// A plan for one tablet's leader. It holds for all executions of its statement.
+package struct LeaderTree: Sendable {
+  package var root: PlanNode
+  /// Those of the statement, and behind them those that the plan sets.
+  package var parameterCount: Int
+  /// Whether it yields what its steps have counted, in place of its rows.
+  package var isCounted = false
+  /// Of its LIKE conditions. They stay at the gateway, which checks them for each execution.
+  package var patterns: [LikePattern] = []
+  /// The tablets that have a part of each of its relations; none where it reads no table.
+  package var tablets: [TabletID] = []
+  /// Whether the keys of an execution decide on the tablet, as some relation has several.
+  package var choosesTablet = false
+
+  package init(root: PlanNode, parameterCount: Int) {
+    self.root = root
+    self.parameterCount = parameterCount
+  }
+
+  package struct LikePattern: Sendable {
+    package var condition: Expression
+    /// The first of two parameters that get the bounds of the pattern's prefix; nil where the plan reads no such range.
+    package var boundsParameter: Int?
+
+    package init(condition: Expression) { self.condition = condition }
+
+    /// The time of a match is the length of the text times that of the pattern.
+    package static let bytesMax = 64
+  }
+}

@@ -1,0 +1,90 @@
+import Expressions
+import Plan
+import Schema
+import Values
+
+/// Decides whether a leader's event loop may plan and run a query: it has no side effects, its work grows with its rows alone,
+/// and the operators of a leader can do all of it.
+struct LeaderFitness {
+  /// Parameters from here on get their values while the statement runs.
+  let userParameterCount: Int
+  /// The LIKE conditions whose patterns have parameters.
+  private(set) var patterns: [Expression] = []
+  private var queriesLeft = 24
+
+  private static let relationsMax = 8
+
+  init(userParameterCount: Int) { self.userParameterCount = userParameterCount }
+
+  mutating func admits(_ plan: SelectPlan) -> Bool {
+    queriesLeft -= 1
+    guard queriesLeft >= 0, plan.locking == nil, plan.joinLocks.isEmpty, plan.sets.isEmpty, plan.windows.isEmpty,
+      plan.groupingSets == nil, !plan.isSingleRow
+    else { return false }
+    var expressions = plan.ownExpressions
+    for subquery in plan.subqueries {
+      if case .call = subquery.kind { return false }
+      expressions += subquery.inputs
+    }
+    switch plan.source {
+    case .nothing, .subquery: break
+    case .table(_, let keys): expressions += keys.expressions
+    case .index: break
+    case .indexOnly(let path, _): expressions += path.keys.expressions
+    case .joined(let tree):
+      guard tree.leaves.count <= Self.relationsMax else { return false }
+      expressions += tree.conditions + tree.leaves.flatMap(\.lateral).map(\.value)
+    case .setOperation(let operation): guard operation.kind == .union, !operation.types.isEmpty else { return false }
+    case .common(let table): guard table.inlined != nil else { return false }
+    case .view, .functions, .values: return false
+    }
+    var budget = CostBudget()
+    if case .grouped(_, let aggregates, _, _) = plan.shape {
+      budget.charge(
+        aggregates.map {
+          AggregateCall(function: $0.function, arguments: [], isDistinct: false, filter: nil, type: $0.type)
+        })
+    }
+    for expression in expressions {
+      guard budget.holds, !expression.isLarger(than: 2_000), !expression.isVolatile else { return false }
+      budget.charge(probe(expression))
+    }
+    return budget.holds && plan.inner.allSatisfy { admits($0) }
+  }
+
+  /// Functions beside those of `CostBudget` whose time is linear in their arguments.
+  private static let linearNames: Set<String> = [
+    "starts_with", "date_trunc", "date_part", "extract", "jsonb_object_field", "jsonb_object_field_text",
+  ]
+  private static let likeNames: Set<String> = ["textlike", "textnlike", "texticlike", "texticnlike"]
+
+  /// The expression without the calls that are cheap here, though not for `CostBudget`.
+  private mutating func probe(_ expression: Expression) -> Expression {
+    let inner = expression.mapOperands { probe($0) }
+    guard case .call(let id, let operands, let type) = expression, let name = FunctionCatalog.function(id)?.name else {
+      return inner
+    }
+    switch name {
+    case _ where Self.linearNames.contains(name): return .coalesce(inner.operands, type)
+    case "textanycat", "anytextcat":
+      return .coalesce(inner.operands.map { .cast($0, to: .text, isExplicit: false) }, type)
+    case _ where Self.likeNames.contains(name) && hasShortPattern(expression, operands[1]):
+      return .coalesce(inner.operands, type)
+    default: return inner
+    }
+  }
+
+  private mutating func hasShortPattern(_ condition: Expression, _ pattern: Expression) -> Bool {
+    if case .constant(.text(let text), _) = pattern { return text.utf8.count <= LeaderTree.LikePattern.bytesMax }
+    guard pattern.isKnown(withParameters: userParameterCount) else { return false }
+    patterns.append(condition)
+    return true
+  }
+}
+
+extension Expression {
+  /// Whether it can be computed from the first parameters alone.
+  func isKnown(withParameters count: Int) -> Bool {
+    !readsColumns && !contains { if case .parameter(let index, _) = $0 { index >= count } else { false } }
+  }
+}

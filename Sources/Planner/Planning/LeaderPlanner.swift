@@ -1,0 +1,322 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// Plans a query of few rows for the leader of the one tablet that has them.
+///
+/// Parameters stay open, so the plan serves all executions. The values of one execution only guide the estimates.
+package struct LeaderPlanner {
+  let estimator: RowEstimator
+  /// The values of that execution. Those that the plan sets while it runs are NULL.
+  var parameters: [Datum]
+  private var patterns: [LeaderTree.LikePattern]
+  private let userParameterCount: Int
+  private var stepCount = 0
+  /// Bounds the search: a subquery is planned once for each way to run the query around it.
+  private var queriesLeft = 100
+
+  var catalog: CatalogSnapshot { estimator.catalog }
+
+  /// The estimated work up to which a query goes to the leader, in rows.
+  private static let workMax = 2_500.0
+
+  /// - Returns: nil for a statement that never runs at a leader; `.some(nil)` where other parameters may change that.
+  package static func tree(
+    for statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
+  ) -> LeaderTree?? {
+    var fitness = LeaderFitness(userParameterCount: statement.userParameterCount)
+    guard case .select(let query) = statement.body, statement.changes.isEmpty, fitness.admits(query) else { return nil }
+    let known = Array(context.parameters.prefix(statement.userParameterCount))
+    var planner = LeaderPlanner(
+      // A call that may take long fails, and the estimator guesses.
+      estimator: RowEstimator(catalog: catalog, context: context.with(parameters: known).stopping { true }),
+      parameters: known + Array(repeating: .null, count: max(0, statement.parameterTypes.count - known.count)),
+      patterns: fitness.patterns.map { LeaderTree.LikePattern(condition: $0) },
+      userParameterCount: statement.userParameterCount, values: context)
+    guard let root = planner.plan(query), planner.work(of: root).total <= workMax else { return .some(nil) }
+    var tree = LeaderTree(root: root, parameterCount: planner.parameters.count)
+    tree.patterns = planner.patterns
+    return .some(planner.place(&tree) ? tree : nil)
+  }
+
+  private let values: EvaluationContext
+
+  private init(
+    estimator: RowEstimator, parameters: [Datum], patterns: [LeaderTree.LikePattern], userParameterCount: Int,
+    values: EvaluationContext
+  ) {
+    (self.estimator, self.parameters, self.patterns) = (estimator, parameters, patterns)
+    (self.userParameterCount, self.values) = (userParameterCount, values)
+  }
+
+  /// Finds the tablets that can run a plan.
+  /// - Returns: false where its rows may lie in several.
+  private func place(_ tree: inout LeaderTree) -> Bool {
+    var relations: [TableID: (relation: TableDescriptor, isPartitioned: Bool)] = [:]
+    for scan in tree.root.scans {
+      var read = scan.access.searches.map(\.relation)
+      if case .index(let path) = scan.access { read.append(path.table) }
+      for relation in read { relations[relation.id] = (relation, scan.access.table.partitioning != nil) }
+    }
+    var common: Set<TabletID>?
+    for (relation, isPartitioned) in relations.values {
+      let tablets = Set(catalog.map.parts(of: relation.wholeRange).map(\.tablet))
+      // The partitions of one place share a tablet. The other tablets of a relation have nothing in common with any.
+      guard tablets.count == 1 || isPartitioned || relations.count == 1 else { return false }
+      common = common?.intersection(tablets) ?? tablets
+      tree.choosesTablet = tree.choosesTablet || tablets.count > 1
+    }
+    tree.tablets = common?.sorted() ?? []
+    return common?.isEmpty != true
+  }
+
+  mutating func newParameter(_ value: Datum = .null) -> Int {
+    parameters.append(value)
+    return parameters.count - 1
+  }
+
+  mutating func newStep() -> String {
+    stepCount += 1
+    return "\(stepCount)"
+  }
+
+  // MARK: - Queries
+
+  /// - Parameter alias: what the query around it calls its table.
+  mutating func plan(_ bound: SelectPlan, alias: String? = nil) -> PlanNode? {
+    queriesLeft -= 1
+    guard queriesLeft >= 0 else { return nil }
+    var results: [Expression?] = []
+    var initPlans: [(query: PlanNode, value: SubqueryValue, parameter: Int)] = []
+    for written in bound.subqueries {
+      let subquery = written.mappingInputs { $0.putting(results) }
+      guard !subquery.isPruned, !subquery.isCorrelated, let (query, value, result) = initPlan(of: subquery) else {
+        if subquery.runsFirst, !subquery.isPruned { return nil }
+        results.append(nil)
+        continue
+      }
+      initPlans.append((query, value, newParameter()))
+      results.append(result(.parameter(parameters.count - 1, value.type)))
+    }
+    guard var node = body(of: results.isEmpty ? bound : bound.putting(results), alias: alias) else { return nil }
+    for (query, value, parameter) in initPlans.reversed() {
+      node = PlanNode(.initPlan(query, value, parameter: parameter, body: node), rowCount: node.rowCount)
+    }
+    return node
+  }
+
+  /// A subquery that runs once, and what stands for it once its value is a parameter.
+  private mutating func initPlan(of subquery: SubqueryPlan) -> (PlanNode, SubqueryValue, (Expression) -> Expression)? {
+    guard case .quantified(let comparison, let isAll) = subquery.kind else {
+      return rows(of: subquery).map { ($0.query, $0.value, { $0 }) }
+    }
+    guard case .call(let function, let operands, _) = comparison, operands.count == 2, Comparison(function) != nil,
+      !operands[0].columnsUsed.contains(where: SubqueryPlan.results.contains),
+      operands[1].columnsUsed.allSatisfy(SubqueryPlan.results.contains), operands[1].type.kind.element == nil,
+      operands[1].type.kind.array != nil, let query = plan(subquery.query)
+    else { return nil }
+    let element = operands[1].mapColumns { $0 - SubqueryPlan.resultBase }
+    return (
+      query.yielding(.rows([element]), where: nil), .array(of: element.type.kind),
+      { .quantified(function, operands[0], $0, isAll: isAll) }
+    )
+  }
+
+  /// The plan of a subquery, and how its rows become its value.
+  mutating func rows(of subquery: SubqueryPlan) -> (query: PlanNode, value: SubqueryValue)? {
+    var query = subquery.query
+    let value: SubqueryValue
+    switch subquery.kind {
+    case .exists:
+      query = query.computing(only: [])
+      query.limit = query.limit ?? .constant(.int8(1), .int8)
+      value = .exists
+    case .scalar: value = .scalar(subquery.type)
+    case .array:
+      guard let element = subquery.type.kind.element, query.columns[0].type.kind == element else { return nil }
+      value = .array(of: element)
+    case .quantified(let comparison, let isAll): value = .quantified(comparison, isAll: isAll)
+    case .call: return nil
+    }
+    return plan(query).map { ($0, value) }
+  }
+
+  private mutating func body(of written: SelectPlan, alias: String?) -> PlanNode? {
+    let plan = chosen(written.withoutAccess).pruningSource
+    if plan.needsBlock { return joins(of: plan) }
+    if plan.source.isTable { return scan(of: plan, alias: alias).map { finish($0, plan) } }
+    guard let source = rows(of: plan.source) else { return nil }
+    return finish(PlanNode.shaping(plan) { source.yielding($0, where: plan.filter) }, plan)
+  }
+
+  /// The output rows of a query of one table, whose way to them is chosen.
+  mutating func scan(of plan: SelectPlan, alias: String?) -> PlanNode? {
+    guard let access = TableScan.Access(plan.source) else { return nil }
+    return PlanNode.shaping(plan) { scan(access, $0, of: plan, alias: alias) }
+  }
+
+  /// Adds a query's order and limit, and names the steps that have no name of their own yet.
+  mutating func finish(_ rows: PlanNode, _ plan: SelectPlan) -> PlanNode {
+    var node = named(rows.finishing(plan))
+    node.rowCount = node.rowCount.map { estimator.limited($0, plan) }
+    return node
+  }
+
+  private mutating func named(_ written: PlanNode) -> PlanNode {
+    var node = written
+    if let step = node.step {
+      if Int(step) != nil { return node }
+      node.step = newStep()
+    }
+    switch node.operation {
+    case .project(let input, let filter, let output): node.operation = .project(named(input), filter: filter, output)
+    case .group(let input, let keys, let calls, _):
+      node.operation = .group(named(input), by: keys, calls, merges: false)
+    case .sort(let input, let keys): node.operation = .sort(named(input), keys)
+    case .unique(let input, let columns): node.operation = .unique(named(input), columns)
+    case .limit(let input, let limit): node.operation = .limit(named(input), limit)
+    case .scan, .result, .source, .block, .append, .nestedLoop, .initPlan: break
+    }
+    return node
+  }
+
+  private mutating func rows(of source: RowSource) -> PlanNode? {
+    switch source {
+    case .nothing: return PlanNode(.result, rowCount: 1, step: newStep())
+    case .subquery(let query): return plan(query)
+    case .common(let table): return table.inlined.flatMap { plan($0) }
+    case .setOperation(let operation):
+      let branches = operation.branches.compactMap { plan($0) }
+      guard branches.count == operation.branches.count else { return nil }
+      let all = PlanNode(.append(branches), rowCount: branches.compactMap(\.rowCount).reduce(0, +), step: newStep())
+      return operation.isAll ? all : all.distinct(step: newStep())
+    case .table, .index, .indexOnly, .joined, .view, .functions, .values: return nil
+    }
+  }
+
+  // MARK: - Tables
+
+  /// The query with the best way to its rows, unless it has keys already.
+  mutating func chosen(_ query: SelectPlan) -> SelectPlan {
+    var plan = query
+    if case .table(let table, let keys) = plan.source {
+      guard keys.isWhole else { return plan }
+      if !plan.needsBlock, plan.matchesKeyWithParameter(of: table) {
+        let conditions = plan.filter?.conjuncts ?? []
+        plan.filter = Expression.conjunction(conditions + conditions.flatMap { prefixBounds(of: $0) })
+      }
+    }
+    SelectPlanner.improve(&plan, in: catalog, isLate: true, parameters: parameters)
+    return plan
+  }
+
+  /// For `x LIKE $1` with a value such as `'abc%'`: the bounds of `x`, as parameters that each execution sets.
+  private mutating func prefixBounds(of condition: Expression) -> [Expression] {
+    guard let operand = PrefixMatch.operandMatchingParameter(in: condition), operand.type.kind == .text,
+      condition.operands[1].isKnown(withParameters: userParameterCount),
+      let textGreaterOrEqual = FunctionCatalog.comparison(">=", of: .text),
+      let textLess = FunctionCatalog.comparison("<", of: .text),
+      let (lower, upper) = PrefixMatch.bounds(of: condition.foldConstants(values))
+    else { return [] }
+    var pattern = LeaderTree.LikePattern(condition: condition)
+    let first = newParameter(.text(lower))
+    pattern.boundsParameter = first
+    patterns = patterns.filter { $0.boundsParameter != nil || !$0.condition.isSame(as: condition) } + [pattern]
+    return [
+      .call(textGreaterOrEqual, [operand, .parameter(first, .text)], .boolean),
+      .call(textLess, [operand, .parameter(newParameter(.text(upper)), .text)], .boolean),
+    ]
+  }
+
+  private mutating func scan(
+    _ access: TableScan.Access, _ output: TableScan.Output, of plan: SelectPlan, alias: String?
+  ) -> PlanNode {
+    var scan = TableScan(access, filter: plan.filter, output: output, direction: plan.direction)
+    scan.alias = alias
+    switch access {
+    case .table(let table, let keys): scan.filter = keys.unimplied(of: plan.filter, in: table)
+    case .indexOnly(let path): scan.filter = path.keys.unimplied(of: plan.filter, in: path.relation)
+    case .index(let path) where !path.others.isEmpty: break
+    case .index(var path):
+      // An entry and its row are read at one time, so what holds for the entry holds for the row.
+      let translation = IndexTranslation(path.index, of: path.table)
+      scan.filter = Expression.conjunction(plan.filter?.conjuncts.filter { translation($0) == nil } ?? [])
+      path.entryFilter = path.keys.unimplied(of: path.entryFilter, in: path.relation)
+      scan.access = .index(path)
+    }
+    var overRows = plan
+    if case .indexOnly(_, let instead) = plan.source { overRows = instead }
+    var rowCount = estimator.inputRows(of: overRows)
+    let searches = access.searches
+    if searches.contains(where: { $0.keys.isWhole(of: access.table) }) {
+      scan.rowsLookedAt = estimator.rowCount(of: access.table)
+    } else {
+      if searches.count == 1, let count = searches[0].keys.pointCount { rowCount = min(rowCount, Double(count)) }
+      scan.rowsLookedAt = rowCount
+    }
+    if case .groups = output { rowCount = estimator.shaped(rowCount, overRows) }
+    return PlanNode(.scan(scan), rowCount: rowCount, step: newStep())
+  }
+
+  // MARK: - Work
+
+  /// Rows that a plan looks at: before its first row comes, and in all.
+  func work(of node: PlanNode) -> (first: Double, total: Double) {
+    let below = node.children.map(work)
+    let total = below.reduce(0) { $0 + $1.total }
+    switch node.operation {
+    case .scan(let scan):
+      if case .groups = scan.output { return (scan.rowsLookedAt, scan.rowsLookedAt) }
+      return (0, scan.rowsLookedAt)
+    case .group, .sort: return (total, total)
+    case .limit(let input, let limit):
+      let counts = [limit.limit, limit.offset].map { (try? $0?.evaluate(row: [], estimator.context))?.integer }
+      guard let count = counts[0] else { return below[0] }
+      let share = min(1, (Double(count) + Double(counts[1] ?? 0)) / max(1, input.rowCount ?? 1))
+      return (below[0].first, below[0].first + (total - below[0].first) * share)
+    case .nestedLoop(let outer, _, _, _):
+      return (below[0].first, below[0].total + (outer.rowCount ?? 1) * max(1, below[1].total))
+    case .initPlan: return (below[0].total + below[1].first, total)
+    case .result, .source, .block, .project, .unique, .append: return (below.reduce(0) { $0 + $1.first }, total)
+    }
+  }
+}
+
+extension SelectPlan {
+  /// The query as it was before an index was chosen for it. Conditions may have been added since.
+  fileprivate var withoutAccess: SelectPlan {
+    guard case .index(let path) = source else { return self }
+    var plan = self
+    (plan.source, plan.direction) = (.table(path.table, .whole), nil)
+    return plan
+  }
+}
+
+extension KeyPlan {
+  /// How many whole keys it names; nil where that is not known, or it names ranges.
+  fileprivate var pointCount: Int? {
+    guard isPoints else { return nil }
+    return candidates.reduce(Optional(1)) { count, candidate in
+      guard let count, case .values(let values) = candidate else { return nil }
+      return KeyPlan.product(count, values.count)
+    }
+  }
+
+  /// A filter without the `k = ANY ($1)` that chooses these keys. A leader takes no array so long that `selection` ignores it.
+  fileprivate func unimplied(of filter: Expression?, in relation: TableDescriptor) -> Expression? {
+    guard let place = candidates.firstIndex(where: { !$0.isOneValue }), case .elements(let array) = candidates[place],
+      candidates[(place + 1)...].allSatisfy(\.isOneValue)
+    else { return filter }
+    let column = relation.primaryKey.columns[place].column
+    guard KeyPlanner.hasExactKeys(relation.columns[column].type.kind) else { return filter }
+    return Expression.conjunction(
+      filter?.conjuncts.filter { condition in
+        guard case .quantified(let function, let operand, let tested, isAll: false) = condition,
+          case .column(column, _) = operand
+        else { return true }
+        return Comparison(function) != .equal || !tested.isSame(as: array)
+      } ?? [])
+  }
+}

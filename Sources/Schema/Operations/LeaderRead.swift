@@ -1,0 +1,115 @@
+import Expressions
+import Keys
+import Synchronization
+import Values
+
+/// A whole query that one tablet's leader runs in one call, at one time.
+package struct LeaderRead: Sendable {
+  package var plan: any LeaderPlan
+  /// Has the parameters.
+  package var context: EvaluationContext
+  package var tablet: TabletID
+  /// Counts what the read costs. It stays at the gateway.
+  package var meter: ReadMeter?
+
+  package init(_ plan: any LeaderPlan, _ context: EvaluationContext, in tablet: TabletID) {
+    self.plan = plan
+    self.context = context
+    self.tablet = tablet
+  }
+}
+
+/// How a `LeaderRead` ended. A leader reports no errors of a query: the gateway runs the query itself then.
+package enum LeaderOutcome: Sendable {
+  case rows([Row])
+  /// The leader is elsewhere, or has to wait.
+  case waits
+  /// The query failed, took too long, or needs rows of another tablet.
+  case failed
+  /// This attempt was not possible. The next execution may succeed.
+  case declined
+}
+
+/// A plan that is ready to run over the rows of a tablet. The module `Executor` implements it.
+package protocol LeaderPlan: AnyObject, Sendable {
+  /// All relations that it may read.
+  var relations: [RelationUse] { get }
+
+  /// Nil where it cannot run on another node.
+  var encoded: EncodedPlan? { get }
+
+  func rows(over tablet: any LeaderRows, _ context: EvaluationContext) throws(SQLError) -> [Row]
+}
+
+/// Makes a plan from `EncodedPlan.bytes`; nil where the catalog has other versions of its relations.
+package typealias LeaderPlanDecoder = @Sendable ([UInt8], CatalogSnapshot) -> (any LeaderPlan)?
+
+/// Some columns of one version of a table or an index.
+package struct RelationUse: Sendable {
+  package var table: TableID
+  package var version: UInt32
+  /// Positions, ascending.
+  package var columns: [Int]
+  /// Of a table with partitions, and of its indexes: the table's `readableFrom`.
+  package var partitionsKnownFrom: HybridTime?
+
+  package init(_ relation: TableDescriptor, columns: [Int], of table: TableDescriptor) {
+    self.table = relation.id
+    version = relation.version
+    self.columns = columns
+    partitionsKnownFrom = table.partitioning == nil ? nil : table.readableFrom
+  }
+}
+
+/// The rows of one tablet as of one time. It is valid during one call of `LeaderPlan.rows`, and never waits.
+///
+/// Both calls set the used columns of `row`, which is as wide as the relation. They throw where a key is not the tablet's, or
+/// where the read would have to wait.
+package protocol LeaderRows: AnyObject {
+  /// - Returns: whether a row has that key.
+  func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool
+
+  /// Hands each row to `take`, until that returns false.
+  /// - Parameter ranges: sorted and disjoint.
+  /// - Throws: 54000 beyond `versionsMax` stored versions.
+  func scan(
+    _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
+    _ take: (Row) throws(SQLError) -> Bool
+  ) throws(SQLError) -> ScanEnd
+}
+
+package struct ScanEnd {
+  /// The key of the row at which the scan was stopped; nil where it reached the end.
+  package var stop: [UInt8]?
+  /// Stored versions that it looked at.
+  package var versionCount: Int
+
+  package init(stop: [UInt8]?, versionCount: Int) {
+    self.stop = stop
+    self.versionCount = versionCount
+  }
+}
+
+/// A plan as it travels. A node gets its bytes once, and after that its id.
+package final class EncodedPlan: Sendable {
+  package let bytes: [UInt8]
+  /// Whether it reads the session's times or settings, which then travel with each execution.
+  package let readsSession: Bool
+  private let sent = Mutex<(id: RequestID?, nodes: [NodeID])>((nil, []))
+
+  package init(bytes: [UInt8], readsSession: Bool) {
+    self.bytes = bytes
+    self.readsSession = readsSession
+  }
+
+  /// Notes that the plan goes to a node.
+  /// - Parameter newID: called for the first node.
+  package func send(to node: NodeID, newID: () -> RequestID) -> (id: RequestID, wasSentBefore: Bool) {
+    sent.withLock { sent in
+      let (id, wasSent) = (sent.id ?? newID(), sent.nodes.contains(node))
+      sent.id = id
+      if !wasSent { sent.nodes.append(node) }
+      return (id, wasSent)
+    }
+  }
+}

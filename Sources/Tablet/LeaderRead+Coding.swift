@@ -1,0 +1,87 @@
+import Coding
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// A `LeaderRequest` as it travels.
+package struct RemoteLeaderRequest: Sendable {
+  package var tablet: TabletID
+  package var planID: RequestID
+  /// Nil where the leader's node is expected to have the plan.
+  package var plan: [UInt8]?
+  package var parameters: [Datum]
+  /// Nil where the plan reads nothing of its session.
+  package var session: SessionContext?
+  package var time: HybridTime?
+  package var transaction: TransactionReference?
+  package var listsKeys = false
+
+  package init(tablet: TabletID, planID: RequestID, plan: [UInt8]?, parameters: [Datum]) {
+    self.tablet = tablet
+    self.planID = planID
+    self.plan = plan
+    self.parameters = parameters
+  }
+
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter(reservingCapacity: 128)
+    writer.writeVarint(tablet.rawValue)
+    writer.writeFixed(planID.client)
+    writer.writeVarint(planID.sequence)
+    writer.writeOptional(plan) { $0.write($1) }
+    writer.writeArray(parameters) { $0.write($1) }
+    writer.writeOptional(session) { $0.write(Expression.inSession($1, .constant(.null, .boolean))) }
+    writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
+    writer.writeOptional(transaction) { $0.write($1) }
+    writer.write(listsKeys)
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    tablet = TabletID(try reader.readVarint())
+    let client: UInt64 = try reader.readFixed()
+    planID = RequestID(client: client, sequence: try reader.readVarint())
+    plan = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
+    parameters = try reader.readArray { reader throws(CodingError) in try reader.readDatum() }
+    session = try reader.readOptional { reader throws(CodingError) in
+      guard case .inSession(let session, _) = try reader.readExpression() else { throw .malformed(what: "session") }
+      return session
+    }
+    time = try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
+    transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
+    listsKeys = try reader.readBool()
+  }
+
+  /// - Parameter answer: nil as its value where the node does not have the plan.
+  package static func encoded(_ answer: TabletAnswer<LeaderAnswer?>) -> [UInt8] {
+    answer.encoded { writer, answer in
+      writer.writeOptional(answer) { writer, answer in
+        writer.writeFixed(answer.node.rawValue)
+        writer.write(answer.rows)
+        writer.writeOptional(answer.time) { $0.writeFixed($1.rawValue) }
+        writer.writeCount(answer.rowsRead)
+        writer.writeArray(answer.keys) { writer, read in
+          writer.writeVarint(UInt64(read.table.rawValue))
+          writer.write(read.selection)
+        }
+      }
+    }
+  }
+
+  package static func answer(decoding bytes: [UInt8]) throws(CodingError) -> TabletAnswer<LeaderAnswer?> {
+    try TabletAnswer(decoding: bytes) { reader throws(CodingError) in
+      try reader.readOptional { reader throws(CodingError) in
+        var answer = LeaderAnswer(node: NodeID(try reader.readFixed()))
+        answer.rows = try reader.readRows()
+        answer.time = try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
+        answer.rowsRead = Int(clamping: try reader.readVarint())
+        answer.keys = try reader.readArray(minimumSize: 3) { reader throws(CodingError) in
+          (try reader.readTableID(), try reader.readKeySelection())
+        }
+        return answer
+      }
+    }
+  }
+}

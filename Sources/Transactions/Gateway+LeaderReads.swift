@@ -1,0 +1,187 @@
+import Expressions
+import Keys
+import Schema
+import Tablet
+import Transport
+import Values
+
+/// Whole queries that run at their tablet's leader (see "Queries at the leader" on the module's page).
+extension Gateway {
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { runAtOnce(LeaderRequest(read), for: nil) }
+
+  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
+    try await run(LeaderRequest(read), for: nil, deadline: deadline)
+  }
+
+  func runAtOnce(_ request: LeaderRequest, for transaction: GatewayTransaction?) -> LeaderOutcome {
+    let host = router.tablets.host(of: request.read.tablet)
+    guard host.loop.isCurrent, !mayLosePartition(request.read),
+      !router.runtime.faults.perturb("lose an answer of a tablet")
+    else { return .waits }
+    return outcome(of: host.assumeIsolated { $0.runAtOnce(request) }, request.read, for: transaction)
+  }
+
+  func run(
+    _ request: LeaderRequest, for transaction: GatewayTransaction?, deadline: Deadline?
+  ) async throws(SQLError) -> LeaderOutcome {
+    let (read, catalog) = (request.read, catalog)
+    guard let members = catalog.tablets[read.tablet]?.members else { return .declined }
+    let maySend = catalog.clusterVersion >= ClusterVersion.leaderReads
+    let answer: TabletAnswer<LeaderAnswer> = try await router.ask(read.tablet, members: members, deadline: deadline) {
+      node, timeout in
+      if node == router.node { return .answer(await router.tablets.host(of: read.tablet).run(request)) }
+      guard maySend, let plan = read.plan.encoded else { return .answer(.moved) }
+      return await send(request, plan, to: node, timeout: timeout)
+    }
+    if case .done(let done) = answer, let time = done.time {
+      for use in read.plan.relations {
+        guard let known = use.partitionsKnownFrom, let relation = catalog.tables[use.table] else { continue }
+        let id = transaction?.id
+        guard
+          (try? await requirePartitions(of: relation, knownFrom: known, at: time, for: id, deadline: deadline)) != nil
+        else { return .declined }
+      }
+    }
+    return outcome(of: answer, read, for: transaction)
+  }
+
+  private func mayLosePartition(_ read: LeaderRead) -> Bool {
+    let catalog = catalog
+    return !catalog.pending.isEmpty
+      && read.plan.relations.contains { use in
+        catalog.tables[use.table].flatMap { partitionDropper(of: $0, besides: nil) } != nil
+      }
+  }
+
+  private func outcome(
+    of answer: TabletAnswer<LeaderAnswer>, _ read: LeaderRead, for transaction: GatewayTransaction?
+  ) -> LeaderOutcome {
+    switch answer {
+    case .done(let answer):
+      guard transaction?.note(answer, of: read.tablet) ?? true else { return .declined }
+      read.meter?.countRoundTrip()
+      read.meter?.countAnswer(of: answer.node, rowsRead: answer.rowsRead, rowsReturned: 0)
+      return .rows(answer.rows)
+    case .failed: return .failed
+    case .schemaMismatch, .moved: return .declined
+    case .unknownTablet: return catalog.tablets[read.tablet] == nil ? .declined : .waits
+    case .notLeader, .notReady, .noRoom, .outcomeUnknown: return .waits
+    }
+  }
+
+  /// Sends the plan's id, and its bytes where the node does not have them.
+  private func send(
+    _ request: LeaderRequest, _ plan: EncodedPlan, to node: NodeID, timeout: UInt64
+  ) async -> Router.Attempt<LeaderAnswer> {
+    let (id, wasSentBefore) = plan.send(to: node) {
+      let id = router.ids.next().id
+      router.ids.finished(id)
+      return id
+    }
+    var remote = RemoteLeaderRequest(
+      tablet: request.read.tablet, planID: id, plan: wasSentBefore ? nil : plan.bytes,
+      parameters: request.read.context.parameters)
+    remote.session = plan.readsSession ? request.read.context.session : nil
+    (remote.time, remote.transaction, remote.listsKeys) = (request.time, request.transaction, request.listsKeys)
+    while true {
+      let attempt = await router.remote(node, .leaderRead, remote.encoded(), timeout: timeout) {
+        try RemoteLeaderRequest.answer(decoding: $0)
+      }
+      switch attempt {
+      case .lost(let mayHaveRun, let reason): return .lost(mayHaveRun: mayHaveRun, reason: reason)
+      case .answer(.done(nil)) where remote.plan == nil: remote.plan = plan.bytes
+      case .answer(.done(nil)): return .answer(.moved)
+      case .answer(let answer): return .answer(answer.map { $0 ?? LeaderAnswer(node: node) })
+      }
+    }
+  }
+
+  // MARK: Answering other nodes
+
+  package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) { receivedPlans.install(decoder) }
+
+  func serveLeaderReads() {
+    let atOnce: RequestHandlerAtOnce = { origin, bytes in
+      guard let request = try? self.request(decoding: bytes) else { return nil }
+      let host = self.router.tablets.host(of: request.read.tablet)
+      guard host.loop.isCurrent else { return nil }
+      let answer = host.assumeIsolated { $0.runAtOnce(request, from: origin) }
+      if case .notReady = answer { return nil }
+      return RemoteLeaderRequest.encoded(answer.map { $0 })
+    }
+    router.transport.handle(NodeService.leaderRead.rawValue, on: router.loop, atOnce: atOnce) { origin, bytes, _ in
+      guard let request = try self.request(decoding: bytes) else { return RemoteLeaderRequest.encoded(.done(nil)) }
+      let answer = await self.router.tablets.host(of: request.read.tablet).run(request, from: origin)
+      return RemoteLeaderRequest.encoded(answer.map { $0 })
+    }
+  }
+
+  /// Nil where this node does not have the plan, or cannot run it.
+  private func request(decoding bytes: [UInt8]) throws -> LeaderRequest? {
+    let remote = try RemoteLeaderRequest(decoding: bytes)
+    guard
+      let plan = receivedPlans[remote.planID]
+        ?? remote.plan.flatMap({ receivedPlans.add($0, as: remote.planID, in: catalog) })
+    else { return nil }
+    let context = EvaluationContext(
+      statementTime: remote.session?.statementTime ?? 0, transactionTime: remote.session?.transactionTime ?? 0,
+      settings: remote.session?.settings ?? .standard, parameters: remote.parameters)
+    var request = LeaderRequest(LeaderRead(plan, context, in: remote.tablet))
+    (request.time, request.transaction, request.listsKeys) = (remote.time, remote.transaction, remote.listsKeys)
+    return request
+  }
+}
+
+extension GatewayTransaction {
+  package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome {
+    request(for: read).map { gateway.runAtOnce($0, for: self) } ?? .declined
+  }
+
+  package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
+    guard let request = request(for: read) else { return .declined }
+    return try await gateway.run(request, for: self, deadline: deadline)
+  }
+
+  /// Nil where the transaction has to read relation by relation, which also reports what is wrong.
+  private func request(for read: LeaderRead) -> LeaderRequest? {
+    // A read of the past asks any replica.
+    guard options.readTime == nil, !seesOwnCatalog else { return nil }
+    let (isActive, snapshot, scope) = state.withLock { ($0.phase == .active, $0.snapshot, $0.snapshotScope) }
+    guard isActive, snapshot != nil || options.isolation == .readCommitted else { return nil }
+    if options.isolation > .readCommitted || isHomeRegionOnly || scope != nil {
+      guard read.plan.relations.allSatisfy({ mayRead($0, in: read.tablet, scope: scope) }) else { return nil }
+    }
+    var request = LeaderRequest(read)
+    (request.time, request.transaction) = (snapshot, reference(in: read.tablet))
+    request.listsKeys = options.isolation == .serializable && !options.isReadOnly
+    return request.transaction != nil || reshapedParticipants.isEmpty ? request : nil
+  }
+
+  private func mayRead(_ use: RelationUse, in tablet: TabletID, scope: [KeyRange]?) -> Bool {
+    do throws(SQLError) {
+      let relation = try table(use.table, version: use.version)
+      try requireSnapshot(has: use.columns, of: relation)
+      guard isHomeRegionOnly || scope != nil else { return true }
+      let parts = catalog.parts(of: relation).filter { $0.tablet.id == tablet }
+      try requireAtHome(parts.map(\.tablet), of: relation)
+      return scope.map(KeySelection.ranges(parts.map(\.range)).isWithin) ?? true
+    } catch {
+      return false
+    }
+  }
+
+  /// Remembers what a query has read.
+  /// - Returns: false where the catalog has changed so that it cannot.
+  fileprivate func note(_ answer: LeaderAnswer, of tablet: TabletID) -> Bool {
+    if let time = answer.time { hasRead(at: time) }
+    if answer.keys.isEmpty { return true }
+    let catalog = catalog
+    for (table, selection) in answer.keys {
+      guard let relation = catalog.tables[table] else { return false }
+      let shares = TabletShares(of: relation, in: catalog).shares(of: selection)
+      guard !shares.isEmpty, shares.allSatisfy({ $0.tablet.id == tablet }) else { return false }
+      note(reading: shares, of: relation)
+    }
+    return true
+  }
+}

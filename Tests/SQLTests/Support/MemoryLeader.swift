@@ -1,0 +1,80 @@
+import Executor
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// The leader of a tablet in memory. A query that waits goes through its binary form, as on its way to another node.
+extension MemoryDataPlane {
+  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome {
+    state.withLock { $0.readsAtOnce } ? run(read, over: self) : .waits
+  }
+
+  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome { send(read, to: self) }
+
+  func send(_ read: LeaderRead, to view: MemoryDataPlane) -> LeaderOutcome {
+    guard state.withLock({ $0.hasLeaders || $0.readsAtOnce }) else { return .declined }
+    var sent = read
+    if let encoded = read.plan.encoded {
+      guard let plan = LeaderProgram.decoder(encoded.bytes, catalog) else {
+        return .rows([[.text("undecodable plan")]])
+      }
+      sent.plan = plan
+      if !encoded.readsSession {
+        sent.context = EvaluationContext(
+          statementTime: 0, transactionTime: 0, parameters: read.context.parameters, clock: { 0 })
+      }
+    }
+    return run(sent, over: view)
+  }
+
+  func run(_ read: LeaderRead, over view: MemoryDataPlane) -> LeaderOutcome {
+    let tablet = MemoryTablet(view, read.tablet)
+    guard let rows = try? read.plan.rows(over: tablet, read.context) else { return .failed }
+    note("run at the leader")
+    read.meter?.countRoundTrip()
+    read.meter?.countAnswer(of: NodeID(1), rowsRead: tablet.rowsRead, rowsReturned: 0)
+    return .rows(rows)
+  }
+}
+
+extension MemoryTransaction {
+  func runAtOnce(_ read: LeaderRead) -> LeaderOutcome {
+    plane.state.withLock { $0.readsAtOnce } && mayUseLeader ? plane.run(read, over: view) : .waits
+  }
+
+  func run(_ read: LeaderRead, deadline: Deadline?) -> LeaderOutcome {
+    mayUseLeader ? plane.send(read, to: view) : .declined
+  }
+
+  private var mayUseLeader: Bool { options.readTime == nil && !changesSchema }
+}
+
+private final class MemoryTablet: LeaderRows {
+  private let plane: MemoryDataPlane
+  private let id: TabletID
+  private(set) var rowsRead = 0
+
+  init(_ plane: MemoryDataPlane, _ id: TabletID) { (self.plane, self.id) = (plane, id) }
+
+  func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
+    let ranges = KeySelection.points([key]).asRanges
+    return try scan(relation, ranges, isBackward: false, versionsMax: .max, into: &row) { _ in false }.stop != nil
+  }
+
+  func scan(
+    _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
+    _ take: (Row) throws(SQLError) -> Bool
+  ) throws(SQLError) -> ScanEnd {
+    guard ranges.allSatisfy({ plane.catalog.map.parts(of: $0).allSatisfy { $0.tablet == id } }) else {
+      throw SQLError(.internalError, "keys of another tablet")
+    }
+    let found = plane.rows(of: try plane.table(relation.table), .ranges(ranges))
+    for (key, stored) in isBackward ? found.reversed() : found {
+      for column in relation.columns { row[column] = stored[column] }
+      rowsRead += 1
+      if try !take(row) { return ScanEnd(stop: key, versionCount: 0) }
+    }
+    return ScanEnd(stop: nil, versionCount: 0)
+  }
+}
