@@ -142,7 +142,7 @@ let package = Package(
     .target(
       name: "Transactions",
       dependencies: [
-        "Mutants", "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "Tablet",
+        "Mutants", "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "MVCC", "Tablet",
         "Catalog", "Histograms", "Transport", nio, deque, logging,
       ],
       swiftSettings: strict),
@@ -151,8 +151,8 @@ let package = Package(
     .target(
       name: "Executor",
       dependencies: [
-        "Batches", "COpenSSL", "Coding", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime", "Schema",
-        "SessionState", "Values",
+        "Batches", "COpenSSL", "Coding", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
+        "Schema", "SessionState", "Values",
       ],
       swiftSettings: strict),
     .target(
@@ -173,9 +173,8 @@ let package = Package(
     .target(
       name: "Definitions",
       dependencies: [
-        "Batches", "Coding", "Executor", "Expressions", "Keys", "Mutants", "Passwords", "Plan", "Planner", "Runtime",
-        "Schema",
-        "SessionState", "Syntax", "SystemCatalog", "Values",
+        "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "Plan", "Planner",
+        "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
       ],
       swiftSettings: strict),
 
@@ -183,9 +182,8 @@ let package = Package(
     .target(
       name: "SQL",
       dependencies: [
-        "Encodings", "Definitions", "Executor", "Expressions", "Keys", "Mutants", "Plan", "Planner", "Runtime",
-        "Schema",
-        "SessionState", "Syntax", "SystemCatalog", "Values",
+        "Encodings", "Definitions", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
+        "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
       ],
       swiftSettings: strict),
 

@@ -117,7 +117,7 @@ extension Definer {
       retyped.columns[position].isNotNull = false
     }
     try await TableRewrite(
-      changes: changes, table: table, hidden: [],
+      changes: changes, evaluation: executor.evaluation, table: table, hidden: [],
       replacement: retyped.emptyCopy(in: table.tablespace, .range(splits: []), changes.catalog), isMove: true,
       converted: Dictionary(uniqueKeysWithValues: change.conversions.map { ($0.position, $0.value) })
     ).run()

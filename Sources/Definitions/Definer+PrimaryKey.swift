@@ -101,7 +101,8 @@ extension Definer {
       name: TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)"), columns: columns,
       primaryKey: key, checks: table.checks, sequences: [],
       sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: table.tablespace)
-    var rewrite = TableRewrite(changes: changes, table: bare, hidden: [], replacement: replacement)
+    var rewrite = TableRewrite(
+      changes: changes, evaluation: executor.evaluation, table: bare, hidden: [], replacement: replacement)
     if columns.count > table.columns.count {
       let (random, time) = (session.random, session.now())
       let rowIDs = RowIDs()

@@ -43,7 +43,6 @@ extension Definer {
       try await requireNoNewerRows(in: object, changes)
     }
     if !tables.isEmpty { try await changes.change(.truncate(tables)) }
-    if changes.transaction != nil { for id in tables { session.noteFresh(changes.catalog.tables[id]) } }
     guard restartsIdentity, Rule.restartsIdentity.holds else { return }
     for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))

@@ -27,9 +27,6 @@ extension Definer {
     let result = try await changes.change(.createTable(table, ifNotExists: syntax.ifNotExists))
     session.note(syntax.onCommit, of: table.name)
     if case .done(let skipped) = result {
-      // Another session may have emptied it already.
-      let made = changes.catalog.table(schema: table.name.schema, name: table.name.name)
-      if skipped.isEmpty, changes.transaction != nil || made?.version == 1 { session.noteFresh(made) }
       for name in skipped {
         try await notice(
           SQLError(.duplicateTable, "relation \"\(name.name)\" already exists, skipping"), .notice)
@@ -123,7 +120,6 @@ extension Definer {
       throw SQLError(
         .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
     }
-    if try await adoptProvisionalKeys(of: table, as: constraint, changes) { return }
     // The row id goes, and the columns behind it move up.
     func moved(_ expression: Expression) -> Expression { expression.mapColumns { $0 > rowID ? $0 - 1 : $0 } }
     var columns = table.columns
@@ -148,7 +144,7 @@ extension Definer {
       sequences: [], sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []),
       tablespace: table.tablespace)
     try await TableRewrite(
-      changes: changes, table: table, hidden: [rowID], replacement: made
+      changes: changes, evaluation: executor.evaluation, table: table, hidden: [rowID], replacement: made
     ).run()
   }
 }

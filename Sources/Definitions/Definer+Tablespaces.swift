@@ -53,7 +53,9 @@ extension Definer {
           hint: "Move the table in a READ COMMITTED transaction.")
       }
       let copy = table.emptyCopy(in: tablespace, sharding, changes.catalog)
-      return try await TableRewrite(changes: changes, table: table, hidden: [], replacement: copy, isMove: true).run()
+      return try await TableRewrite(
+        changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true
+      ).run()
     }
     let transaction = dataPlane.begin(TransactionOptions(processID: facts.processID))
     do throws(SQLError) {

@@ -139,7 +139,8 @@ package struct Definer {
   package func schemaChanges(_ command: String, isOneStep: Bool = true) throws(SQLError) -> SchemaChanges {
     try session.requireWritable(command)
     return SchemaChanges(
-      dataPlane: dataPlane, loop: session.loop, transaction: try session.transaction(isOneStep: isOneStep),
+      dataPlane: dataPlane, loop: session.loop, queryLoop: session.queryLoop,
+      transaction: try session.transaction(isOneStep: isOneStep),
       isFinal: session.hasNoSavepoint, options: executor.transactionOptions, limits: executor.limits,
       deadline: executor.deadline, activity: session.activity, basis: basis, creator: rights)
   }

@@ -35,9 +35,6 @@ package protocol DefiningSession {
   func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError)
   /// Notes what `ON COMMIT` says of a new table.
   func note(_ action: CommitActionSyntax?, of name: TableName)
-  /// Notes a table that the statement has created or emptied (``FreshTables``).
-  func noteFresh(_ table: TableDescriptor?)
-
   /// Has the rest of the statement run with the privileges of a role.
   func goOn(as role: RoleID)
   /// Executes the system's own SQL as a part of the statement, without checks of privileges. Its transaction stays open.

@@ -1,5 +1,7 @@
+import Executor
 import Expressions
 import Keys
+import MVCC
 import Runtime
 import Schema
 import SessionState
@@ -14,6 +16,8 @@ import Values
 /// Each state has reached every live node before the next one is asked for, so at any time two neighbouring states are in
 /// use at most. A row written under `writeOnly` has its entry; every other one is met by the scan, which begins after
 /// that. If anything fails before the end, the index goes away again; where this node stops, the catalog's leader sees to that.
+///
+/// The entries of the scan are sorted and ingested ("Building an index" on the module's page).
 ///
 /// In a transaction others wait with writing to the table, so the index is ready at once, for the transaction alone. An index
 /// of an empty table is ready at once for all, where the data plane can prove that it needs no entries.
@@ -91,20 +95,8 @@ struct IndexBuild {
   private func fill(_ relation: TableID, of table: TableID) async throws(SQLError) {
     let builds = self.builds
     let changes = self.changes
-    let tabletCount = changes.catalog.tables[table].map { changes.catalog.parts(of: $0).count } ?? 0
-    builds.update(relation) { build in
-      build.phase = .filling
-      build.tabletCount = tabletCount
-    }
-    try await changes.scan(
-      table,
-      finished: { count, isLast in
-        builds.update(relation) { build in
-          build.rowCount += count
-          if isLast { build.finishedTabletCount += 1 }
-        }
-      }
-    ) { (rows, table, transaction) throws(SQLError) in
+    builds.update(relation) { $0.phase = .filling }
+    let add: LockedScan.Body = { (rows, table, transaction) throws(SQLError) in
       guard let index = table.index(relation: relation), let target = changes.catalog.tables[relation] else {
         throw SQLError(.undefinedObject, "the index was dropped by another statement")
       }
@@ -114,6 +106,54 @@ struct IndexBuild {
         try await Self.add(rows, to: index, target, of: table, transaction, changes)
       }
     }
+    if let transaction = changes.transaction, let ingester = changes.ingester {
+      transaction.beginStatement()
+      return try await ingest(relation, of: table, in: transaction, by: ingester) { entries throws(SQLError) in
+        throw Self.duplicate(entries[0], in: try changes.table(relation), of: try changes.table(table))
+      }
+    }
+    if changes.transaction == nil, try await ingestBesideWriters(relation, of: table, add) { return }
+    builds.update(relation) { $0.rowCount = 0 }
+    try await changes.scan(table, finished: { count, _ in builds.update(relation) { $0.rowCount += count } }, add)
+  }
+
+  private func ingest(
+    _ relation: TableID, of table: TableID, in transaction: any Transaction, by ingester: any Ingester,
+    rejected: @escaping @Sendable ([Row]) async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    var fill = try IndexFill(
+      relation, of: table, in: transaction, by: ingester, limits: changes.limits, loop: changes.loop,
+      deadline: changes.deadline)
+    fill.scanned = { count in builds.update(relation) { $0.rowCount += count } }
+    try await queryLoop.compute { [fill] () throws(SQLError) in try await fill.run(rejected: rejected) }
+  }
+
+  /// Ingests the entries of a snapshot. The rows of those that are rejected are locked, and looked at again.
+  /// - Returns: false where all rows have to be looked at so. The entries that it has written are right.
+  private func ingestBesideWriters(
+    _ relation: TableID, of id: TableID, _ add: @escaping LockedScan.Body
+  ) async throws(SQLError) -> Bool {
+    let reader = changes.dataPlane.begin(
+      TransactionOptions(isolation: .repeatableRead, isReadOnly: true, processID: changes.options.processID))
+    var result = Result<Bool, SQLError>.success(false)
+    do throws(SQLError) {
+      if let ingester = changes.dataPlane.ingester(for: reader), let table = changes.catalog.tables[id],
+        let owner = table.index(relation: relation)?.layout(of: table).primaryKeyPositions
+      {
+        try await reader.fixSnapshot()
+        let scan = changes.lockedScan(of: id)
+        try await ingest(relation, of: id, in: reader, by: ingester) { entries throws(SQLError) in
+          let keys = try entries.map { entry throws(SQLError) in try table.documentKey(keyValues: Array(entry[owner])) }
+          try await scan.run(keys: keys, add)
+        }
+        // Another statement may have copied the rows to other keys.
+        result = .success(changes.catalog.tables[id]?.storage == table.storage)
+      }
+    } catch {
+      if !error.isWorthAnotherAttempt, ![.undefinedTable, "72000"].contains(error.state) { result = .failure(error) }
+    }
+    await reader.rollback()
+    return try result.get()
   }
 
   /// Adds the entries that are not there yet: rows that changed since `writeOnly` have theirs.
@@ -145,22 +185,10 @@ struct IndexBuild {
     func owner(_ entry: Row) throws(SQLError) -> [UInt8] {
       try table.documentKey(keyValues: Array(entry[layout.primaryKeyPositions]))
     }
-    func duplicate(_ entry: Row) -> SQLError {
-      let shown = index.keys.indices.filter { !target.columns[$0].isHidden }
-      let names = shown.map { target.columns[$0].name }
-      let values = shown.map { position in
-        entry[position].isNull ? "null" : TextFormat.text(entry[position], as: target.columns[position].type)
-      }
-      var error = SQLError(
-        .uniqueViolation, "could not create unique index \"\(index.name)\"",
-        detail: "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) is duplicated.")
-      (error.schema, error.table, error.constraint) = (table.schema, table.name, index.name)
-      return error
-    }
     for entry in entries {
       let key = try target.documentKey(for: entry)
       let own = try owner(entry)
-      if let other = owners[key], other != own { throw duplicate(entry) }
+      if let other = owners[key], other != own { throw duplicate(entry, in: target, of: table) }
       owners[key] = own
       keys.append(key)
     }
@@ -175,9 +203,22 @@ struct IndexBuild {
     while let stored = try await batches.next() {
       for entry in stored {
         let key = try target.documentKey(for: entry)
-        if let own = owners[key], try owner(entry) != own { throw duplicate(entry) }
+        if let own = owners[key], try owner(entry) != own { throw duplicate(entry, in: target, of: table) }
       }
     }
+  }
+
+  private static func duplicate(_ entry: Row, in target: TableDescriptor, of table: TableDescriptor) -> SQLError {
+    let shown = target.keyPositions.filter { !target.columns[$0].isHidden }
+    let names = shown.map { target.columns[$0].name }
+    let values = shown.map { position in
+      entry[position].isNull ? "null" : TextFormat.text(entry[position], as: target.columns[position].type)
+    }
+    var error = SQLError(
+      .uniqueViolation, "could not create unique index \"\(target.name)\"",
+      detail: "Key (\(names.joined(separator: ", ")))=(\(values.joined(separator: ", "))) is duplicated.")
+    (error.schema, error.table, error.constraint) = (table.schema, table.name, target.name)
+    return error
   }
 
   // MARK: - Where the index splits

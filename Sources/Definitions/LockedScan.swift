@@ -58,12 +58,26 @@ struct LockedScan: Sendable {
     }
   }
 
+  /// The same for the rows at some keys, as far as they are there.
+  func run(keys: [[UInt8]], _ body: Body) async throws(SQLError) {
+    let sorted = Set(keys).sorted(by: KeyRange.isLess)
+    for start in stride(from: 0, to: sorted.count, by: batchRowsMax) {
+      let part = Array(sorted[start...].prefix(batchRowsMax))
+      _ = try await retrying { (table, transaction) throws(SQLError) in
+        // Another statement has emptied the table, or copied its rows.
+        table.wholeRange.contains(part[0]) ? try await visit(part, of: table, in: transaction, body) : 0
+      }
+    }
+  }
+
   private func scan(
     _ range: KeyRange, _ finished: (Int, Bool) -> Void, _ body: Body
   ) async throws(SQLError) {
     var rest = range
     while true {
-      let (count, last) = try await batch(rest, body)
+      let (count, last) = try await retrying { (table, transaction) throws(SQLError) in
+        try await batch(rest, of: table, in: transaction, body)
+      }
       finished(count, last == nil)
       guard let last else { return }
       // The least key behind the last one: keys end in themselves, so a longer one is another row's.
@@ -71,14 +85,20 @@ struct LockedScan: Sendable {
     }
   }
 
-  /// - Returns: how many rows there were, and the key of the last one unless there are no more.
-  private func batch(_ range: KeyRange, _ body: Body) async throws(SQLError) -> (Int, last: [UInt8]?) {
+  /// Runs a batch in a transaction of its own, again where that fails.
+  private func retrying<Value>(
+    _ batch: (TableDescriptor, any Transaction) async throws(SQLError) -> Value
+  ) async throws(SQLError) -> Value {
     var attempt = 0
     while true {
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
       let transaction = dataPlane.begin(TransactionOptions(isolation: .readCommitted))
       do throws(SQLError) {
-        let result = try await self.batch(range, in: transaction, body)
+        guard let table = dataPlane.catalog.tables[self.table] else {
+          throw SQLError(.undefinedTable, "the table was dropped by another statement")
+        }
+        transaction.beginStatement()
+        let result = try await batch(table, transaction)
         try await transaction.commit(deadline: deadline)
         return result
       } catch {
@@ -90,13 +110,10 @@ struct LockedScan: Sendable {
     }
   }
 
+  /// - Returns: how many rows there were, and the key of the last one unless there are no more.
   private func batch(
-    _ range: KeyRange, in transaction: any Transaction, _ body: Body
+    _ range: KeyRange, of table: TableDescriptor, in transaction: any Transaction, _ body: Body
   ) async throws(SQLError) -> (Int, last: [UInt8]?) {
-    guard let table = dataPlane.catalog.tables[self.table] else {
-      throw SQLError(.undefinedTable, "the table was dropped by another statement")
-    }
-    transaction.beginStatement()
     // Keys first, without locks: how far this batch goes must not depend on which of its rows are deleted meanwhile.
     let keyColumns = table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
     let keyRows = try await rows(
@@ -104,12 +121,19 @@ struct LockedScan: Sendable {
     var keys: [[UInt8]] = []
     for values in keyRows { keys.append(try table.documentKey(keyValues: values)) }
     guard let last = keys.last else { return (0, nil) }
+    return (try await visit(keys, of: table, in: transaction, body), keys.count < batchRowsMax ? nil : last)
+  }
+
+  /// - Returns: how many rows there were.
+  private func visit(
+    _ keys: [[UInt8]], of table: TableDescriptor, in transaction: any Transaction, _ body: Body
+  ) async throws(SQLError) -> Int {
     let columns = table.columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
     let locked = try await rows(
       of: read(table, .points(keys), columns, limit: nil), in: transaction,
       locking: RowLocking(strength: .share, policy: .wait))
     if !locked.isEmpty { try await body(locked, table, transaction) }
-    return (locked.count, keys.count < batchRowsMax ? nil : last)
+    return locked.count
   }
 
   private func read(

@@ -1,6 +1,7 @@
 import Executor
 import Expressions
 import Keys
+import MVCC
 import Runtime
 import Schema
 import SessionState
@@ -11,6 +12,8 @@ import Values
 package struct SchemaChanges: Sendable {
   package let dataPlane: any DataPlane
   package let loop: any Loop
+  /// Where long computations run.
+  let queryLoop: any Loop
   /// Nil where the statement stands alone.
   package let transaction: (any Transaction)?
   /// Whether nobody can go back to before the statement but by rolling back the whole transaction.
@@ -28,11 +31,17 @@ package struct SchemaChanges: Sendable {
   /// The same as part of a transaction that ends with the statement.
   func within(_ transaction: any Transaction) -> SchemaChanges {
     SchemaChanges(
-      dataPlane: dataPlane, loop: loop, transaction: transaction, isFinal: true, options: options, limits: limits,
+      dataPlane: dataPlane, loop: loop, queryLoop: queryLoop, transaction: transaction, isFinal: true, options: options,
+      limits: limits,
       deadline: deadline, activity: activity, basis: basis, creator: creator)
   }
 
   package var catalog: CatalogSnapshot { transaction?.catalog ?? dataPlane.catalog }
+
+  /// Nil where the transaction cannot write in bulk: above `READ COMMITTED` it would not see these rows itself.
+  var ingester: (any Ingester)? {
+    transaction.flatMap { $0.options.isolation == .readCommitted ? dataPlane.ingester(for: $0) : nil }
+  }
 
   @discardableResult
   package func change(_ change: CatalogChange) async throws(SQLError) -> CatalogChangeResult {
@@ -167,6 +176,10 @@ package struct SchemaChanges: Sendable {
     }.value
   }
 
+  func lockedScan(of table: TableID) -> LockedScan {
+    LockedScan(dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
+  }
+
   /// Goes over all rows of a table, for what must become true of them while others write, or as the transaction sees them:
   /// then others wait.
   /// - Throws: 0A000 where the transaction does not see all of them.
@@ -175,9 +188,7 @@ package struct SchemaChanges: Sendable {
     _ body: @escaping LockedScan.Body
   ) async throws(SQLError) {
     guard let transaction else {
-      let scan = LockedScan(
-        dataPlane: dataPlane, loop: loop, table: table, batchRowsMax: limits.insertBatchRows, deadline: deadline)
-      return try await scan.run(finished: finished, body)
+      return try await lockedScan(of: table).run(finished: finished, body)
     }
     guard let descriptor = catalog.tables[table] else {
       throw SQLError(.undefinedTable, "the table was dropped by another statement")

@@ -1,5 +1,8 @@
+import Executor
 import Expressions
 import Keys
+import MVCC
+import Runtime
 import Schema
 import Values
 
@@ -10,6 +13,8 @@ import Values
 /// puts it in place in one step.
 struct TableRewrite {
   let changes: SchemaChanges
+  /// What the replacement's checks see.
+  let evaluation: EvaluationContext
   let table: TableDescriptor
   /// Positions of the columns that go away.
   let hidden: [Int]
@@ -46,9 +51,16 @@ struct TableRewrite {
   private func copyRows(of table: TableDescriptor, to target: TableDescriptor) async throws(SQLError) {
     let kept = table.columns.indices.filter { !hidden.contains($0) }
     let projection = kept.map { converted[$0] ?? .column($0, table.columns[$0].type) }
-    let read = TableRead(
+    var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
       pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+    if let ingester = changes.ingester {
+      read.wantsColumns = converted.isEmpty
+      let rows = try await changes.read(read)
+      return try await changes.queryLoop.compute { () throws(SQLError) in
+        try await ingest(rows, of: projection.map(\.type.kind), into: target, by: ingester)
+      }
+    }
     let rows = try await changes.read(read)
     let result = await withTaskGroup(of: Result<Void, SQLError>.self) { group -> Result<Void, SQLError> in
       do throws(SQLError) {
@@ -73,6 +85,28 @@ struct TableRewrite {
       }
     }
     try result.get()
+  }
+
+  private func ingest(
+    _ rows: any RowBatches, of types: [TypeKind], into target: TableDescriptor, by ingester: any Ingester
+  ) async throws(SQLError) {
+    changes.limits.spillSpace?.sources?.add(.ranges([table.wholeRange]), in: changes.catalog)
+    let writer = BulkWriter(for: target, limits: changes.limits, loop: changes.loop)
+    func ingest() async throws(SQLError) {
+      guard
+        let duplicate = try await writer.ingestDistinct(into: target.storage, by: ingester, deadline: changes.deadline)
+      else { return }
+      throw named(writer.codec.uniqueViolation(by: duplicate.row), target)
+    }
+    while let block = try await rows.nextBlock() {
+      try await Pace.breathe()
+      for row in try made(of: block.rows(types: types), for: target) {
+        try writer.codec.check(new: row, evaluation)
+        try writer.add(row)
+      }
+      if try await !writer.makeRoom() { try await ingest() }
+    }
+    try await ingest()
   }
 
   /// - Throws: 54000 where the table has more rows than are rewritten.

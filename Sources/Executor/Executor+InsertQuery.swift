@@ -22,9 +22,18 @@ extension Executor {
     let own = transaction == nil ? dataPlane.begin(transactionOptions) : nil
     var copy = self
     if let own { copy.transaction = own }
+    if own != nil { copy.loadPermission?.standsAlone = true }
     do throws(SQLError) {
       let memory = limits.share()
       var (rows, returnedSize) = (first, 0)
+      if case .fail = plan.onConflict, plan.returning == nil, let load = try await TableLoad(into: plan.table, copy) {
+        while !rows.isEmpty, !load.isOver {
+          try await load.add(rows, ordinals: outcome.affectedCount...)
+          outcome.affectedCount += rows.count
+          rows = try await source.next(maker, sources, random: random)
+        }
+        if !load.isOver { try await load.finish() }
+      }
       while !rows.isEmpty {
         let part = try await copy.insert(rows, plan)
         outcome.affectedCount += part.affectedCount
@@ -55,13 +64,14 @@ private struct NewRows {
   private let memory: MemoryShare
   private(set) var isAtEnd = false
 
-  private static let rowsMax = 4_000
+  private let rowsMax: Int
   private static let bytesMax = 4 << 20
 
   init(cursor: any RowCursor, writesWhileReading: Bool, limits: ExecutionLimits) {
     self.cursor = cursor
     self.writesWhileReading = writesWhileReading
     memory = limits.share()
+    rowsMax = limits.queriedBatchRows
   }
 
   /// None at the end.
@@ -78,7 +88,7 @@ private struct NewRows {
       for row in made { size += row.sizeEstimate }
       rows += made
       if writesWhileReading {
-        if rows.count >= Self.rowsMax || size >= min(Self.bytesMax, memory.bytesMax) { break }
+        if rows.count >= rowsMax || size >= min(Self.bytesMax, memory.bytesMax) { break }
       } else if !memory.holds(size) {
         throw .tooMuchMemory("INSERT … SELECT from the table itself, or with DO UPDATE,", memory)
       }

@@ -17,7 +17,11 @@ package struct ExecutionLimits: Sendable {
   package var spillSpace: SpillSpace?
   /// Rows of one batch of a write that commits batch by batch.
   package var insertBatchRows = 1_000
-  /// Rows that ALTER TABLE … ADD PRIMARY KEY copies at most.
+  /// Rows that `INSERT … SELECT` writes at a time. A statement with more of them may fill an empty table in bulk.
+  package var queriedBatchRows = 4_000
+  /// A bulk write sends a sorted run when it has so many bytes.
+  package var runBytesMax = 4 << 20
+  /// Rows that a rewrite of a table copies at most, where it cannot write them in bulk.
   package var rewriteRowsMax = 20_000_000
   package init() {}
 
@@ -55,6 +59,7 @@ package struct Executor: Sendable {
   /// What reads and writes belong to; nil where each is a transaction of its own.
   package var transaction: (any Transaction)?
   package var counters: ExecutionCounters?
+  package var loadPermission: LoadPermission?
   /// Nil where each execution plans its joins.
   package var joinPlans: JoinPlanCache?
   /// Set while a query runs on the session's loop.

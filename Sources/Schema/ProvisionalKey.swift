@@ -2,9 +2,7 @@ import Values
 
 /// A row id that is made from an integer of its row, and has that integer's key bytes.
 ///
-/// Dumps and benchmarks load a table first and add its primary key afterwards. That key is nearly always the first column. If
-/// the load has given each row such an id, the rows already lie where the key wants them, and `ADD PRIMARY KEY` writes none.
-/// Until then it is a row id like any other: it stays when the column changes.
+/// Earlier releases gave the rows of a first load such ids. It is a row id like any other: it stays when the column changes.
 ///
 /// Other row ids are UUIDs of version 7. They come behind these, as values and as key bytes.
 package enum ProvisionalKey {

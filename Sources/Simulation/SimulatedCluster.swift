@@ -121,6 +121,7 @@ package final class SimulatedCluster {
     configuration.tablets.appliedBatchesMax = 1 + Int(random.below(3))
     configuration.tablets.crowdedSpillBytes = [1, 4 << 20][Int(random.below(2))]
     configuration.tablets.overlayBytesMax = [1_000, 256 << 20][Int(random.below(2))]
+    configuration.tablets.filedRunBytesMin = seed % 4 == 0 ? 64 : 0
     configuration.tablets.searchedKeysMax = [1, 2, 5, 5_000][Int(random.below(4))]
     configuration.tablets.slicedKeysMax = [1, 3, 400][Int(random.below(3))]
     // Heartbeats come every second.

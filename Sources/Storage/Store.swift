@@ -60,6 +60,13 @@ package protocol Store: AnyObject, Sendable {
   /// One writer at a time; the frontier must not go back.
   func write(_ batch: borrowing WriteBatch, frontier: Frontier) throws(StorageError)
 
+  /// Adds a batch as one file, past the memtable. Blocks.
+  ///
+  /// The batch is on stable storage when the call returns, whatever the frontier says. So it must be harmless in a store that a
+  /// crash takes back to its last flush, and harmless to add again.
+  /// - Parameter batch: puts only, in ascending order of their keys.
+  func ingest(_ batch: borrowing WriteBatch) throws(StorageError)
+
   /// The frontier of the last write; at open, what is on disk. `nil` for a store never written.
   var appliedFrontier: Frontier? { get }
 

@@ -54,6 +54,9 @@ extension ByteWriter {
       write(rows.versions)
       write(rows.isLast)
       writeFixed(rows.historyCutoff.rawValue)
+    case .ingest(let run):
+      write(UInt8(15))
+      run.write(to: &self)
     case .handOver(let transactions):
       write(UInt8(12))
       write(transactions)
@@ -116,6 +119,7 @@ extension ByteReader {
     case 14:
       return .takeOver(
         TakenRows(versions: try readStoredVersions(), isLast: try readBool(), historyCutoff: try readTime()))
+    case 15: return .ingest(try SortedRun(from: &self))
     default: throw .malformed(what: "kind of a logged effect")
     }
   }

@@ -104,6 +104,8 @@ package enum LoggedEffect: Sendable {
   case takeOver(TakenRows)
   /// The leader's transactions, encoded for its heir. The record counts only if the heir's first entry comes next.
   case handOver([UInt8])
+  /// Commits documents that the tablet has no version of, at the record's time. From cluster version 11 on.
+  case ingest(SortedRun)
 
   var approximateByteCount: Int {
     switch self {
@@ -118,6 +120,7 @@ package enum LoggedEffect: Sendable {
     case .forget(let transactions): transactions.count * 24
     case .split(let cut, let transactions): cut.key.count + (transactions?.count ?? 0) + 16
     case .surrender, .resume: 16
+    case .ingest(let run): run.byteCount + 8
     case .handOver(let transactions): transactions.count + 8
     case .takeOver(let rows): rows.versions.reduce(16) { $0 + $1.byteCount + 6 }
     }

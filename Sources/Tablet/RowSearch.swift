@@ -34,7 +34,7 @@ struct RowSearch: Sendable {
     if let mark { evaluator.stop { mark.isSet } }
     let found: FoundKeys =
       switch request.payload {
-      case .documents, .entries: FoundKeys(keys: [])
+      case .documents, .entries, .run: FoundKeys(keys: [])
       case .rows(let mutation):
         try evaluator.findKeys(
           of: mutation, reading: reader, at: time, countMax: request.transaction == nil ? .max : countMax)

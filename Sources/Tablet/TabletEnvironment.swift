@@ -195,6 +195,8 @@ package struct TabletSettings: Sendable {
   package var takenBytesMax = 512 << 10
   /// A command takes writes up to about this many bytes; the rest goes into the next entry.
   package var commandBytesMax = 1 << 20
+  /// A sorted run of so many bytes becomes a file of its own.
+  package var filedRunBytesMin = 256 << 10
   /// Bytes of entries in one frame to another node.
   package var frameBytesMax = 1 << 20
 

@@ -170,7 +170,7 @@ extension TabletHost {
       // What has begun to work on the old store ends first.
       try await work(on: flusher) {}
       // With the checkpoint the cut is behind this replica, and the new tablet would be opened while its files are being made.
-      guard replica.dueFork?.isRunning != true else {
+      guard replica.dueFork?.isRunning != true, replica.dueRuns?.isRunning != true else {
         throw CheckpointError(description: "a replica of a new tablet is being made")
       }
       guard replicas[offer.tablet] === replica, meta.position.index > replica.raft.appliedIndex else {
@@ -207,6 +207,7 @@ extension TabletHost {
     replica.retries = meta.retries
     replica.ledger = meta.ledger
     (replica.cuts, replica.durableCutCount, replica.dueFork) = (meta.cuts, meta.cuts.count, nil)
+    replica.dueRuns = nil
     replica.relations = [:]
     replica.requiredVersions = nil
     replica.announced = max(replica.announced, meta.position.index)

@@ -12,7 +12,7 @@ extension TabletHost {
     for id in replicas.keys.sorted() {
       guard let replica = replicas[id], let store = replica.store else { continue }
       store.dropSpareCursor()
-      let bytes = store.memtableBytes
+      let bytes = store.memtableBytes + replica.unflushedRunBytes
       total += bytes
       let isDisturbed = bytes > 0 && environment.runtime.faults.perturb("flush a tablet early")
       let hasNewCut = replica.durableCutCount < replica.cuts.count

@@ -182,6 +182,7 @@ package actor TabletHost {
       case .sendCheckpoint(let tablet, let follower): sendCheckpoint(of: tablet, to: follower)
       case .rebuild(let replica, let reason): rebuild(replica, because: reason)
       case .fork(let replica): fork(replica)
+      case .ingest(let replica): ingestRuns(of: replica)
       case .evaluate(let costly): evaluate(costly)
       }
     }

@@ -13,7 +13,7 @@ extension TabletReplica {
   /// Brings the store up to what is committed, then answers the operations that were waiting for it. Where that is much,
   /// the rest is left for the next turn, so that the loop sees to everything else in between.
   func applyCommitted() {
-    guard let store, !isInstalling, !isRemoved, dueFork?.isRunning != true else { return }
+    guard let store, !isInstalling, !isRemoved, dueFork?.isRunning != true, dueRuns?.isRunning != true else { return }
     var batchCount = 0
     let begun = now
     while raft.appliedIndex < announced {
@@ -30,7 +30,9 @@ extension TabletReplica {
         let next = raft.entries(from: raft.appliedIndex.next, through: announced, maxBytes: Self.applyBytesMax)
         guard let last = next.last else { return }
         do {
-          guard let some = try digest(next, into: store) else { return turns.add(.fork(self)) }
+          guard let some = try digest(next, into: store) else {
+            return turns.add(dueRuns == nil ? .fork(self) : .ingest(self))
+          }
           entries = some
         } catch {
           return storeFailed(error, "cannot read its log up to index \(last.index.raw)")
@@ -72,7 +74,8 @@ extension TabletReplica {
 
   /// Takes the first of the entries into what is kept beside the store, and makes the batch for it: as many of them as
   /// need not see in the store what others of them have changed.
-  /// - Returns: nil where the first of them cuts the tablet in two, and this replica has to make one of the new tablet before.
+  /// - Returns: nil where the first of them cuts the tablet in two, and this replica has to make one of the new tablet before;
+  ///   or where it has runs that are not in the store yet.
   private func digest(_ entries: [Entry], into store: any Store) throws -> AppliedEntries? {
     var batch = WriteBatch()
     var all: [[DocumentWrite]] = []
@@ -91,6 +94,15 @@ extension TabletReplica {
       }
       let command = try LogCommand(decoding: bytes)
       if command.writes.contains(where: { $0.effect.resolvesIntents(ofOneOf: changed) }) { break }
+      let filed = filedRuns(of: command)
+      if !filed.isEmpty {
+        if last != nil { break }
+        guard dueRuns?.position == entry.position, dueRuns?.isDone == true else {
+          dueRuns = DueRuns(position: entry.position, runs: filed)
+          return nil
+        }
+        dueRuns = nil
+      }
       if let (cut, time, transactions) = command.cut {
         // The new tablet begins as this one is before the cut.
         if last != nil { break }
@@ -138,6 +150,10 @@ extension TabletReplica {
         }
         if let transaction = write.effect.transactionOfIntents { changed.insert(transaction) }
         if case .handOver(let transactions) = write.effect { handedOver = (entry.index, transactions) }
+        if case .ingest(let run) = write.effect {
+          if filed.isEmpty { batch.put(run, at: write.time) }
+          unflushedRunBytes += run.byteCount
+        }
         merge(write.effect, into: &batch)
         if let transaction = outcome.ended { ended.append(transaction) }
         retries.record(write.id, floor: write.floor, result: write.result, time: write.time)

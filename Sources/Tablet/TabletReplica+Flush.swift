@@ -34,6 +34,7 @@ extension TabletReplica {
     var batch = WriteBatch()
     batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
     try store.write(batch, frontier: frontier(at: position, of: store))
+    unflushedRunBytes = 0
     return FlushMark(position: position, cutoff: historyCutoff, cuts: cuts)
   }
 

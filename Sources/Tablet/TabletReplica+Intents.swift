@@ -76,7 +76,7 @@ extension LoggedEffect {
   var transactionOfIntents: TransactionID? {
     switch self {
     case .spill(let id, _), .resolveSpilled(let id, _, _): id
-    case .write, .stage, .decide, .resolve, .forget, .split, .surrender, .resume, .takeOver, .handOver: nil
+    case .write, .stage, .decide, .resolve, .forget, .split, .surrender, .resume, .takeOver, .handOver, .ingest: nil
     }
   }
 

@@ -26,7 +26,7 @@ extension TabletReplica {
       garbage.tookOver(rows.versions)
       historyCutoff = max(historyCutoff, rows.historyCutoff)
       if rows.isLast { batch.put(.regular, key: Self.completeKey, value: []) }
-    case .write, .stage, .spill, .decide, .resolve, .resolveSpilled, .forget, .split, .handOver: break
+    case .write, .stage, .spill, .decide, .resolve, .resolveSpilled, .forget, .split, .handOver, .ingest: break
     }
   }
 

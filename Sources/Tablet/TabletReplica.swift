@@ -53,6 +53,9 @@ package final class TabletReplica {
   var forksGivenUp: [TabletID] = []
   /// A cut that comes next in the log, and waits for this replica to make one of the new tablet.
   var dueFork: DueFork?
+  var dueRuns: DueRuns?
+  /// Bytes of runs that were applied since the last flush. The log keeps them until the next one.
+  var unflushedRunBytes = 0
   /// When it tried last to cut the tablet, in monotonic nanoseconds.
   var splitTried: UInt64 = 0
   /// The commit index that Raft announced last.
@@ -155,7 +158,7 @@ package final class TabletReplica {
     }
     // Where the store had no room for what is committed, the ledger is ahead of it: it would let reads through that miss
     // what was just resolved.
-    guard let leader, !leader.isSealed, store != nil, unwritten == nil, !isBehind, !isBeingCut,
+    guard let leader, !leader.isSealed, store != nil, unwritten == nil, !isBehind, !isBeingCut, !awaitsEarlierRuns,
       raft.leaseIsValid(now: now)
     else {
       return refusesWrites ? .noRoom : .notReady
@@ -204,7 +207,7 @@ package final class TabletReplica {
   }
 
   package func tick() {
-    if unwritten != nil || dueFork != nil {
+    if unwritten != nil || dueFork != nil || dueRuns != nil {
       applyCommitted()
       turns.mark(self)
     }

@@ -24,6 +24,9 @@ extension MutateRequest {
       writer.write(UInt8(2))
       writer.write(read)
       writer.write(locking)
+    case .run(let ingestion):
+      writer.write(UInt8(9))
+      ingestion.write(to: &writer)
     case .entries(let changes):
       writer.write(UInt8(3))
       writer.writeArray(changes) { writer, change in
@@ -53,6 +56,7 @@ extension MutateRequest {
           return EntryChange(
             id: RequestID(client: client, sequence: try reader.readVarint()), mutation: try reader.readTableMutation())
         })
+    case 9 where transaction == nil: payload = .run(try Ingestion(from: &reader))
     default: throw .malformed(what: "mutation payload")
     }
   }

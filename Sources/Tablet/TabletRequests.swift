@@ -24,6 +24,8 @@ package struct MutateRequest: Sendable {
     /// What follows a statement's rows in indexes: mutations that the tablet carries out in this order, each as a request of
     /// its own. Within a transaction only.
     case entries([EntryChange])
+    /// A bulk write. Outside of transactions only.
+    case run(Ingestion)
   }
 
   package struct EntryChange: Sendable {
@@ -51,6 +53,7 @@ extension MutateRequest {
   var table: (id: TableID, version: UInt32)? {
     switch payload {
     case .documents, .entries: nil
+    case .run(let ingestion): (ingestion.relation, ingestion.version)
     case .rows(let mutation): (mutation.table, mutation.schemaVersion)
     case .lock(let read, _): (read.table, read.schemaVersion)
     }
@@ -59,7 +62,7 @@ extension MutateRequest {
   /// Where the rows have to be looked for before they can be locked; nil where the request names them.
   package var searchedSelection: KeySelection? {
     switch payload {
-    case .documents, .entries: nil
+    case .documents, .entries, .run: nil
     case .lock(let read, _): read.selection
     case .rows(let mutation):
       switch mutation.mutation {

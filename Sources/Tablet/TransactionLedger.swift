@@ -80,7 +80,7 @@ package struct TransactionLedger: Sendable {
       precondition(staged.isEmpty, "a tablet is taken over, and \(staged.count) transactions have staged rows there")
       return Outcome()
     // These change nothing in the ledger.
-    case .resume, .takeOver, .handOver: return Outcome()
+    case .resume, .takeOver, .handOver, .ingest: return Outcome()
     }
   }
 

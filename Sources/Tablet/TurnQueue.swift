@@ -24,6 +24,8 @@ package enum ReplicaEffect {
   case rebuild(TabletReplica, reason: String)
   /// The replica has to make a replica of a new tablet before it goes on.
   case fork(TabletReplica)
+  /// The replica has to put runs into its store before it goes on.
+  case ingest(TabletReplica)
   /// A write has expressions that may take long.
   case evaluate(CostlyEvaluation)
 }

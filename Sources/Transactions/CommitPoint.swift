@@ -23,6 +23,13 @@ package struct CommitPoint: Sendable {
     death: "a gateway dies before it has a decision forgotten")
   package static let all = [prepare, decide, resolve, forget]
 
+  /// Steps of a bulk write.
+  package static let claim = CommitPoint(
+    probe: "a load is about to lock its table",
+    pause: "a gateway pauses before a load locks its table", death: "a gateway dies before a load locks its table")
+  package static let ingest = CommitPoint(
+    probe: "a run is about to be sent",
+    pause: "a gateway pauses before it sends a run", death: "a gateway dies before it sends a run")
   /// No step of a transaction: the gateway has fenced an empty table, and the catalog does not know yet.
   package static let publishIndex = CommitPoint(
     probe: "an index of an empty table is about to be published",

@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Schema
+import Synchronization
 import Values
 
 /// Carries out single requests within one transaction, and nothing that would follow from them.
@@ -16,6 +17,11 @@ package protocol RequestCarrier: Sendable {
   ) async throws(SQLError) -> any RowBatches
   /// A mutation of one table's rows alone: neither indexes nor foreign keys follow it.
   func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
+  /// The same for any number of rows: changes that `early` gets are not in the result.
+  func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult
+
   /// Mutations of the entries of a table's indexes, in this order.
   func mutateEntries(_ mutations: [TableMutation], deadline: Deadline?) async throws(SQLError)
   /// Leaves values of a deferred foreign key to the end of the transaction.
@@ -29,7 +35,20 @@ package protocol RequestCarrier: Sendable {
   func deferDuplicates(among entries: [[UInt8]], in index: TableID, of table: TableID) throws(SQLError)
 }
 
+/// Takes the changes of a large statement in parts, while that runs, so that they need not all be in memory.
+package struct EarlyChanges: Sendable {
+  /// A part has about so many rows of one tablet.
+  var rowCount: Int
+  var take: @Sendable ([RowChange]) async throws(SQLError) -> Void
+}
+
 extension RequestCarrier {
+  package func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult {
+    try await mutateAlone(mutation, deadline: deadline)
+  }
+
   package func mutateEntries(_ mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
     for mutation in mutations { _ = try await mutateAlone(mutation, deadline: deadline) }
   }
@@ -40,7 +59,7 @@ extension RequestCarrier {
 ///
 /// Constraints are judged when the statement has changed its rows, as the SQL standard has it for constraints that are
 /// not deferred. (PostgreSQL judges unique ones row by row, and refuses some statements that this accepts.)
-package struct DependentWrites {
+package struct DependentWrites: Sendable {
   let catalog: CatalogSnapshot
   let carrier: any RequestCarrier
   let deadline: Deadline?
@@ -53,9 +72,9 @@ package struct DependentWrites {
 
   /// - Throws: 23505 and 23503, by the names of the index or constraint; what the requests throw.
   package func mutate(_ mutation: TableMutation, of table: TableDescriptor) async throws(SQLError) -> MutationResult {
-    let (result, changes) = try await write(mutation, of: table)
-    try await follow(changes, of: table)
-    return result
+    let written = try await write(mutation, of: table)
+    try await execute(all: written.actions + actions(following: written.changes, of: table))
+    return written.result
   }
 
   /// Mutations of one table without a change of its keys, and then what follows from all of them.
@@ -63,18 +82,19 @@ package struct DependentWrites {
     together parts: [TableMutation], of table: TableDescriptor
   ) async throws(SQLError) -> [MutationResult] {
     var results: [MutationResult] = []
-    var changes: [RowChange] = []
+    var (changes, earlier): ([RowChange], [ReferenceAction]) = ([], [])
     for part in parts {
       let written = try await writeInPlace(part, of: table)
       results.append(written.result)
       changes += written.changes
+      earlier += written.actions
     }
-    try await follow(changes, of: table)
+    try await execute(all: earlier + actions(following: changes, of: table))
     return results
   }
 
-  /// The result of a mutation, and the changes that other relations have to follow.
-  private typealias Written = (result: MutationResult, changes: [RowChange])
+  /// The result of a mutation, the changes that other relations have to follow, and the actions of those that they have followed.
+  private typealias Written = (result: MutationResult, changes: [RowChange], actions: [ReferenceAction])
 
   private func write(_ mutation: TableMutation, of table: TableDescriptor) async throws(SQLError) -> Written {
     if case .update(let selection, let filter, let assignments) = mutation.mutation,
@@ -89,10 +109,37 @@ package struct DependentWrites {
     let hasDependents = catalog.hasDependents(table)
     var asked = mutation
     if hasDependents { asked.wantsChanges = true }
-    var result = try await carrier.mutateAlone(asked, deadline: deadline)
+    var (result, earlier): (MutationResult, [ReferenceAction]) = (.none, [])
+    if hasDependents, !mutation.wantsChanges, let rowCount = Self.earlyRowCount(of: mutation, table) {
+      let gathered = Mutex<[ReferenceAction]>([])
+      let early = EarlyChanges(rowCount: rowCount) { changes throws(SQLError) in
+        let actions = try await actions(following: changes, of: table)
+        gathered.withLock { $0 += actions }
+      }
+      result = try await carrier.mutateAlone(asked, early: early, deadline: deadline)
+      earlier = gathered.withLock { $0 }
+    } else {
+      result = try await carrier.mutateAlone(asked, deadline: deadline)
+    }
     let changes = hasDependents ? result.changes : []
     if !mutation.wantsChanges { result.changes = [] }
-    return (result, changes)
+    return (result, changes, earlier)
+  }
+
+  /// After how many rows the indexes follow a mutation that is still running; nil for one that cannot be so large. A unique key may
+  /// pass from one row to another only within a part, so the parts are large where that can happen.
+  private static func earlyRowCount(of mutation: TableMutation, _ table: TableDescriptor) -> Int? {
+    let (small, large) = (20_000, 500_000)
+    switch mutation.mutation {
+    case .insert: return nil
+    case .update(.points(let keys), _, _) where keys.count <= small: return nil
+    case .delete(.points(let keys), _) where keys.count <= small: return nil
+    case .delete: return small
+    case .update(_, _, let assignments):
+      let assigned = assignments.map(\.column)
+      return table.indexes.contains { $0.isUnique && !$0.columnsUsed(of: table).isDisjoint(with: assigned) }
+        ? large : small
+    }
   }
 
   /// An update of key columns: all rows leave their old keys, which may be in other tablets than the new ones, and then come
@@ -106,7 +153,7 @@ package struct DependentWrites {
     (part.mutation, part.returning, part.wantsChanges) = (.delete(selection, filter: filter), nil, true)
     part.movesRows = true
     var changes = try await carrier.mutateAlone(part, deadline: deadline).changes
-    if changes.isEmpty { return (.none, []) }
+    if changes.isEmpty { return (.none, [], []) }
     var rows: [Row] = []
     let evaluation = carrier.evaluation.stopping { Task.isCancelled }
     for index in changes.indices {
@@ -119,12 +166,12 @@ package struct DependentWrites {
     (part.mutation, part.wantsChanges, part.movesRows) = (.insert(rows: rows, onConflict: .fail), false, false)
     var result = try await carrier.mutateAlone(part, deadline: deadline)
     if mutation.wantsChanges { result.changes = changes }
-    return (result, changes)
+    return (result, changes, [])
   }
 
   /// Actions lead to further ones, depth first. They wait on a stack, so a chain of rows may have any length.
-  private func follow(_ changes: [RowChange], of table: TableDescriptor) async throws(SQLError) {
-    var stack = Array(try await actions(following: changes, of: table).reversed())
+  private func execute(all actions: [ReferenceAction]) async throws(SQLError) {
+    var stack = Array(actions.reversed())
     // NO ACTION looks at the end of the statement: another action may take the referring rows away, too.
     var leftToEnd: [ReferenceAction] = []
     var lookup = ReferenceLookup()
@@ -205,10 +252,25 @@ package struct DependentWrites {
       }
       guard let read = keys.read else { continue }
       // What is there is locked, so that only what is missing has to be looked at again.
-      let found = try await rows(of: read, locking: ReferencedKeys.locking)
+      let found = try await lockReferenced(read, isOfSameTable: key.referencedTable == table.id)
       let absent = try keys.absent(from: found)
       guard let first = absent.first else { continue }
       guard try carrier.defer(absent, of: key, in: table.id, isReferencedGone: false) else { throw keys.missing(first) }
+    }
+  }
+
+  /// A leader keeps a limited number of a transaction's locks in memory. Beyond that the rows are written again as they are, which
+  /// also keeps them from being deleted, and can spill.
+  /// - Parameter isOfSameTable: the running statement may still change these rows, so no later one may write them.
+  private func lockReferenced(_ read: TableRead, isOfSameTable: Bool) async throws(SQLError) -> [Row] {
+    do throws(SQLError) {
+      return try await rows(of: read, locking: ReferencedKeys.locking)
+    } catch  where error.state == .outOfMemory && !isOfSameTable {
+      guard case .rows(let keyColumns, _) = read.pipeline.output else { throw error }
+      let rewrite = TableMutation(
+        table: read.table, schemaVersion: read.schemaVersion, mutation: .update(read.selection, filter: nil, []),
+        returning: keyColumns)
+      return try await carrier.mutateAlone(rewrite, deadline: deadline).returned
     }
   }
 
@@ -289,7 +351,7 @@ package struct DependentWrites {
     let found = if let keys { KeySelection?.some(.points(keys)) } else { try await selection(of: rows) }
     guard let selection = found else { return [] }
     let meant = try await newestCount(child, rows, selection)
-    let (result, changes) = try await write(
+    let (result, changes, earlier) = try await write(
       TableMutation(
         table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition),
         returning: nil), of: child)
@@ -299,7 +361,7 @@ package struct DependentWrites {
         detail: "Rows that refer to a key which goes away are newer than the transaction's snapshot.",
         hint: "Run the transaction again.")
     }
-    return try await actions(following: changes, of: child)
+    return try await earlier + actions(following: changes, of: child)
   }
 
   /// How many rows refer to the keys now, where the transaction's own snapshot may be older than some of them.

@@ -12,7 +12,7 @@ extension GatewayTransaction {
   /// - Returns: `moved` where the statement has to be planned anew.
   func answer(
     toMoved payload: MutateRequest.Payload, from tablet: TabletDescriptor, statement: UInt32, readTime: HybridTime?,
-    isolation: IsolationLevel, deadline: Deadline?
+    isolation: IsolationLevel, early: EarlyChanges?, deadline: Deadline?
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     await gateway.awaitMove(from: tablet)
     let catalog = catalog
@@ -28,7 +28,8 @@ extension GatewayTransaction {
           state.participants[part.tablet.id, default: Participant(tablet: part.tablet)].touch(table.id, writes: writes)
         }
         let answer = try await self.answer(
-          of: part, isWhole: false, statement: statement, readTime: readTime, isolation: isolation, deadline: deadline
+          of: part, isWhole: false, statement: statement, readTime: readTime, isolation: isolation, early: early,
+          deadline: deadline
         ).get()
         guard case .done(let done) = answer else { return nil }
         results.append(done.result)
@@ -41,7 +42,7 @@ extension GatewayTransaction {
     do throws(SQLError) {
       var result = MutationResult.none
       switch payload {
-      case .documents: return .success(.moved)
+      case .documents, .run: return .success(.moved)
       case .rows(let mutation):
         guard let table = found(mutation.table, mutation.schemaVersion) else { return .success(.moved) }
         let shares = TabletShares(of: table, in: catalog)
@@ -80,7 +81,7 @@ extension GatewayTransaction {
               deadline: deadline)
             : await self.answer(
               toMoved: .rows(change.mutation), from: tablet, statement: statement, readTime: readTime,
-              isolation: isolation, deadline: deadline)
+              isolation: isolation, early: early, deadline: deadline)
           guard case .success(.done(let done)) = answer else { return answer }
           result.add(done.result)
         }

@@ -88,7 +88,7 @@ extension GatewayTransaction {
   }
 
   /// Whether all that it had changed is gone, as a leader of the catalog was lost. Then it misses tables that it has made itself.
-  private var hasLostChanges: Bool {
+  var hasLostChanges: Bool {
     state.withLock { !$0.fenced.isEmpty } && !hasChanges(in: gateway.catalog)
   }
 

@@ -8,17 +8,17 @@ extension GatewayTransaction {
   /// Rows to be changed by their keys that are sent at a time.
   private static var changedKeysMax: Int { 5_000 }
 
-  /// Rows of one tablet that a statement may bring here, for `RETURNING` and for what follows from them in indexes and foreign
-  /// keys: they are in this node's memory until it ends.
+  /// Rows of one tablet that a statement may bring here, for `RETURNING` or to give them other keys: they are in this node's memory
+  /// until it ends.
   private static var heldRowsMax: Int { 500_000 }
   private static var heldBytesMax: Int { 1 << 30 }
   private static var holdsTooMuch: SQLError {
     SQLError(
       .outOfMemory, "out of memory",
       detail:
-        "The statement changes more than \(heldRowsMax) rows or a GiB of one tablet, and RETURNING, an index or a foreign key "
+        "The statement changes more than \(heldRowsMax) rows or a GiB of one tablet, and RETURNING or a change of the primary key "
         + "needs to see all of them.",
-      hint: "Change fewer rows at a time, or create the index afterwards.")
+      hint: "Change fewer rows at a time.")
   }
 
   /// One statement that locks or writes, on all its tablets at the same time.
@@ -27,7 +27,7 @@ extension GatewayTransaction {
   ///   - isNewest: it sees what is committed now, whatever the transaction's snapshot is.
   func statement(
     on parts: [(tablet: TabletDescriptor, payload: MutateRequest.Payload)], searches: Bool, isNewest: Bool = false,
-    table: TableDescriptor, deadline: Deadline?
+    table: TableDescriptor, early: EarlyChanges? = nil, deadline: Deadline?
   ) async throws(SQLError) -> [MutationResult] {
     if parts.isEmpty { return [] }
     try requireAtHome(parts.lazy.map(\.tablet), of: table)
@@ -53,7 +53,7 @@ extension GatewayTransaction {
     }
     let received = await withTaskCancellationHandler { [readTime] in
       await self.answers(
-        of: parts, statement: statement, readTime: readTime, isolation: isolation, deadline: deadline)
+        of: parts, statement: statement, readTime: readTime, isolation: isolation, early: early, deadline: deadline)
     } onCancel: {
       interrupt(SQLError(.queryCanceled, "canceling statement due to user request"))
     }
@@ -84,13 +84,13 @@ extension GatewayTransaction {
 
   func answers(
     of parts: [(tablet: TabletDescriptor, payload: MutateRequest.Payload)], statement: UInt32, readTime: HybridTime?,
-    isolation: IsolationLevel, deadline: Deadline?
+    isolation: IsolationLevel, early: EarlyChanges? = nil, deadline: Deadline?
   ) async -> [Result<TabletAnswer<MutateAnswer>, SQLError>] {
     // Most statements are for one tablet: no task of its own for that.
     if parts.count == 1 {
       return [
         await answer(
-          of: parts[0], isWhole: true, statement: statement, readTime: readTime, isolation: isolation,
+          of: parts[0], isWhole: true, statement: statement, readTime: readTime, isolation: isolation, early: early,
           deadline: deadline)
       ]
     }
@@ -100,7 +100,7 @@ extension GatewayTransaction {
           (
             index,
             await self.answer(
-              of: part, isWhole: false, statement: statement, readTime: readTime, isolation: isolation,
+              of: part, isWhole: false, statement: statement, readTime: readTime, isolation: isolation, early: early,
               deadline: deadline)
           )
         }
@@ -115,7 +115,7 @@ extension GatewayTransaction {
   /// other: so nobody has all of its keys in memory, and each answer comes soon.
   func answer(
     of part: (tablet: TabletDescriptor, payload: MutateRequest.Payload), isWhole: Bool, statement: UInt32,
-    readTime: HybridTime?, isolation: IsolationLevel, deadline: Deadline?
+    readTime: HybridTime?, isolation: IsolationLevel, early: EarlyChanges? = nil, deadline: Deadline?
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     var readTime = readTime
     var (payload, next) = part.payload.cut(keysMax: Self.changedKeysMax)
@@ -128,7 +128,7 @@ extension GatewayTransaction {
       if case .success(.moved) = answer {
         answer = await self.answer(
           toMoved: payload, from: part.tablet, statement: statement, readTime: readTime, isolation: isolation,
-          deadline: deadline)
+          early: early, deadline: deadline)
       }
       guard case .success(.done(var done)) = answer else { return answer }
       if var before = all.take() {
@@ -136,7 +136,13 @@ extension GatewayTransaction {
         before.result.add(done.result)
         done.result = before.result
       }
-      if done.result.changes.count + done.result.returned.count > Self.heldRowsMax || heldBytes > Self.heldBytesMax {
+      if let early, done.result.changes.count >= early.rowCount || heldBytes > Self.heldBytesMax / 2 {
+        do throws(SQLError) { try await hand(done.result.changes, to: early) } catch { return .failure(error) }
+        done.result.changes = []
+        heldBytes = done.result.returned.isEmpty ? 0 : done.result.sizeEstimate
+      }
+      if max(done.result.changes.count, done.result.returned.count) > Self.heldRowsMax || heldBytes > Self.heldBytesMax
+      {
         return .failure(Self.holdsTooMuch)
       }
       all = done
@@ -150,6 +156,17 @@ extension GatewayTransaction {
         return .success(.done(done))
       }
     }
+  }
+
+  /// One part at a time: of two writes to one index entry, the later one must have the greater statement number.
+  private func hand(_ changes: [RowChange], to early: EarlyChanges) async throws(SQLError) {
+    while state.withLock({ exchange(&$0.handsChanges, with: true) }) {
+      guard await router.loop.sleep(nanoseconds: 2_000_000) else {
+        throw SQLError(.queryCanceled, "canceling statement due to user request")
+      }
+    }
+    defer { state.withLock { $0.handsChanges = false } }
+    try await early.take(changes)
   }
 
   private func answer(
@@ -196,7 +213,7 @@ extension MutateRequest.Payload {
       case .update(let selection, _, _), .delete(let selection, _): selection
       case .insert: nil
       }
-    case .documents, .entries: nil
+    case .documents, .entries, .run: nil
     }
   }
 

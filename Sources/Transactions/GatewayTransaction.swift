@@ -85,6 +85,10 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var view: CatalogSnapshot?
     /// The last statement whose rows cannot be taken back (`load`).
     var loaded: UInt32 = 0
+    /// Whether indexes are following a part of a large statement (`EarlyChanges`).
+    var handsChanges = false
+    /// Tables for which it sorts rows, or has done so.
+    var loading: Set<TableID> = []
     /// Tables that it changes, and whose tablets know.
     var fenced: Set<TableID> = []
     /// Those of them that it changed before its snapshot, which therefore has all of their rows.
@@ -278,6 +282,12 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   package func mutateAlone(
     _ mutation: TableMutation, deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
+    try await mutateAlone(mutation, early: nil, deadline: deadline)
+  }
+
+  package func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult {
     try requireActive()
     try await gateway.awaitWritable(mutation.table, for: self, deadline: deadline)
     let table = try table(of: mutation)
@@ -307,11 +317,11 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
         }, searches: false, table: table, deadline: deadline)
       return try cut.merged(answers, withKeysOf: maySkip ? table : nil)
     case .update(let selection, let filter, let assignments):
-      return try await change(selection, mutation, table, shares, deadline: deadline) {
+      return try await change(selection, mutation, table, shares, early, deadline: deadline) {
         .update($0, filter: filter, assignments)
       }
     case .delete(let selection, let filter):
-      return try await change(selection, mutation, table, shares, deadline: deadline) {
+      return try await change(selection, mutation, table, shares, early, deadline: deadline) {
         .delete($0, filter: filter)
       }
     }
@@ -361,7 +371,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
 
   private func change(
     _ selection: KeySelection, _ mutation: TableMutation, _ table: TableDescriptor, _ tablets: TabletShares,
-    deadline: Deadline?, _ make: (KeySelection) -> Mutation
+    _ early: EarlyChanges?, deadline: Deadline?, _ make: (KeySelection) -> Mutation
   ) async throws(SQLError) -> MutationResult {
     let shares = tablets.shares(of: selection)
     let searches = if case .ranges = selection { true } else { false }
@@ -371,7 +381,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
         var part = mutation
         part.mutation = make(share.selection)
         return (share.tablet, .rows(part))
-      }, searches: searches || mutation.hasFoundKeys, table: table, deadline: deadline)
+      }, searches: searches || mutation.hasFoundKeys, table: table, early: early, deadline: deadline)
     return answers.reduce(into: .none) { $0.add($1) }
   }
 

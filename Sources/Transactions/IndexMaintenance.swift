@@ -43,9 +43,12 @@ private struct EntryChanges {
   private let maker: IndexEntries
   private let isDeferred: Bool
   private var removed: [[UInt8]] = []
-  /// Of a deferrable constraint: the entries that were removed, and the keys that they have while duplicates are not judged.
+  /// Of a unique index whose table may have duplicates: the entries that were removed.
   private var owned: [Row] = []
+  /// Of a deferrable constraint: the keys that they have while duplicates are not judged.
   private var provisional: [[UInt8]] = []
+  /// While the index is being filled: the entries that were removed.
+  private var unfilled: [Row] = []
   private var added: [(key: [UInt8], entry: Row)] = []
 
   init(of index: IndexDescriptor, on table: TableDescriptor, relation: TableDescriptor, isDeferred: Bool) {
@@ -62,6 +65,10 @@ private struct EntryChanges {
     }
     if let old, let new, old.isIdentical(to: new, at: old.indices) { return }
     if let old { removed.append(try relation.documentKey(for: old)) }
+    if let old, index.state == .writeOnly {
+      unfilled.append(old)
+      if index.isUnique, !index.deferral.isDeferrable { owned.append(old) }
+    }
     // The transaction may have written the old entry with its constraint deferred.
     if index.deferral.isDeferrable, let row = change.old,
       let entry = try maker.entry(for: row, isProvisional: true)
@@ -79,9 +86,12 @@ private struct EntryChanges {
       for key in removed.sorted(by: KeyRange.isLess) where key != keys.last { keys.append(key) }
       return mutation(.delete(.points(keys), filter: filter))
     }
+    // The build may have read the row and not written its entry yet. An entry that is inserted and then deleted leaves a tombstone,
+    // which keeps the build from writing it.
+    let placeholders = unfilled.isEmpty ? nil : mutation(.insert(rows: unfilled, onConflict: .doNothing))
     // Behind the key of a duplicate another row's entry may stand.
     return [
-      removal(removed, filter: index.deferral.isDeferrable ? isOwned : nil), removal(provisional, filter: nil),
+      placeholders, removal(removed, filter: owned.isEmpty ? nil : isOwned), removal(provisional, filter: nil),
     ].compactMap(\.self)
   }
 

@@ -19,7 +19,10 @@ struct ReferenceAction {
 extension [ReferenceAction] {
   /// Adds the action's keys to an earlier one of its foreign key, so that one search serves both.
   mutating func merge(_ action: ReferenceAction) {
-    guard let index = firstIndex(where: action.isOfSameKey) else { return append(action) }
+    // A search travels in one message.
+    guard let index = lastIndex(where: action.isOfSameKey), self[index].keys.count < 500_000 else {
+      return append(action)
+    }
     self[index].keys += action.keys
   }
 }

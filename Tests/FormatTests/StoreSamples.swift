@@ -46,6 +46,12 @@ extension Sample {
       Decision(transaction: id, commitTime: Example.later, participants: [TabletID(1_006)]), Example.documents)
   }
 
+  static var run: SortedRun {
+    var run = SortedRun()
+    for key: [UInt8] in [[1, 2, 3], [1, 2, 4, 5]] { _ = [UInt8(7), 8].withUnsafeBytes { run.append(key, row: $0) } }
+    return run
+  }
+
   private static func logged(_ effect: LoggedEffect) -> LoggedWrite {
     LoggedWrite(id: RequestID(client: 3, sequence: 9), floor: 8, time: Example.time, result: [1, 2], effect: effect)
   }
@@ -61,7 +67,7 @@ extension Sample {
       "surrender": .surrender(to: TabletID(1_008)), "resume": .resume(TabletID(1_008)),
       "take over": .takeOver(
         TakenRows(versions: [StoredVersion(key: [1, 2], value: [3])], isLast: true, historyCutoff: Example.time)),
-      "hand over": .handOver([0]),
+      "hand over": .handOver([0]), "ingest": .ingest(run),
     ]
     return effects.map { name, effect in
       Sample(name, bytes: LogCommand(writes: [logged(effect)]).encoded()) { try LogCommand(decoding: $0).encoded() }

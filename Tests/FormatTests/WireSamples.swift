@@ -57,12 +57,14 @@ extension Sample {
       "delete": rows(.delete(ranges, filter: nil)),
       "lock": .lock(read, RowLocking(strength: .keyShare, policy: .skipLocked)),
       "documents": .documents(Example.documents),
+      "run": .run(Ingestion(relation: TableID(16_384), version: 3, snapshot: Example.time, run: run)),
     ]
     let context = TransactionContext(
       id: id, isolation: .serializable, readTime: Example.later, statement: 7, oldestRunning: 6, lastKept: 5, epoch: 4,
       lockTimeoutMilliseconds: 300)
     let mutations = payloads.map { name, payload in
-      let request = MutateRequest(tablet: tablet, id: request, floor: 8, payload: payload, transaction: context)
+      var request = MutateRequest(tablet: tablet, id: request, floor: 8, payload: payload, transaction: context)
+      if case .run = payload { request.transaction = nil }
       return Sample(name, bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() }
     }
     let commit = CommitStep(

@@ -27,6 +27,31 @@ struct StoreTests {
     #expect(bench.store.memtableBytes > 0)
   }
 
+  @Test("An ingested batch survives a crash ahead of the frontier, and may come again", arguments: EngineKind.allCases)
+  func ingestion(kind: EngineKind) throws {
+    let bench = try Bench(kind)
+    try bench.store.put([(version("a", 1), row("flushed"))], at: 1)
+    try bench.store.flush()
+    try bench.store.put([(version("z", 2), row("lost"))], at: 2)
+    var batch = WriteBatch()
+    for name in ["b", "c"] { batch.put(.regular, key: version(name, 3), value: row(name)) }
+    try bench.store.ingest(batch)
+    #expect(try bench.store.contents(.regular).count == 4)
+
+    try bench.restart()
+    #expect(bench.store.appliedFrontier == frontier(1))
+    let kept = try bench.store.contents(.regular)
+    #expect(kept.map(\.key) == [version("a", 1), version("b", 3), version("c", 3)])
+    try bench.store.ingest(batch)
+    #expect(try bench.store.contents(.regular) == kept)
+
+    batch.put(.regular, key: version("a", 4), value: row("out of order"))
+    let isRefused = (try? bench.store.ingest(batch)) == nil
+    #expect(isRefused)
+    #expect(try bench.store.contents(.regular) == kept)
+    #expect(!ScratchDirectory.names(in: bench.scratch.path + "/store").contains("incoming"))
+  }
+
   @Test("A crash forgets what was not flushed, all of it", arguments: EngineKind.allCases)
   func crash(kind: EngineKind) throws {
     let bench = try Bench(kind)

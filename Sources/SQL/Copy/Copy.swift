@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import MVCC
 import Plan
 import Planner
 import Schema
@@ -133,6 +134,12 @@ extension SQLSession {
     let data = try beginData()
     data.beginStatement()
     executor.transaction = data
+    executor.loadPermission = loadPermission
+    // Before the table is looked at: the end of another load gives it a new version.
+    if let object = bindingContext().object(relation) {
+      try await dataPlane.ingester(for: data)?.willLoad(
+        object.partition?.table ?? object.id, deadline: executor.deadline)
+    }
     let isOwn = transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
     transaction?.statementCount += 1
     let loader = try CopyLoader(
@@ -144,7 +151,6 @@ extension SQLSession {
       return next
     }
     if options.freezes { try requireNew(relation, in: data) }
-    loader.firstLoad = freshTables.beginLoad(of: loader.table)
     try await sink.copyInBegin(format: options.dataFormat, columnCount: loader.columnCount)
     let random = self.random
     do throws(SQLError) {

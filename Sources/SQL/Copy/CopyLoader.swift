@@ -1,4 +1,3 @@
-import Definitions
 import Executor
 import Expressions
 import Plan
@@ -15,7 +14,8 @@ final class CopyLoader {
   typealias NextTransaction = () async throws(SQLError) -> any Transaction
 
   let table: TableDescriptor
-  var firstLoad: FirstLoad?
+  /// Takes the rows where they are many and the table is empty.
+  private var load: TableLoad?
   private let fields: CopyFields
   private let sources: [ColumnSource]
   private let filter: Expression?
@@ -126,6 +126,7 @@ final class CopyLoader {
       // Tablets of the same loop answer in between.
       if batch.count.isMultiple(of: Self.rowsAtOnce) { try await Pace.breathe() }
       if batch.count >= batchRowsMax || batchBytes >= Self.batchBytesMax {
+        if sentCount == 0, rowsPerTransaction == 0 { load = try await TableLoad(into: table, executor) }
         try await send(random: random)
       }
     }
@@ -144,6 +145,10 @@ final class CopyLoader {
     try await loadFullBatches(random: random)
     try await send(random: random)
     try await settle()
+    guard let load, !load.isOver else { return }
+    try await queryLoop.compute { [name = table.name] () throws(SQLError) in
+      try await load.finish { error, line in error.in("COPY \(name), line \(line)") }
+    }
   }
 
   /// What the client is told when the input is at fault: with the batch that was on its way accounted for.
@@ -190,12 +195,12 @@ final class CopyLoader {
 
   private func send(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
     guard let first = batch.first, let last = batch.last else { return }
-    var kept = try await queryLoop.compute {
-      [batch, fields, maker, sources, filter, reader] () throws(SQLError) -> [Row] in
+    let make: @Sendable () async throws(SQLError) -> (rows: [Row], lines: [Int]) = {
+      [batch, fields, maker, sources, filter, reader] () throws(SQLError) in
       let values = try batch.map { row throws(SQLError) in try fields.values(of: row, readBy: reader) }
       let rows = try await maker.unchecked(from: values, sources, random: random)
       try await Pace.breathe()
-      var kept: [Row] = []
+      var (kept, lines): ([Row], [Int]) = ([], [])
       kept.reserveCapacity(rows.count)
       for (index, row) in rows.enumerated() {
         do throws(SQLError) {
@@ -203,15 +208,27 @@ final class CopyLoader {
           try maker.check(row)
         } catch { throw error.in(reader.context(batch[index].raw, line: batch[index].line)) }
         kept.append(row)
+        lines.append(batch[index].line)
       }
-      return kept
+      return (kept, lines)
     }
-    firstLoad?.assignKeys(to: &kept)
-    let rows = kept
     let lines =
       first.line == last.line ? "line \(first.line)" : "lines \(first.line) to \(last.line)"
-    batch.removeAll(keepingCapacity: true)
-    batchBytes = 0
+    let count = batch.count
+    (batch, batchBytes) = ([], 0)
+    if let load {
+      // It takes one batch at a time, while this loop cuts the next one into fields.
+      try await settle()
+      if !load.isOver {
+        sentCount += count
+        return begin(lines, on: queryLoop) { () throws(SQLError) in
+          let made = try await make()
+          try await load.add(made.rows, ordinals: made.lines)
+          return MutationResult(affectedCount: made.rows.count, returned: [])
+        }
+      }
+    }
+    let rows = try await queryLoop.compute(make).rows
     if rows.isEmpty { return }
     let mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
@@ -226,9 +243,17 @@ final class CopyLoader {
     sentCount += rows.count
     guard let transaction else { throw SQLError(.internalError, "COPY without a transaction") }
     let (deadline, isFinal) = (executor.deadline, isFinal)
+    begin(lines, on: loop) { () throws(SQLError) in
+      try await transaction.fill(mutation, isFinal: isFinal, deadline: deadline)
+    }
+  }
+
+  private func begin(
+    _ lines: String, on loop: any Loop, _ write: @escaping @Sendable () async throws(SQLError) -> MutationResult
+  ) {
     let task = Task(executorPreference: loop) { () -> Result<MutationResult, SQLError> in
       do throws(SQLError) {
-        return .success(try await transaction.fill(mutation, isFinal: isFinal, deadline: deadline))
+        return .success(try await write())
       } catch {
         return .failure(error)
       }

@@ -100,7 +100,6 @@ private struct SessionOfDefinition: DefiningSession {
   }
 
   func note(_ action: CommitActionSyntax?, of name: TableName) { session.assumeIsolated { $0.note(action, of: name) } }
-  func noteFresh(_ table: TableDescriptor?) { session.assumeIsolated { $0.freshTables.add(table) } }
 
   func goOn(as role: RoleID) { session.assumeIsolated { $0.settings.function.role = role } }
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }

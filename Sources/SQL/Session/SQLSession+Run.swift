@@ -310,7 +310,7 @@ extension SQLSession {
       if execution.statement.isCheap {
         try await execution.executor.change(execution.plan.body, random: { random.next() })
       } else {
-        try await computeChange(execution.plan, execution.executor)
+        try await computeChange(execution.plan, permittingLoad(execution))
       }
     transaction?.rowsChanged[table.id, default: RowChanges()].add(outcome.affectedCount, by: tag)
     guard let columns = execution.plan.columns else {

@@ -59,7 +59,6 @@ package actor SQLSession: Session {
   /// What currval and lastval answer.
   let sequenceValues = SequenceValues()
   let advisoryLocks = AdvisoryLocks()
-  var freshTables = FreshTables()
   /// Nil until it makes a temporary table.
   var temporarySchema: String?
 

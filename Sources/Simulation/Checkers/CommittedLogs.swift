@@ -174,6 +174,11 @@ package struct CommittedLogs {
       }
       return judge(transaction, .committed(commitTime))
     case .takeOver(let rows): for version in rows.versions { log.versions[version.key] = version.value }
+    case .ingest(let run):
+      var entries = SortedRun.Entries(of: run)
+      while entries.next() {
+        log.commit([DocumentWrite(documentKey: entries.key, packedRow: Array(entries.row))], at: write.time)
+      }
     case .split(let cut, _): log.keepIntents(in: cut.kept)
     case .forget, .surrender, .resume, .handOver: break
     }

@@ -49,6 +49,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case `guard`
   case shape
   case alter
+  case load
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -57,7 +58,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter:
       true
-    case .register, .count, .definition, .bank, .index, .whole, .schema, .range: false
+    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load: false
     }
   }
 
@@ -84,6 +85,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .guard: GuardWorkload(scale: scale)
     case .shape: ShapeWorkload(scale: scale)
     case .alter: AlterWorkload(scale: scale)
+    case .load: LoadWorkload(scale: scale)
     }
   }
 }

@@ -105,6 +105,13 @@ package final class MemoryStorageEngine: StorageEngine {
     }
   }
 
+  /// Adds to the durable contents of a store, and leaves their frontier as it is.
+  func persist(adding entries: [SortedMap.Entry], to store: MemoryStore) throws(StorageError) {
+    var image = state.withLock { $0.images[store.directory] } ?? Image()
+    for entry in entries { image.contents.set(entry.key, to: entry.value) }
+    try persist(image, of: store)
+  }
+
   func add(_ image: Image, at directory: String) throws(StorageError) {
     try state.withLock { (state) throws(StorageError) in
       if state.images[directory] != nil { throw .busy("\(directory) exists") }

@@ -55,6 +55,24 @@ final class MemoryStore: Store {
     rows.wrote(batch)
   }
 
+  func ingest(_ batch: borrowing WriteBatch) throws(StorageError) {
+    let bytes = batch.bytes
+    let entries = batch.changes.map { change in
+      let valueStart = change.start + change.keyCount
+      return SortedMap.Entry(
+        key: Array(bytes[change.start..<valueStart]), value: Array(bytes[valueStart..<valueStart + change.valueCount]))
+    }
+    guard zip(entries, entries.dropFirst()).allSatisfy({ $0.key.isBefore($1.key) }) else {
+      throw .failed("the keys of a file must ascend")
+    }
+    try withOpen { state throws(StorageError) in
+      try engine.persist(adding: entries, to: self)
+      for entry in entries { state.contents.set(entry.key, to: entry.value) }
+      state.diskBytes += bytes.count
+    }
+    rows.wrote(batch)
+  }
+
   var appliedFrontier: Frontier? { state.withLock(\.applied) }
   var flushedFrontier: Frontier? { state.withLock(\.flushed) }
   var memtableBytes: Int { state.withLock(\.memtableBytes) }

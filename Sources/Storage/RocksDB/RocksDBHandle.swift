@@ -8,12 +8,17 @@ import Synchronization
   nonisolated(unsafe) let pointer: OpaquePointer
   nonisolated(unsafe) let readOptions: OpaquePointer
   nonisolated(unsafe) let writeOptions: OpaquePointer
+  /// Those that it was opened with.
+  nonisolated(unsafe) let options: OpaquePointer
+  let directory: String
   private let closed = Atomic(false)
 
   init(open directory: String, options: OpaquePointer) throws(StorageError) {
     let opened = try StorageError.check { unsafe rocksdb_open(options, directory, $0) }
     guard let opened = unsafe opened else { throw .failed("open returned neither a database nor an error") }
     unsafe pointer = opened
+    self.directory = directory
+    unsafe self.options = rocksdb_options_create_copy(options)
     unsafe readOptions = rocksdb_readoptions_create()
     unsafe writeOptions = rocksdb_writeoptions_create()
     unsafe rocksdb_writeoptions_disable_WAL(writeOptions, 1)
@@ -21,6 +26,7 @@ import Synchronization
 
   deinit {
     unsafe rocksdb_close(pointer)
+    unsafe rocksdb_options_destroy(options)
     unsafe rocksdb_readoptions_destroy(readOptions)
     unsafe rocksdb_writeoptions_destroy(writeOptions)
   }

@@ -25,6 +25,7 @@ final class RocksDBStore: Store {
   private let retention: SharedRetention
   /// Held across a write, so that frontier and data cannot be paired wrongly.
   private let writer = Mutex(())
+  private let ingester = Mutex(())
   let rows: RowCache.Part
   private let filterBytes: Int
 
@@ -32,6 +33,7 @@ final class RocksDBStore: Store {
     throws(StorageError)
   {
     self.filterBytes = filterBytes
+    database.removeIncomingFile()
     let frontier = try Self.read(Self.frontierKey, from: database).map { bytes throws(StorageError) in
       try Frontier(decoding: bytes)
     }
@@ -90,6 +92,20 @@ final class RocksDBStore: Store {
       rows.wrote(batch)
       state.withLock { $0.applied = frontier }
     }
+  }
+
+  func ingest(_ batch: borrowing WriteBatch) throws(StorageError) {
+    if batch.isEmpty { return }
+    let database = try openDatabase()
+    try StoreDirectory("\(database.directory)/CURRENT").requireRoom(
+      bytes: UInt64(batch.byteCount) + RocksDBEngine.Settings().freeBytesMin)
+    try ingester.withLock { _ throws(StorageError) in try database.ingest(batch) }
+    // As after a write (I-CACHE).
+    _ = state.withLock { state in
+      state.writeCount += 1
+      return state.spare.take()
+    }
+    rows.wrote(batch)
   }
 
   var appliedFrontier: Frontier? { state.withLock(\.applied) }

@@ -107,6 +107,12 @@ package struct LockTable: Sendable {
   /// The keys that the owner holds.
   package func keys(of owner: Owner) -> Set<[UInt8]> { Set(held[owner]?.map(\.bytes) ?? []) }
 
+  /// The keys in a range that are held, or that a waiting request will ask for.
+  package func keys(in range: KeyRange) -> [[UInt8]] {
+    locks.keys.lazy.map(\.bytes).filter(range.contains) + wished.keys.filter(range.contains)
+      + ranges.values.flatMap { $0.keys.filter(range.contains) }
+  }
+
   // MARK: Asking
 
   /// Asks for locks. Returns whether all are held now; otherwise `request` turns up later in what `release` returns.

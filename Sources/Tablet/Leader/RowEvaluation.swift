@@ -32,7 +32,7 @@ struct RowEvaluation: Sendable {
 
   func run() throws(MVCCError) -> EvaluatedMutation {
     switch payload {
-    case .documents, .entries: return EvaluatedMutation(writes: [], result: .none)
+    case .documents, .entries, .run: return EvaluatedMutation(writes: [], result: .none)
     case .rows(let mutation):
       try changedRows?.requireUnmatched(by: mutation, evaluator)
       return try evaluator.evaluate(
@@ -48,7 +48,7 @@ extension MutateRequest.Payload {
   /// Whether an event loop may evaluate its expressions.
   package var isCheap: Bool {
     switch self {
-    case .documents, .entries: true
+    case .documents, .entries, .run: true
     case .rows(let mutation): mutation.isCheap
     case .lock(let read, _): read.pipeline.isCheap
     }

@@ -419,7 +419,7 @@ extension TabletLeader {
               || tablet.hasSpilled(piece.transaction, in: selection))
         // It is not prepared yet.
         case .spill: false
-        case .resolve, .resolveSpilled, .forget, .split, .surrender, .resume, .takeOver, .handOver: false
+        case .resolve, .resolveSpilled, .forget, .split, .surrender, .resume, .takeOver, .handOver, .ingest: false
         }
       }
     }

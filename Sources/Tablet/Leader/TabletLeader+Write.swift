@@ -38,6 +38,7 @@ extension TabletLeader {
       request: request, owner: drawNumber(), transaction: nil, lockRequest: drawNumber(),
       lockDeadline: request.table == nil ? .max : now + environment.settings.lockWaitNanoseconds, token: token)
     operations[request.id] = operation
+    if case .run(let ingestion) = request.payload { return ingest(ingestion, for: operation) }
     lock(operation, found: found)
   }
 
@@ -58,13 +59,17 @@ extension TabletLeader {
     // Also where its search began before the split: all copies of a request get the same answer.
     let selection = operation.request.searchedSelection ?? .points(wish.keys)
     if tablet.hasGivenAway(selection) { return complete(operation, tablet.answerToGivenAway()) }
+    if isBeingIngested(oneOf: wish.keys) { return complete(operation, .notReady) }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
     // Those of rows that it has written go with the rows when it spills.
     if let transaction = operation.transaction {
       let count = locks.heldCount(of: operation.owner) - transaction.overlay.count + wish.keys.count
       let countMax = environment.settings.rowLocksMax
-      if count > countMax { return complete(operation, .failed(.tooManyLocks(countMax))) }
+      // A transaction at its limit can still write.
+      if count > (operation.isLockingRead ? countMax : countMax + countMax / 10) {
+        return complete(operation, .failed(.tooManyLocks(countMax)))
+      }
       // Transactions of a few rows go on where the others have taken all.
       if count > Self.fewLocks, environment.runtime.memory.isSpent {
         return complete(
@@ -136,6 +141,7 @@ extension TabletLeader {
         }
       // The host takes them apart.
       case .entries: return .failure(Refused(answer: .notReady))
+      case .run: return .failure(Refused(answer: .notReady))
       case .lock(_, let locking):
         guard let found else { return .failure(Refused(answer: .notReady)) }
         return .success(LockTable.Wish(keys: found, strength: locking.strength))
@@ -402,6 +408,7 @@ extension TabletLeader {
       granted = locks.cancel(operation.lockRequest)
     } else {
       operations.removeValue(forKey: operation.request.id)
+      if operation.run != nil { ingesting[operation.request.id] = nil }
       granted = locks.release(operation.owner)
     }
     self.answer(operation, answer)

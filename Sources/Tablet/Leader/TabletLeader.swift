@@ -29,6 +29,8 @@ final class TabletLeader {
   var nextNumber: UInt64 = 1
   /// Writes outside of transactions, by request.
   var operations: [RequestID: WriteOperation] = [:]
+  /// The keys of the runs among them.
+  var ingesting: [RequestID: KeyRange] = [:]
   /// Requests that never run, as soon as the log says so.
   var settling: [RequestID: StepOperation] = [:]
   /// Writes that wait for a lock, by their request to the lock table.

@@ -45,6 +45,8 @@ package struct UnappliedWrites {
     rows.isEmpty ? 0 : keys.reduce(0) { max($0, rows[$1]?.index ?? 0) }
   }
 
+  package func keys(in range: KeyRange) -> [[UInt8]] { rows.keys.filter(range.contains) }
+
   /// The commit time of the last write of a row.
   package func time(of key: [UInt8]) -> HybridTime? { rows[key]?.written?.time }
 

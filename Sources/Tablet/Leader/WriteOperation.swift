@@ -49,6 +49,8 @@ final class WriteOperation {
   var result: MutationResult?
   private(set) var resultBytes = 0
   var documents: [DocumentWrite] = []
+  /// What a bulk write commits, in the place of `documents`.
+  var run: SortedRun?
   /// The requests that wait for its answer.
   var tokens: [RequestToken]
 
@@ -68,6 +70,8 @@ final class WriteOperation {
   var isInsert: Bool {
     if case .rows(let mutation) = request.payload, case .insert = mutation.mutation { true } else { false }
   }
+
+  var isLockingRead: Bool { if case .lock = request.payload { true } else { false } }
 
   /// Whether it changes rows by their keys, and may find that they are not there, or that its condition is not true.
   var namesRows: Bool {
@@ -133,7 +137,8 @@ final class WriteOperation {
 
   var record: LoggedWrite {
     LoggedWrite(
-      id: request.id, floor: request.floor, time: time, result: encodedResult, effect: .write(documents))
+      id: request.id, floor: request.floor, time: time, result: encodedResult,
+      effect: run.map { .ingest($0) } ?? .write(documents))
   }
 }
 
@@ -212,7 +217,8 @@ enum LoggedOperation {
 
   var byteCount: Int {
     switch self {
-    case .write(let write): write.documents.reduce(64 + write.resultBytes) { $0 + $1.byteCount }
+    case .write(let write):
+      write.documents.reduce(64 + write.resultBytes + (write.run?.byteCount ?? 0)) { $0 + $1.byteCount }
     case .step(let step): step.effect.approximateByteCount
     }
   }

@@ -1,0 +1,52 @@
+import Keys
+import MVCC
+import Runtime
+import Schema
+import Values
+
+/// Writes the entries of all rows that a transaction sees into an index that has few or none.
+package struct IndexFill: Sendable {
+  private let table: TableDescriptor
+  private let index: IndexDescriptor
+  private let transaction: any Transaction
+  private let ingester: any Ingester
+  private let deadline: Deadline?
+  package let writer: BulkWriter
+  /// Called with the number of rows of each batch that was read.
+  package var scanned: @Sendable (Int) -> Void = { _ in }
+
+  /// - Throws: 42704 where the index is gone.
+  package init(
+    _ relation: TableID, of table: TableID, in transaction: any Transaction, by ingester: any Ingester,
+    limits: ExecutionLimits, loop: any Loop, deadline: Deadline?
+  ) throws(SQLError) {
+    let catalog = transaction.catalog
+    guard let table = catalog.tables[table], let index = table.index(relation: relation),
+      let target = catalog.tables[relation]
+    else { throw SQLError(.undefinedObject, "the index was dropped by another statement") }
+    (self.table, self.index, self.transaction) = (table, index, transaction)
+    (self.ingester, self.deadline) = (ingester, deadline)
+    writer = BulkWriter(for: target, limits: limits, loop: loop)
+    limits.spillSpace?.sources?.add(.ranges([table.wholeRange]), in: catalog)
+  }
+
+  /// - Parameter rejected: gets the entries that were not written.
+  package func run(rejected: ([Row]) async throws(SQLError) -> Void) async throws(SQLError) {
+    func ingest() async throws(SQLError) {
+      try await writer.ingest(into: writer.codec.table.storage, by: ingester, deadline: deadline) {
+        entries throws(SQLError) in
+        try await rejected(entries.map(\.row))
+        return true
+      }
+    }
+    let maker = IndexEntries(of: index, on: table)
+    var scan = WholeScan(of: table, positions: index.columnsUsed(of: table), in: transaction, deadline: deadline)
+    while let count = try await scan.next({ row throws(SQLError) in
+      if let entry = try maker.entry(for: row) { try writer.add(entry) }
+    }) {
+      scanned(count)
+      if try await !writer.makeRoom() { try await ingest() }
+    }
+    try await ingest()
+  }
+}

@@ -1,0 +1,43 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// A data plane that takes bulk writes.
+package protocol IngestingPlane: Sendable {
+  /// - Returns: nil where the cluster version has no bulk writes, or the transaction is over.
+  func ingester(for transaction: TransactionID) -> (any Ingester)?
+}
+
+/// The bulk writes of one transaction.
+package protocol Ingester: Sendable {
+  /// Commits the documents of a run, tablet by tablet. A rollback does not undo that. So no other transaction may read the relation
+  /// yet: it is an index that is being built, or the transaction has made or emptied it.
+  ///
+  /// A tablet skips each key that it knows: one that has a version, even a tombstone, an intent or a lock. Where the transaction has a
+  /// snapshot, the tablet must know all that was written since.
+  /// - Returns: the entries that were skipped.
+  /// - Throws: 40001 where the relation has other keys by now; 72000 where a tablet may have forgotten a tombstone.
+  func ingest(_ run: SortedRun, into relation: TableID, deadline: Deadline?) async throws(SQLError) -> [SortedRun]
+
+  /// Waits for a change of the table that is under way. Later ones wait for the transaction, as if it had written to the table.
+  func willLoad(_ table: TableID, deadline: Deadline?) async throws(SQLError)
+
+  /// Whether the transaction has written to a table, or locked rows of it.
+  func hasRows(in table: TableID) -> Bool
+
+  /// Whether a table has no committed row. It may be one that only the transaction sees.
+  func isEmpty(_ table: TableDescriptor, deadline: Deadline?) async throws(SQLError) -> Bool
+
+  /// Has transactions that come to these tables wait for a moment, in which this one can lock the tables.
+  /// - Returns: false where another transaction uses one of them.
+  func claim(_ tables: [TableID]) async -> Bool
+}
+
+extension RowCodec {
+  /// Checks domains, NOT NULL and CHECK, as a tablet does for a new row.
+  package func check(new row: Row, _ context: EvaluationContext) throws(SQLError) { try rules.check(row, context) }
+
+  /// The error of an insert of this row where another one has its key.
+  package func uniqueViolation(by row: Row) -> SQLError { table.uniqueViolation(by: row) }
+}

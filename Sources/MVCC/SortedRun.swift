@@ -1,0 +1,145 @@
+import Coding
+import Keys
+import Storage
+
+/// New documents in ascending order of their keys, each key once: the unit of a bulk write.
+///
+/// Each entry is three counts, then bytes: what its key shares with the key before, the rest of the key, and the packed row.
+package struct SortedRun: Hashable, Sendable {
+  fileprivate var bytes: [UInt8] = []
+  package private(set) var count = 0
+  /// Empty while there is no entry.
+  package private(set) var firstKey: [UInt8] = []
+  package private(set) var lastKey: [UInt8] = []
+
+  package init() {}
+
+  package var isEmpty: Bool { count == 0 }
+  package var byteCount: Int { bytes.count }
+
+  /// From the first key to behind all versions of the last one.
+  package var span: KeyRange {
+    KeyRange(lower: firstKey, upper: KeyRange.successor(ofPrefix: lastKey) ?? KeyRange.everything.upper)
+  }
+
+  /// - Returns: false, with nothing added, unless the key is greater than the last one.
+  @discardableResult
+  package mutating func append(_ key: [UInt8], row: UnsafeRawBufferPointer) -> Bool {
+    let limit = min(key.count, lastKey.count)
+    var shared = 0
+    while shared < limit, key[shared] == lastKey[shared] { shared += 1 }
+    guard shared < key.count, shared == lastKey.count || key[shared] > lastKey[shared] else { return false }
+    appendCount(shared)
+    appendCount(key.count - shared)
+    appendCount(row.count)
+    lastKey.removeLast(lastKey.count - shared)
+    key.withUnsafeBytes { key in
+      let rest = UnsafeRawBufferPointer(rebasing: key[shared...])
+      bytes.append(contentsOf: rest)
+      lastKey.append(contentsOf: rest)
+    }
+    bytes.append(contentsOf: row)
+    if count == 0 { firstKey = key }
+    count += 1
+    return true
+  }
+
+  private mutating func appendCount(_ count: Int) {
+    var rest = count
+    while rest >= 0x80 {
+      bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
+      rest >>= 7
+    }
+    bytes.append(UInt8(truncatingIfNeeded: rest))
+  }
+
+  /// The entries for which a condition holds. It is asked for each one in order, with the entry's position and key.
+  package func filter(_ isKept: (_ position: Int, _ key: [UInt8]) -> Bool) -> SortedRun {
+    var (kept, entries, position) = (SortedRun(), Entries(of: self), 0)
+    while entries.next() {
+      if isKept(position, entries.key) { _ = entries.row.withUnsafeBytes { kept.append(entries.key, row: $0) } }
+      position += 1
+    }
+    return kept
+  }
+
+  /// Goes over the entries of a run.
+  package struct Entries {
+    private var reader: ByteReader
+    private var rowStart = 0
+    /// Of the entry that `next` has stopped at.
+    package private(set) var key: [UInt8] = []
+
+    package init(of run: SortedRun) { reader = ByteReader(run.bytes) }
+
+    package var row: ArraySlice<UInt8> { reader.bytes[rowStart..<reader.position] }
+
+    /// - Returns: false at the end. The bytes of a run are checked when it is decoded.
+    package mutating func next() -> Bool { (try? advance()) ?? false }
+
+    fileprivate mutating func advance() throws(CodingError) -> Bool {
+      if reader.isAtEnd { return false }
+      let (shared, restCount, rowCount) = (try reader.readVarint(), try reader.readCount(), try reader.readCount())
+      let start = reader.position
+      guard shared <= UInt64(key.count), restCount > 0, restCount + rowCount <= reader.remaining,
+        Int(shared) == key.count || reader.bytes[start] > key[Int(shared)]
+      else { throw .malformed(what: "entry of a sorted run") }
+      key.removeLast(key.count - Int(shared))
+      reader.bytes.withUnsafeBytes { [restCount] in
+        key.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[start..<start + restCount]))
+      }
+      rowStart = start + restCount
+      reader.position = rowStart + rowCount
+      return true
+    }
+  }
+
+  package func write(to writer: inout ByteWriter) { writer.write(bytes) }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    bytes = try reader.readBytes()
+    var entries = Entries(of: self)
+    while try entries.advance() {
+      if count == 0 { firstKey = entries.key }
+      count += 1
+    }
+    lastKey = entries.key
+  }
+}
+
+extension SortedRun {
+  /// The keys of the run that have a version or an intent in a store. It costs little where the store has few of them.
+  package func keys(knownTo store: any Store) throws(StorageError) -> Set<[UInt8]> {
+    var known: Set<[UInt8]> = []
+    let span = span
+    for family in ColumnFamily.allCases {
+      var cursor = try store.cursor(family, lower: span.lower, upper: span.upper, pointPrefix: nil)
+      var entries = Entries(of: self)
+      var stored: [UInt8] = []
+      while cursor.isValid, entries.next() {
+        if KeyRange.isLess(stored, entries.key) {
+          if !stored.isEmpty { try cursor.next() }
+          if cursor.isValid, KeyRange.isLess(cursor.key, entries.key) { try cursor.seek(to: entries.key) }
+          guard cursor.isValid else { break }
+          stored = Array(cursor.key.dropLast(VersionedKey.suffixByteCount))
+        }
+        if stored == entries.key { known.insert(stored) }
+      }
+    }
+    return known
+  }
+}
+
+extension WriteBatch {
+  /// Puts the documents of a run as committed versions, in order.
+  package mutating func put(_ run: SortedRun, at time: HybridTime) {
+    reserve(count: run.count, byteCount: run.byteCount + run.count * (run.lastKey.count + VersionedKey.suffixByteCount))
+    var entries = SortedRun.Entries(of: run)
+    var row: [UInt8] = []
+    while entries.next() {
+      row.removeAll(keepingCapacity: true)
+      row.append(contentsOf: entries.row)
+      putVersion(.regular, of: entries.key, time: time, writeID: 0, row: row)
+    }
+  }
+}

@@ -1,0 +1,98 @@
+import Node
+import Runtime
+import Simulation
+import Testing
+import Values
+
+@Suite("Bulk writes")
+struct BulkWriteTests {
+  private let cluster: SimulatedCluster
+  private let watch: ClusterWatch
+
+  init() throws {
+    (cluster, watch) = try SimulatedCluster.withTable(seed: 5) { $0.filedRunBytesMin = 0 }
+    try run("CREATE TABLE b (k int PRIMARY KEY, v int)")
+  }
+
+  @discardableResult
+  private func run(_ sql: String, on node: Int = 1) throws -> [Row] {
+    try cluster.run(on: node) { try await $0.run(sql, timeout: "60s") }
+  }
+
+  private static func run(_ sql: String, after nanoseconds: UInt64, at core: NodeCore) async -> SQLError? {
+    await core.runtime.loops[0].sleep(nanoseconds: nanoseconds)
+    do {
+      _ = try await core.run(sql, timeout: "60s")
+      return nil
+    } catch { return error }
+  }
+
+  private func count(_ probe: String) -> UInt64 { cluster.world.faults.probeCount(probe) }
+
+  private static let load = "INSERT INTO b SELECT g * 7 % 40, g FROM generate_series(1, 40) g"
+
+  @Test("fill an index whose rows change at any moment", arguments: ["", "UNIQUE"])
+  func besideWriters(kind: String) throws {
+    try run(Self.load)
+    for round in 0..<30 {
+      let errors = try cluster.run(on: 1 + round % 3) { core in
+        async let changed = Self.run(
+          "UPDATE b SET v = v + 100 WHERE k % 4 = \(round % 4)", after: UInt64(round) * 2_000_000, at: core)
+        return [await Self.run("CREATE \(kind) INDEX i ON b (v)", after: 0, at: core), await changed].compactMap(\.self)
+      }
+      #expect(errors.isEmpty, "round \(round)")
+      let (entries, rows) = (
+        try run("SELECT v FROM b WHERE v > 0 ORDER BY v"), try run("SELECT v + 0 FROM b ORDER BY 1")
+      )
+      #expect("\(entries)" == "\(rows)", "round \(round)")
+      try run("DROP INDEX i")
+    }
+    #expect(count("a run skips keys that others have written") > 0)
+  }
+
+  @Test("find a duplicate that comes at any moment of a build")
+  func lateDuplicate() throws {
+    try run(Self.load)
+    for round in 0..<30 {
+      let errors = try cluster.run(on: 1 + round % 3) { core in
+        async let added = Self.run("INSERT INTO b VALUES (99, 40)", after: UInt64(round) * 2_000_000, at: core)
+        return [await Self.run("CREATE UNIQUE INDEX i ON b (v)", after: 0, at: core), await added].compactMap(\.self)
+      }
+      #expect(errors.map(\.state) == [.uniqueViolation], "round \(round)")
+      try run("DROP INDEX IF EXISTS i; DELETE FROM b WHERE k = 99")
+    }
+  }
+
+  @Test("keep a row that comes at any moment of a load")
+  func lateRow() throws {
+    for round in 0..<30 {
+      let errors = try cluster.run(on: 1 + round % 3) { core in
+        async let added = Self.run("INSERT INTO b VALUES (99, 0)", after: UInt64(round) * 500_000, at: core)
+        return [await Self.run(Self.load, after: 3_000_000, at: core), await added].compactMap(\.self)
+      }
+      #expect(errors.isEmpty, "round \(round)")
+      #expect(try run("SELECT FROM b").count == 41, "round \(round)")
+      try run("TRUNCATE b")
+    }
+    #expect(count("a run is ingested as a file") > 0)
+  }
+
+  @Test("leave the table as it was where the gateway fails", arguments: [0.2, 0.999])
+  func failure(probability: Double) throws {
+    cluster.world.faults.set("a gateway dies before it sends a run", probability: probability)
+    #expect(throws: (any Error).self) { try run("INSERT INTO b SELECT g, g FROM generate_series(1, 1000) g") }
+    #expect(try run("SELECT FROM b", on: 2).isEmpty)
+    try run("INSERT INTO b VALUES (1, 1)", on: 2)
+    // A build goes on row by row.
+    try run("CREATE INDEX ON b (v)")
+    #expect(try run("SELECT k FROM b WHERE v = 1").count == 1)
+  }
+
+  @Test("wait for room on a disk")
+  func fullDisk() throws {
+    cluster.world.faults.set("a store has no room for a run", probability: 0.3)
+    try run(Self.load)
+    #expect(try run("SELECT FROM b", on: 2).count == 40)
+    try watch.settle()
+  }
+}
