@@ -10,6 +10,10 @@ package struct WriteOutcome {
   package var returned: [Row]
 }
 
+extension WriteOutcome {
+  package init(_ result: MutationResult) { self.init(affectedCount: result.affectedCount, returned: result.returned) }
+}
+
 extension Executor {
   /// Carries out an INSERT, UPDATE or DELETE.
   package func change(_ body: StatementPlan.Body, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
@@ -30,14 +34,7 @@ extension Executor {
       plan.assignments = plan.assignments.map { Assignment(column: $0.column, value: $0.value.putting(results)) }
       (plan.rows, plan.filter) = try settled(plan.rows, plan.filter, of: plan.table, results)
     }
-    guard let selection = try await selection(of: plan.rows, in: plan.table) else {
-      return WriteOutcome(affectedCount: 0, returned: [])
-    }
-    let filter = plan.filter?.foldConstants(evaluation)
-    if filter?.isNeverTrue ?? false { return WriteOutcome(affectedCount: 0, returned: []) }
-    let mutation = Mutation.update(
-      selection, filter: filter, plan.assignments.folded(evaluation))
-    return try await mutate(mutation, of: plan.table, returning: plan.returning, hasFoundKeys: plan.rows.isFound)
+    return try await change(WritePlan(plan))
   }
 
   package func delete(_ bound: DeletePlan) async throws(SQLError) -> WriteOutcome {
@@ -47,13 +44,7 @@ extension Executor {
       if let joined = plan.joined, results.contains(where: { $0 == nil }) { return try await write(joined) }
       (plan.rows, plan.filter) = try settled(plan.rows, plan.filter, of: plan.table, results)
     }
-    guard let selection = try await selection(of: plan.rows, in: plan.table) else {
-      return WriteOutcome(affectedCount: 0, returned: [])
-    }
-    let filter = plan.filter?.foldConstants(evaluation)
-    if filter?.isNeverTrue ?? false { return WriteOutcome(affectedCount: 0, returned: []) }
-    let mutation = Mutation.delete(selection, filter: filter)
-    return try await mutate(mutation, of: plan.table, returning: plan.returning, hasFoundKeys: plan.rows.isFound)
+    return try await change(WritePlan(plan))
   }
 
   /// The choice of rows once the values of the subqueries in its condition are known.
@@ -71,22 +62,41 @@ extension Executor {
     return RowChoice.choice(of: table, filter.putting(results), in: catalog)
   }
 
-  private func selection(of rows: RowChoice, in table: TableDescriptor) async throws(SQLError) -> KeySelection? {
-    switch rows {
-    case .keys(let keys): try selection(of: keys, in: table, isSearch: true)
-    case .index(let path): try await keys(of: path)
+  /// An UPDATE or a DELETE.
+  private func change(_ plan: WritePlan) async throws(SQLError) -> WriteOutcome {
+    if let index = plan.index { try requireReadable(index.index) } else { try requirePartitions(of: plan.table) }
+    switch try plan.step(over: nil, evaluation) {
+    case .send(let write): return try await send(write, of: plan)
+    case .waits: return try await changeFoundRows(plan)
+    case .nothing: return WriteOutcome(.none)
     }
   }
 
-  private func mutate(
-    _ mutation: Mutation, of table: TableDescriptor, returning: [Expression]?, hasFoundKeys: Bool = false
-  ) async throws(SQLError) -> WriteOutcome {
-    var mutation = TableMutation(
-      table: table.id, schemaVersion: table.version, mutation: mutation,
-      returning: returning?.map { $0.foldConstants(evaluation) })
-    mutation.hasFoundKeys = hasFoundKeys
-    let result = try await mutate(mutation)
-    return WriteOutcome(affectedCount: result.affectedCount, returned: result.returned)
+  /// Carries out what a plan of a change has come to.
+  package func send(_ write: LeaderWrite, of plan: WritePlan) async throws(SQLError) -> WriteOutcome {
+    guard case .change(let mutation) = write.action else { throw SQLError(.internalError, "a lock that changes rows") }
+    if write.lookup == nil { return WriteOutcome(try await mutate(mutation)) }
+    if let result = try await runAtLeader(write, of: plan) { return WriteOutcome(result) }
+    guard case .insert(let rows, let onConflict) = mutation.mutation, let insertPlan = plan.insertPlan else {
+      return try await changeFoundRows(plan)
+    }
+    return try await insert(rows, insertPlan, onConflict)
+  }
+
+  /// - Returns: nil where the statement takes several steps. So it does for EXPLAIN ANALYZE, which counts the rows of each.
+  package func runAtLeader(_ write: LeaderWrite, of plan: WritePlan) async throws(SQLError) -> MutationResult? {
+    guard counters == nil else { return nil }
+    limits.spillSpace?.sources?.add(.ranges([plan.table.wholeRange]), in: catalog)
+    if let transaction { return try await transaction.run(write, deadline: deadline) }
+    return try await dataPlane.run(write, deadline: deadline)
+  }
+
+  /// Reads the index first.
+  private func changeFoundRows(_ plan: WritePlan) async throws(SQLError) -> WriteOutcome {
+    guard let index = plan.index, let found = try await keys(of: index),
+      case .send(let write) = try plan.step(over: found, evaluation)
+    else { return WriteOutcome(.none) }
+    return try await send(write, of: plan)
   }
 
   // MARK: - INSERT
@@ -108,16 +118,10 @@ extension Executor {
     // What a subquery says of a row is known to the gateway only.
     let asksSubquery = onConflict.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
     let mayMeetOwnRows = if case .update = onConflict { !earlierWrites.rows.isEmpty } else { false }
-    if !plan.arbiter.indexes.isEmpty || asksSubquery || mayMeetOwnRows {
-      return try await insert(rows, plan, onConflict)
-    }
-    return try await mutate(.insert(rows: rows, onConflict: onConflict), of: plan.table, returning: plan.returning)
+    if asksSubquery || mayMeetOwnRows { return try await insert(rows, plan, onConflict) }
+    let write = WritePlan(plan)
+    return try await send(write.insert(rows, evaluation), of: write)
   }
-}
-
-extension RowChoice {
-  /// Whether an index says which rows.
-  fileprivate var isFound: Bool { if case .index = self { true } else { false } }
 }
 
 extension InsertPlan {

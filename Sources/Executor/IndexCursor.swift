@@ -118,8 +118,12 @@ extension Executor {
   package func selection(of keys: KeyPlan, in table: TableDescriptor, isSearch: Bool = false) throws(SQLError)
     -> KeySelection?
   {
-    if table.partitioning != nil { try requireSnapshot(from: table.readableFrom, "table", table.name) }
+    try requirePartitions(of: table)
     return try keys.selection(in: table, evaluation, isSearch: isSearch)
+  }
+
+  func requirePartitions(of table: TableDescriptor) throws(SQLError) {
+    if table.partitioning != nil { try requireSnapshot(from: table.readableFrom, "table", table.name) }
   }
 
   private func requireSnapshot(from time: HybridTime, _ kind: String, _ name: String) throws(SQLError) {

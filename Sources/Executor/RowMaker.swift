@@ -28,12 +28,28 @@ package struct RowMaker {
     self.evaluation = evaluation
   }
 
-  /// A row of VALUES that takes nothing of a sequence.
-  package func row(_ sources: [ColumnSource]) throws(SQLError) -> Row {
-    var row = try values(sources, over: [], random: evaluation.random)
-    try generate(sources, in: &row)
-    try check(row)
-    return row
+  /// Rows of VALUES, without waiting.
+  /// - Returns: nil, with no value of a sequence taken, where `draw` has none, or several columns need some.
+  func rows(_ sources: [[ColumnSource]], drawing draw: (TableID, Int) -> [Int64]?) throws(SQLError) -> [Row]? {
+    var rows: [Row] = []
+    rows.reserveCapacity(sources.count)
+    var drawn: (column: Int, sequence: TableID, rows: [Int])?
+    for (index, row) in sources.enumerated() {
+      rows.append(try values(row, over: [], random: evaluation.random))
+      for column in row.indices {
+        guard case .sequence(let sequence) = row[column] else { continue }
+        if drawn == nil { drawn = (column, sequence, []) }
+        guard drawn?.column == column else { return nil }
+        drawn?.rows.append(index)
+      }
+    }
+    if let drawn {
+      guard let values = draw(drawn.sequence, drawn.rows.count) else { return nil }
+      try put(values, into: &rows, drawn.column, drawn.rows)
+    }
+    for (index, row) in sources.enumerated() { try generate(row, in: &rows[index]) }
+    for row in rows { try check(row) }
+    return rows
   }
 
   /// Rows of VALUES.
@@ -116,15 +132,19 @@ package struct RowMaker {
     _ rows: inout [Row], _ column: Int, _ missing: [Int], from sequence: TableID
   ) async throws(SQLError) {
     if missing.isEmpty { return }
-    let descriptor = table.columns[column]
     guard let (source, user, taken) = sequences else { throw SQLError(.internalError, "no source of sequence values") }
     let values = try await source.nextValues(of: sequence, count: missing.count, for: user)
     guard values.count == missing.count else { throw SQLError(.internalError, "too few sequence values") }
     if let last = values.last, Rule.defaultsSetLastValue.holds { taken.took(last, of: sequence) }
-    let assigned = Expression.cast(.column(0, .int8), to: descriptor.type, isExplicit: false)
+    try put(values, into: &rows, column, missing)
+  }
+
+  private func put(_ values: [Int64], into rows: inout [Row], _ column: Int, _ missing: [Int]) throws(SQLError) {
+    let type = table.columns[column].type
+    let assigned = Expression.cast(.column(0, .int8), to: type, isExplicit: false)
     for (index, value) in zip(missing, values) {
       rows[index][column] =
-        descriptor.type.kind == .int8 ? .int8(value) : try assigned.evaluate(row: [.int8(value)], evaluation)
+        type.kind == .int8 ? .int8(value) : try assigned.evaluate(row: [.int8(value)], evaluation)
     }
   }
 

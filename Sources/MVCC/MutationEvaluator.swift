@@ -30,7 +30,7 @@ package struct MutationEvaluator: Sendable {
   package let codec: RowCodec
   /// The tablet's keys, in order.
   package let bounds: [KeyRange]
-  private(set) var context: EvaluationContext
+  package private(set) var context: EvaluationContext
   package let limits: MutationLimits
 
   package init(
@@ -122,24 +122,6 @@ package struct MutationEvaluator: Sendable {
       try run.delete(selection, filter: filter)
     }
     return run.finish()
-  }
-
-  /// What a mutation of a ready index's entries writes, where that does not depend on the store: the entry of an old row is
-  /// there, and a new one that is not unique meets no other.
-  /// - Parameter keys: its `lockScope`.
-  /// - Returns: nil where it has to be evaluated.
-  package func blindWrites(ofEntries mutation: TableMutation, at keys: [[UInt8]]) throws(SQLError) -> [DocumentWrite]? {
-    switch mutation.mutation {
-    case .delete(.points, filter: nil): return keys.map { DocumentWrite(documentKey: $0, packedRow: nil) }
-    case .insert(let entries, .doNothing), .insert(let entries, .update):
-      return try entries.map { entry throws(SQLError) in
-        var packed: [UInt8] = []
-        try codec.encode(entry, into: &packed)
-        return DocumentWrite(
-          documentKey: entries.count == 1 ? keys[0] : try table.documentKey(for: entry), packedRow: packed)
-      }
-    case .insert, .update, .delete: return nil
-    }
   }
 
   /// The keys of the rows that the mutation would change as of a time, sorted: what has to be locked before it is

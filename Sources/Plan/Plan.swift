@@ -472,6 +472,7 @@ extension StatementPlan.Body {
       switch (plan.source, plan.arbiter) {
       case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
       case (.query(let query, _), _) where query.readsTable: return .several
+      case (.values, let arbiter) where !arbiter.indexes.isEmpty: return .search
       case (_, let arbiter) where !arbiter.indexes.isEmpty: return .several
       default: return .single
       }
@@ -498,7 +499,7 @@ extension RowChoice {
   var access: StatementPlan.RowAccess {
     switch self {
     case .keys(let keys): keys.isPoints && !keys.hasSpan ? .single : .search
-    case .index: .several
+    case .index(let path): path.others.isEmpty ? .search : .several
     }
   }
 }

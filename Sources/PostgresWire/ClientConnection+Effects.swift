@@ -12,6 +12,7 @@ extension ClientConnection {
     while !carryOutAtOnce() {
       let effect = effects[nextEffect]
       nextEffect += 1
+      mustWait = false
       switch effect {
       case .authenticate(let request): await authenticate(request)
       case .query(let sql): await query(sql)
@@ -27,6 +28,11 @@ extension ClientConnection {
   /// Carries out `effects` up to the first that has to wait.
   /// - Returns: whether there was none.
   func carryOutAtOnce() -> Bool {
+    if !mustWait { mustWait = !carryOutUntilWaiting() }
+    return !mustWait
+  }
+
+  private func carryOutUntilWaiting() -> Bool {
     while nextEffect < effects.count {
       switch effects[nextEffect] {
       case .send(let message): send(message)
@@ -44,7 +50,8 @@ extension ClientConnection {
       case .ready:
         guard let readiness = session?.readyAtOnce() else { return false }
         report(readiness)
-      case .authenticate, .query: return false
+      case .query(let sql): guard answerAtOnce(query: sql) else { return false }
+      case .authenticate: return false
       case .copyBytes, .copyEnd, .copyFail: break  // only while a statement pulls them: see `copyData`
       }
       nextEffect += 1
@@ -144,6 +151,19 @@ extension ClientConnection {
       machine.finished(.execute(.complete(tag: result.tag)), effects: &effects)
     case .parse, .describe(.statement), .close: return false
     }
+    return true
+  }
+
+  private func answerAtOnce(query sql: String) -> Bool {
+    guard hasRoomForResults, let result = session?.queryAtOnce(sql) else { return false }
+    let start = out.writerIndex
+    if let columns = result.columns { send(.rowDescription(columns)) }
+    guard write(result) else {
+      out.moveWriterIndex(to: start)
+      return false
+    }
+    send(.commandComplete(tag: result.tag))
+    machine.finished(.query, effects: &effects)
     return true
   }
 

@@ -32,6 +32,8 @@ package actor ClientConnection {
   /// effect of this list is being carried out, and brings a list of its own.
   var effects: [ConnectionMachine.Effect] = []
   var nextEffect = 0
+  /// Whether that one was tried at once, and has to wait.
+  var mustWait = false
 
   // Input
   private var inputWaiter: CheckedContinuation<Void, Never>?

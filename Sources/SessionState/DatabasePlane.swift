@@ -152,6 +152,14 @@ package final class DatabasePlane: DataPlane {
     try await outer.nextValues(of: sequence, count: count, for: user)
   }
 
+  package func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]? {
+    outer.cachedValues(of: sequence, count: count, in: transaction)
+  }
+
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await outer.run(write, deadline: deadline)
+  }
+
   package func position(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition
   {
     try await outer.position(of: sequence, in: transaction)
@@ -247,11 +255,16 @@ private final class DatabaseTransaction: Transaction {
   func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome {
     try await cluster.run(read, deadline: deadline)
   }
-  func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { cluster.mutateAtOnce(mutation) }
 
   func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     try await cluster.mutate(mutation, deadline: deadline)
   }
+
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    try await cluster.run(write, deadline: deadline)
+  }
+
+  func attempt(_ write: LeaderWrite) -> MutationResult? { cluster.attempt(write) }
 
   func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult] {
     try await cluster.mutate(together: parts, deadline: deadline)

@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import MVCC
 import Schema
@@ -21,12 +22,29 @@ struct RowSearch: Sendable {
   /// A statement of a transaction changes so many rows at a time; the gateway asks for the rest.
   var countMax: Int
 
-  /// Whether it is over sooner than another thread would begin.
-  var isShort: Bool {
-    if case .lock(let read, _) = request.payload, case .points(let keys) = read.selection {
-      return keys.count <= 32 && read.pipeline.isCheap
+  /// The rows, if the loop finds them sooner than another thread would begin.
+  func runBriefly() throws(MVCCError) -> FoundRows? {
+    let table = evaluator.codec
+    var (filter, limit): (Expression?, Int?)
+    switch request.payload {
+    case .lock(let read, let locking):
+      if case .points(let keys) = read.selection { return keys.count <= 32 && read.pipeline.isCheap ? try run() : nil }
+      filter = read.pipeline.filter
+      if locking.policy != .skipLocked, case .rows(_, let most) = read.pipeline.output { limit = most }
+    case .rows(let mutation): filter = mutation.filter
+    case .documents, .entries, .run: return nil
     }
-    return false
+    // Other requests of transactions come for statements that have many rows.
+    guard request.whole != nil || request.transaction == nil, let selection = request.searchedSelection,
+      selection.isWithin(evaluator.bounds)
+    else { return nil }
+    let keyColumns = table.table.keyPositions.map { Expression.column($0, table.table.columns[$0].type) }
+    let read = TableRead(
+      table: table.table.id, schemaVersion: table.table.version, selection: selection,
+      pipeline: RowPipeline(filter: filter, output: .rows(projection: keyColumns, limit: limit)), isOrdered: true)
+    let executor = ReadExecutor(reader: reader, bounds: evaluator.bounds, context: evaluator.context)
+    let keys = try? executor.fewRows(of: read, at: time)?.map { try table.table.documentKey(keyValues: $0) }
+    return keys.map { FoundRows(keys: $0, time: time) }
   }
 
   func run(until mark: CancellationMark? = nil) throws(MVCCError) -> FoundRows {

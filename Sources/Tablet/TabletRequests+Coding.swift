@@ -13,6 +13,10 @@ extension MutateRequest {
     writer.writeVarint(id.sequence)
     writer.writeVarint(floor)
     writer.writeOptional(transaction) { $0.write($1) }
+    if let whole {
+      writer.write(UInt8(4))
+      whole.write(to: &writer)
+    }
     switch payload {
     case .rows(let mutation):
       writer.write(UInt8(0))
@@ -45,7 +49,9 @@ extension MutateRequest {
     id = RequestID(client: client, sequence: try reader.readVarint())
     floor = try reader.readVarint()
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionContext() }
-    switch try reader.readByte() {
+    var kind = try reader.readByte()
+    if kind == 4 { (whole, kind) = (try Whole(from: &reader), try reader.readByte()) }
+    switch kind {
     case 0: payload = .rows(try reader.readTableMutation())
     case 1: payload = .documents(try reader.readDocumentWrites())
     case 2: payload = .lock(try reader.readTableRead(), try reader.readRowLocking())
@@ -58,6 +64,34 @@ extension MutateRequest {
         })
     case 9 where transaction == nil: payload = .run(try Ingestion(from: &reader))
     default: throw .malformed(what: "mutation payload")
+    }
+  }
+}
+
+extension MutateRequest.Whole {
+  fileprivate func write(to writer: inout ByteWriter) {
+    writer.writeVarint(catalogVersion)
+    switch lookup {
+    case nil: writer.write(UInt8(0))
+    case .rows(let read):
+      writer.write(UInt8(1))
+      writer.write(read)
+    case .arbiters(let indexes, let hasPrimaryKey):
+      writer.write(UInt8(2))
+      writer.writeArray(indexes) { $0.writeVarint(UInt64($1.rawValue)) }
+      writer.write(hasPrimaryKey)
+    }
+  }
+
+  fileprivate init(from reader: inout ByteReader) throws(CodingError) {
+    self.init(catalogVersion: try reader.readVarint(), lookup: nil)
+    switch try reader.readByte() {
+    case 0: break
+    case 1: lookup = .rows(try reader.readTableRead())
+    case 2:
+      let indexes = try reader.readArray { reader throws(CodingError) in TableID(try reader.readNarrow()) }
+      lookup = .arbiters(indexes, hasPrimaryKey: try reader.readBool())
+    default: throw .malformed(what: "look-up of a statement")
     }
   }
 }

@@ -15,6 +15,27 @@ package struct MutateRequest: Sendable {
   /// Nil for a write that is a transaction of its own.
   package var transaction: TransactionContext?
 
+  /// Set where the request is all of a statement (`LeaderWrite`).
+  package var whole: Whole?
+
+  package struct Whole: Sendable {
+    /// The gateway's: a leader that is behind may not know all that depends on the table.
+    package var catalogVersion: UInt64
+    package var lookup: IndexLookup?
+    /// False for a call on the leader's own loop, which takes its answer with it.
+    var mayWait = true
+    /// Set where the host has found that it takes too long.
+    var isTooLong = false
+
+    /// The most rows of a statement that a leader evaluates in one turn, with all that follows from them.
+    package static let rowsMax = 512
+
+    package init(catalogVersion: UInt64, lookup: IndexLookup?) {
+      self.catalogVersion = catalogVersion
+      self.lookup = lookup
+    }
+  }
+
   package enum Payload: Sendable {
     case rows(TableMutation)
     /// Locks rows and reads them: the rows are the answer's `returned`. Within a transaction only.
@@ -38,13 +59,32 @@ package struct MutateRequest: Sendable {
   }
 
   package init(
-    tablet: TabletID, id: RequestID, floor: UInt64, payload: Payload, transaction: TransactionContext? = nil
+    tablet: TabletID, id: RequestID, floor: UInt64, payload: Payload, whole: Whole? = nil,
+    transaction: TransactionContext? = nil
   ) {
+    self.whole = whole
     self.tablet = tablet
     self.id = id
     self.floor = floor
     self.payload = payload
     self.transaction = transaction
+  }
+}
+
+extension MutateRequest.Payload {
+  /// The same of other rows.
+  package func restricted(to selection: KeySelection) -> Self {
+    if case .lock(var read, let locking) = self {
+      read.selection = selection
+      return .lock(read, locking)
+    }
+    guard case .rows(var mutation) = self else { return self }
+    switch mutation.mutation {
+    case .insert: break
+    case .update(_, let filter, let assignments): mutation.mutation = .update(selection, filter: filter, assignments)
+    case .delete(_, let filter): mutation.mutation = .delete(selection, filter: filter)
+    }
+    return .rows(mutation)
   }
 }
 
@@ -145,4 +185,9 @@ package enum TabletAnswer<Value: Sendable>: Sendable {
   case moved
   /// It was proposed, and leadership was lost: ask again with the same request id.
   case outcomeUnknown
+}
+
+extension ClusterVersion {
+  /// From here on a gateway sends whole statements that write to leaders.
+  package static let leaderWrites: UInt32 = 11
 }

@@ -66,7 +66,13 @@ package struct MutateAnswer: Sendable {
   /// What is left of a statement that changes very many rows: the gateway asks for it next.
   package var rest: Rest?
 
+  /// Whether the leader has left a whole statement to the gateway, and done nothing of it.
+  package var isDeclined: Bool { rest == .whole }
+
   package struct Rest: Hashable, Sendable {
+    /// No search has begun.
+    static let whole = Rest(ranges: [], time: .zero)
+
     package var ranges: [KeyRange]
     /// The time as of which rows were looked for.
     package var time: HybridTime

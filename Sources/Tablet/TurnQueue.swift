@@ -85,13 +85,18 @@ package final class TurnQueue {
 
   /// Begins a request, and takes its answer if that is there at once: it then costs no turn.
   func answerAtOnce(to token: RequestToken, _ begin: (RequestToken) -> Void) -> ReplicaAnswer? {
+    let first = effects.count
     isWatched = true
     begin(token)
     isWatched = false
     defer { if !effects.isEmpty { scheduleTurn() } }
-    guard case .answer(token, let answer)? = effects.last else { return nil }
-    effects.removeLast()
-    return answer
+    // Locks that it has given back may have let others be answered behind it.
+    for index in effects.indices.dropFirst(first).reversed() {
+      guard case .answer(token, let answer) = effects[index] else { continue }
+      effects.remove(at: index)
+      return answer
+    }
+    return nil
   }
 
   /// Runs the turn of the replicas that are marked so far. Marks made meanwhile are for the next turn.

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Schema
+import Tablet
 import Values
 
 /// What a transaction has left to be judged of its deferred constraints. Of foreign keys: for each, the values that a row referred to

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Schema
 import Synchronization
+import Tablet
 import Values
 
 /// Carries out single requests within one transaction, and nothing that would follow from them.
@@ -415,11 +416,5 @@ extension SQLError {
     var error = self
     (error.schema, error.table) = (table.schema, table.name)
     return error
-  }
-}
-
-extension Row {
-  func isEqual(to other: Row, at positions: [Int]) -> Bool {
-    positions.allSatisfy { Datum.compare(self[$0], other[$0]) == 0 }
   }
 }

@@ -26,6 +26,14 @@ extension Gateway {
     }
   }
 
+  package func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]? {
+    guard catalog.holder(of: sequence, besides: transaction) == nil,
+      let counter = try? counter(of: sequence, in: transaction)
+    else { return nil }
+    let values = sequences.take(counter, count: count, orNone: true)
+    return values.isEmpty ? nil : values
+  }
+
   private static var catchUpNanoseconds: UInt64 { 5_000_000 }
 
   package func position(

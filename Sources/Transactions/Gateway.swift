@@ -118,19 +118,10 @@ package final class Gateway: DataPlane, Sendable {
   ) async throws(SQLError) -> MutationResult {
     try await awaitWritable(
       mutation.table, for: nil, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline)
-    let catalog = self.catalog
-    let table = try table(mutation.table, version: mutation.schemaVersion, in: catalog)
-    if mutation.standsAlone(on: table, in: catalog), let tablet = try soleTablet(of: mutation, table) {
-      do throws(SQLError) {
-        return try await mutate(tablet, table: table, mutation, deadline: deadline)
-      } catch  where error.state == .programLimitExceeded || error.state == .lockNotAvailable {
-        // Too much for one entry of the log: a transaction stages it in pieces. Or it waits long for a lock: a transaction
-        // waits as long as `lock_timeout` says, and the deadlock search sees it.
-      }
-    }
-    let transaction = begin(options)
+    if let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) { return result }
+    let transaction = beginTransaction(options)
     do throws(SQLError) {
-      let result = try await transaction.mutate(mutation, deadline: deadline)
+      let result = try await transaction.mutateInSteps(mutation, deadline: deadline)
       try await transaction.commit(deadline: deadline)
       return result
     } catch {
@@ -139,31 +130,31 @@ package final class Gateway: DataPlane, Sendable {
     }
   }
 
-  /// The tablet that all rows of the mutation are in: then it is evaluated and committed there in one round.
-  private func soleTablet(
-    of mutation: TableMutation, _ table: TableDescriptor
-  ) throws(SQLError) -> TabletDescriptor? {
-    let shares = TabletShares(of: table, in: catalog)
-    switch mutation.mutation {
-    case .insert(let rows, _):
-      var sole: Int?
-      for row in rows {
-        let index = shares.index(of: try table.documentKey(for: row))
-        if let sole, sole != index { return nil }
-        sole = index
-      }
-      return sole.map { shares.parts[$0].tablet }
-    case .update(let selection, _, _), .delete(let selection, _):
-      let parts = shares.shares(of: selection)
-      return parts.count == 1 ? parts[0].tablet : nil
+  /// Evaluated and committed in one tablet, in one round.
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    let catalog = self.catalog
+    guard case .change = write.action, let route = WriteRoute(write, in: catalog, router.catalog),
+      let tablet = catalog.tablets[route.tablet], blocker(ofWritesTo: route.dependents.table.id, by: nil) == nil
+    else { return nil }
+    if !route.standsAlone {
+      guard catalog.clusterVersion >= ClusterVersion.leaderWrites, route.fitsWhole,
+        route.related.allSatisfy({ blocker(ofWritesTo: $0.codec.table.id, by: nil) == nil }),
+        !router.runtime.faults.perturb("carry out a statement in steps")
+      else { return nil }
     }
-  }
-
-  private func mutate(
-    _ tablet: TabletDescriptor, table: TableDescriptor, _ mutation: TableMutation, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    if let result = try await mutateUnmoved(tablet, table: table, mutation, deadline: deadline) { return result }
-    throw await moved(table, from: tablet)
+    switch try await router.mutate(
+      tablet, route.payload, whole: route.standsAlone ? nil : route.whole, deadline: deadline)
+    {
+    case .done(let answer): return answer.result
+    // Too much for one entry of the log: a transaction stages it in pieces. Or it waits long for a lock: a transaction
+    // waits as long as `lock_timeout` says, and the deadlock search sees it. Or the leader has declined.
+    case .failed(let error) where error.state == .programLimitExceeded || error.state == .lockNotAvailable: return nil
+    case .failed(let error): throw error
+    case .schemaMismatch, .unknownTablet: throw await changed(route.dependents.table)
+    case .moved: throw await moved(route.dependents.table, from: tablet)
+    case .notLeader, .notReady, .noRoom, .outcomeUnknown:
+      throw SQLError(.internalError, "the router passed on an answer that it must handle")
+    }
   }
 
   /// - Returns: nil where another tablet has some of the rows by now. Nothing was done then.

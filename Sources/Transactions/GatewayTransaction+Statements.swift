@@ -169,9 +169,9 @@ extension GatewayTransaction {
     try await early.take(changes)
   }
 
-  private func answer(
-    to payload: MutateRequest.Payload, in tablet: TabletDescriptor, isWhole: Bool, statement: UInt32,
-    readTime: HybridTime?, isolation: IsolationLevel, deadline: Deadline?
+  func answer(
+    to payload: MutateRequest.Payload, whole: MutateRequest.Whole? = nil, in tablet: TabletDescriptor, isWhole: Bool,
+    statement: UInt32, readTime: HybridTime?, isolation: IsolationLevel, deadline: Deadline?
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     do throws(SQLError) {
       try await confirmReshapedParticipants()
@@ -185,7 +185,7 @@ extension GatewayTransaction {
         return context
       }
       context.isWhole = isWhole
-      let answer = try await router.mutate(tablet, payload, transaction: context, deadline: deadline) {
+      let answer = try await router.mutate(tablet, payload, whole: whole, transaction: context, deadline: deadline) {
         state.withLock { $0.waits }.contains { router.now < $0.reported + 2_000_000_000 }
       }
       if case .done(let done) = answer {
@@ -205,7 +205,7 @@ extension GatewayTransaction {
 }
 
 extension MutateRequest.Payload {
-  fileprivate var selection: KeySelection? {
+  var selection: KeySelection? {
     switch self {
     case .lock(let read, _): read.selection
     case .rows(let mutation):
@@ -228,20 +228,5 @@ extension MutateRequest.Payload {
       )
     case .insert, .update, .delete: return (self, nil)
     }
-  }
-
-  /// The same of other rows.
-  func restricted(to selection: KeySelection) -> Self {
-    if case .lock(var read, let locking) = self {
-      read.selection = selection
-      return .lock(read, locking)
-    }
-    guard case .rows(var mutation) = self else { return self }
-    switch mutation.mutation {
-    case .insert: break
-    case .update(_, let filter, let assignments): mutation.mutation = .update(selection, filter: filter, assignments)
-    case .delete(_, let filter): mutation.mutation = .delete(selection, filter: filter)
-    }
-    return .rows(mutation)
   }
 }

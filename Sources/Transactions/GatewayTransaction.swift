@@ -266,7 +266,12 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   // MARK: Writes
 
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    if !Task.isCancelled, let result = mutateAtOnce(mutation) { return result }
+    if let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) { return result }
+    return try await mutateInSteps(mutation, deadline: deadline)
+  }
+
+  /// One request after the other: the rows, then what follows from them.
+  func mutateInSteps(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     let catalog = catalog
     let table = try table(of: mutation)
     return try await DependentWrites(in: catalog, through: self, deadline: deadline).mutate(mutation, of: table)

@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Schema
+import Tablet
 import Values
 
 /// What a foreign key of `child` does about keys of `table` that went away.

@@ -183,13 +183,14 @@ package final class Router: Sendable {
 
   /// A write: a transaction of its own, or a statement of one.
   func mutate(
-    _ tablet: TabletDescriptor, _ payload: MutateRequest.Payload, transaction: TransactionContext? = nil,
+    _ tablet: TabletDescriptor, _ payload: MutateRequest.Payload, whole: MutateRequest.Whole? = nil,
+    transaction: TransactionContext? = nil,
     deadline: Deadline?, waitsForLock: () -> Bool = { false }
   ) async throws(SQLError) -> TabletAnswer<MutateAnswer> {
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
     let request = MutateRequest(
-      tablet: tablet.id, id: ticket.id, floor: ticket.floor, payload: payload, transaction: transaction)
+      tablet: tablet.id, id: ticket.id, floor: ticket.floor, payload: payload, whole: whole, transaction: transaction)
     let members = tablet.members
     let isLong = request.searchedSelection.map { $0.isRange || !payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in

@@ -20,8 +20,13 @@ final class SequenceCache: Sendable {
   }
   private let stocks = Mutex<[TableID: [StorageID: Deque<Range>]]>([:])
 
-  func take(_ counter: Counter, count: Int) -> [Int64] {
+  /// - Parameter orNone: whether it takes none where it has fewer.
+  func take(_ counter: Counter, count: Int, orNone: Bool = false) -> [Int64] {
     stocks.withLock { stocks in
+      if orNone, count > 1 {
+        let left = stocks[counter.sequence]?[counter.storage]?.reduce(0) { $0 + min($1.left, Int64(count)) } ?? 0
+        if left < count { return [] }
+      }
       guard var ranges = stocks[counter.sequence]?.removeValue(forKey: counter.storage) else { return [] }
       var values: [Int64] = []
       while values.count < count, var first = ranges.popFirst() {

@@ -62,9 +62,19 @@ extension Sample {
     let context = TransactionContext(
       id: id, isolation: .serializable, readTime: Example.later, statement: 7, oldestRunning: 6, lastKept: 5, epoch: 4,
       lockTimeoutMilliseconds: 300)
-    let mutations = payloads.map { name, payload in
+    var mutations = payloads.map { name, payload in
       var request = MutateRequest(tablet: tablet, id: request, floor: 8, payload: payload, transaction: context)
       if case .run = payload { request.transaction = nil }
+      return Sample(name, bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() }
+    }
+    let lookups: KeyValuePairs<String, IndexLookup?> = [
+      "whole statement": nil, "whole statement by an index": .rows(read),
+      "whole statement with arbiters": .arbiters([TableID(16_390)], hasPrimaryKey: true),
+    ]
+    mutations += lookups.map { name, lookup in
+      let request = MutateRequest(
+        tablet: tablet, id: request, floor: 8, payload: rows(.delete(points, filter: nil)),
+        whole: MutateRequest.Whole(catalogVersion: 9, lookup: lookup))
       return Sample(name, bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() }
     }
     let commit = CommitStep(

@@ -120,6 +120,30 @@ import Testing
     #expect(await [value(first, 1), value(first, 3), value(second, 3)] == ["a", "c", "temporary"])
   }
 
+  @Test("The unnamed statement without parameters is lifted, and follows a change of its table")
+  func unnamedStatement() async throws {
+    let node = Node(.whenRepeated)
+    let test = try await node.session()
+    let (session, other) = (test.session, try await node.session(2))
+    _ = await other.transcript("CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, 'a'), (2, 'b')")
+    func rows(parameters: [ArraySlice<UInt8>?] = []) async throws -> String {
+      let sink = TranscriptSink()
+      try await session.bind(portal: "", statement: "", parameters: parameters, parameterFormats: [], resultFormats: [])
+      _ = try await session.execute(portal: "", maxRows: 0, sink: sink)
+      try await session.sync()
+      return sink.text
+    }
+    for (id, value) in [(1, "a"), (2, "b")] {
+      try await session.parse(name: "", sql: "SELECT v FROM t WHERE id = \(id)", parameterTypes: [])
+      #expect(try await session.describe(statement: "").parameterTypes.isEmpty)
+      #expect(try await rows() == value)
+    }
+    #expect(node.liftedRuns == 1)
+    await #expect(throws: (any Error).self) { try await rows(parameters: [[0x31]]) }
+    _ = await other.transcript("DROP TABLE t; CREATE TABLE t AS SELECT 2.0 AS id, 'new' AS v")
+    #expect(try await rows() == "new")
+  }
+
   @Test("The node forgets plans beyond its limit")
   func bound() async throws {
     let node = Node(.whenRepeated, planBytesMax: 100_000)

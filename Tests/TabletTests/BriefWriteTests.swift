@@ -26,8 +26,7 @@ struct BriefWriteTests {
 
   @Test("leaves nothing behind where it is declined")
   func declined() throws {
-    #expect(try group.increaseAtOnce(1, in: a, entries: nil) == "declined")
-    #expect(try group.increaseAtOnce(9, in: a) == "declined")
+    #expect(try group.increaseAtOnce(1, in: a, catalogVersion: .max) == "declined")
     #expect(try group.increaseAtOnce(1, in: a, at: 1) == "declined")
     #expect(try group.increaseAtOnce(1, in: b) == "1")
   }

@@ -180,14 +180,17 @@ final class ReplicaGroup {
     write(try Self.increase(key), in: transaction, at: replica, retrying: first)
   }
 
-  /// The same without a request: the value, or "declined".
-  /// - Parameter entries: what follows in indexes; nil where that fails.
-  func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0, entries: [TableMutation]? = [])
+  /// The same without waiting: the value, or "declined".
+  func increaseAtOnce(_ key: Int64, in transaction: Transaction, at replica: Int = 0, catalogVersion: UInt64 = 0)
     throws -> String
   {
-    let answer = replicas[replica].mutateAtOnce(Self.rows(try Self.increase(key)), nextContext(of: transaction)) { _ in
-      entries
-    }
+    number += 1
+    let request = MutateRequest(
+      tablet: Self.tablet, id: Self.id(of: RequestToken(number)), floor: 0,
+      payload: .rows(Self.rows(try Self.increase(key))),
+      whole: MutateRequest.Whole(catalogVersion: catalogVersion, lookup: nil), transaction: nextContext(of: transaction)
+    )
+    let answer = replicas[replica].attempt(request, token: RequestToken(number))
     guard let answer else { return "declined" }
     let token = ask { answers[$0] = .write(.done(answer)) }
     transaction.statements.append(token)

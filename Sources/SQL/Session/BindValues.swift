@@ -7,10 +7,12 @@ import Values
 
 extension StatementPlan {
   /// - Parameter name: of the prepared statement, for errors.
+  /// - Parameter lifted: the values of literals, where the parameters stand for these and the client knows of none.
   func values(
     of parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat], named name: String,
-    _ settings: FormatSettings, _ encoding: ClientEncoding, now: Int64
+    _ settings: FormatSettings, _ encoding: ClientEncoding, now: Int64, lifted: [Datum]? = nil
   ) throws(SQLError) -> [Datum] {
+    let userParameterCount = lifted == nil ? userParameterCount : 0
     guard parameters.count == userParameterCount else {
       throw SQLError(
         .protocolViolation,
@@ -22,6 +24,7 @@ extension StatementPlan {
         .protocolViolation,
         "bind message has \(parameterFormats.count) parameter formats but \(parameters.count) parameters")
     }
+    if let lifted { return lifted }
     var values: [Datum] = []
     values.reserveCapacity(parameters.count + slots.count)
     for (index, parameter) in parameters.enumerated() {

@@ -24,7 +24,7 @@ final class CachedStatement {
   private(set) var planningNanoseconds: UInt64 = 0
   /// Whether the session's loop may carry the plan out.
   private(set) var isCheap = false
-  private(set) var rowWrite: RowWrite?
+  private(set) var writePlan: WritePlan?
   private(set) var leaderQuery: LeaderQuery?
   private var mayBeShort = false
   private(set) var joinPlans: JoinPlanCache?
@@ -84,11 +84,13 @@ final class CachedStatement {
       made = try Self.bind(statement, given: given, context: context)
     } catch { throw error.located(in: text) }
     if isPrepared, let plan, !plan.yieldsSameColumns(as: made) {
-      throw SQLError(.featureNotSupported, "cached plan must not change result type")
+      throw Self.changedResult
     }
     keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
     return made
   }
+
+  static var changedResult: SQLError { SQLError(.featureNotSupported, "cached plan must not change result type") }
 
   /// Makes the first plan of a client's statement on another thread.
   func plan(
@@ -133,7 +135,7 @@ final class CachedStatement {
     isCheap = made.isCheap(in: catalog)
     joinPlans = isCheap || !made.isReusable ? nil : JoinPlanCache()
     mayBeShort = if case .select(let query) = made.body { made.changes.isEmpty && query.mayBeShort } else { false }
-    rowWrite = statement.readTime == nil && isCheap ? RowWrite(made) : nil
+    writePlan = statement.readTime == nil ? WritePlan.of(made, isCheap: isCheap) : nil
     leaderQuery = statement.readTime == nil ? LeaderQuery(made) : nil
     catalogVersion = catalog.version
     self.viewOf = viewOf

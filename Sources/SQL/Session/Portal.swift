@@ -29,6 +29,8 @@ final class Portal {
   var isStarted = false
   /// It ran to its end and cannot run again.
   var isDone = false
+  /// What an attempt has made of its statement before it had to wait. It may have taken values of a sequence.
+  var begunWrite: (plan: WritePlan, step: Result<WritePlan.Step, SQLError>)?
 
   enum Hold {
     case none

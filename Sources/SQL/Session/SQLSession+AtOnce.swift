@@ -35,11 +35,38 @@ extension SQLSession {
         portal.rows == nil, !portal.isDone
       else { return nil }
       if session.declinedStatement.take() === portal.statement { return nil }
-      return session.measured(portal.statement) {
+      return session.measured(portal.statement, sentText: portal.sentText) {
         if let begun = session.beginBlock(portal) { return begun }
         guard session.transaction == nil ? syncFollows : session.transaction?.phase == .block else { return nil }
         return session.isReady(portal.statement) ? session.answer(portal) : nil
       }
+    }
+  }
+
+  package nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? {
+    assumeIsolated { session in
+      guard sql.utf8.count <= Self.shortTextBytesMax, !session.settings.clientEncoding.converts,
+        session.transaction == nil || session.transaction?.phase == .block
+      else { return nil }
+      session.portals[""] = nil
+      session.statementTime = session.now()
+      guard let statements = try? session.statements(of: sql) else { return nil }
+      if statements.count == 1, let portal = statements.first {
+        let result = session.measured(portal.statement, sentText: portal.sentText) {
+          if let begun = session.beginBlock(portal) { return begun }
+          guard session.isReady(portal.statement), (try? session.requireNotFailed(portal.statement)) != nil else {
+            return nil
+          }
+          portal.columns = portal.statement.plan?.columns
+          return session.answer(portal)
+        }
+        if let result {
+          if session.transaction == nil { session.dropPortals() }
+          return result
+        }
+      }
+      session.declinedQuery = (sql, statements)
+      return nil
     }
   }
 
@@ -65,7 +92,8 @@ extension SQLSession {
     assumeIsolated { session in
       // A row that cannot be converted would fail after its statement has run.
       guard !session.settings.clientEncoding.converts, let statement = session.prepared[name] else { return nil }
-      let result = session.measured(statement) {
+      let sentText = statement.lifted == nil ? nil : session.liftedStatements.unnamed?.sql
+      let result = session.measured(statement, sentText: sentText) {
         session.transaction == nil
           ? try? session.lookUp(statement, name, parameters, parameterFormats, resultFormats)
           : try? session.answerInBlock(statement, name, parameters, parameterFormats, resultFormats)
@@ -81,13 +109,13 @@ extension SQLSession {
     guard transaction?.phase == .block, isReady(statement) else { return nil }
     let portal = try makePortal("", of: name, parameters, parameterFormats, resultFormats)
     let result = answer(portal)
-    if result == nil { declinedStatement = statement }
+    if result == nil { (declinedStatement, declinedBind) = (statement, (portal, parameters)) }
     return result
   }
 
   /// Whether the statement has a plan that may run at once, and the session may use it now.
   func isReady(_ statement: CachedStatement) -> Bool {
-    guard statement.rowWrite != nil || statement.leaderQuery?.isComplete == true, readsThePresent,
+    guard statement.writePlan != nil || statement.leaderQuery?.isComplete == true, readsThePresent,
       !settings.isHomeRegionOnly
     else { return false }
     let data = transaction?.data
@@ -98,7 +126,8 @@ extension SQLSession {
     _ statement: CachedStatement, _ name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
   ) throws(SQLError) -> ImmediateResult? {
-    guard let query = statement.leaderQuery, isReady(statement), let plan = statement.plan else { return nil }
+    guard let query = statement.leaderQuery, statement.lifted == nil, isReady(statement), let plan = statement.plan
+    else { return nil }
     try requireNotFailed(statement)
     messageCame(statement.text)
     let format = formatSettings
@@ -135,8 +164,8 @@ extension SQLSession {
   /// Runs a query of a few rows, alone or in a block, or a block's write of a few.
   private func answer(_ portal: Portal) -> ImmediateResult? {
     do throws(SQLError) {
-      messageCame(portal.statement.text)
-      if let write = portal.statement.rowWrite { return try run(write, portal) }
+      messageCame(portal.sentText ?? portal.statement.text)
+      if let write = portal.statement.writePlan { return try attempt(write, portal) }
       guard let found = try rows(of: portal) else { return nil }
       if transaction != nil {
         transaction?.statementCount += 1
@@ -153,25 +182,26 @@ extension SQLSession {
     }
   }
 
-  private func run(_ write: RowWrite, _ portal: Portal) throws(SQLError) -> ImmediateResult? {
-    guard let transaction, !settings.isReadOnly else { return nil }
+  private func attempt(_ plan: WritePlan, _ portal: Portal) throws(SQLError) -> ImmediateResult? {
+    guard let transaction, !settings.isReadOnly, portal.begunWrite == nil else { return nil }
     try requireNotFailed(portal.statement)
-    guard try beginStatement(), let mutation = try write.mutation(evaluation(parameters: portal.parameters)),
-      let result = transaction.data?.mutateAtOnce(mutation)
-    else { return nil }
-    portal.isDone = true
+    guard try beginStatement(), let data = transaction.data, mayUse(plan, in: data) else { return nil }
+    let step = step(of: plan, evaluation(parameters: portal.parameters))
+    guard case .success(.send(let write)) = step, let result = data.attempt(write) else {
+      portal.begunWrite = (plan, step)
+      return nil
+    }
+    (transaction.hasQueried, transaction.mayHaveWritten) = (true, true)
     transaction.statementCount += 1
+    if plan.tag == .select {
+      portal.rows = PortalRows(cursor: ListCursor([]), tagName: .select, count: nil, memory: nil)
+    } else {
+      portal.isDone = true
+      transaction.rowsChanged[plan.table.id, default: RowChanges()].add(result.affectedCount, by: plan.tag)
+    }
     return ImmediateResult(
-      rows: result.returned, columns: portal.columns, settings: formatSettings, tag: note(result, of: write))
-  }
-
-  /// Counts a write that has succeeded.
-  /// - Returns: its command tag.
-  func note(_ result: MutationResult, of write: RowWrite) -> String {
-    transaction?.hasQueried = true
-    transaction?.mayHaveWritten = true
-    transaction?.rowsChanged[write.table.id, default: RowChanges()].add(result.affectedCount, by: write.tag)
-    return write.tag.tag(count: result.affectedCount)
+      rows: result.returned, columns: portal.columns, settings: formatSettings,
+      tag: plan.tag.tag(count: result.affectedCount))
   }
 
   private func rows(of portal: Portal) throws(SQLError) -> [Row]? {
@@ -194,7 +224,8 @@ extension SQLSession {
       transaction?.hasQueried = true
     }
     // Other portals may have rows that have to be kept first (`keepOpenRows`), and a snapshot may have to be waited for.
-    guard let data = transaction?.data, portals.count == 1, data.options.isolation == .readCommitted || data.hasSnapshot
+    guard let data = transaction?.data, !portals.values.contains(where: { $0.rows != nil }),
+      data.options.isolation == .readCommitted || data.hasSnapshot
     else { return false }
     data.beginStatement()
     return true

@@ -117,7 +117,9 @@ extension SQLSession {
   }
 
   func keepOpenRows(writing: Bool) async throws(SQLError) {
-    guard let data = transaction?.data, !portals.isEmpty, Rule.cursorsAreSnapshots.holds else { return }
+    guard let data = transaction?.data, portals.values.contains(where: { $0.rows != nil }),
+      Rule.cursorsAreSnapshots.holds
+    else { return }
     let memoryMax = limits.execution.memoryBytesMax
     var size = 0
     for (name, portal) in portals.sorted(by: { $0.value.number < $1.value.number }) {

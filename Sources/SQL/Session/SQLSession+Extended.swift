@@ -24,6 +24,7 @@ extension SQLSession {
     if !name.isEmpty, prepared[name] != nil {
       throw SQLError(.duplicatePreparedStatement, "prepared statement \"\(name)\" already exists")
     }
+    if name.isEmpty, parameterTypes.isEmpty, try prepareLifted(sql) { return }
     var given: [SQLType] = []
     for oid in parameterTypes {
       if oid == 0 {
@@ -98,8 +99,14 @@ extension SQLSession {
     _ portal: String, of name: String, _ parameters: [ArraySlice<UInt8>?], _ parameterFormats: [DataFormat],
     _ resultFormats: [DataFormat]
   ) throws(SQLError) -> Portal {
-    guard let statement = prepared[name] else { throw Self.noStatement(name) }
+    let declined = declinedBind.take()
+    let (statement, lifted) = try preparedStatement(name)
     try requireNotFailed(statement)
+    if let declined, declined.portal.statement === statement, declined.parameters == parameters,
+      portals[portal] === declined.portal
+    {
+      return declined.portal
+    }
     if !portal.isEmpty, portals[portal] != nil {
       throw SQLError(.duplicateCursor, "cursor \"\(portal)\" already exists")
     }
@@ -113,11 +120,12 @@ extension SQLSession {
     }
     let plan = try plan(of: statement)
     let values = try plan.values(
-      of: parameters, parameterFormats, named: name, formatSettings, settings.clientEncoding, now: now())
+      of: parameters, parameterFormats, named: name, formatSettings, settings.clientEncoding, now: now(),
+      lifted: lifted?.values)
     let memory = try memory(for: parameters)
     let columns = try columns(of: statement, plan)?.formatted(resultFormats)
     let made = Portal(statement: statement, parameters: values, columns: columns)
-    made.parameterMemory = memory
+    (made.parameterMemory, made.sentText) = (memory, lifted?.sql)
     add(made, as: portal)
     return made
   }
@@ -151,14 +159,15 @@ extension SQLSession {
 
   package func describe(statement name: String) async throws(SQLError) -> StatementDescription {
     do throws(SQLError) {
-      guard let statement = prepared[name] else { throw Self.noStatement(name) }
+      if let statement = prepared[name] { try await requireCurrentCatalogInTask(for: statement) }
+      let (statement, lifted) = try preparedStatement(name)
       if statement.isEmpty { return StatementDescription(parameterTypes: [], columns: nil) }
-      try await requireCurrentCatalogInTask(for: statement)
       let plan = try plan(of: statement)
       let columns = try columns(of: statement, plan)
       if columns != nil { try requireNotFailed(statement) }
       return StatementDescription(
-        parameterTypes: Array(plan.parameterTypes.prefix(plan.userParameterCount)), columns: columns)
+        parameterTypes: lifted == nil ? Array(plan.parameterTypes.prefix(plan.userParameterCount)) : [],
+        columns: columns)
     } catch {
       await fail(with: error)
       throw error
@@ -182,7 +191,7 @@ extension SQLSession {
     do throws(SQLError) {
       guard let portal = portals[name] else { throw Self.noPortal(name) }
       if portal.statement.isEmpty { return .empty }
-      messageCame(portal.statement.text)
+      messageCame(portal.sentText ?? portal.statement.text)
       if portal.isDone {
         throw SQLError(
           .objectNotInPrerequisiteState, "portal \"\(name)\" cannot be run")
@@ -206,10 +215,6 @@ extension SQLSession {
   private func execute(maxRows: Int, sink: any ResultSink) async throws(SQLError) -> ExecuteOutcome {
     guard case .portal(let portal) = current else { throw SQLError(.internalError, "no portal to run") }
     try requireNotFailed(portal.statement)
-    if portal.columns == nil, let tag = try await runDirectly(portal) {
-      portal.isDone = true
-      return .complete(tag: tag)
-    }
     if portal.rows == nil, let tag = try await start(portal, sink: sink) { return .complete(tag: tag) }
     guard let rows = portal.rows else { throw SQLError(.internalError, "a portal without rows") }
     // FETCH moves its cursor all the way, however few of its rows the client asks for.
@@ -231,7 +236,12 @@ extension SQLSession {
   func start(_ portal: Portal, sink: any ResultSink) async throws(SQLError) -> String? {
     portal.isStarted = true
     try await requireCurrentCatalog(for: portal.statement)
-    let execution = try begin(portal.statement, parameters: portal.parameters)
+    var execution = try begin(portal.statement, parameters: portal.parameters)
+    if portal.sentText != nil,
+      !mayUseLiftedPlans || !portal.statement.isCurrent(catalog.version, nil, settings.generation)
+    {
+      execution = try replanned(execution, of: portal)
+    }
     switch try await start(execution, sink: sink) {
     case .command(let tag):
       portal.isDone = true
@@ -240,29 +250,6 @@ extension SQLSession {
       portal.rows = PortalRows(cursor: cursor, tagName: tagName, count: count, memory: limits.execution.memory)
       portal.readsInSteps = execution.plan.readsInSteps
       if portal.columns == nil { portal.columns = columns }
-      return nil
-    }
-  }
-
-  /// The most frequent statements that wait need no executor: the COMMIT of a block, and a write by key that stands alone.
-  /// - Returns: the command tag; nil, with nothing written, where the statement has to take the general way.
-  private func runDirectly(_ portal: Portal) async throws(SQLError) -> String? {
-    if transaction?.phase == .block, case .transaction(.commit(chain: false)) = portal.statement.statement.syntax {
-      passOnLockTimeout()
-      try await commitTransaction()
-      return "COMMIT"
-    }
-    guard transaction == nil, mayCommitByItself, !settings.isReadOnly, settings.lockTimeoutMilliseconds == 0,
-      let write = portal.statement.rowWrite, isReady(portal.statement),
-      let mutation = try? write.mutation(evaluation(parameters: portal.parameters))
-    else { return nil }
-    beginImplicitTransaction()
-    let options = TransactionOptions(
-      isolation: settings.currentCharacteristics.level.isolation, processID: facts.processID)
-    do throws(SQLError) {
-      return note(try await dataPlane.mutate(mutation, options: options, deadline: statementDeadline()), of: write)
-    } catch  where error.state == .serializationFailure || error.state == .deadlockDetected {
-      registry.countRestart()
       return nil
     }
   }

@@ -4,7 +4,7 @@ import Values
 
 /// A long text is parsed and bound on the thread for queries.
 extension SQLSession {
-  private static let shortTextBytesMax = 32 << 10
+  static let shortTextBytesMax = 32 << 10
 
   /// Nil for a short text, which the session parses on its loop.
   func scriptIfLong(_ sql: String) async throws(SQLError) -> ParsedScript? {

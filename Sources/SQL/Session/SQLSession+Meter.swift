@@ -60,8 +60,11 @@ extension SQLSession {
   }
 
   /// Answers a statement without waiting, and counts it. Where `answer` declines, the general path counts it.
-  func measured(_ statement: CachedStatement, _ answer: () -> ImmediateResult?) -> ImmediateResult? {
-    let started = beginRun(of: statement)
+  func measured(_ statement: CachedStatement, sentText: String? = nil, _ answer: () -> ImmediateResult?)
+    -> ImmediateResult?
+  {
+    var started = beginRun(of: statement)
+    started.sentText = sentText
     guard let result = answer() else { return nil }
     end(started, rows: CommandTag.count(in: result.tag))
     return result
@@ -121,6 +124,7 @@ extension SQLSession {
 
   /// An error goes to the client: it is counted, and fails the transaction.
   func fail(with error: SQLError) async {
+    declinedBind = nil
     meter.count(error)
     await fail()
   }

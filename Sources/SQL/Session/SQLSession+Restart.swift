@@ -51,7 +51,7 @@ extension SQLSession {
         // It has waited for a transaction that gave the name of its table to another one.
         let isReplaced =
           error.state == .undefinedTable && catalog.version != catalogVersion
-          && (try? replanned(execution)) != nil
+          && (try? replanned(execution, of: runningPortal)) != nil
         guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone || isReplaced,
           restarts < RestartPolicy.restartsMax,
           await undo(data, to: mark)
@@ -62,7 +62,7 @@ extension SQLSession {
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
       guard await loop.sleep(nanoseconds: pause) else { throw RunningStatement.Reason.userRequest.error }
       // What it lost against may have been a change of the table.
-      execution = try replanned(execution)
+      execution = try replanned(execution, of: runningPortal)
     }
   }
 

@@ -232,20 +232,23 @@ extension SQLSession {
     case .joinedWrite(let plan):
       let isUpdate = plan.assigned != nil
       try requireWritable(isUpdate ? "UPDATE" : "DELETE")
-      return try await write(plan.table, execution, isUpdate ? .update : .delete)
+      return try await write(plan.table.id, execution, isUpdate ? .update : .delete)
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
-      let rows = try await open(plan, of: execution)
+      let rows: any RowCursor =
+        if let locked = try await send(execution) { ListCursor(locked.returned) } else {
+          try await open(plan, of: execution)
+        }
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
     case .insert(let plan):
       try requireWritable("INSERT")
-      return try await write(plan.table, execution, .insert)
+      return try await write(plan.table.id, execution, .insert)
     case .update(let plan):
       try requireWritable("UPDATE")
-      return try await write(plan.table, execution, .update)
+      return try await write(plan.table.id, execution, .update)
     case .delete(let plan):
       try requireWritable("DELETE")
-      return try await write(plan.table, execution, .delete)
+      return try await write(plan.table.id, execution, .delete)
     case .explain(let plan):
       let lines = try await explain(plan, execution)
       return .rows(ListCursor(lines), columns: execution.plan.columns, .explain, count: nil)
@@ -302,17 +305,19 @@ extension SQLSession {
     try await queryLoop.value(of: expression, context)
   }
 
-  private func write(_ table: TableDescriptor, _ execution: Execution, _ tag: CommandTag) async throws(SQLError)
+  private func write(_ table: TableID, _ execution: Execution, _ tag: CommandTag) async throws(SQLError)
     -> StatementResult
   {
     let random = self.random
     let outcome =
-      if execution.statement.isCheap {
+      if let sent = try await send(execution) {
+        sent
+      } else if execution.statement.isCheap {
         try await execution.executor.change(execution.plan.body, random: { random.next() })
       } else {
         try await computeChange(execution.plan, permittingLoad(execution))
       }
-    transaction?.rowsChanged[table.id, default: RowChanges()].add(outcome.affectedCount, by: tag)
+    transaction?.rowsChanged[table, default: RowChanges()].add(outcome.affectedCount, by: tag)
     guard let columns = execution.plan.columns else {
       return .command(tag: tag.tag(count: outcome.affectedCount))
     }

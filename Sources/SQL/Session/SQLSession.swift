@@ -27,6 +27,10 @@ package actor SQLSession: Session {
   var portals: TextMap<Portal> = [:]
   /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
   var declinedStatement: CachedStatement?
+  /// The portal of that attempt, for the Bind that follows.
+  var declinedBind: (portal: Portal, parameters: [ArraySlice<UInt8>?])?
+  /// The same of `queryAtOnce`, for `simpleQuery`.
+  var declinedQuery: (sql: String, statements: [Portal])?
   /// See `requireRoom`.
   let keptMemory: MemoryShare
   var nextPortalNumber: UInt64 = 1
@@ -121,7 +125,9 @@ package actor SQLSession: Session {
     messageCame(sql)
     do throws(SQLError) {
       let statements =
-        if let script = try await scriptIfLong(sql) {
+        if let declined = declinedQuery.take(), declined.sql.utf8.elementsEqual(sql.utf8) {
+          declined.statements
+        } else if let script = try await scriptIfLong(sql) {
           script.statements.map { Portal(statement: CachedStatement($0, text: sql), parameters: [], columns: nil) }
         } else {
           try self.statements(of: sql)

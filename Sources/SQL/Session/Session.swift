@@ -54,6 +54,8 @@ package protocol Session: AnyObject, Sendable {
   nonisolated func describeAtOnce(portal: String) -> [ResultColumn]??
   /// What the statement yields, if all of it is there.
   nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult?
+  /// A simple query of one statement.
+  nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult?
   nonisolated func syncAtOnce() -> Bool
   nonisolated func readyAtOnce() -> SessionReadiness?
   /// Bind, Execute and Sync of the unnamed portal: of a read by key between two transactions, or of a brief statement in a block.
@@ -71,6 +73,7 @@ extension Session {
   ) -> Bool { false }
   package nonisolated func describeAtOnce(portal: String) -> [ResultColumn]?? { nil }
   package nonisolated func executeAtOnce(portal: String, maxRows: Int, syncFollows: Bool) -> ImmediateResult? { nil }
+  package nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? { nil }
   package nonisolated func syncAtOnce() -> Bool { false }
   package nonisolated func readyAtOnce() -> SessionReadiness? { nil }
   package nonisolated func roundAtOnce(

@@ -17,6 +17,8 @@ struct LiftedStatements {
   var shapes: RecentValues<[UInt8], Shape>
   var scope: SharedPlans.Scope?
   var settingsGeneration = 0
+  /// Of the unnamed prepared statement, if that is a lifted one.
+  var unnamed: (sql: String, values: [Datum], time: Int64)?
 
   static let statementsPerShapeMax = 32
 
@@ -33,6 +35,46 @@ extension SQLSession {
     if known == nil, script == nil { script = try SQLParser.parse(sql) }
     let statements = known ?? script.map { cache.add($0, of: sql) } ?? []
     return statements.map { Portal(statement: $0, parameters: [], columns: nil) }
+  }
+
+  /// Parse of the unnamed statement without parameters, as which some drivers send their texts.
+  /// - Returns: false where the text has no lifted plan.
+  func prepareLifted(_ sql: String) throws(SQLError) -> Bool {
+    guard cache.known(sql, catalogVersion: catalog.version, settingsGeneration: settings.generation) == nil else {
+      return false
+    }
+    statementTime = now()
+    var script: ParsedScript?
+    guard let portal = try lifted(sql, script: &script) else {
+      if let script { _ = cache.add(script, of: sql) }
+      return false
+    }
+    try requireNotFailed(portal.statement)
+    try store(portal.statement, as: "")
+    liftedStatements.unnamed = (sql, portal.parameters, transaction?.startTime ?? statementTime)
+    return true
+  }
+
+  /// A prepared statement, with its text and the values of its literals if these are lifted. One that no longer fits is planned
+  /// anew from its text.
+  func preparedStatement(_ name: String) throws(SQLError) -> (CachedStatement, lifted: (sql: String, values: [Datum])?)
+  {
+    guard let statement = prepared[name] else { throw Self.noStatement(name) }
+    guard let lifted = statement.lifted, let (sql, values, time) = liftedStatements.unnamed else {
+      return (statement, nil)
+    }
+    // A literal such as 'now' is of the time when it was read.
+    if mayUseLiftedPlans, statement.isCurrent(catalog.version, nil, settings.generation),
+      time == transaction?.startTime ?? statementTime
+    {
+      return (statement, (sql, values))
+    }
+    try requireNotFailed(statement)
+    guard let written = try SQLParser.parse(sql).statements.first else { throw Self.noStatement(name) }
+    let own = CachedStatement(written, text: sql)
+    guard try plan(of: own).yieldsSameColumns(as: lifted.plan) else { throw CachedStatement.changedResult }
+    try store(own, as: name)
+    return (own, nil)
   }
 
   /// - Parameter script: set where the text had to be parsed.
@@ -65,7 +107,7 @@ extension SQLSession {
   }
 
   /// Whether names mean what they mean for every other session with these settings.
-  private var mayUseLiftedPlans: Bool {
+  var mayUseLiftedPlans: Bool {
     transaction?.phase != .failed && transaction?.data?.seesOwnCatalog != true && readTime == nil
       && dataPlane.catalogIsCurrent
   }
@@ -133,8 +175,8 @@ extension SQLSession {
 
   /// The same execution with a plan for the present catalog. A lifted statement is planned anew from the text that was sent,
   /// since its literals may have other types by now.
-  func replanned(_ execution: Execution) throws(SQLError) -> Execution {
-    guard execution.statement.lifted != nil, let sql = runningPortal?.sentText,
+  func replanned(_ execution: Execution, of portal: Portal?) throws(SQLError) -> Execution {
+    guard execution.statement.lifted != nil, let sql = portal?.sentText,
       let written = try SQLParser.parse(sql).statements.first
     else {
       var execution = execution
@@ -144,6 +186,10 @@ extension SQLSession {
     let statement = CachedStatement(written, text: sql)
     let plan = try plan(of: statement)
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
+    // A client of the extended protocol may have been told of the columns.
+    if execution.statement.isPrepared, !plan.yieldsSameColumns(as: execution.plan) {
+      throw CachedStatement.changedResult
+    }
     guard plan.slots.isEmpty else { throw SQLError(.serializationFailure, "the statement has another meaning by now") }
     return Execution(plan: plan, statement: statement, executor: execution.executor.with(parameters: []))
   }

@@ -69,6 +69,12 @@ package protocol DataPlane: Sendable {
   /// that has restarted the sequence or changed its options.
   func nextValues(of sequence: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64]
 
+  /// The same if this node has them all; nil, with none taken, if not.
+  func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]?
+
+  /// As `Transaction.run`, for a change that is a `READ COMMITTED` transaction of its own.
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
+
   /// The position of a sequence, or a later one: other nodes may have values that they have not used.
   func position(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) -> SequencePosition
 
@@ -98,6 +104,8 @@ package protocol DataPlane: Sendable {
 }
 
 extension DataPlane {
+  package func cachedValues(of sequence: TableID, count: Int, in transaction: TransactionID?) -> [Int64]? { nil }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
   package func returnValues(of sequence: TableID, in transaction: TransactionID?) async throws(SQLError) {}
 
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }

@@ -62,14 +62,6 @@ package struct TableMutation: Sendable {
   }
 }
 
-extension TableMutation {
-  /// Whether nothing else has to be done with it: no index and no foreign key follows the table, and no row gets another key.
-  package func standsAlone(on table: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
-    if case .update(_, _, let assignments) = mutation, table.hasKeyColumn(among: assignments) { return false }
-    return !catalog.hasDependents(table)
-  }
-}
-
 /// What a mutation made of one row, whole rows in the order of the table's columns.
 package struct RowChange: Sendable {
   /// Nil where a row was inserted.

@@ -12,7 +12,7 @@ package struct ReferencedKeys {
   private let table: TableDescriptor
   private let referenced: TableDescriptor
   /// The referenced table itself, or the index's relation.
-  private let target: TableDescriptor
+  package let target: TableDescriptor
   private let sources: [Source]
 
   /// What each key column of the target has.
@@ -56,14 +56,22 @@ package struct ReferencedKeys {
   /// Notes what a row refers to; nothing, where a column is NULL.
   /// - Throws: 23503 where `MATCH FULL` does not allow the row.
   package mutating func add(_ row: Row) throws(SQLError) {
+    guard let document = try documentKey(referredToBy: row) else { return }
+    if known.insert(document).inserted { wanted.append((document, key.columns.map { row[$0] })) }
+  }
+
+  /// The key in `target` that a row refers to; nil where a column is NULL.
+  /// - Throws: 23503 where there can be no such key.
+  package func documentKey(referredToBy row: Row) throws(SQLError) -> [UInt8]? {
     let nullCount = key.columns.count { row[$0].isNull }
     if nullCount > 0 {
       guard !key.isMatchFull || nullCount == key.columns.count else {
         throw violation("MATCH FULL does not allow mixing of null and nonnull key values.")
       }
-      return
+      return nil
     }
     var values: [Datum] = []
+    values.reserveCapacity(sources.count)
     for (source, column) in zip(sources, target.primaryKey.columns) {
       let value: Datum? =
         switch source {
@@ -75,8 +83,7 @@ package struct ReferencedKeys {
       guard let found = value else { throw missing(key.columns.map { row[$0] }) }
       values.append(found)
     }
-    let document = try target.documentKey(keyValues: values)
-    if known.insert(document).inserted { wanted.append((document, key.columns.map { row[$0] })) }
+    return try target.documentKey(keyValues: values)
   }
 
   /// In which partition the key is that a row refers to; nil where there is none for it.

@@ -176,8 +176,12 @@ package protocol Transaction: AnyObject, Sendable {
   /// Carries out a mutation of rows of any number of tablets, as part of the transaction.
   func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
 
-  /// The same if it needs no waiting, on the caller's loop; nil, with nothing done, if it does or would fail.
-  func mutateAtOnce(_ mutation: TableMutation) -> MutationResult?
+  /// Carries a statement out in one call of its tablet's leader.
+  /// - Returns: nil, with nothing done, where it takes several steps.
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
+
+  /// The same on the caller's loop; nil also where it would wait or fail.
+  func attempt(_ write: LeaderWrite) -> MutationResult?
 
   /// Carries out several mutations of one table as one: what follows from them in indexes and foreign keys is judged after
   /// the last. None of them changes a primary key, and no two a common row.
@@ -230,7 +234,8 @@ extension Transaction {
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
-  package func mutateAtOnce(_ mutation: TableMutation) -> MutationResult? { nil }
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+  package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
 
   /// Inserts many rows, at once where that is possible (`load`).
   /// - Parameter isFinal: whether nobody can go back to before these rows but by rolling back the whole transaction.

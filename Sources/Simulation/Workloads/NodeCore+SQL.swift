@@ -36,6 +36,8 @@ extension NodeCore {
 extension Session {
   /// - Returns: the rows of all statements.
   package func run(_ sql: String) async throws(SQLError) -> [Row] {
+    // As a connection does.
+    if let result = queryAtOnce(sql) { return result.rows }
     let sink = RowSink()
     try await simpleQuery(sql, sink: sink)
     return sink.rows

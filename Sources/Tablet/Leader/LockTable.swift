@@ -124,6 +124,10 @@ package struct LockTable: Sendable {
     _ wish: Wish, request: RequestNumber, owner: Owner, holdsWhileWaiting: Bool, statement: UInt32? = nil
   ) -> Bool {
     precondition(requests[request] == nil, "lock request \(request) came twice")
+    if wish.keys.count == 1, isFree(wish, for: owner) {
+      take(free: wish, owner: owner, statement: statement)
+      return true
+    }
     requests[request] = Request(
       owner: owner, wish: wish, statement: statement, holdsWhileWaiting: holdsWhileWaiting)
     var granted: [RequestNumber] = []
@@ -167,11 +171,11 @@ package struct LockTable: Sendable {
 
   /// Whether the owner could have all of the keys at once.
   package func isFree(_ wish: Wish, for owner: Owner) -> Bool {
-    ranges.isEmpty && wish.keys.allSatisfy { isFree($0, wish.strength, for: owner) }
+    wish.keys.allSatisfy { isFree($0, wish.strength, for: owner) }
   }
 
   /// Takes keys for which `isFree` holds.
-  package mutating func take(free wish: Wish, owner: Owner, statement: UInt32) {
+  package mutating func take(free wish: Wish, owner: Owner, statement: UInt32?) {
     for key in wish.keys { take(key, wish.strength, owner, statement) }
   }
 

@@ -107,7 +107,9 @@ final class OpenTransaction {
   /// Takes back what statements after `statement` wrote. None up to `last` will write any more.
   func rollBack(to statement: UInt32, through last: UInt32) {
     overlay.rollBack(to: statement)
-    written = written.filter { $0.value.since <= statement }
+    if written.values.contains(where: { $0.since > statement }) {
+      written = written.filter { $0.value.since <= statement }
+    }
     if spilledThrough > statement {
       dropped.drop(after: statement, through: last)
       spilledThrough = statement
@@ -126,6 +128,9 @@ final class OpenTransaction {
     if keys.count == documents.count { return }
     onlyLocked.formUnion(Set(keys).subtracting(documents.map(\.documentKey)))
   }
+
+  /// A statement has locked rows that it does not write.
+  func note(locked keys: [[UInt8]]) { onlyLocked.formUnion(keys) }
 
   /// Some locks were given back.
   func forgetLocks(notIn locks: LockTable) {

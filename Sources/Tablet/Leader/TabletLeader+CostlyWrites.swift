@@ -24,10 +24,11 @@ extension TabletLeader {
       probe("a transaction wrote while a thread evaluated its statement")
     }
     if rows.payload.isCheap, rows.evaluator.hasCheapChecks,
-      !environment.runtime.faults.perturb("evaluate a cheap write on a thread")
+      !operation.mayWait || !environment.runtime.faults.perturb("evaluate a cheap write on a thread")
     {
       return try rows.run()
     }
+    guard operation.mayWait else { throw .statement(.needsSteps) }
     var costly = CostlyEvaluation(
       tablet: id, request: operation.request.id, transaction: operation.transaction?.id,
       changeCount: operation.transaction?.changeCount, rows: rows)

@@ -117,7 +117,7 @@ extension TabletLeader {
   }
 
   private func finish(_ operation: WriteOperation, _ answer: TabletAnswer<MutateAnswer>) {
-    if let transaction = operation.transaction, case .done(let done) = answer {
+    if let transaction = operation.transaction, operation.mayWait, case .done(let done) = answer {
       transaction.remember(done, of: operation.request.id, floor: operation.request.floor)
     }
     complete(operation, answer)

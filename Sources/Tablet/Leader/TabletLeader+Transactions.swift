@@ -151,9 +151,9 @@ extension TabletLeader {
     transaction.rollBack(to: statement, through: last)
     transaction.changeCount += 1
     transaction.refusedThrough = max(transaction.refusedThrough, last)
-    let late = transaction.running.filter { ($0.value.request.transaction?.statement ?? 0) > statement }
-    for (_, operation) in late.sorted(by: { $0.key < $1.key }) {
-      complete(operation, .failed(.transactionLost))
+    if !transaction.running.isEmpty {
+      let late = transaction.running.filter { ($0.value.request.transaction?.statement ?? 0) > statement }
+      for (_, operation) in late.sorted(by: { $0.key < $1.key }) { complete(operation, .failed(.transactionLost)) }
     }
     giveBackLocks(of: transaction, takenAfter: statement)
   }

@@ -51,6 +51,7 @@ extension TabletLeader {
 
   /// Locks the rows that the operation looks at; then it is evaluated.
   func lock(_ operation: WriteOperation, found: FoundRows?) {
+    if operation.request.whole != nil, !admit(operation) { return decline(operation) }
     var wish: LockTable.Wish
     switch wishedLocks(of: operation, found: found?.keys) {
     case .failure(let refused): return complete(operation, refused.answer)
@@ -60,6 +61,7 @@ extension TabletLeader {
     let selection = operation.request.searchedSelection ?? .points(wish.keys)
     if tablet.hasGivenAway(selection) { return complete(operation, tablet.answerToGivenAway()) }
     if isBeingIngested(oneOf: wish.keys) { return complete(operation, .notReady) }
+    if operation.request.whole != nil, !fitsOneTurn(operation, rowCount: wish.keys.count) { return decline(operation) }
     operation.rest = found?.rest
     operation.foundAt = found?.time ?? operation.request.transaction?.readTime
     // Those of rows that it has written go with the rows when it spills.
@@ -82,6 +84,7 @@ extension TabletLeader {
       return complete(operation, tablet.answer(for: .storage(error)))
     }
     defer { giveUp(adopted) }
+    if !operation.mayWait, wouldWait(wish, for: operation) { return decline(operation) }
     var policy = LockWaitPolicy.wait
     if case .lock(_, let locking) = operation.request.payload { policy = locking.policy }
     if !policy.waits {
@@ -104,7 +107,9 @@ extension TabletLeader {
       }
     }
     operation.keys = wish.keys
-    if operation.transaction == nil, locks.acquireRange(wish, owner: operation.owner) { return evaluate(operation) }
+    if operation.transaction == nil, operation.request.whole == nil, locks.acquireRange(wish, owner: operation.owner) {
+      return evaluate(operation)
+    }
     let statement = operation.transaction?.hasSpilled == false ? operation.request.transaction?.statement : nil
     let isGranted = locks.acquire(
       wish, request: operation.lockRequest, owner: operation.owner, holdsWhileWaiting: operation.transaction != nil,
@@ -153,24 +158,32 @@ extension TabletLeader {
 
   /// The search for the rows that a request does not name. It can run on any thread.
   func search(for request: MutateRequest, at time: HybridTime) -> Result<RowSearch, Refused> {
-    guard let store = tablet.store, let table = request.table else { return .failure(Refused(answer: .notReady)) }
+    guard let table = request.table else { return .failure(Refused(answer: .notReady)) }
     switch evaluator(of: table.id, version: table.version, in: request.transaction) {
     case .failure(let refused): return .failure(refused)
     case .success(let evaluator):
       let selection = request.searchedSelection ?? .points([])
-      let transaction = request.transaction.flatMap { transactions[$0.id] }
-      guard let committed = tablet.committedIntents(in: selection, at: time, except: transaction?.id) else {
+      guard let reader = reader(of: selection, evaluator.codec, at: time, for: request.transaction) else {
         return .failure(Refused(answer: .notReady))
       }
-      var overlay = transaction.map { view(of: $0, scanning: selection) }
-      if !committed.isEmpty { overlay = (overlay ?? OverlayView()).over(committed: committed) }
-      let reader = RowReader(
-        store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff, overlay: overlay)
       return .success(
         RowSearch(
           request: request, evaluator: evaluator, reader: reader, time: time,
           countMax: environment.settings.searchedKeysMax))
     }
+  }
+
+  /// What a search sees; nil where the store is not ready for it.
+  func reader(
+    of selection: KeySelection, _ codec: RowCodec, at time: HybridTime, for context: TransactionContext?
+  ) -> RowReader? {
+    let transaction = context.flatMap { transactions[$0.id] }
+    guard let store = tablet.store,
+      let committed = tablet.committedIntents(in: selection, at: time, except: transaction?.id)
+    else { return nil }
+    var overlay = transaction.map { view(of: $0, scanning: selection) }
+    if !committed.isEmpty { overlay = (overlay ?? OverlayView()).over(committed: committed) }
+    return RowReader(store: store, codec: codec, historyCutoff: tablet.historyCutoff, overlay: overlay)
   }
 
   /// What evaluates mutations of a relation, if the request and this node mean the same version of it.
@@ -209,6 +222,8 @@ extension TabletLeader {
     }
     guard let store = tablet.store else { return complete(operation, .notReady) }
     operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: operation.keys))
+    if operation.upsert != nil, operation.hasWaited, !meetsSameRows(operation) { return decline(operation) }
+    var following: Following?
     do throws(MVCCError) {
       if case .documents(let documents) = operation.request.payload {
         for document in documents {
@@ -229,11 +244,18 @@ extension TabletLeader {
           guard try evaluate(operation, keys: operation.keys, evaluator, store) else { return }
           // A key that is taken is said to be, also where it was taken after the snapshot.
           if operation.isInsert { try requireSnapshot(operation, evaluator, store) }
+          if operation.request.whole != nil, operation.result?.changes.isEmpty == false {
+            following = try? follow(operation, reading: store)
+            if following == nil { return decline(operation) }
+          }
         }
       }
     } catch {
+      // The gateway says what is wrong with the rows as they were proposed.
+      if operation.upsert != nil, case .statement = error { return decline(operation) }
       return completeInOrder(operation, tablet.answer(for: error))
     }
+    if let following { add(following, to: operation) }
     if let transaction = operation.transaction { return keep(operation, in: transaction) }
     if operation.documents.isEmpty { return completeInOrder(operation, operation.answer) }
     operation.time = environment.clock.now()

@@ -6,7 +6,7 @@ import Values
 /// One write on its way through a leader: waits for locks, is evaluated, waits for consensus (outside of transactions),
 /// is answered once.
 final class WriteOperation {
-  let request: MutateRequest
+  var request: MutateRequest
   /// Names it in the lock table: the transaction's owner, or its own.
   let owner: LockTable.Owner
   /// Nil outside of transactions.
@@ -51,6 +51,8 @@ final class WriteOperation {
   var documents: [DocumentWrite] = []
   /// What a bulk write commits, in the place of `documents`.
   var run: SortedRun?
+  /// Of `ON CONFLICT` with unique indexes: the mutation as it came. `request` has what the indexes have made of it.
+  var upsert: TableMutation?
   /// The requests that wait for its answer.
   var tokens: [RequestToken]
 
@@ -66,6 +68,8 @@ final class WriteOperation {
     self.lockDeadline = lockDeadline
     tokens = [token]
   }
+
+  var mayWait: Bool { request.whole?.mayWait ?? true }
 
   var isInsert: Bool {
     if case .rows(let mutation) = request.payload, case .insert = mutation.mutation { true } else { false }

@@ -17,7 +17,7 @@ extension MemoryDataPlane {
   ) async throws(SQLError) -> MutationResult {
     note(options.isolation == .readCommitted ? "plain mutate" : "plain mutate at \(options.isolation)")
     try failIfAsked(.mutate)
-    guard let table = catalog.tables[mutation.table], !mutation.standsAlone(on: table, in: catalog) else {
+    guard let table = catalog.tables[mutation.table], mutation.takesSteps(on: table, in: catalog) else {
       return try await mutateAlone(mutation, deadline: deadline)
     }
     let transaction = MemoryTransaction(on: self, options)
@@ -330,5 +330,12 @@ final class MemoryTransaction: Transaction, RequestCarrier {
       return state.before
     }
     if let before { restore(before) }
+  }
+}
+
+extension TableMutation {
+  fileprivate func takesSteps(on table: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
+    if case .update(_, _, let assignments) = mutation, table.hasKeyColumn(among: assignments) { return true }
+    return catalog.hasDependents(table)
   }
 }

@@ -5,20 +5,26 @@ import Schema
 import Values
 
 /// The keys of a referenced table that a statement took away, as far as a foreign key may refer to them.
-struct GoneKeys {
-  struct Key {
+package struct GoneKeys {
+  package struct Key {
     /// As the referring columns hold it.
-    var old: [Datum]
+    package var old: [Datum]
     /// What the row has instead, assigned to the referring columns; nil where the row is gone.
-    var new: [Expression]?
-    var encoded: [UInt8]
-  }
-  private(set) var deleted: [Key] = []
-  private(set) var updated: [Key] = []
-  /// Keys that rows have after the statement, encoded.
-  private(set) var stillThere: Set<[UInt8]> = []
+    package var new: [Expression]?
+    package var encoded: [UInt8]
 
-  init(_ changes: [RowChange], of key: ForeignKey, from table: TableDescriptor, in child: TableDescriptor) {
+    package init(old: [Datum], new: [Expression]?, encoded: [UInt8]) {
+      self.old = old
+      self.new = new
+      self.encoded = encoded
+    }
+  }
+  package private(set) var deleted: [Key] = []
+  package private(set) var updated: [Key] = []
+  /// Keys that rows have after the statement, encoded.
+  package private(set) var stillThere: Set<[UInt8]> = []
+
+  package init(_ changes: [RowChange], of key: ForeignKey, from table: TableDescriptor, in child: TableDescriptor) {
     var known: Set<[UInt8]> = []
     func values(_ row: Row) -> [Datum]? {
       var values: [Datum] = []
@@ -56,7 +62,7 @@ struct GoneKeys {
     }
   }
 
-  static func encoded(_ values: [Datum]) -> [UInt8] {
+  package static func encoded(_ values: [Datum]) -> [UInt8] {
     var writer = ByteWriter()
     for value in values { writer.write(value) }
     return writer.bytes
@@ -64,8 +70,8 @@ struct GoneKeys {
 }
 
 /// The rows of a table that refer to some keys by one of its foreign keys, and how to get to them.
-struct ReferencingRows {
-  enum Path {
+package struct ReferencingRows {
+  package enum Path {
     case ranges([KeyRange])
     /// A read that yields their primary keys.
     case index(TableRead, of: TableDescriptor)
@@ -74,14 +80,14 @@ struct ReferencingRows {
   private let key: ForeignKey
   private let keys: [GoneKeys.Key]
 
-  init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key]) {
+  package init(_ child: TableDescriptor, _ key: ForeignKey, _ keys: [GoneKeys.Key]) {
     self.child = child
     self.key = key
     self.keys = keys
   }
 
   /// What holds for just these rows.
-  var condition: Expression {
+  package var condition: Expression {
     guard key.columns.count == 1 else {
       let conditions = keys.map { condition(of: $0) }
       return conditions.count == 1 ? conditions[0] : .or(conditions)
@@ -102,7 +108,7 @@ struct ReferencingRows {
   }
 
   /// Each row's key becomes that which its referenced row has now; all at once, as keys may change places.
-  var assignmentsOfNewKeys: [Assignment] {
+  package var assignmentsOfNewKeys: [Assignment] {
     key.columns.enumerated().map { index, position in
       let type = child.columns[position].type
       let clauses = keys.map { gone in
@@ -112,7 +118,7 @@ struct ReferencingRows {
     }
   }
 
-  func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
+  package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
     let own = covered(child.userKeyPositions.map { Optional($0) })
     var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
     for index in child.indexes where index.state.isReadable && index.predicate == nil {
@@ -160,5 +166,11 @@ struct ReferencingRows {
     var unique: [KeyRange] = []
     for range in ranges where range != unique.last { unique.append(range) }
     return unique
+  }
+}
+
+extension Row {
+  package func isEqual(to other: Row, at positions: [Int]) -> Bool {
+    positions.allSatisfy { Datum.compare(self[$0], other[$0]) == 0 }
   }
 }

@@ -1,0 +1,137 @@
+import Keys
+import MVCC
+import Runtime
+import Schema
+import Values
+
+/// Requests that change or lock rows. The host finds the rows that a request does not name, and the leader does the rest.
+extension TabletHost {
+  /// Carries out a mutation at this node's replica, if it leads.
+  /// - Parameter origin: the node that asks; nil for this one.
+  package func mutate(_ request: MutateRequest, from origin: NodeID? = nil) async -> TabletAnswer<MutateAnswer> {
+    if case .entries(let changes) = request.payload { return await mutate(changes, of: request, from: origin) }
+    guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
+    replica.origins.count(origin ?? environment.node)
+    var (request, found): (MutateRequest, FoundRows?) = (request, nil)
+    if request.searches, replica.leader?.hasMet(request) != true {
+      if let refusal = await find(rowsOf: &request, &found, at: replica) { return refusal }
+    }
+    sample(request.payload, in: request.tablet, request.transaction)
+    // The gateway's rollback may have overtaken it, and found no transaction. Nothing would stop it then, or free its rows.
+    if request.transaction != nil, Task.isCancelled { return .failed(.withdrawn) }
+    return await writeAnswer { replica.begin(request, found: found, token: $0) }
+  }
+
+  /// Carries out a whole statement of a transaction of this node, if that needs no waiting.
+  /// - Returns: nil where it has written nothing. Then `mutate` does it, or says what is wrong.
+  package func attempt(_ request: MutateRequest) -> MutateAnswer? {
+    guard let replica = replicas[request.tablet] else { return nil }
+    lastToken.number += 1
+    guard let answer = replica.attempt(request, token: lastToken) else { return nil }
+    replica.origins.count(environment.node)
+    sample(request.payload, in: request.tablet, request.transaction)
+    return answer
+  }
+
+  /// Whether this node's replica of the tablet leads.
+  package func leads(_ tablet: TabletID) -> Bool { replicas[tablet]?.leader != nil }
+
+  /// The rows are found as of a time at which nothing more can appear, so that none that is committed is missed.
+  /// - Returns: the answer, where the request cannot go on.
+  private func find(
+    rowsOf request: inout MutateRequest, _ found: inout FoundRows?, at replica: TabletReplica
+  ) async -> TabletAnswer<MutateAnswer>? {
+    let context = request.transaction
+    func safeTime(of selection: KeySelection) async -> TabletAnswer<HybridTime> {
+      await readTime { replica.beginRead(at: context?.readTime, of: selection, for: context?.id, token: $0) }
+    }
+    if case .rows(let entries)? = request.whole?.lookup {
+      let begun = await safeTime(of: entries.selection)
+      guard case .done(let time) = begun else { return begun.map { _ in MutateAnswer(result: .none) } }
+      guard let leader = replica.leader else { return .notReady }
+      request = leader.restricted(request, toRowsOf: entries, at: time)
+    }
+    guard let selection = request.searchedSelection else { return nil }
+    let begun = await safeTime(of: selection)
+    guard case .done(let time) = begun else { return begun.map { _ in MutateAnswer(result: .none) } }
+    if replica.hasGivenAway(selection) {
+      // A copy of the request may have run before the split.
+      return replica.leader?.hasMet(request) == false ? replica.refusal() ?? replica.answerToGivenAway() : nil
+    }
+    guard let leader = replica.leader else { return .notReady }
+    switch leader.search(for: request, at: time) {
+    case .failure(let refused): return refused.answer
+    case .success(let search):
+      do {
+        found = try search.runBriefly()
+        if found != nil { return nil }
+        if request.whole == nil {
+          found = try await workUntilCanceled(over: selection) { try search.run(until: $0) }
+        } else {
+          request.whole?.isTooLong = true
+        }
+        return nil
+      } catch let error as MVCCError {
+        return replica.answer(for: error)
+      } catch {
+        return .failed(SQLError(.internalError, "a search for rows could not run: \(error)"))
+      }
+    }
+  }
+
+  /// One after the other, until one is not done. A copy of the request finds in memory what was.
+  private func mutate(
+    _ changes: [MutateRequest.EntryChange], of request: MutateRequest, from origin: NodeID?
+  ) async -> TabletAnswer<MutateAnswer> {
+    var all = MutateAnswer(result: .none)
+    var part = request
+    for change in changes {
+      part.id = change.id
+      part.payload = .rows(change.mutation)
+      let answer = await mutate(part, from: origin)
+      guard case .done(let done) = answer else { return answer }
+      part.transaction?.epoch = done.epoch
+      let contenderCount = max(all.contenderCount, done.contenderCount)
+      all = done
+      all.contenderCount = contenderCount
+    }
+    return .done(all)
+  }
+}
+
+extension TabletReplica {
+  /// As `TabletHost.attempt`: the same request as one that may wait, answered within the call.
+  package func attempt(_ request: MutateRequest, token: RequestToken) -> MutateAnswer? {
+    guard let leader, let context = request.transaction, request.whole != nil else { return nil }
+    var (request, found): (MutateRequest, FoundRows?) = (request, nil)
+    request.whole?.mayWait = false
+    if case .rows(let entries)? = request.whole?.lookup {
+      guard let time = leader.readTimeAtOnce(context.readTime, of: entries.selection, for: context.id) else {
+        return nil
+      }
+      request = leader.restricted(request, toRowsOf: entries, at: time)
+    }
+    if let selection = request.searchedSelection {
+      guard let time = leader.readTimeAtOnce(context.readTime, of: selection, for: context.id),
+        !hasGivenAway(selection),
+        let rows = try? leader.search(for: request, at: time).get().runBriefly()
+      else { return nil }
+      found = rows
+    }
+    switch turns.answerAtOnce(to: token, { begin(request, found: found, token: $0) }) {
+    case .write(.done(let answer))?: return answer
+    case .some: return nil
+    case nil:
+      // It has written so much that it would have to spill first.
+      leader.transactions[context.id].map { leader.rollBack($0, to: context.lastKept, through: context.statement) }
+      return nil
+    }
+  }
+}
+
+extension MutateRequest {
+  /// Whether its rows have to be looked for.
+  fileprivate var searches: Bool {
+    if case .rows? = whole?.lookup { true } else { searchedSelection != nil }
+  }
+}

@@ -1,0 +1,161 @@
+import Keys
+import Runtime
+import Schema
+import Tablet
+import Values
+
+/// A statement whose rows, indexes and foreign keys lie in one tablet is one request to its leader.
+extension GatewayTransaction {
+  package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    let catalog = gateway.catalog
+    guard catalog.clusterVersion >= ClusterVersion.leaderWrites, let route = route(of: write, in: catalog),
+      let tablet = catalog.tablets[route.tablet]
+    else { return nil }
+    var readTime: HybridTime?
+    if route.searches || options.isolation > .readCommitted {
+      readTime = try await self.readTime(of: [route.searchedSelection ?? .points([])])
+      if let readTime { hasRead(at: readTime) }
+    }
+    let statement = state.withLock { state in
+      state.statement += 1
+      state.note(route, in: catalog)
+      state.begin(state.statement)
+      if route.searches, state.searchingSince == nil { state.searchingSince = gateway.clock.latest() }
+      return state.statement
+    }
+    noteReads(of: route, in: catalog)
+    let received = await withTaskCancellationHandler { [readTime] in
+      await answer(
+        to: route.payload, whole: route.whole, in: tablet, isWhole: true, statement: statement, readTime: readTime,
+        isolation: options.isolation, deadline: deadline)
+    } onCancel: {
+      interrupt(SQLError(.queryCanceled, "canceling statement due to user request"))
+    }
+    if let interruption = state.withLock({ $0.end(statement) }) { throw interruption }
+    switch try received.get() {
+    case .done(let done): return done.isDeclined ? nil : done.result
+    case .moved: return nil
+    case .failed(let error): throw error
+    case .schemaMismatch, .unknownTablet: throw await gateway.changed(route.dependents.table)
+    case .notLeader, .notReady, .noRoom, .outcomeUnknown:
+      throw SQLError(.internalError, "the router passed on an answer that it must handle")
+    }
+  }
+
+  package func attempt(_ write: LeaderWrite) -> MutationResult? {
+    let catalog = gateway.catalog
+    guard let route = route(of: write, in: catalog) else { return nil }
+    let host = router.tablets.host(of: route.tablet)
+    guard host.loop.isCurrent, host.assumeIsolated({ $0.leads(route.tablet) }),
+      reference(in: route.tablet) != nil || reshapedParticipants.isEmpty,
+      let context = state.withLock({ $0.nextContext(of: id, options.isolation, route, in: catalog) })
+    else { return nil }
+    noteReads(of: route, in: catalog)
+    let ticket = router.ids.next()
+    defer { router.ids.finished(ticket.id) }
+    let request = MutateRequest(
+      tablet: route.tablet, id: ticket.id, floor: ticket.floor, payload: route.payload, whole: route.whole,
+      transaction: context)
+    guard let answer = host.assumeIsolated({ $0.attempt(request) }) else { return nil }
+    state.withLock { state in
+      state.participants[route.tablet]?.note(answer, of: context.statement)
+      state.lastRead = context.readTime ?? state.lastRead
+    }
+    return answer.result
+  }
+
+  /// Nil where the statement has to wait for a change of a table, or to fail because of one.
+  private func route(of write: LeaderWrite, in catalog: CatalogSnapshot) -> WriteRoute? {
+    guard options.readTime == nil, !isHomeRegionOnly, let route = WriteRoute(write, in: catalog, router.catalog),
+      route.fitsWhole, !router.runtime.faults.perturb("carry out a statement in steps"),
+      gateway.blocker(ofWritesTo: route.dependents.table.id, by: self) == nil,
+      route.related.allSatisfy({ gateway.blocker(ofWritesTo: $0.codec.table.id, by: self) == nil }),
+      state.withLock({ $0.mayTake(route) })
+    else { return nil }
+    if options.isolation == .readCommitted { return route }
+    switch write.lookup {
+    case nil: break
+    case .rows(let entries):
+      // Rows that fail its condition are not locked, so a serializable transaction has to know their keys.
+      if case .lock = write.action, options.isolation == .serializable { return nil }
+      guard (try? table(of: entries)) != nil else { return nil }
+    // The steps compare what they meet with the snapshot.
+    case .arbiters: return nil
+    }
+    let table: TableDescriptor? =
+      switch write.action {
+      case .change(let mutation): try? self.table(of: mutation)
+      case .lock(let read, _): try? self.table(of: read)
+      }
+    guard table != nil, !seesOwnCatalog,
+      route.related.allSatisfy({ (try? self.table($0.codec.table.id, version: $0.codec.table.version)) != nil })
+    else { return nil }
+    return route
+  }
+
+  /// A serializable transaction remembers where it has searched. Locks stand for the rest.
+  private func noteReads(of route: WriteRoute, in catalog: CatalogSnapshot) {
+    guard options.isolation == .serializable, let selection = route.searchedSelection,
+      let tablet = catalog.tablets[route.tablet]
+    else { return }
+    var relation = route.dependents.table
+    if case .rows(let entries)? = route.whole.lookup, let index = catalog.tables[entries.table] { relation = index }
+    note(reading: [(tablet, selection)], of: relation)
+  }
+}
+
+extension WriteRoute {
+  /// Where the leader looks for the rows; nil where the statement names them.
+  fileprivate var searchedSelection: KeySelection? {
+    if case .rows(let entries)? = whole.lookup { return entries.selection }
+    if case .lock(let read, _) = payload { return read.selection }
+    if case .ranges(let ranges)? = payload.selection { return .ranges(ranges) }
+    return nil
+  }
+
+  fileprivate var searches: Bool {
+    if case .rows(let mutation) = payload, mutation.hasFoundKeys { true } else { searchedSelection != nil }
+  }
+}
+
+extension GatewayTransaction.State {
+  /// Whether no other request is under way, and no relation was emptied since the transaction wrote to it.
+  fileprivate func mayTake(_ route: WriteRoute) -> Bool {
+    func isSame(_ relation: TableDescriptor) -> Bool { storages[relation.id] ?? relation.storage == relation.storage }
+    return phase == .active && !changesSchema && running.isEmpty && isSame(route.dependents.table)
+      && route.related.allSatisfy { isSame($0.codec.table) }
+  }
+
+  /// Notes all that the newest statement may write or lock.
+  fileprivate mutating func note(_ route: WriteRoute, in catalog: CatalogSnapshot) {
+    if participants[route.tablet] == nil {
+      participants[route.tablet] = catalog.tablets[route.tablet].map { GatewayTransaction.Participant(tablet: $0) }
+    }
+    func note(_ relation: TableDescriptor, writes: Bool) {
+      if writes { self.note(writing: relation, by: statement) }
+      participants[route.tablet]?.touch(relation.id, writes: writes)
+    }
+    if case .rows = route.payload {
+      note(route.dependents.table, writes: true)
+    } else {
+      note(route.dependents.table, writes: false)
+    }
+    for related in route.related { note(related.codec.table, writes: related.role == .index) }
+  }
+
+  /// Draws the number of a statement that does not wait.
+  /// - Returns: nil where another request may be on its way to the tablet, or a snapshot has to be taken.
+  fileprivate mutating func nextContext(
+    of id: TransactionID, _ isolation: IsolationLevel, _ route: WriteRoute, in catalog: CatalogSnapshot
+  ) -> TransactionContext? {
+    let known = participants[route.tablet].map { (epoch: $0.epoch, lastKept: $0.lastKept, split: $0.splits.last) }
+    guard known == nil || known?.epoch != nil, (snapshot == nil) == (isolation == .readCommitted) else { return nil }
+    statement += 1
+    note(route, in: catalog)
+    var context = TransactionContext(
+      id: id, isolation: isolation, readTime: snapshot, statement: statement, oldestRunning: statement,
+      lastKept: known?.lastKept ?? 0, epoch: known?.epoch, lockTimeoutMilliseconds: 0)
+    (context.knownSplit, context.isWhole) = (known?.split, true)
+    return context
+  }
+}
