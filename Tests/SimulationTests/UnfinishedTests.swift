@@ -51,7 +51,8 @@ struct UnfinishedTests {
     // The lock would go with the table's leader.
     let leader = try cluster.leaderOfTable()
     let other = try #require(cluster.registry.core(of: leader))
-    // The build has to wait for this row.
+    // The build goes on row by row, and has to wait for this one.
+    cluster.world.faults.set("a gateway dies before it sends a run", probability: 0.999)
     let holder = try cluster.run(on: 3) { core in
       let transaction = core.gateway.beginTransaction(TransactionOptions())
       let pairs = try PairTable("t", at: core)
