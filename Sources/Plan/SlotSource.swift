@@ -204,4 +204,6 @@ package enum NodeFunction: Sendable {
   case balance
   /// Raises the cluster version.
   case upgrade
+  /// Compares a table with its indexes, and its replicas with each other. It changes nothing.
+  case check
 }

@@ -174,6 +174,9 @@ package final class DatabasePlane: DataPlane {
   package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }
   package func openTransactions() async -> [TransactionActivity] { await outer.openTransactions() }
   package func historyHolds() async -> [HistoryHold] { await outer.historyHolds() }
+  package func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String] {
+    try await outer.inconsistencies(of: table, deadline: deadline)
+  }
   package func otherSessions() async -> [SessionStatus] { await outer.otherSessions() }
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool {
     await outer.signal(signal, to: processID)

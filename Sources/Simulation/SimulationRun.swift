@@ -167,6 +167,17 @@ package struct SimulationRun {
     if let problem { throw problem }
     try patiently(cluster) { try workload.readAtEnd(of: cluster) }
     if let verdict = try workload.verdict(read: { try rows(of: $0, cluster) }) { throw cluster.failed(verdict) }
+    let findings = try patiently(cluster) { try cluster.run(on: cluster.members[0], inconsistencies(at:)) }
+    if let finding = findings.first { throw cluster.failed(finding) }
+  }
+
+  /// What `apus check` finds.
+  @Sendable private static func inconsistencies(at core: NodeCore) async throws -> [String] {
+    var found: [String] = []
+    for table in core.catalog.current.tables.values.sorted(by: { $0.id < $1.id }) where table.isStored && !table.isIndex {
+      found += try await core.gateway.inconsistencies(of: table.id, deadline: nil)
+    }
+    return found
   }
 
   /// Clocks that differ, and an index that is still on its way in or out.

@@ -272,17 +272,18 @@ package final class Router: Sendable {
   ) async throws(SQLError) -> TabletAnswer<ReadAnswer> {
     let leader = knownLeader(of: tablet.id)
     if let near = catalog.current.nearest(to: node, of: tablet.replicas, preferred: leader), near != leader {
-      let answer: Attempt<ReadAnswer> =
-        if near == node {
-          .answer(await tablets.host(of: tablet.id).readPast(request))
-        } else {
-          await remote(near, .readPast, request.encoded(), timeout: settings.attemptNanoseconds) {
-            try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ReadAnswer(from: &reader) }
-          }
-        }
+      let answer = await readPast(request, at: near)
       if case .answer(.done) = answer, case .answer(let done) = answer { return done }
     }
     return try await read(tablet, request, deadline: deadline)
+  }
+
+  /// One attempt at one replica.
+  func readPast(_ request: ReadRequest, at replica: NodeID) async -> Attempt<ReadAnswer> {
+    if replica == node { return .answer(await tablets.host(of: request.tablet).readPast(request)) }
+    return await remote(replica, .readPast, request.encoded(), timeout: settings.attemptNanoseconds) {
+      try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ReadAnswer(from: &reader) }
+    }
   }
 
   func read(

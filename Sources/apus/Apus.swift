@@ -11,7 +11,7 @@ struct Apus: AsyncParsableCommand {
       StartCommand.self, DemoCommand.self, SQLCommand.self, StatusCommand.self, TransactionsCommand.self,
       WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
-      TabletCommand.self, BalanceCommand.self, UpgradeCommand.self, CertCommand.self,
+      TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self, CertCommand.self,
     ])
 
   /// `-h` alone asks for help. With a value, in a command that connects, it names the host, as in psql.

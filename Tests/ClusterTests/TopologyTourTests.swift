@@ -89,6 +89,7 @@ struct TopologyTourTests {
   private func splitAndMerge() throws {
     try require(cluster.apus("tablet", "split", "t", "--at", "(50)"), says: "ALTER TABLE")
     #expect(try tablets("tablet_id").count == 2)
+    try require(cluster.apus("check"), says: "; findings: 0")
     try require(cluster.apus("tablet", "merge", "t"), says: "tablets_left")
     #expect(try tablets("tablet_id").count == 1)
   }

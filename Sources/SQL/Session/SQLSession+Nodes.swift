@@ -8,6 +8,7 @@ import Values
 extension SQLSession {
   /// - Parameter arguments: the node's number, or the tablet's; before it, to join, the address where other nodes reach it.
   func call(_ function: NodeFunction, _ arguments: [Datum]) async throws(SQLError) -> Datum {
+    if case .check = function { return try await check(arguments[0]) }
     try requireWritable("a change of a node")
     switch (function, arguments.last) {
     case (.splitTablet, .int8(let tablet)?):
@@ -37,7 +38,7 @@ extension SQLSession {
     }
     guard let number else { return .null }
     switch function {
-    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade: break
+    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check: break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))
     case .decommission:
@@ -50,6 +51,17 @@ extension SQLSession {
       try await make(.removeNode(number))
     }
     return .bool(true)
+  }
+
+  private func check(_ relation: Datum) async throws(SQLError) -> Datum {
+    guard case .oid(let id) = relation else { return .null }
+    guard let table = dataPlane.catalog.tables[TableID(id)], table.isStored, !table.isIndex else {
+      throw SQLError(
+        .wrongObjectType, "apus_check takes a committed table or materialized view",
+        hint: "The check of a table covers its indexes and partitions.")
+    }
+    let findings = try await dataPlane.inconsistencies(of: table.id, deadline: statementDeadline())
+    return .array(ArrayValue(findings.map { .text($0) }, of: .text))
   }
 
   private func make(_ change: CatalogChange) async throws(SQLError) {

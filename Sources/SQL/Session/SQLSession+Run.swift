@@ -440,7 +440,7 @@ extension SQLSession {
     case .size(let function, let object):
       return try await size(function, of: try await evaluate(object, context))
     case .node(let change, let arguments):
-      try rights(in: function).requireSuperuser(to: "change nodes, tablets or the cluster")
+      try rights(in: function).requireSuperuser(to: "change or check nodes, tablets or the cluster")
       var values: [Datum] = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
       return try await call(change, values)

@@ -92,6 +92,10 @@ package protocol DataPlane: Sendable {
   /// The readers of all nodes that keep history from being collected, oldest first.
   func historyHolds() async -> [HistoryHold]
 
+  /// What differs, as of one snapshot, between a table and its indexes, and between the replicas of each: a sentence for each finding.
+  /// - Throws: 40001 where the table's definition changes meanwhile.
+  func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String]
+
   /// The sessions of all other live nodes, by process id.
   func otherSessions() async -> [SessionStatus]
 
@@ -127,6 +131,9 @@ extension DataPlane {
   package func relationSizes() async -> [TableID: UInt64] { [:] }
   package func openTransactions() async -> [TransactionActivity] { [] }
   package func historyHolds() async -> [HistoryHold] { [] }
+  package func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String] {
+    throw .unsupported("checking a table without a cluster")
+  }
   package func otherSessions() async -> [SessionStatus] { [] }
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool { false }
   package func tell(_ messages: [ChannelMessage]) async {}

@@ -1,0 +1,77 @@
+import MVCC
+import Schema
+import Values
+
+/// Whether an index has exactly the entries that its table's rows call for. The two come in different orders, so a first pass only
+/// sums hashes in buckets. If a bucket's sums differ, a second pass keeps that bucket's entries, to name one.
+struct IndexComparison {
+  let relation: TableDescriptor
+  private let maker: IndexEntries
+  private let codec: RowCodec
+  /// The hashes of expected entries, less those of found ones.
+  private var sums = [UInt](repeating: 0, count: 4_096)
+  private var (expectedCount, foundCount) = (0, 0)
+  /// The bucket of the second pass.
+  private var focus: Int?
+  private var missing: [[UInt8]: Row] = [:]
+  private var surplus: Row?
+
+  init(of index: IndexDescriptor, relation: TableDescriptor, on table: TableDescriptor) {
+    self.relation = relation
+    maker = IndexEntries(of: index, on: table)
+    codec = RowCodec(table: relation)
+  }
+
+  mutating func expect(entriesOf rows: [Row]) throws(SQLError) {
+    for row in rows {
+      guard let entry = try maker.entry(for: row) else { continue }
+      let (bytes, hash, bucket) = try digest(entry)
+      if focus == nil {
+        sums[bucket] &+= hash
+        expectedCount += 1
+      } else if bucket == focus {
+        missing[bytes] = entry
+      }
+    }
+  }
+
+  /// Comes after all rows of the table.
+  mutating func find(_ entries: [Row]) throws(SQLError) {
+    for entry in entries {
+      let (bytes, hash, bucket) = try digest(entry)
+      if focus == nil {
+        sums[bucket] &-= hash
+        foundCount += 1
+      } else if bucket == focus, missing.removeValue(forKey: bytes) == nil {
+        surplus = entry
+      }
+    }
+  }
+
+  /// Ends the first pass.
+  /// - Returns: whether there is a difference, and so a second pass.
+  mutating func focusOnDifference() -> Bool {
+    focus = sums.firstIndex { $0 != 0 }
+    return focus != nil
+  }
+
+  /// After the second pass.
+  var finding: String {
+    let positions = maker.index.layout(of: maker.table).primaryKeyPositions
+    func key(_ entry: Row) -> String { maker.table.shownKey(maker.table.keyPositions, Array(entry[positions])) }
+    let example =
+      missing.values.map(key).min().map { " \($0) lacks its entry." }
+      ?? surplus.map { " \(key($0)) has an entry that no row calls for." }
+    return "index \"\(maker.index.name)\" differs from its table: it has \(foundCount) entries, and the rows call for "
+      + "\(expectedCount).\(example ?? "")"
+  }
+
+  private func digest(_ entry: Row) throws(SQLError) -> (bytes: [UInt8], hash: UInt, bucket: Int) {
+    var bytes: [UInt8] = []
+    try codec.encode(entry, into: &bytes)
+    var hasher = Hasher()
+    bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+    let hash = UInt(bitPattern: hasher.finalize())
+    return (bytes, hash, Int(hash % UInt(sums.count)))
+  }
+}

@@ -1,0 +1,66 @@
+import ArgumentParser
+import PostgresClient
+
+/// `apus check`: whether indexes agree with their tables, and replicas with each other.
+struct CheckCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "check", abstract: "Compare each index with its table, and the replicas of each tablet.",
+    discussion: """
+      It reads each table as of one snapshot, takes no locks and changes nothing. It prints what differs, and then ends with \
+      status 1.
+        apus check                     all tables of all databases
+        apus check orders shop.items   these tables of the database that it connects to
+      """)
+
+  @Argument(help: "Tables or materialized views.") var tables: [String] = []
+  @OptionGroup var server: ConnectionOptions
+
+  private static let allTables = """
+    SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND relpersistence <> 't'
+      AND nspname NOT IN ('pg_catalog', 'information_schema', 'sys') ORDER BY 1
+    """
+
+  func run() throws {
+    var target = try server.targetWithPassword()
+    var (tableCount, findingCount) = (0, 0)
+    do throws(PostgresError) {
+      let first = try PostgresConnection(target)
+      let databases = tables.isEmpty ? "datname FROM pg_database WHERE NOT datistemplate ORDER BY 1" : "current_database()"
+      for database in try first.column("SELECT \(databases)") {
+        target.database = database
+        let connection = try PostgresConnection(target)
+        _ = try connection.execute("SET statement_timeout = 0")
+        for table in tables.isEmpty ? try connection.column(Self.allTables) : tables {
+          let findings = try findings(in: table, connection)
+          for finding in findings { print("\(database): \(table): \(finding)") }
+          (tableCount, findingCount) = (tableCount + 1, findingCount + findings.count)
+        }
+      }
+    } catch {
+      throw CleanExit.failure("error: \(error.message)")
+    }
+    print("tables checked: \(tableCount); findings: \(findingCount)")
+    if findingCount > 0 { throw ExitCode(1) }
+  }
+
+  /// A change of the table's definition ends its check, which then begins again.
+  private func findings(in table: String, _ connection: PostgresConnection) throws(PostgresError) -> [String] {
+    var attemptsLeft = 5
+    while true {
+      do {
+        return try connection.column("SELECT unnest(apus_check($1::regclass))", [table])
+      } catch {
+        if error.sqlState == "42P01", tables.isEmpty { return [] }
+        attemptsLeft -= 1
+        guard error.sqlState == "40001", attemptsLeft > 0 else { throw error }
+      }
+    }
+  }
+}
+
+extension PostgresConnection {
+  fileprivate func column(_ query: String, _ parameters: [String?] = []) throws(PostgresError) -> [String] {
+    try execute(query, parameters).rows.compactMap { $0[0] }
+  }
+}
