@@ -45,7 +45,7 @@ struct CheckTests {
     #expect(try findings().first == "node 3 did not answer, so its replicas of \"t\" are not compared")
   }
 
-  @Test("finds an entry that is missing, and one too many; REINDEX mends both")
+  @Test("finds an entry that is missing, and one too many; new indexes have neither")
   func index() throws {
     try change(index: "t_v") {
       .delete(.points([try $0.documentKey(keyValues: [.text("v77"), .bytes([])])]), filter: nil)
@@ -57,7 +57,7 @@ struct CheckTests {
         "index \"t_n\" differs from its table: it has 751 entries, and the rows call for 750. "
           + "Key (k)=(9) has an entry that no row calls for.",
       ])
-    _ = try run("REINDEX TABLE t")
+    _ = try run("DROP INDEX t_v, t_n; CREATE UNIQUE INDEX ON t (lower(v)); CREATE INDEX ON t (n DESC)")
     #expect(try findings() == [])
   }
 
