@@ -57,6 +57,7 @@ extension GatewayTransaction {
     do throws(SQLError) {
       outcome = try await gateway.perform(change, for: self, deadline: deadline)
     } catch {
+      if error.state == .statementCompletionUnknown { state.withLock { $0.unsettledChange = $0.lastChange } }
       // The catalog's leader may have given the transaction up while this node was not heard.
       guard error.state == .undefinedTable, state.withLock({ !$0.fenced.isEmpty }) else { throw error }
       if hasLostChanges { throw .transactionLost }
@@ -123,23 +124,26 @@ extension GatewayTransaction {
   func beginSchemaStatement() -> UInt32 {
     state.withLock { state in
       state.statement += 1
+      state.lastChange = state.statement
       return state.statement
     }
   }
 
   /// Drops the changes of statements after the mark.
   func rollBackSchema(to mark: SavepointMark) async throws(SQLError) {
+    let (last, unsettled) = state.withLock { ($0.lastChange, $0.unsettledChange) }
+    // Such a change could arrive behind the rollback, and the commit would publish it.
+    guard unsettled <= mark.sequence else { throw .transactionLost }
+    // This node's catalog cannot tell: it may lack the change yet.
+    guard last > mark.sequence else { return }
     let catalog = gateway.catalog
-    let isChanged = catalog.pending.values.contains { pending in
-      pending.owner == id && pending.states.contains { $0.statement > mark.sequence }
-    }
-    guard isChanged else { return }
     let outcome = try await gateway.ask(.rollBack(id, to: mark.sequence), deadline: soon)
     await gateway.services.catalogReached(outcome.version)
     // What was written to tables that are not made in the end is gone with them.
     let made = catalog.pending.filter { $0.value.owner == id && catalog.tables[$0.key] == nil }.keys
     let left = gateway.catalog
     state.withLock { state in
+      state.lastChange = mark.sequence
       for table in made where left.pending[table] == nil { state.written[table] = nil }
       state.fenced = state.fenced.filter { left.pending[$0]?.owner == id }
     }
@@ -250,7 +254,7 @@ extension GatewayTransaction {
     guard state.withLock({ $0.storages[relation.id] == nil }),
       let table = catalog.tables[relation.indexedTable ?? relation.id], gateway.catalog.pending[table.id]?.owner != id
     else { return }
-    let name = [table.schema, table.name]
+    let name = [Array(table.schema.utf8), Array(table.name.utf8)]
     let first = state.withLock { state in
       if state.names[name] == nil { state.names[name] = table.id }
       return state.names[name]

@@ -75,12 +75,15 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     /// Where their rows lay then; with a snapshot of its own, also those of tables that it has read.
     var storages: [TableID: StorageID] = [:]
     /// With a snapshot of its own: the tables that it has used, by schema and name.
-    var names: [[String]: TableID] = [:]
+    var names: [[[UInt8]]: TableID] = [:]
     /// Since when one of them is not the newest any more; monotonic nanoseconds.
     var olderSince: UInt64?
     var lockTimeoutMilliseconds: UInt64
     /// Whether it changes the catalog, whose tablet then decides.
     var changesSchema = false
+    /// The last statement that has sent a change of the catalog, and the last one whose change may still be on its way there.
+    var lastChange: UInt32 = 0
+    var unsettledChange: UInt32 = 0
     /// The catalog with its changes; nil, or of an older version, until somebody asks.
     var view: CatalogSnapshot?
     /// The last statement whose rows cannot be taken back (`load`).
