@@ -93,7 +93,8 @@ struct ColumnConversion {
       let given = value.withoutRecord.beforeAssignment
       try requireCast(from: given.type.kind, of: what)
       var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-      return try binder.coerce(given, to: type, .assignment, at: nil).recording(value.recordedFunctions)
+      let assigned = try binder.coerce(given, to: type, .assignment, at: nil)
+      return try binder.unrounded(given, assignedAs: assigned).recording(value.recordedFunctions)
     }
     switch old {
     case .expression(let value, let sql): return .expression(try assigned(value, "default"), sql: sql)

@@ -46,7 +46,9 @@ struct DefaultBuilder {
       let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
       return .expression(bound, sql: precision.map { "\(plain)(\($0))" } ?? plain)
     }
-    return .expression(binder.stored(bound), sql: Self.sql(syntax, given, assigned: bound, columns: [], binder))
+    let value = try binder.unrounded(given, assignedAs: bound)
+    let shown = given.type.kind == .unknown && !value.isSame(as: bound) ? value.beforeAssignment : bound
+    return .expression(binder.stored(value), sql: Self.sql(syntax, given, assigned: shown, columns: [], binder))
   }
 
   /// As PostgreSQL shows it: without what the column's type adds.
@@ -98,5 +100,16 @@ extension ExpressionSyntax {
     if case .column(_, let at) = self { return at ?? 0 }
     if case .call(let call) = self { return call.arguments.compactMap(\.firstColumn).first }
     return children.compactMap(\.firstColumn).first
+  }
+}
+
+extension ExpressionBinder {
+  /// A default keeps the digits of a constant that its column rounds away: a wider type shows them again.
+  mutating func unrounded(_ given: Expression, assignedAs assigned: Expression) throws(SQLError) -> Expression {
+    guard case .constant(let rounded, let type) = assigned, type.modifier != .none, type.representation != .text, !rounded.isNull,
+      case .constant(let exact, let plain) = try coerce(given, to: SQLType(type.kind), .assignment, at: nil),
+      !TextFormat.text(exact, as: plain).utf8.elementsEqual(TextFormat.text(rounded, as: plain).utf8)
+    else { return assigned }
+    return .cast(.constant(exact, plain), to: type, isExplicit: false)
   }
 }

@@ -37,7 +37,7 @@ extension Definer {
   package func dropIndexes(
     _ relations: [RelationSyntax], ifExists: Bool, cascade: Bool
   ) async throws(SQLError) {
-    let changes = try schemaChanges("DROP INDEX")
+    let changes = try schemaChanges("DROP INDEX", isOneStep: relations.count == 1 && !cascade)
     let catalog = changes.catalog
     var dropped: [(table: TableDescriptor, index: IndexDescriptor)] = []
     for relation in relations {
@@ -58,7 +58,7 @@ extension Definer {
           .wrongObjectType, "\"\(relation.name)\" is not an index", hint: "Use DROP TABLE to remove a table.")
       }
       if index.isConstraint { throw .neededByConstraint(index.name, on: table) }
-      dropped.append((table, index))
+      if !dropped.contains(where: { $0.index.relation == index.relation }) { dropped.append((table, index)) }
     }
     for (table, index) in dropped { try await drop(index, of: table, cascade: cascade, changes) }
   }
@@ -67,13 +67,14 @@ extension Definer {
   private func drop(
     _ index: IndexDescriptor, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    if let (user, key) = changes.catalog.foreignKey(on: index, of: table) {
+    while let (user, key) = changes.catalog.foreignKey(on: index, of: try changes.table(table.id)) {
       guard cascade else {
         throw .hasDependents(
           index.isConstraint
             ? "constraint \(index.name) on table \(table.name)" : "index \(index.name)",
           dependents: ["constraint \(key.name) on table \(user.name)"], on: "index \(index.name)")
       }
+      try await requireNoPendingChecks(of: key.name, in: user, changes)
       try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
     }
     changes.dataPlane.works(on: index.relation, true)

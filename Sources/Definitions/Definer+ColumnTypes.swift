@@ -124,7 +124,7 @@ extension Definer {
     try await changes.redefine(table.id) { change.apply(to: &$0) }
   }
 
-  /// Checks the values of a converted column, and has its sequence and the defaults of partitions follow it.
+  /// Checks the values of a converted column, and has its sequence and what partitions say of it follow it.
   /// - Parameter old: the table as it was before.
   private func finish(
     _ conversion: ColumnConversion, of old: TableDescriptor, _ changes: SchemaChanges
@@ -140,6 +140,9 @@ extension Definer {
     }
     let oldID = old.columns[conversion.position].id
     for object in changes.catalog.partitions(of: table) {
+      if column.id != oldID, object.access.columns[oldID] != nil || object.comments[.column(oldID)] != nil {
+        try await changes.redefine(object.id) { $0.moveGrantsAndComment(ofColumn: oldID, to: column.id) }
+      }
       guard let own = object.partition?.ownDefaults.first(where: { $0.column == oldID }) else { continue }
       let value = try conversion.converted(own.value, bindingContext())
       try await changes.redefine(object.id) { object in

@@ -136,6 +136,12 @@ extension Definer {
       defaults.map { "default value for column \($0.column.name) of table \($0.table.name)" }
       + views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
       + generated.map { "column \($0.name) of table \(table.name)" }
+    // It may be a key, or have dependents of its own.
+    if cascade, let other = generated.first {
+      try await notice(SQLError("00000", "drop cascades to column \(other.name) of table \(table.name)"), .notice)
+      try await dropColumn(other.name, of: table, cascade: true, changes)
+      return try await dropColumn(name, of: try changes.table(table.id), cascade: true, changes)
+    }
     if !dependents.isEmpty {
       guard cascade else { throw .hasDependents(shown, dependents: dependents) }
       for dependent in dependents {
@@ -146,9 +152,7 @@ extension Definer {
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
     for user in users { try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name))) }
     try await changes.redefine(table.id) { table throws(SQLError) in
-      for id in [column.id] + generated.map(\.id) {
-        if let position = table.position(ofColumn: id) { table.dropColumn(at: position) }
-      }
+      if let position = table.position(ofColumn: column.id) { table.dropColumn(at: position) }
     }
   }
 
@@ -349,7 +353,8 @@ extension AlterationSyntax {
       case .primaryKey, .deferrablePrimaryKey, .usingIndex: false
       default: true
       }
-    case .dropConstraint, .validateConstraint, .skipForeignKeys, .changeOwner, .setTablespace, .tune, .split: true
+    case .dropConstraint(_, _, let cascade): !cascade
+    case .validateConstraint, .skipForeignKeys, .changeOwner, .setTablespace, .tune, .split: true
     // A serial column comes with a sequence, and rows that are there get values of it.
     case .addColumn(let column, _):
       !column.isSerial && column.constraints.allSatisfy { if case .null = $0.kind { true } else { false } }

@@ -64,9 +64,40 @@ extension Definer {
         domain.checks[try place(of: constraint)].name = new
       }
     } catch { throw error.located(in: sourceText) }
+    switch change {
+    case .setDefault:
+      try await keepDefaults(over: found.id, changes)
+      if domain.base.flatMap(changes.catalog.columnDomain)?.defaultValue != nil {
+        domain.defaultValue = domain.defaultValue ?? .null(of: domain.type)
+      }
+    case .setNotNull, .addConstraint, .dropConstraint: try requireNoStoredCast(to: found.id, changes.catalog)
+    case .validateConstraint, .renameConstraint: break
+    }
     let changed = domain
     try await changes.redefine(found.id) { $0.domain = changed }
     try await spread(found.id, added, changes)
+  }
+
+  /// A domain keeps the default that its base had when it was created. Until the base gets another one, it has no copy of it.
+  private func keepDefaults(over base: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+    let catalog = changes.catalog
+    for object in catalog.sortedObjects {
+      guard let domain = object.domain, let type = domain.base, type.id == base, domain.defaultValue == nil else {
+        continue
+      }
+      let kept = catalog.columnDomain(type)?.defaultValue ?? .null(of: domain.type)
+      try await changes.redefine(object.id) { $0.domain?.defaultValue = kept }
+    }
+  }
+
+  /// A cast in a stored expression has a copy of the domain's rules.
+  private func requireNoStoredCast(to domain: TableID, _ catalog: CatalogSnapshot) throws(SQLError) {
+    for object in catalog.sortedObjects
+    where object.recordedObjects.contains(where: { catalog.isDomain($0, over: domain) }) {
+      throw .unsupported(
+        "other constraints for a domain that the definition of \(object.shownKind) casts to",
+        hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
+    }
   }
 
   /// Gives the columns of a domain, and of those over it, its rules as they are now.
@@ -132,5 +163,21 @@ extension CatalogSnapshot {
   /// Whether one domain is another, or over it.
   fileprivate func isDomain(_ id: TableID, over other: TableID) -> Bool {
     id == other || (tables[id]?.domain?.base.map { isDomain($0.id, over: other) } ?? false)
+  }
+}
+
+extension DefaultValue {
+  /// Overrides the default of a domain's base.
+  fileprivate static func null(of type: SQLType) -> DefaultValue { .expression(.constant(.null, type), sql: "NULL") }
+}
+
+extension TableDescriptor {
+  /// The functions and domains that its stored expressions have recorded.
+  fileprivate var recordedObjects: [TableID] {
+    let values = columns.map(\.defaultValue) + (partition?.ownDefaults.map(\.value) ?? []) + [domain?.defaultValue]
+    var all = (domain?.checks ?? checks).flatMap(\.expression.recordedFunctions) + indexes.flatMap(\.recordedFunctions)
+    for case .expression(let value, _)? in values { all += value.recordedFunctions }
+    for case .generated(let value, _)? in values { all += value.recordedFunctions }
+    return all
   }
 }

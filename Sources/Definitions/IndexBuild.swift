@@ -54,7 +54,8 @@ struct IndexBuild {
     guard let made = changes.catalog.tables[table.id]?.index(named: new.name) else {
       throw SQLError(.undefinedObject, "index \"\(new.name)\" was dropped by another statement")
     }
-    if changes.transaction == nil, made.state == .ready { return true }
+    // That of an empty table is ready at once. Another statement may be dropping it by now, also to build it again.
+    if changes.transaction == nil, made.state == .ready || made.state == .dropping { return true }
     let relation = made.relation
     builds.set(IndexBuilds.Build(processID: processID, table: table.id, relation: relation, phase: .waiting))
     changes.dataPlane.works(on: relation, true)

@@ -37,9 +37,13 @@ extension TableDescriptor {
   mutating func renumberColumn(at position: Int, to id: UInt16) {
     let old = columns[position].id
     columns[position].id = id
+    moveGrantsAndComment(ofColumn: old, to: id)
+    if let number = partIDs.removeValue(forKey: .columnDefault(old)) { partIDs[.columnDefault(id)] = number }
+  }
+
+  mutating func moveGrantsAndComment(ofColumn old: UInt16, to id: UInt16) {
     if let comment = comments.removeValue(forKey: .column(old)) { comments[.column(id)] = comment }
     if let grants = access.columns.removeValue(forKey: old) { access.columns[id] = grants }
-    if let number = partIDs.removeValue(forKey: .columnDefault(old)) { partIDs[.columnDefault(id)] = number }
   }
 
   /// Has the table's expressions read a column in its new type.

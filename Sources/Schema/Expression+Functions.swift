@@ -3,7 +3,7 @@ import Keys
 import Values
 
 /// The binder puts the body of a user's function in the place of its call. A stored expression records these functions around
-/// its root, so that none of them is dropped or replaced unnoticed.
+/// its root, so that none of them is dropped or replaced unnoticed. It records the domains that it casts to among them.
 extension Expression {
   package func recording(_ functions: [TableID]) -> Expression {
     functions.isEmpty

@@ -10,6 +10,8 @@ package struct Reference: Hashable, Sendable {
     case column(UInt16)
     /// Stored SQL finds a column by the name that it has in this catalog. A rename has to change the user, too.
     case columnName(UInt16, String)
+    /// Stored SQL was bound to the type that the column has in this catalog.
+    case columnType(UInt16, SQLType)
     /// The table lists this relation among its indexes.
     case index(TableID)
     /// The columns at these positions are the table's primary key.
@@ -35,6 +37,7 @@ package struct Reference: Hashable, Sendable {
     case .column(let id):
       object.column(id: id).map { !$0.isDropped } ?? (object.partition != nil || object.sequence != nil)
     case .columnName(let id, let name): object.column(id: id)?.name == name
+    case .columnType(let id, let type): object.column(id: id)?.type == type
     case .index(let relation): object.index(relation: relation) != nil
     case .primaryKey(let columns): object.userKeyPositions.allSatisfy(columns.contains)
     }
@@ -58,6 +61,7 @@ extension CatalogSnapshot {
         all.append(Reference(dependency.relation, .column(id)))
         guard let column = tables[dependency.relation]?.column(id: id) else { continue }
         all.append(Reference(dependency.relation, .columnName(id, column.name)))
+        all.append(Reference(dependency.relation, .columnType(id, column.type)))
       }
     }
     guard object.isTable else { return all }
@@ -89,7 +93,9 @@ extension TableDescriptor {
   package func keepsReferences(in later: TableDescriptor?) -> Bool {
     guard let later, domain == nil, keyPositions == later.keyPositions else { return false }
     return indexes.allSatisfy { later.index(relation: $0.relation) != nil }
-      && columns.allSatisfy { $0.isDropped || later.column(id: $0.id)?.name == $0.name }
+      && columns.allSatisfy { column in
+        column.isDropped || later.column(id: column.id).map { $0.name == column.name && $0.type == column.type } ?? false
+      }
   }
 }
 

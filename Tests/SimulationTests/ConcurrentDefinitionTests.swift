@@ -57,6 +57,27 @@ struct ConcurrentDefinitionTests {
     #expect(try run("INSERT INTO t VALUES (1, 1) RETURNING v::text") == "1")
   }
 
+  @Test("commit no change that a savepoint took back while its outcome was unknown")
+  func unknownOutcome() throws {
+    try run("CREATE TABLE t (k int PRIMARY KEY); INSERT INTO t VALUES (1)")
+    let session = try cluster.run(on: 3) { core in
+      let session = try await core.openSession(timeout: "200ms")
+      _ = try await session.run("BEGIN; CREATE VIEW w AS SELECT 1; COMMENT ON TABLE t IS 'x'; SAVEPOINT s")
+      return session
+    }
+    for node in [1, 2] { cluster.world.network.cut(from: node, to: 3) }
+    try cluster.run(on: 3) { _ in _ = try? await session.run("ALTER TABLE t RENAME TO u") }
+    cluster.world.network.heal()
+    for sql in ["ROLLBACK TO s", "COMMIT"] { try cluster.run(on: 3) { _ in _ = try? await session.run(sql) } }
+    #expect(try run("SELECT count(*)::text FROM t", on: 1) == "1")
+  }
+
+  @Test("keep the type of a column that an open transaction's view reads", arguments: ["k", "v"])
+  func typeUnderView(column: String) throws {
+    try run("CREATE TABLE t (k int PRIMARY KEY, v int)")
+    #expect(try race(open: "CREATE VIEW w AS SELECT * FROM t", "ALTER TABLE t ALTER \(column) TYPE bigint") == "0A000")
+  }
+
   @Test("answer a change whose time is over only when no node serves the older catalog")
   func timedOut() throws {
     try run("CREATE TABLE t (k int PRIMARY KEY)")

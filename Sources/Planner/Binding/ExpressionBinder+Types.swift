@@ -92,7 +92,9 @@ extension BindingContext {
 extension ExpressionBinder {
   /// Tests a value on its way into a domain, as a column of it would. Any other type lets it pass.
   package func checked(_ value: Expression, as declared: DeclaredType?) -> Expression {
-    guard let domain = declared.flatMap(context.catalog.columnDomain), !domain.rules.isEmpty else { return value }
+    guard let domain = declared.flatMap(context.catalog.columnDomain) else { return value }
+    context.calledFunctions?.note(domain.id)
+    if domain.rules.isEmpty { return value }
     func names(_ rule: ColumnDomain.Rule) -> [Expression] {
       [.constant(.oid(domain.id.rawValue), .oid), .constant(rule.check.map { .text($0.name) } ?? .null, .text)]
     }

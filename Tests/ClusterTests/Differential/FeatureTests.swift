@@ -12,7 +12,7 @@ extension ClusterTests {
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
         "values",
         "sessions",
-        "names_and_rows", "views", "names", "clauses",
+        "names_and_rows", "views", "names", "clauses", "cascades",
         "column_types", "partitions", "sequences", "constraints", "roles", "lookups",
       ])
     func script(_ name: String) throws {

@@ -1,0 +1,49 @@
+-- A DROP that fails drops nothing, and CASCADE takes all dependents.
+CREATE TABLE cas_u (a int, b int, c int CONSTRAINT cas_c UNIQUE)
+CREATE UNIQUE INDEX cas_a ON cas_u (a)
+CREATE UNIQUE INDEX cas_b ON cas_u (b)
+CREATE TABLE cas_f (x int REFERENCES cas_u (b), y int REFERENCES cas_u (b), z int REFERENCES cas_u (c), w int REFERENCES cas_u (c))
+DROP INDEX cas_a, cas_b -- fails
+INSERT INTO cas_u VALUES (1, 1, 1), (1, 2, 2) -- fails
+DROP INDEX cas_b, cas_b CASCADE
+ALTER TABLE cas_u DROP CONSTRAINT cas_c CASCADE
+INSERT INTO cas_f VALUES (7, 7, 7, 7) RETURNING *
+SELECT indexname FROM pg_indexes WHERE tablename = 'cas_u'
+-- A generated column that goes along may be the key, and have a view.
+CREATE TABLE cas_g (a int, b int, g int GENERATED ALWAYS AS (a * 2) STORED PRIMARY KEY)
+CREATE VIEW cas_v AS SELECT g FROM cas_g
+INSERT INTO cas_g VALUES (1, 2)
+ALTER TABLE cas_g DROP a -- fails
+ALTER TABLE cas_g DROP a CASCADE
+INSERT INTO cas_g VALUES (3), (3)
+SELECT * FROM cas_g
+SELECT * FROM cas_v -- fails
+-- A wider type shows the digits of a default.
+CREATE TABLE cas_d (k int, n numeric(5,2) DEFAULT 1.239, t timestamp(0) DEFAULT '2020-01-01 10:00:00.7')
+INSERT INTO cas_d (k) VALUES (1)
+ALTER TABLE cas_d ALTER n TYPE numeric(4,1), ADD m numeric(3,1) DEFAULT 2.25
+ALTER TABLE cas_d ALTER n TYPE numeric, ALTER t TYPE timestamp
+INSERT INTO cas_d (k) VALUES (2)
+SELECT * FROM cas_d
+SELECT column_name, column_default FROM information_schema.columns WHERE table_name = 'cas_d'
+-- A domain keeps the default that its base had.
+CREATE DOMAIN cas_d1 AS int DEFAULT 1
+CREATE DOMAIN cas_d2 AS cas_d1
+CREATE DOMAIN cas_d3 AS cas_d2
+CREATE TABLE cas_o (k int, a cas_d1, b cas_d2, c cas_d3)
+ALTER DOMAIN cas_d1 SET DEFAULT 5
+INSERT INTO cas_o (k) VALUES (1) RETURNING *
+ALTER DOMAIN cas_d2 DROP DEFAULT
+INSERT INTO cas_o (k) VALUES (2) RETURNING *
+-- A check depends on the domain that it casts to.
+CREATE DOMAIN cas_m AS int CHECK (VALUE > 0)
+CREATE TABLE cas_k (b int CHECK (b::cas_m < 50))
+DROP DOMAIN cas_m -- fails
+DROP DOMAIN cas_m CASCADE
+INSERT INTO cas_k VALUES (-1), (60) RETURNING b
+-- The grant of a partition's column follows a conversion.
+CREATE TABLE cas_p (k int, v int) PARTITION BY RANGE (k)
+CREATE TABLE cas_p1 PARTITION OF cas_p FOR VALUES FROM (0) TO (9)
+GRANT SELECT (v) ON cas_p1 TO PUBLIC
+ALTER TABLE cas_p ALTER v TYPE text
+SELECT has_column_privilege('public', 'cas_p1', 'v', 'SELECT')
