@@ -16,7 +16,7 @@ struct CheckCommand: ParsableCommand {
   @OptionGroup var server: ConnectionOptions
 
   private static let allTables = """
-    SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    SELECT c.oid::regclass::text, c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     WHERE relkind IN ('r', 'p', 'm') AND NOT relispartition AND relpersistence <> 't'
       AND nspname NOT IN ('pg_catalog', 'information_schema', 'sys') ORDER BY 1
     """
@@ -24,6 +24,8 @@ struct CheckCommand: ParsableCommand {
   func run() throws {
     var target = try server.targetWithPassword()
     var (tableCount, findingCount) = (0, 0)
+    // A database may have several names.
+    var seen: Set<String?> = []
     do throws(PostgresError) {
       let first = try PostgresConnection(target)
       let databases = tables.isEmpty ? "datname FROM pg_database WHERE NOT datistemplate ORDER BY 1" : "current_database()"
@@ -31,7 +33,8 @@ struct CheckCommand: ParsableCommand {
         target.database = database
         let connection = try PostgresConnection(target)
         _ = try connection.execute("SET statement_timeout = 0")
-        for table in tables.isEmpty ? try connection.column(Self.allTables) : tables {
+        let found = tables.isEmpty ? try connection.execute(Self.allTables).rows : []
+        for table in tables + found.filter({ seen.insert($0[1]).inserted }).compactMap({ $0[0] }) {
           let findings = try findings(in: table, connection)
           for finding in findings { print("\(database): \(table): \(finding)") }
           (tableCount, findingCount) = (tableCount + 1, findingCount + findings.count)

@@ -7,7 +7,7 @@ extension LocalCluster {
   /// Runs a command of `apus` against node 1.
   /// - Parameter line: the command is ended as soon as it prints a line that begins so.
   func apus(_ arguments: String..., interruptedAt line: String? = nil) throws -> Program.Output {
-    let speaksSQL = ["node", "tablet"].contains(arguments[0])
+    let speaksSQL = ["node", "tablet", "check"].contains(arguments[0])
     let address = speaksSQL ? ["--port", "\(sqlPort)"] : ["--http", "127.0.0.1:\(sqlPort + 3000)"]
     let script = #"exec "$@" > >(while read -r line; do [[ $line != "$0"* ]] || kill $$; done)"#
     let interrupter = line.map { ["bash", "-c", script, $0] } ?? []

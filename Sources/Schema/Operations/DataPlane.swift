@@ -132,7 +132,7 @@ extension DataPlane {
   package func openTransactions() async -> [TransactionActivity] { [] }
   package func historyHolds() async -> [HistoryHold] { [] }
   package func inconsistencies(of table: TableID, deadline: Deadline?) async throws(SQLError) -> [String] {
-    throw .unsupported("checking a table without a cluster")
+    throw SQLError(.featureNotSupported, "checking a table needs a cluster")
   }
   package func otherSessions() async -> [SessionStatus] { [] }
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool { false }

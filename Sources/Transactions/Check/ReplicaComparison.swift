@@ -41,8 +41,8 @@ struct ReplicaComparison {
 
   /// - Parameter rows: the leaders' next rows, in key order.
   mutating func compare(next rows: [Row]) async throws(SQLError) {
-    guard let last = rows.last else { return }
-    try await compare(rows, upTo: try relation.documentKey(for: last) + [0])
+    guard let last = rows.last, let versions = KeyRange(prefix: try relation.documentKey(for: last)) else { return }
+    try await compare(rows, upTo: versions.upper)
   }
 
   /// The leaders have no more rows.
