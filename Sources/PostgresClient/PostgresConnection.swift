@@ -44,6 +44,9 @@ package final class PostgresConnection {
 
   deinit { PQfinish(handle) }
 
+  /// The one that answered, of a list of hosts.
+  package var host: String { Self.text(PQhost(handle)) }
+
   /// Whether the session still stands, as far as this side knows.
   package var isUsable: Bool { PQstatus(handle) == CONNECTION_OK }
 

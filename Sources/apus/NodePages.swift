@@ -1,3 +1,5 @@
+import Schema
+import Synchronization
 import ArgumentParser
 import Foundation
 import PostgresClient
@@ -7,7 +9,7 @@ import Server
 
 /// How a command reaches the HTTP pages of a node. It logs in there as it would over SQL.
 struct NodePages: ParsableArguments {
-  @Option(name: .long, help: "The HTTP address of any node. (default: port 8433 of the host)")
+  @Option(name: .long, help: "The HTTP address of any node. (default: port 8433 of the host; with another SQL port than 5433, that node's)")
   var http: String?
 
   @OptionGroup var connection: ConnectionOptions
@@ -15,12 +17,37 @@ struct NodePages: ParsableArguments {
   func address() throws -> Address {
     guard let http else {
       let target = try connection.target()
+      // Port 8433 may belong to another cluster then, or to a host that is down.
+      if target.port != 5433 || target.parameters["host"]?.contains(",") == true, let asked = try askForAddress() {
+        return asked
+      }
       return Address(host: target.host.isEmpty ? target.resolved.host : target.host, port: 8433)
     }
     guard let address = Address(http.trimmingPrefix(/https?:\/\//).prefix { $0 != "/" }) else {
       throw ValidationError("--http \(http): host:port is expected")
     }
     return address
+  }
+
+  private static let askedAddress = Mutex<Address?>(nil)
+
+  /// The HTTP address of the node that the options reach over SQL.
+  /// - Returns: nil where no node answers and only the environment has named it: PGPORT may be meant for a PostgreSQL.
+  private func askForAddress() throws -> Address? {
+    if let known = Self.askedAddress.withLock({ $0 }) { return known }
+    let target = try connection.targetWithPassword()
+    let found: Address?
+    do throws(PostgresError) {
+      let node = try PostgresConnection(target)
+      let own = "pg_backend_pid() >> \(ProcessID.connectionBits)"
+      let rows = try node.execute("SELECT http_address FROM sys.nodes WHERE node = \(own)").rows
+      found = rows.first?[0].flatMap { Address($0) }.map { Address(host: node.host, port: $0.port) }
+    } catch {
+      if connection.port == nil, connection.database == nil { return nil }
+      throw CleanExit.failure("error: \(error.message)\nhint: start the cluster, or name a node with --http")
+    }
+    Self.askedAddress.withLock { $0 = found }
+    return found
   }
 
   func get(_ page: String) async throws -> Data {
