@@ -94,7 +94,8 @@ extension TableDescriptor {
     guard let later, domain == nil, keyPositions == later.keyPositions else { return false }
     return indexes.allSatisfy { later.index(relation: $0.relation) != nil }
       && columns.allSatisfy { column in
-        column.isDropped || later.column(id: column.id).map { $0.name == column.name && $0.type == column.type } ?? false
+        column.isDropped
+          || later.column(id: column.id).map { $0.name == column.name && $0.type == column.type } ?? false
       }
   }
 }

@@ -320,7 +320,9 @@ package final class SimulatedCluster {
   /// Removes one version from a replica's store in a way that no checksum shows. The node must be down, and the version flushed.
   package func lose(version key: [UInt8], of tablet: TabletID, on node: Int) throws {
     let store = try engines[node]?.openStore(at: "\(Self.dataDirectory)/tablets/\(tablet)", options: StoreOptions())
-    guard let store, let frontier = store.appliedFrontier else { throw failed("\(tablet) has no store on node \(node)") }
+    guard let store, let frontier = store.appliedFrontier else {
+      throw failed("\(tablet) has no store on node \(node)")
+    }
     var batch = WriteBatch()
     batch.delete(.regular, key: key)
     try store.write(batch, frontier: frontier)

@@ -174,7 +174,8 @@ package struct SimulationRun {
   /// What `apus check` finds.
   @Sendable private static func inconsistencies(at core: NodeCore) async throws -> [String] {
     var found: [String] = []
-    for table in core.catalog.current.tables.values.sorted(by: { $0.id < $1.id }) where table.isStored && !table.isIndex {
+    for table in core.catalog.current.tables.values.sorted(by: { $0.id < $1.id }) where table.isStored && !table.isIndex
+    {
       found += try await core.gateway.inconsistencies(of: table.id, deadline: nil)
     }
     return found

@@ -1,24 +1,27 @@
 extension SQLParser {
   /// The text without passwords, for whatever shows or logs it. The text need not be valid SQL.
   ///
-  /// In a statement about a role, user or group, all from `PASSWORD` to the statement's end is hidden but for the key words of
-  /// other options. A string that holds such a statement, as the body of a function does, is hidden whole.
+  /// In a statement about a role, user or group, all from `PASSWORD` to the statement's end or to a list of roles is hidden but for
+  /// the key words of other options. A string that holds such a statement, as the body of a function does, or `password=` is hidden
+  /// whole, and so are the strings behind it: `format` takes the password from there.
   package static func redacted(_ sql: String) -> String {
     guard sql.utf8.hasPasswordWord else { return sql }
     let bytes = Array(sql.utf8)
     let tokens = Lexer.tokens(of: bytes)
-    var (start, isOfRole, isHiding) = (0, false, false)
+    var (start, isOfRole, isHiding, hidesStrings) = (0, false, false, false)
     return bytes.replacingTokens(tokens) { index in
       let token = tokens[index]
       if token.kind == .mark(UInt8(ascii: ";")) {
-        (start, isOfRole, isHiding) = (index + 1, false, false)
+        (start, isOfRole, isHiding, hidesStrings) = (index + 1, false, false, false)
         return nil
       }
-      if isHiding { return optionWords.contains { bytes.isWord(token, $0) } ? nil : hidden }
       if token.kind == .string {
         let followsWord = index > 0 && bytes.isWord(tokens[index - 1], "password")
-        return followsWord || holdsPassword(bytes[token.start..<token.end]) ? hidden : nil
+        hidesStrings = hidesStrings || isHiding || followsWord || holdsPassword(bytes[token.start..<token.end])
+        return hidesStrings ? hidden : nil
       }
+      if hidesStrings, memberWords.contains(where: { bytes.isWord(token, $0) }) { isHiding = false }
+      if isHiding { return optionWords.contains { bytes.isWord(token, $0) } ? nil : hidden }
       if index - start < 4, roleWords.contains(where: { bytes.isWord(token, $0) }) {
         isOfRole = !queryWords.contains { bytes.isWord(tokens[start], $0) }
       }
@@ -29,6 +32,7 @@ extension SQLParser {
 
   private static let hidden = "'********'"
   private static let roleWords: [StaticString] = ["role", "user", "group"]
+  private static let memberWords: [StaticString] = ["in", "role", "admin", "user"]
   /// A statement that begins so may well have columns called `role` and `password`.
   private static let queryWords: [StaticString] = ["select", "insert", "update", "delete", "with", "copy", "explain"]
   private static let optionWords: [StaticString] = [
@@ -39,6 +43,7 @@ extension SQLParser {
 
   private static func holdsPassword(_ string: ArraySlice<UInt8>) -> Bool {
     guard string.hasPasswordWord else { return false }
+    if string.map({ $0 | 0x20 }).firstRange(of: "password=".utf8) != nil { return true }
     let words = string.lazy.map { $0 | 0x20 }.split { !(0x61...0x7a).contains($0) }.map {
       String(decoding: $0, as: UTF8.self)
     }

@@ -106,7 +106,9 @@ final class AcceptedLink: @unchecked Sendable {
     if heard > introduction.progress {
       var known = core.introduction(to: peer.node)
       known.progress = heard
-      return refuse(Introduction.olderCopy, because: "its data directory is an older copy", known.encoded())
+      // A later report may have overtaken this one on another connection. Only the node itself can tell.
+      let reason = "its greeting is outdated; it connects again, or ends if its data directory is an older copy"
+      return refuse(Introduction.olderCopy, because: reason, known.encoded())
     }
     phase = .ready(introduction.identity, core.meter(of: introduction.identity.node))
     stream.admitPayloads(upTo: core.settings.payloadBytesMax)

@@ -194,12 +194,12 @@ final class PeerLink: @unchecked Sendable {
         return stream.close(because: "refused: \(objection)")
       }
       if core.folders.heard(introduction.identity, introduction.progress) > introduction.progress {
-        return stream.close(because: "refused: its data directory is an older copy")
+        return stream.close(because: "refused: its greeting is outdated")
       }
       meter.update { $0.versions = introduction.versions }
       ready(stream, introduction.identity)
     case .refusal where frame.selector == Introduction.olderCopy:
-      stream.close(because: "\(node) refused: this data directory is an older copy")
+      stream.close(because: "\(node) refused this node's greeting as outdated")
       // Only from a node of the cluster, and only if it is so.
       guard let known = try? Introduction(decoding: frame.payload),
         core.objection(to: known, stream.proof, expecting: node) == nil,

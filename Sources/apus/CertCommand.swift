@@ -25,8 +25,10 @@ struct CertCommand: ParsableCommand {
     func issue(_ name: String, to out: String, _ sign: (Authority, Key) throws -> Certificate) throws {
       try use { directory in
         let (key, target) = (try Key.generate(), CertificateDirectory(out))
-        let certificate = try sign(try directory.authority(), key)
-        try target.save(certificate, key, as: name, authorities: try SecretFile.require(directory.file("ca.crt")))
+        let authority = try directory.authority()
+        let certificate = try sign(authority, key)
+        try target.save(
+          [certificate] + authority.chain, key, as: name, authorities: try SecretFile.require(directory.file("ca.crt")))
         print("\(target.file(name)).crt is valid until \(CertCommand.day(certificate.expiry))")
       }
     }

@@ -28,7 +28,8 @@ struct CheckCommand: ParsableCommand {
     var seen: Set<String?> = []
     do throws(PostgresError) {
       let first = try PostgresConnection(target)
-      let databases = tables.isEmpty ? "datname FROM pg_database WHERE NOT datistemplate ORDER BY 1" : "current_database()"
+      let databases =
+        tables.isEmpty ? "datname FROM pg_database WHERE NOT datistemplate ORDER BY 1" : "current_database()"
       for database in try first.column("SELECT \(databases)") {
         target.database = database
         let connection = try PostgresConnection(target)

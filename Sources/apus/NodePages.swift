@@ -1,15 +1,18 @@
-import Schema
-import Synchronization
 import ArgumentParser
 import Foundation
 import PostgresClient
 import Runtime
+import Schema
 import Security
 import Server
+import Synchronization
 
 /// How a command reaches the HTTP pages of a node. It logs in there as it would over SQL.
 struct NodePages: ParsableArguments {
-  @Option(name: .long, help: "The HTTP address of any node. (default: port 8433 of the host; with another SQL port than 5433, that node's)")
+  @Option(
+    name: .long,
+    help: "The HTTP address of any node. (default: port 8433 of the host; with another SQL port than 5433, that node's)"
+  )
   var http: String?
 
   @OptionGroup var connection: ConnectionOptions

@@ -100,7 +100,8 @@ extension ClusterTests {
     func operations() throws {
       let ann = try connect("rt_ann")
       for sql in [
-        "SELECT apus_drain_node(3)", "SELECT apus_check('rt.t')", "SELECT apus_set_balance(false)", "SELECT apus_split_tablet(1)",
+        "SELECT apus_drain_node(3)", "SELECT apus_check('rt.t')", "SELECT apus_set_balance(false)",
+        "SELECT apus_split_tablet(1)",
         "SELECT apus_finalize_upgrade(10)", "CREATE TABLESPACE rt WITH (survive = 'zone')",
         "ALTER TABLESPACE pg_default SET (survive = 'zone')", "CREATE DATABASE rt_shop",
       ] { #expect(ann.state(of: sql) == "42501", "\(sql)") }

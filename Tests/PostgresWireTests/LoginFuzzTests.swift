@@ -23,7 +23,7 @@ extension FuzzTests {
     defer { try? FileManager.default.removeItem(atPath: directory.path) }
     let (authority, key) = (try Authority.create(days: 1), try Key.generate())
     let certificate = try authority.issue(node: CertifiedNode(cluster: "c", number: 1), hosts: [], for: key, days: 1)
-    try directory.save(certificate, key, as: "node", authorities: authority.certificate.pem)
+    try directory.save([certificate], key, as: "node", authorities: authority.certificate.pem)
     try SecretFile.write(Array("host all all all scram-sha-256".utf8), to: directory.file("rules"))
     let world = SimulatedWorld(seed: 1)
     let clock = world.makeRuntime(node: 1).clock

@@ -50,9 +50,18 @@ import Values
       "create role a with encrypted PassWord E'can\\'ary' login", "SELECT 1; ALTER USER a PASSWORD $x$canary$x$",
       "ALTER ROLE a PASSWORD 'can'\n'ary'", "ALTER ROLE a PASSWORD /* c */ U&'canary'",
       "CREATE USER a PASSWORD = \"canary\"",
+      "SELECT format('alter role %I password %L', 'shop', 'canary')",
+      "CREATE SUBSCRIPTION s CONNECTION 'host=x Password=canary' PUBLICATION p",
       "CRAETE UESR a PASSWORD 'canary'", "DO $$BEGIN CREATE ROLE a PASSWORD 'canary'; END$$",
     ])
   func redaction(_ sql: String) { #expect(!SQLParser.redacted(sql).contains("ary")) }
+
+  @Test("The memberships behind a password stay")
+  func memberships() {
+    #expect(
+      SQLParser.redacted("CREATE ROLE a PASSWORD 'p' LOGIN IN ROLE apus ADMIN b")
+        == "CREATE ROLE a PASSWORD '********' LOGIN IN ROLE apus ADMIN b")
+  }
 
   @Test(
     "Other statements stay as they are",

@@ -33,7 +33,7 @@ final class Certificates {
 
   private func save(_ name: String, _ sign: (Key) throws -> Certificate) throws -> TLSIdentity {
     let key = try Key.generate()
-    try directory.save(try sign(key), key, as: name, authorities: authority.certificate.pem)
+    try directory.save([try sign(key)], key, as: name, authorities: authority.certificate.pem)
     return try TLSIdentity(certificate: directory.file("\(name).crt"), key: directory.file("\(name).key"))
   }
 

@@ -33,7 +33,8 @@ struct CheckTests {
   private func change(index name: String, _ mutation: @escaping @Sendable (TableDescriptor) throws -> Mutation) throws {
     try cluster.run(on: 1) { core in
       let index = try #require(core.catalog.current.tables.values.first { $0.name == name })
-      let change = TableMutation(table: index.id, schemaVersion: index.version, mutation: try mutation(index), returning: nil)
+      let change = TableMutation(
+        table: index.id, schemaVersion: index.version, mutation: try mutation(index), returning: nil)
       _ = try await core.gateway.mutate(change, deadline: nil)
     }
   }

@@ -5,6 +5,8 @@ import Runtime
 package struct Authority: Sendable {
   package let certificate: Certificate
   let key: Key
+  /// The intermediate authorities from this one up. A peer that trusts only the root needs them behind an issued certificate.
+  package let chain: [Certificate]
 
   package static let defaultDays = (authority: 3650, node: 730, client: 365)
   /// A new certificate is valid also on a machine whose clock is behind.
@@ -17,6 +19,12 @@ package struct Authority: Sendable {
     }
     self.certificate = certificate
     self.key = key
+    var (chain, next): ([Certificate], Certificate?) = ([], certificate)
+    while let last = next, !last.hasIssued(last), chain.count < certificates.count {
+      chain.append(last)
+      next = certificates.first { $0.hasIssued(last) }
+    }
+    self.chain = chain
   }
 
   package static func create(days: Int) throws(SecurityError) -> Authority {

@@ -41,10 +41,9 @@ package struct CertificateDirectory: Sendable {
   }
 
   /// The certificate comes last: a directory that has it is complete.
-  package func save(_ certificate: Certificate, _ key: Key, as name: String, authorities: [UInt8]) throws(SecurityError)
-  {
+  package func save(_ chain: [Certificate], _ key: Key, as name: String, authorities: [UInt8]) throws(SecurityError) {
     try SecretFile.write(authorities, to: file("ca.crt"))
     try SecretFile.write(key.pem, to: file("\(name).key"), isPrivate: true)
-    try SecretFile.write(certificate.pem, to: file("\(name).crt"))
+    try SecretFile.write(chain.flatMap(\.pem), to: file("\(name).crt"))
   }
 }

@@ -60,6 +60,9 @@ package enum SecretFile {
     guard let scalars = text?.unicodeScalars, !scalars.contains("\0") else {
       throw SecurityError("\(path) is not UTF-8; save the file in that encoding")
     }
+    guard !scalars.dropLast().contains("\r") || scalars.contains("\n") else {
+      throw SecurityError("the lines of \(path) end with CR alone; save the file with LF or CRLF")
+    }
     return scalars.drop { $0 == "\u{feff}" }.split(separator: "\n", omittingEmptySubsequences: false).map {
       String($0.last == "\r" ? $0.dropLast() : $0)
     }

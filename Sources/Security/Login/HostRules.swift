@@ -117,6 +117,9 @@ package struct HostRules: Sendable {
       if let file = words.first(where: { !$0.isQuoted && $0.text.hasPrefix("@") }) {
         throw SecurityError("\(file.text): lists in other files are not supported")
       }
+      if let pattern = words.first(where: { !$0.isQuoted && $0.text.utf8.first == UInt8(ascii: "/") }) {
+        throw SecurityError("\(pattern.text): regular expressions are not supported; quote a name that begins so")
+      }
       return words
     }
     func one(_ what: String) throws(SecurityError) -> String {

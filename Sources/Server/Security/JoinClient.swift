@@ -47,7 +47,7 @@ package struct JoinClient {
     }
     let answer = try JoinAnswer(decoding: bytes)
     if case .admitted(_, _, _, let certificate, let authorities) = answer, let directory, let key {
-      let issued = try Certificate.read(pem: certificate, from: "the answer")[0]
+      let issued = try Certificate.read(pem: certificate, from: "the answer")
       try directory.save(issued, key, as: "node", authorities: authorities)
     }
     return answer

@@ -54,15 +54,15 @@ struct JoinService: Sendable {
     let number = wanted.map { NodeID($0) }
     try await change(.joinNode(number, rpcAddress: request.address))
     let (admitted, members) = try node.catalog.current.admission(of: number, at: request.address)
-    let certificate = try issuer.map { authority, key in
-      try authority.issue(
-        node: CertifiedNode(cluster: cluster, number: admitted.rawValue), hosts: request.hosts, for: key,
-        days: Authority.defaultDays.node)
+    let chain = try issuer.map { authority, key in
+      let certified = CertifiedNode(cluster: cluster, number: admitted.rawValue)
+      return [try authority.issue(node: certified, hosts: request.hosts, for: key, days: Authority.defaultDays.node)]
+        + authority.chain
     }
     audit.record("join", "admitted a node", ["new": "\(admitted.rawValue)", "address": "\(request.address)"])
     let authorities = issuer == nil ? [] : files?.current.nodeTrust.authorities ?? []
     return .admitted(
-      node: admitted.rawValue, cluster: cluster, members: members, certificate: certificate?.pem ?? [],
+      node: admitted.rawValue, cluster: cluster, members: members, certificate: chain?.flatMap(\.pem) ?? [],
       authorities: authorities.flatMap(\.pem))
   }
 

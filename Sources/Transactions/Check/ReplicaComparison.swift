@@ -36,7 +36,9 @@ struct ReplicaComparison {
       "the replica of tablet \(replica.tablet.rawValue) on node \(replica.node.rawValue) differs from its leader in "
         + "\(difference.count) of the rows of \"\(relation.name)\". \(difference.example) is one of them."
     }.sorted()
-      + silent.sorted().map { "node \($0.rawValue) did not answer, so its replicas of \"\(relation.name)\" are not compared" }
+      + silent.sorted().map {
+        "node \($0.rawValue) did not answer, so its replicas of \"\(relation.name)\" are not compared"
+      }
   }
 
   /// - Parameter rows: the leaders' next rows, in key order.
@@ -69,7 +71,8 @@ struct ReplicaComparison {
   }
 
   private func firstShare(upTo end: [UInt8]) -> (tablet: TabletDescriptor, selection: KeySelection)? {
-    TabletShares(of: relation, in: router.catalog.current).shares(of: .ranges([KeyRange(lower: position, upper: end)])).first
+    TabletShares(of: relation, in: router.catalog.current).shares(of: .ranges([KeyRange(lower: position, upper: end)]))
+      .first
   }
 
   private typealias KeyedRows = [[UInt8]: (row: Row, bytes: [UInt8])]
@@ -85,7 +88,8 @@ struct ReplicaComparison {
   }
 
   private mutating func note(_ expected: KeyedRows, _ found: KeyedRows, in replica: Replica) {
-    let keys = expected.filter { found[$0.key]?.bytes != $0.value.bytes }.map(\.key) + found.keys.filter { expected[$0] == nil }
+    let keys =
+      expected.filter { found[$0.key]?.bytes != $0.value.bytes }.map(\.key) + found.keys.filter { expected[$0] == nil }
     guard let first = keys.min(by: KeyRange.isLess), let row = (expected[first] ?? found[first])?.row else { return }
     let example = relation.shownKey(relation.keyPositions, relation.keyPositions.map { row[$0] })
     differences[replica, default: (0, example)].count += keys.count
