@@ -300,7 +300,7 @@ let package = Package(
       dependencies: [
         "Node", "Transactions", "Catalog", "Tablet", "MVCC", "Schema", "Expressions", "Transport", "WriteAheadLog",
         "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", "Histograms", "SessionState", "Server",
-        nio,
+        "Plan", nio,
       ],
       exclude: ["Samples"], swiftSettings: tests),
     .testTarget(

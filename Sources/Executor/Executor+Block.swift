@@ -54,9 +54,10 @@ extension Executor {
     read.formUnion(filter.flatMap { $0.columnsUsed.filter { $0 >= relations } })
     let cached =
       places.isEmpty ? joinPlans?.plan(tree, plan.filter?.conjuncts ?? [], read: read, in: catalog, evaluation) : nil
-    let (planned, rest): JoinPlanCache.Planned =
-      cached
-      ?? JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries).plan(tree, filter, read: read)
+    var planner = JoinPlanner(catalog: catalog, evaluation, readBySubqueries: readBySubqueries)
+    planner.isCanceled = { Task.isCancelled }
+    let (planned, rest): JoinPlanCache.Planned = cached ?? planner.plan(tree, filter, read: read)
+    try Pace.checkCancellation()
     let input: any BatchCursor =
       filter.contains(where: \.isNeverTrue)
       ? BatchList([]) : try await JoinOpener(executor: self, types: types, subqueries: applied).open(planned)

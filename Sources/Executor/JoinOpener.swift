@@ -55,6 +55,7 @@ struct JoinOpener {
   }
 
   private func open(_ join: JoinNode) async throws(SQLError) -> any BatchCursor {
+    try Pace.checkCancellation()
     let memory = MemoryShare(of: executor.limits.memory)
     return HeldRows(try await open(join, gatheringIn: memory), memory)
   }
@@ -63,6 +64,7 @@ struct JoinOpener {
     if join.right.reads(join.left) { return LateralStage(try await openPart(join.left), join, self) }
     let left = try await openPart(join.left)
     let (gathered, isAll) = try await gather(left, in: memory)
+    try Pace.checkCancellation()
     if isAll, gathered.isEmpty, join.kind != .full { return BatchList([]) }
     let (leftPlaces, rightPlaces) = (join.left.places, join.right.places)
     var (keys, others): ([JoinKey], [Expression]) = ([], [])

@@ -21,6 +21,8 @@ package final class JoinPlanCache: Sendable {
   /// The newest first.
   private let entries = Mutex<[Entry]>([])
   private static let entriesMax = 8
+  /// Planning more has to be open to cancellation.
+  private static let relationsMax = 32
   /// By what factor an estimate may differ from that of the plan.
   private static let tolerance = 3.0
 
@@ -32,7 +34,9 @@ package final class JoinPlanCache: Sendable {
     _ tree: JoinTree, _ conditions: [Expression], read: Set<Int>, in catalog: CatalogSnapshot,
     _ context: EvaluationContext
   ) -> Planned? {
-    guard tree.leaf == nil, tree.leaves.allSatisfy(\.isPlainTable), conditions.allSatisfy(\.keepsFormWithValues) else {
+    guard (2...Self.relationsMax).contains(tree.leaves.count), tree.leaves.allSatisfy(\.isPlainTable),
+      conditions.allSatisfy(\.keepsFormWithValues)
+    else {
       return nil
     }
     let estimator = RowEstimator(catalog: catalog, context: context)

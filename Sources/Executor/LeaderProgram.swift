@@ -11,7 +11,9 @@ package final class LeaderProgram: LeaderPlan {
   package let relations: [RelationUse]
   private let open: Opener
   private let firstScan: LeaderScan.Compiled?
-  private let testedArrays: [Int]
+  /// What expressions read for each row beside the row.
+  private let rowParameters: [Int]
+  private let constantBytes: Int
   /// A snapshot before this time may lack index entries, or have partitions that the plan leaves out.
   private let readableFrom: HybridTime
   private let knownEncoding = Mutex<EncodedPlan??>(nil)
@@ -21,17 +23,18 @@ package final class LeaderProgram: LeaderPlan {
 
   package init(_ tree: LeaderTree) throws(SQLError) {
     var compiler = PlanCompiler(folding: nil, isCounted: tree.isCounted)
+    var bytes = 0
     for expression in tree.root.nodes.flatMap(\.expressions) {
       _ = expression.contains { node in
-        if case .parameter(let number, let type) = node, type.kind.element != nil {
-          compiler.testedArrays.insert(number)
-        }
+        if case .parameter(let number, _) = node { compiler.rowParameters.insert(number) }
+        if case .constant(let value, _) = node { bytes += value.heapSizeEstimate }
         return false
       }
     }
+    constantBytes = bytes
     self.tree = tree
     open = try compiler.compile(tree.root)
-    (firstScan, testedArrays) = (compiler.scans.first, compiler.testedArrays.filter { $0 < tree.parameterCount })
+    (firstScan, rowParameters) = (compiler.scans.first, compiler.rowParameters.filter { $0 < tree.parameterCount })
     relations = compiler.scans.flatMap { [$0.use] + $0.searches.filter { $0.toRow != nil }.map(\.use) }
     let indexTimes = tree.root.scans.flatMap { scan in
       let read = scan.access.searches.map(\.relation.id)
@@ -51,8 +54,8 @@ package final class LeaderProgram: LeaderPlan {
     guard context.parameters.count == tree.parameterCount else {
       throw SQLError(.internalError, "a plan has other parameters than its execution")
     }
-    let run = Run(at: tablet)
-    for number in testedArrays { run.compares(with: context.parameters[number]) }
+    let run = Run(at: tablet, context)
+    run.weigh(bytes: rowParameters.reduce(constantBytes) { $0 + context.parameters[$1].heapSizeEstimate })
     if tree.isCounted { run.counters = ExecutionCounters() }
     let rows = try open(run, context, .all).firstWithoutWaiting(nil)
     // Rows are still to be sent.

@@ -28,7 +28,7 @@ package final class LeaderQuery: Sendable {
   package init?(_ statement: StatementPlan, isCounted: Bool = false) {
     guard case .select = statement.body, !statement.writes else { return nil }
     (self.statement, self.isCounted) = (statement, isCounted)
-    isComplete = statement.slots.allSatisfy { if case .outerColumn = $0 { true } else { false } }
+    isComplete = !statement.hasSessionSlots
   }
 
   /// One execution that may go to a leader.

@@ -58,6 +58,9 @@ package final class StatementPlan: Sendable {
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
   }
+
+  /// Whether an execution needs values from its session. The slots of outer columns are set by the query itself.
+  package var hasSessionSlots: Bool { slots.contains { if case .outerColumn = $0 { false } else { true } } }
 }
 
 /// What RETURNING makes of the rows that a change yields, where it has subqueries: a query over them.

@@ -20,9 +20,9 @@ package struct PrefixMatch {
     operand = operands[0]
   }
 
-  /// The text that such a condition tests, where a parameter gives the pattern.
+  /// The text that such a condition tests, where the pattern is known only for each execution.
   package static func operandMatchingParameter(in condition: Expression) -> Expression? {
-    guard case .call(let function, let operands, _) = condition, operands.count == 2, operands[1].containsParameter,
+    guard case .call(let function, let operands, _) = condition, operands.count == 2, !operands[1].isConstant,
       !operands[1].readsColumns, !operands[1].isVolatile,
       ["textlike", "namelike", "starts_with"].contains(FunctionCatalog.function(function)?.name)
     else { return nil }

@@ -73,11 +73,7 @@ extension Gateway {
   private func send(
     _ request: LeaderRequest, _ plan: EncodedPlan, to node: NodeID, timeout: UInt64
   ) async -> Router.Attempt<LeaderAnswer> {
-    let (id, wasSentBefore) = plan.send(to: node) {
-      let id = router.ids.next().id
-      router.ids.finished(id)
-      return id
-    }
+    let (id, wasSentBefore) = plan.send(to: node) { sentPlans.id(of: plan.bytes, from: router.ids) }
     var remote = RemoteLeaderRequest(
       tablet: request.read.tablet, planID: id, plan: wasSentBefore ? nil : plan.bytes,
       parameters: request.read.context.parameters)
@@ -125,7 +121,8 @@ extension Gateway {
     else { return nil }
     let context = EvaluationContext(
       statementTime: remote.session?.statementTime ?? 0, transactionTime: remote.session?.transactionTime ?? 0,
-      settings: remote.session?.settings ?? .standard, parameters: remote.parameters)
+      settings: remote.session?.settings ?? .standard, parameters: remote.parameters,
+      clock: { [clock = router.runtime.clock] in Int64(clamping: clock.monotonicNanoseconds() / 1_000) })
     var request = LeaderRequest(LeaderRead(plan, context, in: remote.tablet))
     (request.time, request.transaction, request.listsKeys) = (remote.time, remote.transaction, remote.listsKeys)
     return request

@@ -22,6 +22,7 @@ package final class Gateway: DataPlane, Sendable {
   /// Indexes and tables that statements of this node have not finished.
   let unfinished = Mutex<Set<TableID>>([])
   let claims = TableClaims()
+  let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
   let history = HistoryRegistry()
   /// Waits for transactions that use or change a table.

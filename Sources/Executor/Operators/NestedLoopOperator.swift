@@ -86,6 +86,7 @@ final class NestedLoopOperator: Operator {
       let value = try expression.evaluate(row, context)
       if let integer = value.integer, integer == parameters[number].integer { continue }
       (parameters[number], partners) = (value, nil)
+      run.weigh(bytes: value.heapSizeEstimate)
     }
     if let partners { return partners }
     try run.charge(1)

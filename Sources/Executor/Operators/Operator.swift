@@ -43,29 +43,46 @@ final class Run {
   var counters: ExecutionCounters?
   /// What is left of the leader's budget, in rows.
   private(set) var workLeft = Int.max
-  /// What one row costs: more than 1 where it is compared with the elements of long arrays.
+  /// What one row costs: more than 1 where expressions read long values beside it.
   private var rowCost = 1
+  private let context: EvaluationContext
+  /// The `workLeft` at which the clock is read again, and its first reading.
+  private var nextCheck = 0
+  private var start: Int64?
 
   /// A leader's event loop also drives consensus. This much takes a few milliseconds.
   private static let leaderWorkMax = 6_000
   private static let bytesPerRow = 512
 
-  init(at tablet: any LeaderRows) { (self.tablet, executor, workLeft) = (tablet, nil, Self.leaderWorkMax) }
+  /// Rows that come from the disk take much longer. The clock is read after this much work, and limits the run in microseconds.
+  private static let workBetweenChecks = 128
+  private static let leaderMicrosecondsMax: Int64 = 50_000
 
-  init(_ executor: Executor) { (tablet, self.executor, counters) = (nil, executor, executor.counters) }
+  /// - Parameter context: has the clock.
+  init(at tablet: any LeaderRows, _ context: EvaluationContext) {
+    (self.tablet, self.context, executor, workLeft) = (tablet, context, nil, Self.leaderWorkMax)
+    nextCheck = workLeft - Self.workBetweenChecks
+  }
+
+  init(_ executor: Executor) {
+    (tablet, context, self.executor, counters) = (nil, executor.evaluation, executor, executor.counters)
+  }
 
   /// - Throws: 54000 beyond the budget. No client sees it: the gateway runs the query then.
   func charge(_ work: Int) throws(SQLError) {
     workLeft -= work
-    if workLeft < 0 { throw SQLError(.programLimitExceeded, "the query is too long for its leader") }
+    guard workLeft < nextCheck else { return }
+    let now = context.clock()
+    guard workLeft >= 0, now &- (start ?? now) < Self.leaderMicrosecondsMax else {
+      throw SQLError(.programLimitExceeded, "the query is too long for its leader")
+    }
+    (start, nextCheck) = (start ?? now, max(0, workLeft - Self.workBetweenChecks))
   }
 
   func charge(for row: Row) throws(SQLError) { try charge(rowCost + row.sizeEstimate / Self.bytesPerRow) }
 
-  /// Each later row may be compared with all elements of this value.
-  func compares(with value: Datum) {
-    if case .array(let array) = value { rowCost += array.elements.count / 32 }
-  }
+  /// Expressions may work through all of this value for each later row.
+  func weigh(bytes: Int) { rowCost += bytes / Self.bytesPerRow }
 }
 
 /// Runs operators to their next rows, and does the waiting for them.

@@ -9,8 +9,8 @@ struct PlanCompiler {
   /// At the gateway, the values of the only execution. Nil for a leader's plan.
   var folding: EvaluationContext?
   var isCounted: Bool
-  /// The parameters that are arrays, and that rows are compared with.
-  var testedArrays: Set<Int> = []
+  /// The parameters that are read for each row. The others only choose keys.
+  var rowParameters: Set<Int> = []
   /// Of a leader's plan, in the order in which they begin to run.
   private(set) var scans: [LeaderScan.Compiled] = []
 
@@ -85,13 +85,13 @@ struct PlanCompiler {
       }
     case .initPlan(let query, let kind, let parameter, let body):
       let (openQuery, openBody, value) = (try compile(query), try compile(body), CompiledValue(kind))
-      let isTested = testedArrays.contains(parameter)
+      let isReadForEachRow = rowParameters.contains(parameter)
       return { run, context, demand throws(SQLError) in
         let rows = try openQuery(run, context, value.rowsWanted.map(Demand.first) ?? .all).firstWithoutWaiting(
           value.rowsWanted)
         var parameters = context.parameters
         parameters[parameter] = try value.value(of: rows, beside: [], context)
-        if isTested { run.compares(with: parameters[parameter]) }
+        if isReadForEachRow { run.weigh(bytes: parameters[parameter].heapSizeEstimate) }
         return try openBody(run, context.with(parameters: parameters), demand)
       }
     }

@@ -180,8 +180,7 @@ final class SortOperator: Operator {
   init(_ input: any Operator, _ sorter: RowSorter, _ run: Run, bound: Int? = nil) {
     (self.input, self.sorter, self.run) = (input, sorter, run)
     memory = run.executor?.limits.share()
-    // A leader has few rows.
-    if let bound, bound <= Self.topRowsMax, memory != nil { top = TopRows(limit: bound, sorter: sorter) }
+    if let bound, bound <= Self.topRowsMax { top = TopRows(limit: bound, sorter: sorter) }
   }
 
   func next() throws(SQLError) -> Step {

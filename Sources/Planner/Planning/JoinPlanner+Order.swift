@@ -12,11 +12,13 @@ extension JoinPlanner {
       return .leaf(leaf)
     case .join(var join) where join.kind != .inner:
       (join.left, join.right) = (ordered(join.left), ordered(join.right))
+      if isCanceled() { return tree }
       let chain = JoinChain([join.left, join.right], join.conditions, self)
       join.rowCount = max(chain.rows, join.left.rowCount, join.kind == .full ? join.right.rowCount : 0)
       return .join(join)
     case .join(let join) where tree.innerPartCount > JoinOrder.unitsMax:
-      return JoinChain([ordered(join.left), ordered(join.right)], join.conditions, self).joined()
+      let sides = [ordered(join.left), ordered(join.right)]
+      return isCanceled() ? tree : JoinChain(sides, join.conditions, self).joined()
     case .join:
       var (parts, conditions): ([JoinTree], [Expression]) = ([], [])
       flatten(tree, into: &parts, &conditions)

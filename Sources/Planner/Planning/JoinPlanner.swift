@@ -12,6 +12,9 @@ package struct JoinPlanner {
   let estimator: RowEstimator
   /// What the values of subqueries depend on: for the column of each, those that the subquery reads.
   let readBySubqueries: [Int: Set<Int>]
+  /// Once it holds, the plan is finished as it stands: ordering hundreds of relations takes seconds.
+  package var isCanceled: () -> Bool = { false }
+
   package var catalog: CatalogSnapshot { estimator.catalog }
 
   package init(catalog: CatalogSnapshot, _ context: EvaluationContext, readBySubqueries: [Int: Set<Int>] = [:]) {
@@ -42,6 +45,7 @@ package struct JoinPlanner {
       let filter = own.map { $0.mapColumns { $0 - offset } }
       leaf.query.filter = Expression.conjunction((leaf.query.filter?.conjuncts ?? []) + filter)
       return (.leaf(leaf), rest)
+    case .join where isCanceled(): return (tree, conditions)
     case .join(var join):
       let (leftPlaces, rightPlaces) = (join.left.places, join.right.places)
       if join.kind == .left, conditions.contains(where: { $0.rejectsNulls(of: rightPlaces) }) { join.kind = .inner }

@@ -13,6 +13,7 @@ struct LeaderFitness {
   private var queriesLeft = 24
 
   private static let relationsMax = 8
+  private static let aggregatesMax = 50
 
   init(userParameterCount: Int) { self.userParameterCount = userParameterCount }
 
@@ -40,10 +41,8 @@ struct LeaderFitness {
     }
     var budget = CostBudget()
     if case .grouped(_, let aggregates, _, _) = plan.shape {
-      budget.charge(
-        aggregates.map {
-          AggregateCall(function: $0.function, arguments: [], isDistinct: false, filter: nil, type: $0.type)
-        })
+      let names = aggregates.map { FunctionCatalog.aggregate($0.function)?.name ?? "" }
+      guard names.count <= Self.aggregatesMax, names.allSatisfy(Self.linearAggregates.contains) else { return false }
     }
     for expression in expressions {
       guard budget.holds, !expression.isLarger(than: 2_000), !expression.isVolatile else { return false }
@@ -54,19 +53,29 @@ struct LeaderFitness {
 
   /// Functions beside those of `CostBudget` whose time is linear in their arguments.
   private static let linearNames: Set<String> = [
-    "starts_with", "date_trunc", "date_part", "extract", "jsonb_object_field", "jsonb_object_field_text",
+    "starts_with", "date_trunc", "date_part", "extract", "jsonb_object_field", "jsonb_object_field_text", "timezone",
+    "array", "cardinality", "array_length",
+  ]
+  private static let linearAggregates: Set<String> = [
+    "count", "sum", "min", "max", "avg", "bool_and", "bool_or", "every", "array_agg", "string_agg",
   ]
   private static let likeNames: Set<String> = ["textlike", "textnlike", "texticlike", "texticnlike"]
 
   /// The expression without the calls that are cheap here, though not for `CostBudget`.
   private mutating func probe(_ expression: Expression) -> Expression {
     let inner = expression.mapOperands { probe($0) }
+    // An array is converted element by element.
+    if case .cast(let operand, let type, _) = inner, let from = operand.type.kind.element, let to = type.kind.element,
+      type.modifier == .none, !operand.readsColumns
+    {
+      return .coalesce([operand, .cast(.constant(.null, SQLType(from)), to: SQLType(to), isExplicit: true)], type)
+    }
     guard case .call(let id, let operands, let type) = expression, let name = FunctionCatalog.function(id)?.name else {
       return inner
     }
     switch name {
     case _ where Self.linearNames.contains(name): return .coalesce(inner.operands, type)
-    case "textanycat", "anytextcat":
+    case "textanycat", "anytextcat", "concat":
       return .coalesce(inner.operands.map { .cast($0, to: .text, isExplicit: false) }, type)
     case _ where Self.likeNames.contains(name) && hasShortPattern(expression, operands[1]):
       return .coalesce(inner.operands, type)

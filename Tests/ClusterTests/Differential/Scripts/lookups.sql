@@ -77,3 +77,6 @@ UPDATE u SET name = 'other' WHERE id = 11
 SELECT p.id, u.name FROM p JOIN u ON u.id = p.owner WHERE p.owner = 11 ORDER BY p.at DESC LIMIT 3 -- ordered
 SELECT id FROM p WHERE owner IN (11, 12)
 ROLLBACK
+SELECT array_agg(id ORDER BY at), string_agg(status, ',' ORDER BY id), bool_or(total > 5) FROM p WHERE owner = 5
+SELECT concat(id, '-', name), born::timestamp AT TIME ZONE 'Asia/Tokyo' FROM u WHERE id = ANY (ARRAY[1, 2]::bigint[])
+SELECT id FROM u WHERE name LIKE 'n' || 12 || '%'
