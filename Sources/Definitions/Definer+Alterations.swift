@@ -26,7 +26,7 @@ extension Definer {
     }
     try await requireNoPendingChecks(of: [table.id], for: "CREATE INDEX", changes)
     if syntax.relation.isOnly, !catalog.partitions(of: table).isEmpty { try await noticeWholeIndex(of: table) }
-    let isMade = try await IndexBuild(self, changes: changes)
+    let isMade = try await IndexBuild(changes: changes)
       .run(new, on: table, ifNotExists: syntax.ifNotExists)
     if !isMade {
       try await notice(
@@ -106,7 +106,7 @@ extension Definer {
     _ constraint: ConstraintSyntax, of column: String? = nil, to table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let builder = ConstraintBuilder(context: bindingContext(), table: table)
-    let build = IndexBuild(self, changes: changes)
+    let build = IndexBuild(changes: changes)
     do throws(SQLError) {
       switch constraint.kind {
       case .unique(let names, let includes, let nullsAreEqual, let deferral):

@@ -48,7 +48,7 @@ extension Definer {
     where check.isValidated && !change.changedValues.isDisjoint(with: check.expression.columnsUsed) {
       try await requireAll(table.id, check, changes)
     }
-    for index in change.indexes { try await index.build(on: table.id, self, changes) }
+    for index in change.indexes { try await index.build(on: table.id, changes) }
     for key in change.foreignKeys {
       try await changes.change(.alterTable(key.table, .addForeignKey(key.definition)))
       guard key.wasValidated else { continue }

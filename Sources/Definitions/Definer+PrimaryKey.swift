@@ -110,6 +110,6 @@ extension Definer {
     }
     try await rewrite.run()
     try await changes.redefine(table.id) { $0.foreignKeys = table.foreignKeys }
-    for index in indexes { try await index.build(on: table.id, self, changes) }
+    for index in indexes { try await index.build(on: table.id, changes) }
   }
 }

@@ -23,20 +23,15 @@ import Values
 /// of an empty table is ready at once for all, where the data plane can prove that it needs no entries.
 struct IndexBuild {
   let changes: SchemaChanges
-  let builds: IndexBuilds
-  let processID: Int32
-  let queryLoop: any Loop
 
-  init(_ definer: Definer, changes: SchemaChanges) {
-    self.changes = changes
-    builds = definer.executor.registry.indexBuilds
-    processID = definer.facts.processID
-    queryLoop = definer.session.queryLoop
-  }
+  private var queryLoop: any Loop { changes.queryLoop }
+  private var activity: SessionActivity { changes.activity }
 
   /// - Returns: whether it was made; not, where the name is taken and `ifNotExists` says that this is fine.
   /// - Throws: 23505 where the rows have duplicates.
   func run(_ new: NewIndex, on table: TableDescriptor, ifNotExists: Bool) async throws(SQLError) -> Bool {
+    activity.begin(WorkProgress(changes.transaction == nil ? .createIndexBesideWriters : .createIndex, table: table.id))
+    defer { activity.begin(nil) }
     var new = new
     if case .range(let splits) = new.sharding, splits.isEmpty {
       do throws(SQLError) {
@@ -57,12 +52,9 @@ struct IndexBuild {
     // That of an empty table is ready at once. Another statement may be dropping it by now, also to build it again.
     if changes.transaction == nil, made.state == .ready || made.state == .dropping { return true }
     let relation = made.relation
-    builds.set(IndexBuilds.Build(processID: processID, table: table.id, relation: relation, phase: .waiting))
+    activity.advance { $0.index = relation }
     changes.dataPlane.works(on: relation, true)
-    defer {
-      changes.dataPlane.works(on: relation, false)
-      builds.remove(relation)
-    }
+    defer { changes.dataPlane.works(on: relation, false) }
     if changes.transaction != nil {
       // Everybody else can read it from the commit on.
       if made.state != .ready { try await setState(.ready, relation, of: table.id, readableFrom: .max) }
@@ -72,7 +64,7 @@ struct IndexBuild {
     do throws(SQLError) {
       try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero)
       try await fill(relation, of: table.id)
-      builds.update(relation) { $0.phase = .finishing }
+      activity.advance { $0.phase = .finishing }
       // A transaction that would begin now: every entry was committed before it.
       let next = changes.dataPlane.begin(TransactionOptions(isReadOnly: true))
       let readableFrom = next.id.start
@@ -94,9 +86,8 @@ struct IndexBuild {
   // MARK: - Entries of the rows that are there
 
   private func fill(_ relation: TableID, of table: TableID) async throws(SQLError) {
-    let builds = self.builds
     let changes = self.changes
-    builds.update(relation) { $0.phase = .filling }
+    activity.advance { $0.phase = .scanning }
     let add: LockedScan.Body = { (rows, table, transaction) throws(SQLError) in
       guard let index = table.index(relation: relation), let target = changes.catalog.tables[relation] else {
         throw SQLError(.undefinedObject, "the index was dropped by another statement")
@@ -114,8 +105,8 @@ struct IndexBuild {
       }
     }
     if changes.transaction == nil, try await ingestBesideWriters(relation, of: table, add) { return }
-    builds.update(relation) { $0.rowCount = 0 }
-    try await changes.scan(table, finished: { count, _ in builds.update(relation) { $0.rowCount += count } }, add)
+    activity.advance { ($0.phase, $0.rowsRead) = (.scanning, 0) }
+    try await changes.scan(table, finished: { count, _ in activity.read(count) }, add)
   }
 
   private func ingest(
@@ -125,7 +116,8 @@ struct IndexBuild {
     var fill = try IndexFill(
       relation, of: table, in: transaction, by: ingester, limits: changes.limits, loop: changes.loop,
       deadline: changes.deadline)
-    fill.scanned = { count in builds.update(relation) { $0.rowCount += count } }
+    fill.scanned = { count in activity.read(count) }
+    fill.writer.sent = activity.wrote
     try await queryLoop.compute { [fill] () throws(SQLError) in try await fill.run(rejected: rejected) }
   }
 
@@ -266,4 +258,12 @@ struct IndexBuild {
     }
     return splits.map { Array($0.dropFirst(PrimaryKey.storageIDSize)) }
   }
+}
+
+extension SessionActivity {
+  /// An index build has read more rows.
+  func read(_ count: Int) { advance { ($0.phase, $0.rowsRead) = (.scanning, $0.rowsRead + count) } }
+
+  /// It has written more entries.
+  func wrote(_ count: Int) { advance { ($0.phase, $0.rowsWritten) = (.loading, $0.rowsWritten + count) } }
 }

@@ -14,11 +14,11 @@ struct RebuiltIndex {
   }
 
   /// Builds it over the table as it is now.
-  func build(on id: TableID, _ definer: Definer, _ changes: SchemaChanges) async throws(SQLError) {
+  func build(on id: TableID, _ changes: SchemaChanges) async throws(SQLError) {
     // Another statement was dropping it, or was building it and fails.
     guard descriptor.state == .ready else { return }
     let table = try changes.table(id)
-    _ = try await IndexBuild(definer, changes: changes).run(definition(on: table), on: table, ifNotExists: false)
+    _ = try await IndexBuild(changes: changes).run(definition(on: table), on: table, ifNotExists: false)
     guard let comments = relation?.comments, !comments.isEmpty,
       let made = try changes.table(id).index(named: descriptor.name)
     else { return }

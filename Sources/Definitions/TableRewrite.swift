@@ -4,6 +4,7 @@ import Keys
 import MVCC
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// A table's rows on their way into a replacement with another key, as part of a transaction.
@@ -29,6 +30,8 @@ struct TableRewrite {
   private static let writingMax = 3
 
   func run() async throws(SQLError) {
+    changes.activity.begin(WorkProgress(.createIndex, table: table.id))
+    defer { changes.activity.begin(nil) }
     try await changes.change(.createTable(replacement, ifNotExists: false))
     try await changes.change(.freeze(table.id, expectedVersion: table.version, isFrozen: true))
     guard let frozen = changes.catalog.tables[table.id], let target = found else {
@@ -92,6 +95,7 @@ struct TableRewrite {
   ) async throws(SQLError) {
     changes.limits.spillSpace?.sources?.add(.ranges([table.wholeRange]), in: changes.catalog)
     let writer = BulkWriter(for: target, limits: changes.limits, loop: changes.loop)
+    writer.sent = changes.activity.wrote
     func ingest() async throws(SQLError) {
       guard
         let duplicate = try await writer.ingestDistinct(into: target.storage, by: ingester, deadline: changes.deadline)
@@ -104,6 +108,7 @@ struct TableRewrite {
         try writer.codec.check(new: row, evaluation)
         try writer.add(row)
       }
+      changes.activity.read(block.count)
       if try await !writer.makeRoom() { try await ingest() }
     }
     try await ingest()

@@ -81,12 +81,15 @@ package struct IndexEntries: Sendable {
   package let index: IndexDescriptor
   private let keys: [CompiledExpression]
   private let predicate: CompiledExpression?
+  /// Of the columns that follow the keys in an entry.
+  private let copied: [Int]
   /// Keys and predicates are immutable: no time, chance or setting can show.
   private static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
 
   package init(of index: IndexDescriptor, on table: TableDescriptor) {
     self.table = table
     self.index = index
+    copied = index.includes + table.keyPositions
     keys = index.keys.map { CompiledExpression($0.expression) }
     predicate = index.predicate.map { CompiledExpression($0.expression) }
   }
@@ -97,15 +100,14 @@ package struct IndexEntries: Sendable {
   package func entry(for row: Row, isProvisional: Bool = false) throws(SQLError) -> Row? {
     if let predicate, try !predicate.isTrue(row, Self.context) { return nil }
     var entry: Row = []
-    entry.reserveCapacity(keys.count + index.includes.count + table.primaryKey.columns.count + 1)
+    entry.reserveCapacity(keys.count + copied.count + 1)
     var hasNull = false
     for key in keys {
       let value = try key.evaluate(row, Self.context)
       hasNull = hasNull || value.isNull
       entry.append(value)
     }
-    for position in index.includes { entry.append(row[position]) }
-    for position in table.keyPositions { entry.append(row[position]) }
+    for position in copied { entry.append(row[position]) }
     if index.isUnique {
       let meetsNobody = isProvisional || hasNull && !index.nullsAreEqual
       entry.append(.bytes(meetsNobody ? try table.documentKey(for: row) : []))

@@ -11,9 +11,9 @@ import Transactions
 enum SessionServices {
   static func serve(_ registry: SessionRegistry, of sql: PostgresServer, on node: NodeCore) {
     let loop = node.runtime.loops[0]
-    node.transport.handle(NodeService.sessions.rawValue, on: loop) { _, _, _ in
+    node.transport.handle(NodeService.sessions.rawValue, on: loop) { [catalog = node.catalog] _, _, _ in
       var writer = ByteWriter()
-      writer.writeArray(registry.statuses) { $1.write(to: &$0) }
+      writer.write(registry.statuses, withProgress: catalog.current.clusterVersion >= WorkProgress.clusterVersion)
       return writer.bytes
     }
     node.transport.handle(NodeService.signalSession.rawValue, on: loop) { _, bytes, _ in

@@ -23,6 +23,7 @@ package final class SessionActivity: Sendable {
     var applicationName = ""
     var clientAddress: String?
     var changedTable: UInt32?
+    var progress: WorkProgress?
     var counts = SessionCounts(sessions: 1, open: 1)
   }
 
@@ -45,7 +46,7 @@ package final class SessionActivity: Sendable {
     (status.clientAddress, status.start) = (now.clientAddress, startMicroseconds)
     (status.transactionStart, status.queryStart) = (now.transactionStart, now.queryStart)
     (status.stateChange, status.state) = (now.stateChange, now.state.rawValue)
-    status.changedTable = now.changedTable
+    (status.changedTable, status.progress) = (now.changedTable, now.progress)
     status.query = SQLParser.redacted(
       String(decoding: now.query.utf8.prefix(SessionStatus.queryBytesMax), as: UTF8.self))
     return status
@@ -81,6 +82,17 @@ package final class SessionActivity: Sendable {
   /// The session waits for a change of a table's definition to reach everybody; nil: it does no more.
   package func changes(_ table: TableID?) { state.withLock { $0.changedTable = table?.rawValue } }
 
+  /// The session begins work that shows its progress; nil: it has ended that.
+  package func begin(_ progress: WorkProgress?) { state.withLock { $0.progress = progress } }
+
+  package func advance(_ change: (inout WorkProgress) -> Void) {
+    state.withLock { state in
+      guard var progress = state.progress else { return }
+      change(&progress)
+      state.progress = progress
+    }
+  }
+
   func attached(_ client: SessionClient) {
     state.withLock { $0.clientAddress = client.address }
   }
@@ -99,8 +111,6 @@ package final class SessionRegistry: Sendable {
   private let entries = Mutex<[Int32: Entry]>([:])
   /// What sessions did that have ended, by database.
   private let ended = Mutex<[String: SessionCounts]>([:])
-  /// The indexes that they are building.
-  package let indexBuilds = IndexBuilds()
   /// Rows that they have changed since tables were analyzed.
   package let rowsChanged = ChangedRows()
   /// The statements that they have run.

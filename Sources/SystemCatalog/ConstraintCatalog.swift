@@ -5,7 +5,7 @@ import Values
 
 /// The relations of `pg_catalog` about indexes, constraints, and what depends on what.
 enum ConstraintCatalog {
-  static let all = [index, constraint, dependencies, progress]
+  static let all = [index, constraint, dependencies]
 
   private static func vector(_ numbers: [Int]) -> Datum {
     .array(ArrayValue(numbers.map { .int2(Int16(clamping: $0)) }, of: .int2, lowerBound: 0))
@@ -128,22 +128,6 @@ enum ConstraintCatalog {
       }
     }
     return rows
-  }
-
-  static let progress = VirtualTable(
-    "pg_stat_progress_create_index", from: .moment,
-    [
-      "pid", "datname", "relid", "index_relid", "command", "phase", "tuples_done", "partitions_total",
-      "partitions_done",
-    ]
-  ) { input in
-    input.registry.indexBuilds.all.map { build in
-      [
-        .int4(build.processID), .text(input.facts.database), .oid(build.table.rawValue),
-        .oid(build.relation.rawValue), .text("CREATE INDEX CONCURRENTLY"), .text(build.phase.rawValue),
-        .int8(Int64(build.rowCount)), .int8(Int64(build.tabletCount)), .int8(Int64(build.finishedTabletCount)),
-      ]
-    }
   }
 }
 

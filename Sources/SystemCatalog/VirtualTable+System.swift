@@ -8,7 +8,7 @@ extension VirtualTables {
       + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all
     let activity = [
       ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
-      StatisticsView.columns, StatementsView.statements,
+      StatisticsView.columns, StatementsView.statements, ProgressViews.indexes, ProgressViews.copies,
     ]
     return VirtualTables(
       relations + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all + ClusterViews.all

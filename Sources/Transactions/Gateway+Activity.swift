@@ -19,9 +19,7 @@ extension Gateway {
   }
 
   package func otherSessions() async -> [SessionStatus] {
-    let others = await askOthers(.sessions) { reader throws(CodingError) in
-      try reader.readArray(minimumSize: 12) { reader throws(CodingError) in try SessionStatus(from: &reader) }
-    }
+    let others = await askOthers(.sessions) { reader throws(CodingError) in try reader.readSessions() }
     return others.joined().sorted { $0.processID < $1.processID }
   }
 

@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import Keys
 import MVCC
 import Plan
 import Planner
@@ -18,6 +19,9 @@ extension SQLSession {
         hint: "Use COPY … FROM STDIN or TO STDOUT; psql's \\copy does so for files of the client.")
     }
     do throws(SQLError) {
+      let table = copy.relation.flatMap { bindingContext().object($0) }?.id ?? TableID(0)
+      activity.begin(WorkProgress(copy.isFrom ? .copyFrom : .copyTo, table: table))
+      defer { activity.begin(nil) }
       let options = try CopyOptions(copy.options, isFrom: copy.isFrom, clientEncoding: settings.clientEncoding)
       if copy.isFrom {
         try requireWritable("COPY FROM")
@@ -62,6 +66,7 @@ extension SQLSession {
       }
       try await sink.copyOut(bytes, rowEnds: ends)
       count += rows.count
+      activity.advance { ($0.rowsWritten, $0.byteCount) = (count, $0.byteCount + bytes.count) }
     }
     if options.format == .binary { try await sink.copyOut(BinaryCopy.trailer, rowEnds: [BinaryCopy.trailer.count]) }
     try await sink.copyOutEnd()
@@ -143,7 +148,7 @@ extension SQLSession {
     let isOwn = transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
     transaction?.statementCount += 1
     let loader = try CopyLoader(
-      copy, relation, options, bindingContext(), executor, loop: loop, queryLoop: queryLoop,
+      copy, relation, options, bindingContext(), executor, activity, loop: loop, queryLoop: queryLoop,
       rowsPerTransaction: isOwn ? settings.copyRowsPerTransaction : 0, isFinal: hasNoSavepoint
     ) { () throws(SQLError) in
       let next = try await self.commitAndGoOn()
@@ -156,6 +161,7 @@ extension SQLSession {
     do throws(SQLError) {
       while let piece = try await sink.copyData() {
         try loader.add(piece)
+        activity.advance { $0.byteCount += piece.count }
         try await loader.loadFullBatches(random: { random.next() })
       }
       try await loader.finish(random: { random.next() })

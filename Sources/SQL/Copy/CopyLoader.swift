@@ -4,6 +4,7 @@ import Plan
 import Planner
 import Runtime
 import Schema
+import SessionState
 import Syntax
 import Values
 
@@ -20,6 +21,7 @@ final class CopyLoader {
   private let sources: [ColumnSource]
   private let filter: Expression?
   private let executor: Executor
+  private let activity: SessionActivity
   /// Where rows are sent: the session's loop if its expressions are cheap, else its thread for queries.
   private let loop: any Loop
   /// Where rows are parsed, completed and checked, while the tablets of the loop write those before.
@@ -58,7 +60,8 @@ final class CopyLoader {
 
   init(
     _ copy: CopySyntax, _ relation: RelationSyntax, _ options: CopyOptions, _ context: BindingContext,
-    _ executor: Executor, loop: any Loop, queryLoop: any Loop, rowsPerTransaction: Int, isFinal: Bool,
+    _ executor: Executor, _ activity: SessionActivity, loop: any Loop, queryLoop: any Loop, rowsPerTransaction: Int,
+    isFinal: Bool,
     nextTransaction: @escaping NextTransaction
   ) throws(SQLError) {
     transaction = executor.transaction
@@ -72,6 +75,7 @@ final class CopyLoader {
     if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
     table = target
     self.executor = executor
+    self.activity = activity
     let targets = try target.positions(copying: copy.columns)
     fields = CopyFields(targets, of: table, executor.evaluation, options.encoding)
     try options.requireNamedColumns(among: fields.names)
@@ -196,7 +200,7 @@ final class CopyLoader {
   private func send(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
     guard let first = batch.first, let last = batch.last else { return }
     let make: @Sendable () async throws(SQLError) -> (rows: [Row], lines: [Int]) = {
-      [batch, fields, maker, sources, filter, reader] () throws(SQLError) in
+      [batch, fields, maker, sources, filter, reader, activity] () throws(SQLError) in
       let values = try batch.map { row throws(SQLError) in try fields.values(of: row, readBy: reader) }
       let rows = try await maker.unchecked(from: values, sources, random: random)
       try await Pace.breathe()
@@ -209,6 +213,10 @@ final class CopyLoader {
         } catch { throw error.in(reader.context(batch[index].raw, line: batch[index].line)) }
         kept.append(row)
         lines.append(batch[index].line)
+      }
+      activity.advance { progress in
+        progress.rowsWritten += kept.count
+        progress.rowsExcluded += rows.count - kept.count
       }
       return (kept, lines)
     }

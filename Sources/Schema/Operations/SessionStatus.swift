@@ -18,6 +18,7 @@ package struct SessionStatus: Hashable, Sendable {
   package var query = ""
   /// The table whose definition it is changing, while that waits for all nodes, and for those that have written to it.
   package var changedTable: UInt32?
+  package var progress: WorkProgress?
 
   /// As PostgreSQL's `track_activity_query_size`.
   package static let queryBytesMax = 1024
