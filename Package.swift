@@ -78,7 +78,8 @@ let package = Package(
     // Floor 3
     .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
     .target(
-      name: "Storage", dependencies: ["Keys", "CRocksDB", "CRocksDBFiles", "CXXHash"], swiftSettings: strictMemory),
+      name: "Storage", dependencies: ["Mutants", "Keys", "CRocksDB", "CRocksDBFiles", "CXXHash"],
+      swiftSettings: strictMemory),
     .target(
       name: "WriteAheadLog", dependencies: ["Runtime", "Coding", "CISAL", deque, logging],
       swiftSettings: strict),

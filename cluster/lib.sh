@@ -85,6 +85,7 @@ data_directory: "$dir/node$number"
 sql_port: $(sql_port_of "$number")
 rpc_port: $(rpc_port_of "$number")
 http_port: $(http_port_of "$number")
+loops: $(loops_per_node)
 YAML
   if [ -n "${secure:-}" ]; then
     [ -f "$dir/certs/node$number/node.crt" ] ||
@@ -92,6 +93,16 @@ YAML
     set -- "$@" "certificates: \"$dir/certs/node$number\"" "admin_password_file: \"$dir/certs/password\""
   fi
   printf '%s\n' "$@" >>"$dir/node$number/apus.yaml"
+}
+
+# The nodes share the machine's cores, or those of its container.
+loops_per_node() {
+  local cores quota period
+  cores=$(nproc)
+  read -r quota period <<<"$(cd /sys/fs/cgroup 2>/dev/null && cat cpu.max cpu/cpu.cfs_{quota,period}_us 2>/dev/null | xargs)"
+  if [[ $quota =~ ^[0-9]+$ ]] && [ $((quota / period)) -lt "$cores" ]; then cores=$((quota / period)); fi
+  cores=$((cores / nodes))
+  echo $((cores < 1 ? 1 : cores > 64 ? 64 : cores))
 }
 
 apus_binary() { echo "${APUS_BINARY:-$root/.build/release/apus}"; }

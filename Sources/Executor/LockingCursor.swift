@@ -25,30 +25,26 @@ extension Executor {
     let output = projection.map { $0.foldConstants(evaluation) }
     let keyColumns = table.primaryKey.columns.map { Expression.column($0.column, table.columns[$0.column].type) }
     let pipeline = RowPipeline(filter: filter, output: .rows(projection: output + keyColumns, limit: nil))
-    func read(_ selection: KeySelection, direction: ScanDirection?) -> TableRead {
-      tableRead(table, selection, pipeline, direction: direction)
-    }
-    var candidates: any RowCursor
-    if case .index(let path) = plan.source {
-      candidates = try await open(path, pipeline, direction: plan.direction) ?? ListCursor([])
-    } else if case .table(_, let keys) = plan.source, let selection = try selection(of: keys, in: table) {
-      candidates = TabletCursor(try await self.read(read(selection, direction: plan.direction)))
-    } else {
+    let (sum, isOverflow) = limit.addingReportingOverflow(offset)
+    let wanted = isOverflow ? .max : sum
+    let locksInOrder =
+      locking.policy == .skipLocked && pipeline.isCheap && catalog.clusterVersion >= ClusterVersion.orderedLocks
+    guard let candidates = try await lockCandidates(of: plan, in: table, pipeline, mayIncludeOthers: locksInOrder)
+    else {
       return ListCursor([])
     }
-    if !plan.sort.isEmpty, !plan.isSortedBySource {
-      // No LIMIT here: which of the first rows can be locked is not known yet.
-      let sorter = RowSorter(keys: plan.sort, types: (output + keyColumns).map(\.type))
-      candidates = sorting(candidates, by: sorter)
-    }
-    let (wanted, isOverflow) = limit.addingReportingOverflow(offset)
     let locked = LockingCursor(
-      candidates, wanted: isOverflow ? .max : wanted, table: table, keyOffset: output.count
-    ) { keys throws(SQLError) in
+      candidates, wanted: wanted, table: table, keyOffset: output.count, tablets: locksInOrder ? catalog : nil
+    ) { keys, limit throws(SQLError) in
       // In READ COMMITTED the newest versions are locked, and tested again: they may be newer than the snapshot that
       // found them, which a queue's workers would otherwise fail on whenever another one took a row.
       self.transaction?.beginStatement()
-      return try await self.read(read(.points(keys), direction: nil), locking: locking)
+      var (pipeline, locking) = (pipeline, locking)
+      if locksInOrder {
+        (pipeline.output, locking.order) = (.rows(projection: output + keyColumns, limit: limit), keys)
+      }
+      let read = self.tableRead(table, .points(keys.sorted(by: KeyRange.isLess)), pipeline, direction: nil)
+      return try await self.read(read, locking: locking)
     }
     return slicing(locked, offset: offset, limit: limit, visibleCount: plan.visibleCount)
   }
@@ -56,38 +52,53 @@ extension Executor {
 
 /// Locks rows in the order in which they come, until it has as many as are wanted.
 final class LockingCursor: RowCursor {
-  typealias Lock = (_ keys: [[UInt8]]) async throws(SQLError) -> any RowBatches
+  /// Locks at most `limit` of the rows.
+  typealias Lock = (_ keys: [[UInt8]], _ limit: Int) async throws(SQLError) -> any RowBatches
 
-  private let input: any RowCursor
+  private let candidates: LockCandidates
   private var wanted: Int
   private let table: TableDescriptor
   /// Where the key's columns begin in the rows.
   private let keyOffset: Int
+  /// Set where leaders choose among more rows than are wanted (`RowLocking.order`).
+  private let tablets: CatalogSnapshot?
   private let lock: Lock
-  private var waiting: ArraySlice<Row> = []
-
+  private var waiting: ArraySlice<[UInt8]> = []
+  /// A row whose sort key has changed may be a candidate twice.
+  private var taken: Set<[UInt8]> = []
+  /// Candidates beyond the wanted ones, for rows that are skipped. It grows with each batch of them.
+  private var spareCount = 15
   /// The most rows that one request locks.
   private static let batchCount = 1_000
 
   init(
-    _ input: any RowCursor, wanted: Int, table: TableDescriptor, keyOffset: Int, lock: @escaping Lock
+    _ candidates: @escaping LockCandidates, wanted: Int, table: TableDescriptor, keyOffset: Int,
+    tablets: CatalogSnapshot?, lock: @escaping Lock
   ) {
-    self.input = input
+    self.candidates = candidates
     self.wanted = wanted
     self.table = table
     self.keyOffset = keyOffset
+    self.tablets = tablets
     self.lock = lock
   }
 
   func next() async throws(SQLError) -> [Row]? {
     while wanted > 0 {
+      let count = min(min(wanted, Self.batchCount) + spareCount, Self.batchCount)
       if waiting.isEmpty {
-        guard let rows = try await input.next() else { break }
-        waiting = rows[...]
+        guard let keys = try await candidates(count) else { break }
+        waiting = keys.filter { !taken.contains($0) }[...]
       }
-      let batch = waiting.prefix(min(wanted, Self.batchCount))
+      guard let first = waiting.first else {
+        spareCount = min(spareCount * 4, Self.batchCount)
+        continue
+      }
+      var batch = waiting.prefix(tablets == nil ? min(wanted, count) : count)
+      if let map = tablets?.map, let part = map.part(with: first) { batch = batch.prefix(while: part.range.contains) }
       waiting = waiting.dropFirst(batch.count)
-      let locked = try await self.locked(batch)
+      if waiting.isEmpty || batch.count == count { spareCount = min(spareCount * 4, Self.batchCount) }
+      let locked = try await self.locked(Array(batch))
       wanted -= locked.count
       if !locked.isEmpty { return locked }
     }
@@ -95,14 +106,13 @@ final class LockingCursor: RowCursor {
   }
 
   /// Those of the rows that could be locked and are still what was asked for, as they are now.
-  private func locked(_ candidates: ArraySlice<Row>) async throws(SQLError) -> [Row] {
-    var keys: [[UInt8]] = []
-    for row in candidates { keys.append(try key(of: row)) }
-    let batches = try await lock(keys.sorted(by: KeyRange.isLess))
+  private func locked(_ keys: [[UInt8]]) async throws(SQLError) -> [Row] {
+    let batches = try await lock(keys, min(wanted, keys.count))
     var found: [[UInt8]: Row] = [:]
     while let rows = try await batches.next() {
       for row in rows { found[try key(of: row)] = row }
     }
+    taken.formUnion(found.keys)
     return keys.compactMap { found[$0] }
   }
 

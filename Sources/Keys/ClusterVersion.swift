@@ -5,6 +5,8 @@ import Coding
 package enum ClusterVersion {
   /// That of a catalog that has never been upgraded.
   package static let initial: UInt32 = 10
+  /// From here on a request for row locks may name their order (`RowLocking.order`).
+  package static let orderedLocks: UInt32 = 11
   /// From here on the catalog records the join tokens that were used.
   package static let joinTokens: UInt32 = 11
   /// From here on a gateway sends whole queries to leaders.

@@ -15,6 +15,8 @@ struct BackwardScan: ~Copyable {
   /// Nil where the read sees no intents.
   private let intents: Place?
   private let versions: Place
+  /// Nil where the read must not use the store's caches.
+  private var dead: DeadRun?
   /// Versions looked at, for budgets.
   private(set) var versionCount = 0
 
@@ -27,6 +29,9 @@ struct BackwardScan: ~Copyable {
     self.intents = intents
     self.versions = versions
     ownWrites = reader.overlay?.writes(in: range) ?? []
+    if reader.overlay?.allowsCaches ?? true {
+      dead = DeadRun(reader.store, to: range.lower, at: time, isBackward: true)
+    }
   }
 
   /// Moves to the previous document, and unpacks its row if the read sees one. Nil at the start of the range.
@@ -34,8 +39,26 @@ struct BackwardScan: ~Copyable {
   {
     let overlaid = Self.greater(ownWrites.last?.documentKey, intents?.document)
     guard let key = Self.greater(overlaid, versions.document) else { return nil }
+    let isRow = try leave(key, isOverlaid: key == overlaid, columns: columns, into: &row)
+    if isRow || key == overlaid {
+      dead?.end()
+    } else {
+      do throws(StorageError) {
+        if let next = try dead?.pass(key, counting: &versionCount) { try versions.jump(before: next) }
+      } catch {
+        throw .storage(error)
+      }
+    }
+    return (key, isRow)
+  }
+
+  /// Goes before a document.
+  /// - Returns: whether the read sees a row of it.
+  private mutating func leave(
+    _ key: [UInt8], isOverlaid: Bool, columns: [Int], into row: inout Row
+  ) throws(MVCCError) -> Bool {
     do throws(StorageError) {
-      if key != overlaid, let isRow = try stepOver(key, columns: columns, into: &row) { return (key, isRow) }
+      if !isOverlaid, let isRow = try stepOver(key, columns: columns, into: &row) { return isRow }
       if ownWrites.last?.documentKey == key { ownWrites.removeLast() }
       try intents?.leave(key)
       try versions.leave(key)
@@ -43,7 +66,7 @@ struct BackwardScan: ~Copyable {
       throw .storage(error)
     }
     versionCount += 1
-    return (key, try reader.get(key, at: time, columns: columns, into: &row))
+    return try reader.get(key, at: time, columns: columns, into: &row)
   }
 
   /// - Returns: whether the read sees a row; nil where the document has too many versions to step over.
@@ -98,7 +121,10 @@ private final class Place {
 
   /// Goes before all versions of a document, if it stands on one of them.
   func leave(_ key: [UInt8]) throws(StorageError) {
-    guard document == key else { return }
+    if document == key { try jump(before: key) }
+  }
+
+  func jump(before key: [UInt8]) throws(StorageError) {
     try cursor.seek(before: key)
     try land()
   }

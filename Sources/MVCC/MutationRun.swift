@@ -63,6 +63,9 @@ struct MutationRun {
       try body(&self, keys[0], row)
     case .points(let keys):
       var cursor = try reader.documentCursor()
+      if keys.count >= RowSweep.keysMin {
+        do { cursor.sweep = try RowSweep(over: keys, in: reader.store) } catch { throw .storage(error) }
+      }
       for key in keys {
         guard let row = try storedRow(at: key, by: &cursor), try passes(row, filter) else { continue }
         try countRow()

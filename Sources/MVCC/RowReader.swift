@@ -96,6 +96,12 @@ package struct RowReader: Sendable {
     if let own { return try codec.unpack(own, columns: columns, into: &row) }
     do throws(StorageError) {
       if try cursor.free?.contains(documentKey, in: store) ?? false { return false }
+      if var sweep = cursor.sweep.take() {
+        var isThere = try sweep.find(documentKey, notAfter: time)
+        if isThere { isThere = try codec.unpack(sweep.cursor, columns: columns, into: &row) }
+        if sweep.isWorthwhile { cursor.sweep = consume sweep }
+        return isThere
+      }
       let remembered = cached(documentKey)
       if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
       // A cursor that began before the permit was given may have missed a write that the permit does not count.
@@ -162,6 +168,8 @@ struct DocumentCursor: ~Copyable {
   private var intents: Cursor?
   /// Set where most documents are expected not to be there.
   var free: FreeKeys?
+  /// Set where many documents are asked for in ascending order.
+  var sweep: RowSweep?
 
   init(intents: consuming Cursor?) {
     versions = nil

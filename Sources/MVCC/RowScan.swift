@@ -38,6 +38,8 @@ struct RowScan: ~Copyable {
   /// Where a part of the range ends that the scan is restricted to.
   private var end: [UInt8]?
   private let versionsMax: Int
+  /// Nil where the read must not use the store's caches.
+  private var dead: DeadRun?
   /// Versions looked at, for budgets.
   private(set) var versionCount = 0
 
@@ -51,6 +53,7 @@ struct RowScan: ~Copyable {
     self.time = time
     self.versionsMax = versionsMax
     self.cursor = cursor
+    if overlay?.allowsCaches ?? true { dead = DeadRun(store, to: range.upper, at: time, isBackward: false) }
     hasOwn = own.here != nil
     self.own = own
   }
@@ -118,7 +121,9 @@ struct RowScan: ~Copyable {
           isInsideDocument = false
           return false
         }
-        if try findRow() { return true }
+        let isRow = try findRow()
+        if !isRow, isInsideDocument { try passDeleted() } else { dead?.end() }
+        if isRow { return true }
       }
     } catch {
       throw .storage(error)
@@ -126,9 +131,18 @@ struct RowScan: ~Copyable {
     throw .tooManyVersions
   }
 
+  /// The cursor stands on a tombstone. Jumps over the deleted documents that follow, where the store knows of them.
+  private mutating func passDeleted() throws(StorageError) {
+    guard let next = try dead?.pass(storedKey, counting: &versionCount) else { return }
+    isInsideDocument = false
+    try cursor.seek(to: next)
+  }
+
   /// At the end of the range: the next scans are spared its old versions, if there were many.
   private mutating func offerToCache() throws(StorageError) {
-    guard end == nil, documentCount <= Self.cachedDocumentsMax, changedCount * 4 > documentCount else { return }
+    guard end == nil, documentCount <= Self.cachedDocumentsMax, changedCount * 4 > documentCount,
+      dead?.hasJumped != true
+    else { return }
     changedCount = 0
     try store.offerToCache(lower: range.lower, upper: range.upper)
   }
@@ -147,6 +161,7 @@ struct RowScan: ~Copyable {
     precondition(!hasOwn, "a scan over own writes has one range")
     isInsideDocument = false
     end = part.upper
+    dead?.restart(to: part.upper)
     do { try cursor.seek(to: part.lower) } catch { throw .storage(error) }
   }
 

@@ -39,6 +39,8 @@ package enum Rule: String, CaseIterable, Sendable {
   case checksEmptinessBehindFence
   /// A savepoint does not fix the isolation level.
   case levelIsChosenLate
+  /// A row that is written into an empty span cuts the span (I-EMPTY).
+  case writesCutEmptySpans
   /// A cursor sees no later write of its transaction.
   case cursorsAreSnapshots
   /// A waiting statement does not miss a row whose key has changed.

@@ -114,6 +114,9 @@ extension RaftGroup {
     return holdsLease(until: end, at: now) && appliedIndex >= first
   }
 
+  /// When a lease that is valid ends, unless a later round renews it.
+  package var leaseEnd: UInt64? { leadership?.rounds.leaseEnd }
+
   func holdsLease(until end: UInt64, at now: UInt64) -> Bool {
     settings.leaseDuration > 0 && now < end
   }

@@ -52,7 +52,8 @@ package final class ApusNode: Sendable {
       of: "the node",
       bytesMax: configuration.memoryMebibytes > 0
         ? configuration.memoryMebibytes << 20 : ProcessFacts.memoryBytesMax / 4)
-    var runtime = RealRuntime.make(loops: max(1, configuration.loops), queries: 2, memory: memory) {
+    let loops = configuration.loops > 0 ? configuration.loops : NodeConfiguration.loops(amongNodes: 1)
+    var runtime = RealRuntime.make(loops: loops, queries: max(2, loops), memory: memory) {
       standstills.add($0)
     }
     let audit = AuditLog(logger: logger, clock: runtime.clock)
@@ -83,6 +84,7 @@ package final class ApusNode: Sendable {
     core.moves.nodeDeadAfterNanoseconds = UInt64(configuration.nodeDeadAfterSeconds) * 1_000_000_000
     core.transport.delaysNanoseconds = try configuration.linkDelaysNanoseconds()
     core.maxSkewMicroseconds = UInt64(configuration.maxClockSkewMilliseconds) * 1000
+    core.tablets.share(amongLoops: loops)
     core.tablets.spillBytes = configuration.transactionMebibytes << 20
     core.tablets.splitBytes = configuration.tabletSplitMebibytes << 20
     core.tablets.historyMicroseconds = UInt64(configuration.historyWindowSeconds) * 1_000_000
@@ -152,7 +154,7 @@ package final class ApusNode: Sendable {
       "serving",
       metadata: [
         "sql": "\(sqlAddress)", "rpc": "\(rpc)", "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
-        "secure": "\(files != nil)", "open_files_max": "\(FileDescriptors.limit)",
+        "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
     return ApusNode(core: node, sql: sql, http: http, httpGuard: httpGuard, files: files, runtime: runtime)
   }

@@ -41,6 +41,18 @@ package struct ControlGroup: Sendable {
     }.min { $0.cores < $1.cores }
   }
 
+  /// How many of the machine's cores the limit on processor time keeps busy; at least one.
+  package func coreCount(of machine: Int) -> Int {
+    max(1, Int(min(Double(machine), processorLimit?.cores ?? .infinity).rounded()))
+  }
+
+  /// The cores in the process's affinity mask, which `taskset` and the `cpuset` controller set.
+  static var allowedCoreCount: Int? {
+    let line = text(of: "/proc/self/status")?.split(separator: "\n").first { $0.hasPrefix("Cpus_allowed:") }
+    let count = line?.split(separator: ":").last?.compactMap(\.hexDigitValue).reduce(0) { $0 + $1.nonzeroBitCount }
+    return count.map { min($0, Int(sysconf(Int32(_SC_NPROCESSORS_ONLN)))) }
+  }
+
   private static func text(of path: String) -> String? {
     // These files have no size.
     (try? FileHandle(forReadingAtPath: path)?.readToEnd()).map { String(decoding: $0, as: UTF8.self) }

@@ -55,8 +55,10 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var nodeDeadAfterSeconds = 900
   /// How far the clocks of two nodes may be apart, in milliseconds.
   package var maxClockSkewMilliseconds = 500
-  /// Event loops; 0 stands for one.
+  /// Event loops; 0 stands for one on each core.
   package var loops = 0
+  /// The loops of a node that shares this machine's cores with others.
+  package static func loops(amongNodes count: Int) -> Int { min(64, max(1, ProcessFacts.coreCount / count)) }
   package var logLevel = Logger.Level.info
   package var logFormat = LogFormat.text
   /// Statements that take so long are logged; negative for none.
@@ -157,7 +159,7 @@ extension NodeConfiguration {
     number("max_clock_skew_ms", "How far the clocks of two nodes may be apart.", 1...60_000) {
       $0.maxClockSkewMilliseconds = $1
     },
-    number("loops", "Event loops; 0 stands for one.", 0...64) { $0.loops = $1 },
+    number("loops", "Event loops, and threads for queries; 0 for one on each core.", 0...64) { $0.loops = $1 },
     Key(name: "log_level", help: "\(logLevels).") { configuration, value throws(ConfigurationError) in
       let name = value.lowercased()
       guard let level = name == "warn" ? .warning : Logger.Level(rawValue: name) else {

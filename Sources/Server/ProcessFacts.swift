@@ -9,6 +9,11 @@ struct ProcessFacts {
     return min(machine, ControlGroup.own.memoryBytesMax ?? .max)
   }
 
+  /// The cores that this process may run on, or the whole cores of its container's limit; at least one.
+  static var coreCount: Int {
+    ControlGroup.own.coreCount(of: ControlGroup.allowedCoreCount ?? Int(sysconf(Int32(_SC_NPROCESSORS_ONLN))))
+  }
+
   /// What the kernel has counted of the calling thread and of the machine; zero for what it does not tell.
   @Sendable static func processorTimes() -> ProcessorTimes {
     func nanoseconds(_ fields: ArraySlice<Substring>?) -> UInt64 {

@@ -64,8 +64,8 @@ package final class SimulatedCluster {
 
   /// Of nodes that are not in region `r`.
   package var regions: [Int: String] = [:]
-  /// Event loops of each node.
-  package var loops = 1
+  /// Event loops of a node.
+  package var loops: (_ node: Int) -> Int = { _ in 1 }
   /// The cluster versions that a node knows when it starts next, if it runs another release than this one.
   package var versions: [Int: ClosedRange<UInt32>] = [:]
 
@@ -199,7 +199,7 @@ package final class SimulatedCluster {
 
   /// Starts a node that is down, and comes back at once: it is in the registry when its own parts run.
   package func launch(_ node: Int) {
-    let runtime = world.makeRuntime(node: node, loops: loops)
+    let runtime = world.makeRuntime(node: node, loops: loops(node))
     let configuration = configuration(of: node)
     let engine = engines[node] ?? MemoryStorageEngine()
     var logger = logger

@@ -13,8 +13,8 @@ package struct SimulationRun {
   package struct Settings: Sendable {
     package var workload: WorkloadKind
     package var nodes = 3
-    /// Event loops of each node.
-    package var loops = 1
+    /// Event loops of each node. Nil: the seed draws 1 to 3 for each.
+    package var loops: Int?
     /// How much the workload has to do.
     package var scale = 1
     /// Nil: drawn from the seed.
@@ -74,13 +74,17 @@ package struct SimulationRun {
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
-    cluster.loops = settings.loops
+    cluster.loops = { node in
+      var random = SeededRandom(seed: seed &* 1_009 &+ UInt64(node))
+      return settings.loops ?? 1 + Int(random.next() % 3)
+    }
     let forgetsSoon = random.oneIn(3)
     cluster.tuneTablets = { tablets in
       tablets.splitPauseNanoseconds = 300_000_000
       tablets.takenBytesMax = 200
       if seed % 3 == 0 { (tablets.horizonIdleTicks, tablets.restTicks) = (2, 4) }
       tablets.chunkBytes = 4 << 10
+      if seed % 2 == 0 { (tablets.scanThreads, tablets.scanPartBytesMin) = (3, 100) }
       if forgetsSoon {
         // Longer than any transaction of a workload, and far shorter than a run.
         tablets.historyMicroseconds = 10_000_000

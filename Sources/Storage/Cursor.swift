@@ -49,6 +49,18 @@ package struct Cursor: ~Copyable {
     if isValid, !VersionedKey.isVersion(keySpan, of: document) { isValid = false }
   }
 
+  /// Steps forward to the first key at or after `key`, which is cheaper than a seek where that is near.
+  /// - Returns: false where `stepsMax` steps do not get there.
+  package mutating func step(to key: [UInt8], stepsMax: Int) throws(StorageError) -> Bool {
+    var steps = 0
+    while isValid, keySpan.isBefore(key.span) {
+      if steps == stepsMax { return false }
+      steps += 1
+      try next()
+    }
+    return true
+  }
+
   /// Moves to the last key before `key` within the cursor's range. Not for cursors with a `pointPrefix`.
   package mutating func seek(before key: [UInt8]) throws(StorageError) {
     isValid = false

@@ -44,6 +44,11 @@ package enum VersionedKey {
     return ~inverted
   }
 
+  /// A key behind all versions of a document, and not behind the next document.
+  static func end(of document: [UInt8]) -> [UInt8] {
+    Keys.KeyRange.successor(ofPrefix: document) ?? encode(document: document, time: .zero, writeID: 0) + [0]
+  }
+
   /// Whether a key is that of a version of this document.
   package static func isVersion(_ key: Span<UInt8>, of document: [UInt8]) -> Bool {
     guard key.count == document.count + suffixByteCount else { return false }

@@ -6,27 +6,33 @@ import Storage
 /// How much of a store a compaction could collect, at most: superseded versions, tombstones, and the rows behind them.
 ///
 /// Whoever applies a write does not know whether it supersedes anything, so each write counts. It counts once history
-/// lets go of what it superseded: when the cutoff has passed its time. So a tablet that nobody writes to has no garbage.
+/// lets go of what it superseded: when the cutoff has passed its time. Deletions are garbage for certain, and are also counted apart.
 struct GarbageMeter {
   private struct Mark {
     var time: HybridTime
     /// Bytes written up to then.
     var written: Int
+    var deletedCount: Int
   }
 
   /// A tombstone is small, but the row behind it goes with it, and every scan has to step over both.
-  private static let tombstoneBytes = 256
+  static let tombstoneBytes = 256
   private static let marksMax = 64
 
   private var written = 0
   /// In the order of time; the first may be at the cutoff, or before it.
   private var marks: Deque<Mark> = []
   private var collected = 0
+  private var deletedCount = 0
+  private var collectedDeletedCount = 0
 
   mutating func wrote(_ documents: [DocumentWrite]) {
     for document in documents {
       written += document.byteCount + VersionedKey.suffixByteCount + 2
-      if document.packedRow == nil { written += Self.tombstoneBytes }
+      if document.packedRow == nil {
+        written += Self.tombstoneBytes
+        deletedCount += 1
+      }
     }
   }
 
@@ -35,7 +41,7 @@ struct GarbageMeter {
 
   /// Everything written so far has a time up to this one.
   mutating func mark(at time: HybridTime) {
-    marks.append(Mark(time: time, written: written))
+    marks.append(Mark(time: time, written: written, deletedCount: deletedCount))
     // With every second mark gone, what was written between two marks counts a little later.
     if marks.count > Self.marksMax { marks = Deque(marks.enumerated().filter { $0.offset % 2 == 1 }.map(\.element)) }
   }
@@ -47,6 +53,17 @@ struct GarbageMeter {
     return max(0, passed.written - collected)
   }
 
-  /// A compaction has begun that collects `bytes`.
-  mutating func collecting(_ bytes: Int) { collected += bytes }
+  /// Deletions since the last mark.
+  var unmarkedDeletedCount: Int { deletedCount - (marks.last?.deletedCount ?? 0) }
+
+  /// Deleted documents that a compaction with this cutoff would collect.
+  func deletedCount(through cutoff: HybridTime) -> Int {
+    max(0, (marks.last { $0.time <= cutoff }?.deletedCount ?? 0) - collectedDeletedCount)
+  }
+
+  /// A compaction with this cutoff has begun.
+  mutating func collecting(through cutoff: HybridTime) {
+    collected += collectable(at: cutoff)
+    collectedDeletedCount += deletedCount(through: cutoff)
+  }
 }

@@ -12,7 +12,7 @@ struct RequestOrigins {
   /// How often in a row it was asked for no more.
   private(set) var quietLooks: UInt64 = 0
 
-  mutating func count(_ node: NodeID) { counts[node, default: 0] += 1 }
+  mutating func count(_ node: NodeID, times: Int = 1) { counts[node, default: 0] += times }
 
   var total: Int { counts.values.reduce(0, +) }
 

@@ -17,7 +17,7 @@ package struct SplitPoint: Sendable {
   /// - Returns: nil where it has less than so many bytes, or nearly all of them in rows that have to stay together.
   package func key(ifAtLeast bytesMin: Int) throws(StorageError) -> [UInt8]? {
     let total = size(before: bounds.upper)
-    guard total > 0, total >= bytesMin, let middle = try middle(of: total) else { return nil }
+    guard total > 0, total >= bytesMin, let middle = try firstRow(behind: total / 2, of: total) else { return nil }
     func share(before key: [UInt8]) -> Double { Double(size(before: key)) / Double(total) }
     // A table with its indexes, then one of them.
     for count in [4, 8] {
@@ -46,18 +46,30 @@ package struct SplitPoint: Sendable {
     return choice.bound(before: next) { KeyRange.isLess(middle, $0) }
   }
 
-  private func size(before key: [UInt8]) -> Int {
-    KeyRange.isLess(bounds.lower, key) ? store.approximateSize(lower: bounds.lower, upper: key) : 0
+  /// Ascending document keys that divide the bounds into at most `count` parts of about equal size.
+  func keys(forParts count: Int) throws(StorageError) -> [[UInt8]] {
+    let total = size(before: bounds.upper)
+    var keys: [[UInt8]] = []
+    for part in 1..<count {
+      guard let key = try firstRow(behind: total * part / count, of: total) else { break }
+      if KeyRange.isLess(keys.last ?? bounds.lower, key) { keys.append(key) }
+    }
+    return keys
   }
 
-  /// The first row behind about half of the bytes.
-  private func middle(of total: Int) throws(StorageError) -> [UInt8]? {
+  private func size(before key: [UInt8]) -> Int {
+    guard KeyRange.isLess(bounds.lower, key) else { return 0 }
+    return store.approximateSize(lower: bounds.lower, upper: KeyRange.isLess(key, bounds.upper) ? key : bounds.upper)
+  }
+
+  /// The first row behind about so many of the bytes.
+  private func firstRow(behind byteCount: Int, of total: Int) throws(StorageError) -> [UInt8]? {
     var prefix: [UInt8] = []
     while prefix.count < Self.lengthMax {
       var (low, high) = (0, 256)
       while low + 1 < high {
         let next = (low + high) / 2
-        if size(before: prefix + [UInt8(next)]) * 2 <= total { low = next } else { high = next }
+        if size(before: prefix + [UInt8(next)]) <= byteCount { low = next } else { high = next }
       }
       prefix.append(UInt8(low))
       let end = KeyRange.successor(ofPrefix: prefix) ?? bounds.upper

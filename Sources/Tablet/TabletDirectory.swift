@@ -50,11 +50,9 @@ package struct TabletDirectory: Sendable {
       return await self.host(of: request.tablet).step(request).encoded { $0.write($1) }
     }
     let readAtOnce: RequestHandlerAtOnce = { origin, bytes in
-      guard let request = try? ReadRequest(decoding: bytes) else { return nil }
-      let host = self.host(of: request.tablet)
-      guard host.loop.isCurrent, let answer = host.assumeIsolated({ $0.readAtOnce(request, from: origin) }) else {
-        return nil
-      }
+      guard let request = try? ReadRequest(decoding: bytes),
+        let answer = self.host(of: request.tablet).readOnCallingThread(request, from: origin)
+      else { return nil }
       return TabletAnswer.done(answer).encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.read.rawValue, on: loop, atOnce: readAtOnce) { origin, bytes, _ in
@@ -62,10 +60,10 @@ package struct TabletDirectory: Sendable {
       let answer = await self.host(of: request.tablet).read(request, from: origin)
       return answer.encoded { $1.write(to: &$0) }
     }
-    let snapshotTimeAtOnce: RequestHandlerAtOnce = { _, bytes in
-      guard let request = try? SnapshotTimeRequest(decoding: bytes) else { return nil }
-      let host = self.host(of: request.tablet)
-      guard host.loop.isCurrent, let time = host.assumeIsolated({ $0.snapshotTimeAtOnce(request) }) else { return nil }
+    let snapshotTimeAtOnce: RequestHandlerAtOnce = { origin, bytes in
+      guard let request = try? SnapshotTimeRequest(decoding: bytes),
+        let time = self.host(of: request.tablet).snapshotTimeOnCallingThread(request, from: origin)
+      else { return nil }
       return SnapshotTimeRequest.encoded(.done(time))
     }
     transport.handle(NodeService.snapshotTime.rawValue, on: loop, atOnce: snapshotTimeAtOnce) { _, bytes, _ in

@@ -36,6 +36,7 @@ package final class TabletEnvironment: Sendable {
   package let processorTimes: @Sendable () -> ProcessorTimes
   package let counters = TabletCounters()
   let history = NeededHistoryBox()
+  let offers = ReadOffers()
 
   package init(
     node: NodeID, runtime: Runtime, loop: any Loop, clock: HybridClock, log: WriteAheadLog, reachedTime: ReachedTime,
@@ -135,6 +136,10 @@ package struct TabletSettings: Sendable {
   package var garbageBytesMin = 8 << 20
   /// A store is compacted when this share of it may be garbage.
   package var garbageShareMax = 0.5
+  /// Threads of a host that run scans,
+  package var scanThreads = 2
+  /// and the least bytes on disk that one of them takes of a scan that runs on several.
+  package var scanPartBytesMin = 1 << 20
   /// Rows that one request changes in a turn of its own; a larger statement runs in a transaction.
   package var evaluatedKeysMax = 2_000
   /// A statement of a transaction finds and locks so many rows of a tablet at a time,
@@ -211,6 +216,14 @@ package struct TabletSettings: Sendable {
 extension TabletSettings {
   /// The length of a window in which load is measured.
   package var windowNanoseconds: UInt64 { UInt64(workTicks) * tickNanoseconds }
+
+  /// Divides the memory that each loop would take alone among a node's loops. Each keeps enough for one busy tablet.
+  package mutating func share(amongLoops count: Int) {
+    memtableBytesMax = max(memtableBytesMax / count, tabletMemtableBytesMax)
+    logTailsBytesMax = max(logTailsBytesMax / count, logTailBytes)
+    overlayBytesMax = max(overlayBytesMax / count, 2 * spillBytes)
+    scanThreads = min(max(2, count), 16)
+  }
 }
 
 /// The requests that nodes answer each other; the raw value travels in the frame.

@@ -14,20 +14,41 @@ extension TabletHost {
     for id in replicas.keys.sorted() {
       guard let replica = replicas[id], let store = replica.store, !replica.isInstalling, !replica.isCompacting
       else { continue }
-      // Asked for first: it costs nothing, and asking the engine for a size does.
-      let garbage = replica.garbage.collectable(at: store.historyCutoff)
-      guard garbage >= environment.settings.garbageBytesMin, garbage > worst?.garbage ?? 0,
-        Double(garbage) >= Double(store.approximateSize) * environment.settings.garbageShareMax
-      else { continue }
-      worst = (replica, garbage)
+      let cutoff = store.historyCutoff
+      let garbage = max(replica.garbage.collectable(at: cutoff), replica.deletedBytes(through: cutoff))
+      if !isWorthCompacting(garbage, in: store) {
+        advanceCutoffForDeletions(of: replica, store)
+      } else if garbage > worst?.garbage ?? 0 {
+        worst = (replica, garbage)
+      }
     }
-    if let worst { compact(worst.replica, garbage: worst.garbage) }
+    guard let replica = worst?.replica, let store = replica.store else { return }
+    let cutoff = store.historyCutoff
+    guard compact(replica, { try $0.compact() }) else { return }
+    // Also if it fails: it is tried again when as much has come together once more.
+    replica.garbage.collecting(through: cutoff)
+    store.rows.emptySpans.collecting(through: cutoff)
   }
 
-  private func compact(_ replica: TabletReplica, garbage: Int) {
-    let isBegun = compact(replica) { try $0.compact() }
-    // Also if it fails: it is tried again when as much has come together once more.
-    if isBegun { replica.garbage.collecting(garbage) }
+  private func isWorthCompacting(_ garbage: Int, in store: any Store) -> Bool {
+    // The minimum first: it costs nothing, and asking the engine for a size does.
+    garbage >= environment.settings.garbageBytesMin
+      && Double(garbage) >= Double(store.approximateSize) * environment.settings.garbageShareMax
+  }
+
+  /// The cutoff moves with flushes, and a tablet with few writes has none. This flushes one whose deleted rows have left the
+  /// history window and are worth a compaction.
+  private func advanceCutoffForDeletions(of replica: TabletReplica, _ store: any Store) {
+    if replica.garbage.unmarkedDeletedCount * GarbageMeter.tombstoneBytes * 8 >= environment.settings.garbageBytesMin {
+      replica.garbage.mark(at: replica.appliedTime)
+    }
+    let cutoff = min(replica.appliedTime, environment.history.current.start)
+    guard cutoff > store.historyCutoff, !replica.isFlushing,
+      isWorthCompacting(replica.deletedBytes(through: cutoff), in: store)
+    else { return }
+    replica.probe("deleted rows ask for a compaction")
+    replica.historyCutoff = max(replica.historyCutoff, cutoff)
+    flush(replica)
   }
 
   /// Has the stores that relations share let go of the documents of those that the catalog has no more. Small ones stay
@@ -88,6 +109,7 @@ extension TabletHost {
   func compact(_ replica: TabletReplica, _ rewrite: @escaping @Sendable (any Store) throws -> Void) -> Bool {
     let compactor = environment.compactor
     guard let store = replica.store, !replica.isCompacting, compactor.begin() else { return false }
+    environment.offers.beginRewrite()
     compacting = replica
     replica.isCompacting = true
     let clock = environment.runtime.clock
@@ -141,6 +163,14 @@ extension TabletHost {
     // Without a worker any more, the host is being stopped, and has closed it.
     try? await work(on: flusher) { store?.close() }
     if replica.isCompacting { await withCheckedContinuation { compactionWaiters.append($0) } }
+  }
+}
+
+extension TabletReplica {
+  /// The bytes of deleted rows that a compaction with this cutoff would collect. Scans also find those from before a restart.
+  fileprivate func deletedBytes(through cutoff: HybridTime) -> Int {
+    max(garbage.deletedCount(through: cutoff), store?.rows.emptySpans.deadCount(through: cutoff) ?? 0)
+      * GarbageMeter.tombstoneBytes
   }
 }
 

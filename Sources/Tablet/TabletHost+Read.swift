@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import MVCC
 import Runtime
@@ -50,7 +51,7 @@ extension TabletHost {
       }
       let trimCount = replica.trimCount
       do {
-        let result = try await workUntilCanceled(over: request.read.selection) { slice.run(until: $0) }
+        let result = try await run(slice)
         // Otherwise a compaction may have dropped what it should have met.
         guard environment.catalog.current.keeps(known.relation.storage, of: known.relation.id) else {
           return .failed(.snapshotTooOld)
@@ -99,30 +100,38 @@ extension TabletHost {
   /// Serves a read if that needs no waiting and is soon over; nil if not, or if there is anything to say but rows: then `read`
   /// says it.
   package func readAtOnce(_ request: ReadRequest, from origin: NodeID? = nil) -> ReadAnswer? {
-    if case .points(let keys) = request.read.selection, keys.count > Self.inlinePointsMax { return nil }
     guard let replica = replicas[request.tablet],
       let time = replica.leader?.readTimeAtOnce(request.time, of: request.read.selection, for: request.transaction?.id),
       let known = environment.catalog.current.readableRelation(request.read.table, version: request.read.schemaVersion),
       let held = replica.held(known.relation),
-      case .success(let reader) = Self.reader(for: request, of: known, held, at: time, by: replica)
+      case .success(let reader) = Self.reader(for: request, of: known, held, at: time, by: replica),
+      let batch = shortBatch(request, by: reader, within: held.bounds, at: time)
     else { return nil }
-    let batch: ReadBatch
-    do throws(MVCCError) {
-      if request.resume == nil, let found = try reader.lookUp(request.read, within: held.bounds, at: time) {
-        try reader.requireUncollected(at: time)
-        batch = found
-      } else {
-        guard request.read.pipeline.isCheap else { return nil }
-        batch = try ReadSlice(request, by: reader, held, at: time, of: replica).run(versionsMax: Self.inlineVersionsMax)
-          .get()
-      }
-    } catch {
-      return nil
-    }
-    guard batch.resume == nil else { return nil }
     replica.origins.count(origin ?? environment.node)
     sample(request)
     return ReadAnswer(batch, at: time, on: environment.node)
+  }
+
+  /// All rows of a read that is short enough for an event loop; nil for any other, and on any error.
+  nonisolated func shortBatch(
+    _ request: ReadRequest, by reader: RowReader, within bounds: [KeyRange], at time: HybridTime
+  ) -> ReadBatch? {
+    if case .points(let keys) = request.read.selection, keys.count > Self.inlinePointsMax { return nil }
+    do throws(MVCCError) {
+      if request.resume == nil, let found = try reader.lookUp(request.read, within: bounds, at: time) {
+        try reader.requireUncollected(at: time)
+        return found
+      }
+      guard request.read.pipeline.isCheap else { return nil }
+      let executor = ReadExecutor(
+        reader: reader, bounds: bounds, context: EvaluationContext(folded: environment.runtime))
+      let batch = try ReadSlice(executor: executor, request: request, time: time).run(
+        versionsMax: Self.inlineVersionsMax
+      ).get()
+      return batch.resume == nil ? batch : nil
+    } catch {
+      return nil
+    }
   }
 
   /// A cheap read of at most this many keys runs on the loop: it is over sooner than another thread would begin.
@@ -149,6 +158,8 @@ struct ReadSlice: Sendable {
   var executor: ReadExecutor
   var request: ReadRequest
   var time: HybridTime
+  /// The number of parts that its read runs in, on as many threads (`TabletHost+ParallelScan`).
+  var partCount = 1
 
   /// - Parameter versionsMax: after so many stored versions a scan fails.
   func run(
@@ -161,8 +172,10 @@ struct ReadSlice: Sendable {
       executor.context = executor.context.stopping(when: limits.isCanceled)
     }
     limits.versionsInAllMax = versionsMax
-    limits.rowsMax = max(1, request.maxRows)
-    limits.bytesMax = max(1, request.maxBytes)
+    limits.rowsMax = max(1, request.maxRows / partCount)
+    limits.bytesMax = max(1, request.maxBytes / partCount)
+    limits.memoryMax /= partCount
+    if partCount > 1 { limits.versionsMax = .max }
     do throws(MVCCError) {
       let outcome = try executor.execute(request.read, at: time, resume: request.resume, limits: limits)
       try executor.reader.requireUncollected(at: time)

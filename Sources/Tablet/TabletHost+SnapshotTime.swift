@@ -16,6 +16,10 @@ package struct SnapshotTimeRequest: Sendable {
     self.waits = waits
   }
 
+  func isWithinTablet(in catalog: CatalogSnapshot) -> Bool {
+    ranges.allSatisfy { catalog.map.parts(of: $0).allSatisfy { $0.tablet == tablet } }
+  }
+
   package func encoded() -> [UInt8] {
     var writer = ByteWriter(reservingCapacity: 64)
     writer.writeVarint(tablet.rawValue)
@@ -68,8 +72,6 @@ extension TabletHost {
 
   /// Whether no split or merge has given any of the keys to another tablet.
   private func has(_ request: SnapshotTimeRequest, in replica: TabletReplica) -> Bool {
-    let map = environment.catalog.current.map
-    return !replica.hasGivenAway(.ranges(request.ranges))
-      && request.ranges.allSatisfy { map.parts(of: $0).allSatisfy { $0.tablet == request.tablet } }
+    !replica.hasGivenAway(.ranges(request.ranges)) && request.isWithinTablet(in: environment.catalog.current)
   }
 }

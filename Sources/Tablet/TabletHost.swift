@@ -73,7 +73,7 @@ package actor TabletHost {
     loop = environment.loop
     memoryShare = MemoryShare(of: environment.runtime.memory)
     flusher = environment.runtime.blocking.makeWorker(named: "flush-\(name)")
-    readers = ReaderPool(runtime: environment.runtime, name: name)
+    readers = ReaderPool(runtime: environment.runtime, name: name, scanThreads: environment.settings.scanThreads)
     let loop = environment.loop
     let relay = HostRelay()
     let delay = environment.settings.delayNanoseconds

@@ -23,6 +23,7 @@ extension TabletReplica {
         return turns.mark(self)
       }
       batchCount += 1
+      withdrawReadOffer()
       let entries: AppliedEntries
       if let unwritten {
         entries = unwritten

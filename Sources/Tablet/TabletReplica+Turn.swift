@@ -108,6 +108,7 @@ extension TabletReplica {
         TurnOutput.Persisted(tablet: id, replica: replica, position: raft.lastPosition, hardState: hardState))
     }
     leader?.serveWaitingReads()
+    publishReadOffer()
     catchUps.applied(through: raft.appliedIndex)
   }
 

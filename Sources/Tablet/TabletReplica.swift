@@ -92,6 +92,7 @@ package final class TabletReplica {
   var handOverTried: (tick: Int, match: LogIndex)?
   /// Where the last checkpoint ends that each replica was sent.
   var checkpoints: [ReplicaID: LogIndex] = [:]
+  var hasReadOffer = false
   var isFlushing = false
   var isCompacting = false
   /// Ticks since this replica was last asked for a read or a write.
@@ -180,6 +181,7 @@ package final class TabletReplica {
   /// Takes the replica out of service for good, and answers every request that waits.
   func close() {
     isRemoved = true
+    withdrawReadOffer()
     leader.take()?.resign()
     catchUps.refuseAll()
   }

@@ -30,7 +30,8 @@ extension ByteWriter {
 
   mutating func write(_ locking: RowLocking) {
     write(locking.strength.rawValue)
-    write(locking.policy.rawValue)
+    write(locking.policy.rawValue | (locking.order.isEmpty ? 0 : RowLocking.hasOrderBit))
+    if !locking.order.isEmpty { writeArray(locking.order) { $0.write($1) } }
   }
 
   mutating func write(_ step: TransactionStep) {
@@ -159,8 +160,15 @@ extension ByteReader {
 
   mutating func readRowLocking() throws(CodingError) -> RowLocking {
     let strength = try readLockStrength()
-    guard let policy = LockWaitPolicy(rawValue: try readByte()) else { throw .malformed(what: "lock wait policy") }
-    return RowLocking(strength: strength, policy: policy)
+    let byte = try readByte()
+    guard let policy = LockWaitPolicy(rawValue: byte & ~RowLocking.hasOrderBit) else {
+      throw .malformed(what: "lock wait policy")
+    }
+    var locking = RowLocking(strength: strength, policy: policy)
+    if byte & RowLocking.hasOrderBit != 0 {
+      for _ in 0..<(try readCount(minimumSize: 1)) { locking.order.append(try readBytes()) }
+    }
+    return locking
   }
 
   mutating func readTransactionStep() throws(CodingError) -> TransactionStep {
@@ -273,4 +281,9 @@ extension WaitReport {
     tablet = TabletID(try reader.readVarint())
     table = TableID(try reader.readNarrow())
   }
+}
+
+extension RowLocking {
+  /// Set in the byte of the policy where the keys of `order` follow.
+  fileprivate static let hasOrderBit: UInt8 = 0x80
 }

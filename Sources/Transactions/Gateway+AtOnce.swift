@@ -3,7 +3,7 @@ import Schema
 import Tablet
 import Values
 
-// What needs no waiting: a few rows whose tablet is led here, on this loop, are there for the taking.
+// What needs no waiting: a few rows whose tablet is led on this node are there for the taking.
 
 extension Gateway {
   package func readAtOnce(_ read: TableRead) -> [Row]? {
@@ -35,11 +35,11 @@ extension Gateway {
     _ read: TableRead, in tablet: TabletID, at time: HybridTime?, for transaction: TransactionReference?
   ) -> ReadAnswer? {
     let host = router.tablets.host(of: tablet)
-    guard host.loop.isCurrent, !router.runtime.faults.perturb("lose an answer of a tablet") else { return nil }
+    guard !router.runtime.faults.perturb("lose an answer of a tablet") else { return nil }
     let request = ReadRequest(
       tablet: tablet, read: read, time: time, resume: nil, maxRows: router.settings.batchRowsMax,
       maxBytes: router.settings.batchBytesMax, transaction: transaction)
-    guard let answer = host.assumeIsolated({ $0.readAtOnce(request) }) else { return nil }
+    guard let answer = host.readOnCallingThread(request) else { return nil }
     read.meter?.countRoundTrip()
     answer.count(in: read.meter)
     return answer

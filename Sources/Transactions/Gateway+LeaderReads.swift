@@ -15,10 +15,10 @@ extension Gateway {
 
   func runAtOnce(_ request: LeaderRequest, for transaction: GatewayTransaction?) -> LeaderOutcome {
     let host = router.tablets.host(of: request.read.tablet)
-    guard host.loop.isCurrent, !mayLosePartition(request.read),
+    guard !mayLosePartition(request.read),
       !router.runtime.faults.perturb("lose an answer of a tablet")
     else { return .waits }
-    return outcome(of: host.assumeIsolated { $0.runAtOnce(request) }, request.read, for: transaction)
+    return outcome(of: host.runOnCallingThread(request), request.read, for: transaction)
   }
 
   func run(
@@ -99,9 +99,7 @@ extension Gateway {
   func serveLeaderReads() {
     let atOnce: RequestHandlerAtOnce = { origin, bytes in
       guard let request = try? self.request(decoding: bytes) else { return nil }
-      let host = self.router.tablets.host(of: request.read.tablet)
-      guard host.loop.isCurrent else { return nil }
-      let answer = host.assumeIsolated { $0.runAtOnce(request, from: origin) }
+      let answer = self.router.tablets.host(of: request.read.tablet).runOnCallingThread(request, from: origin)
       if case .notReady = answer { return nil }
       return RemoteLeaderRequest.encoded(answer.map { $0 })
     }

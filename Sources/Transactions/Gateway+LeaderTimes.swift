@@ -53,6 +53,7 @@ extension Gateway {
 
   private func time(answering request: SnapshotTimeRequest, in catalog: CatalogSnapshot) async -> HybridTime? {
     let router = router
+    if let time = router.tablets.host(of: request.tablet).snapshotTimeOnCallingThread(request) { return time }
     let answer: TabletAnswer<HybridTime?>? = try? await router.ask(
       request.tablet, members: catalog.tablets[request.tablet]?.members ?? [],
       deadline: Deadline(nanoseconds: router.now + Self.leaderPatienceNanoseconds)

@@ -118,7 +118,8 @@ extension GatewayTransaction {
     readTime: HybridTime?, isolation: IsolationLevel, early: EarlyChanges? = nil, deadline: Deadline?
   ) async -> Result<TabletAnswer<MutateAnswer>, SQLError> {
     var readTime = readTime
-    var (payload, next) = part.payload.cut(keysMax: Self.changedKeysMax)
+    var pieces = part.payload.pieces(keysMax: Self.changedKeysMax)[...]
+    var payload = pieces.removeFirst()
     var all: MutateAnswer?
     var heldBytes = 0
     while true {
@@ -150,8 +151,8 @@ extension GatewayTransaction {
         // As of the time of the first piece.
         readTime = readTime ?? rest.time
         payload = payload.restricted(to: .ranges(rest.ranges))
-      } else if let left = next {
-        (payload, next) = left.cut(keysMax: Self.changedKeysMax)
+      } else if let next = pieces.popFirst() {
+        payload = next
       } else {
         return .success(.done(done))
       }
@@ -217,16 +218,11 @@ extension MutateRequest.Payload {
     }
   }
 
-  /// The first piece of a change of rows that are named by their keys, and what is left of it.
-  fileprivate func cut(keysMax: Int) -> (first: Self, rest: Self?) {
-    guard case .rows(let mutation) = self else { return (self, nil) }
-    switch mutation.mutation {
-    case .update(.points(let keys), _, _), .delete(.points(let keys), _):
-      if keys.count <= keysMax { return (self, nil) }
-      return (
-        restricted(to: .points(Array(keys.prefix(keysMax)))), restricted(to: .points(Array(keys.dropFirst(keysMax))))
-      )
-    case .insert, .update, .delete: return (self, nil)
+  /// A change of rows that are named by their keys, in one or more pieces.
+  fileprivate func pieces(keysMax: Int) -> [Self] {
+    guard case .rows = self, case .points(let keys)? = selection, keys.count > keysMax else { return [self] }
+    return stride(from: 0, to: keys.count, by: keysMax).map {
+      restricted(to: .points(Array(keys[$0...].prefix(keysMax))))
     }
   }
 }

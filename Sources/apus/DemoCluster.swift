@@ -1,5 +1,6 @@
 import Foundation
 import PostgresClient
+import Server
 
 /// The nodes of `apus demo`, in a temporary directory.
 struct DemoCluster {
@@ -86,6 +87,7 @@ struct DemoCluster {
       sql_port: \(sqlPort + index)
       rpc_port: \(sqlPort + Self.rpcOffset + index)
       http_port: \(sqlPort + Self.httpOffset + index)
+      loops: \(NodeConfiguration.loops(amongNodes: Self.zones.count))
       members: \(members.joined(separator: ","))
 
       """

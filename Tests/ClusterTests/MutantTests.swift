@@ -37,6 +37,7 @@ struct MutantTests {
     case .snapshotsAskOthers: .test("SnapshotTests")
     case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")
+    case .writesCutEmptySpans: .simulation("queue")
     case .cursorsAreSnapshots: .test("cursorAmongOwnWrites")
     case .followsMovedRows: .isolation("row-moves")
     case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")

@@ -12,7 +12,7 @@ enum EveryWorkload {
   /// - Parameter faults: nil for those that each seed draws.
   /// - Throws: `Failure`, for the first run that broke a promise.
   static func run(
-    seeds: ClosedRange<UInt64>, scale: Int = 2, nodes: Int = 3, loops: Int = 1, under faults: FaultPlan?
+    seeds: ClosedRange<UInt64>, scale: Int = 2, nodes: Int = 3, loops: Int? = nil, under faults: FaultPlan?
   ) async throws -> [(workload: WorkloadKind, reports: [SimulationRun.Report])] {
     try await onAllCores(WorkloadKind.allCases) { workload in
       var settings = SimulationRun.Settings(workload: workload)

@@ -86,6 +86,9 @@ package enum LockWaitPolicy: UInt8, Hashable, Sendable {
 package struct RowLocking: Hashable, Sendable {
   package var strength: RowLockStrength
   package var policy: LockWaitPolicy
+  /// For `SKIP LOCKED` with a limit, in one tablet: the keys of the read, most wanted first. The leader locks the first free rows
+  /// that pass the filter, so it returns fewer than the limit only if no other row could be locked. From cluster version 11.
+  package var order: [[UInt8]] = []
   package init(strength: RowLockStrength, policy: LockWaitPolicy) {
     self.strength = strength
     self.policy = policy

@@ -48,6 +48,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case range
   case `guard`
   case shape
+  case queue
   case alter
   case load
 
@@ -58,7 +59,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter:
       true
-    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load: false
+    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue: false
     }
   }
 
@@ -83,6 +84,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .schema: SchemaWorkload(scale: scale)
     case .range: RangeWorkload(scale: scale)
     case .guard: GuardWorkload(scale: scale)
+    case .queue: QueueWorkload(scale: scale)
     case .shape: ShapeWorkload(scale: scale)
     case .alter: AlterWorkload(scale: scale)
     case .load: LoadWorkload(scale: scale)

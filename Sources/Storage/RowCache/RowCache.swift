@@ -81,6 +81,7 @@ package final class RowCache: Sendable {
   package final class Part: Sendable {
     let cache: RowCache
     let number: UInt32
+    package let emptySpans: EmptySpans
     /// Batches that were written, and ranges that were offered to the `RangeCache`.
     let writeCount = Atomic<UInt64>(0)
     let offerCount = Atomic<UInt64>(0)
@@ -90,6 +91,7 @@ package final class RowCache: Sendable {
     fileprivate init(_ cache: RowCache, number: UInt32) {
       self.cache = cache
       self.number = number
+      emptySpans = EmptySpans(cache.spanBudget)
     }
 
     /// The newest version of a document, if it is here.
@@ -109,6 +111,7 @@ package final class RowCache: Sendable {
     func wrote(_ batch: borrowing WriteBatch) {
       writeCount.add(1, ordering: .sequentiallyConsistent)
       cache.ranges.wrote(batch, to: number)
+      emptySpans.wrote(batch)
       guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
       let bytes = batch.bytes
       for change in batch.changes where change.family == .regular && !change.isDeletion {
@@ -128,13 +131,17 @@ package final class RowCache: Sendable {
 
   /// It takes an eighth as much again.
   let ranges: RangeCache
+  private let spanBudget: EmptySpans.Budget
   private let stripes: [Stripe]
   /// Of one half of a stripe.
   private let halfBytes: Int
   private let nextPart = Atomic<UInt32>(0)
 
-  /// - Parameter bytesMax: keys, values and what the entries take beside them; at 0 nothing is kept.
-  package init(bytesMax: Int) {
+  /// - Parameters:
+  ///   - bytesMax: keys, values and what the entries take beside them; at 0 no version is kept.
+  ///   - deadRunMin: the shortest run of deleted documents that becomes one of the `EmptySpans`.
+  package init(bytesMax: Int, deadRunMin: Int = 16) {
+    spanBudget = EmptySpans.Budget(bytesMax: bytesMax / 8, runMin: deadRunMin)
     stripes = (0..<Self.stripeCount).map { _ in Stripe() }
     ranges = RangeCache(bytesMax: bytesMax / 8)
     halfBytes = bytesMax / 2 / Self.stripeCount
@@ -200,7 +207,7 @@ package final class RowCache: Sendable {
   }
 
   package var counters: Counters {
-    var counters = Counters(bytes: ranges.byteCount)
+    var counters = Counters(bytes: ranges.byteCount + spanBudget.used.load(ordering: .relaxed))
     for stripe in stripes {
       stripe.state.withLock { state in
         counters.hits += state.hits

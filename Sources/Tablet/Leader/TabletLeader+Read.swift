@@ -70,7 +70,7 @@ extension TabletLeader {
     return time
   }
 
-  private func unwrittenTime(wanted: HybridTime?) -> HybridTime? {
+  func unwrittenTime(wanted: HybridTime?) -> HybridTime? {
     let granted = HybridTime(rawValue: tablet.raft.grantedHorizon)
     let pending = inFlight.first?.firstTime ?? queue.first?.time
     if let wanted {

@@ -86,7 +86,15 @@ extension TabletLeader {
     defer { giveUp(adopted) }
     if !operation.mayWait, wouldWait(wish, for: operation) { return decline(operation) }
     var policy = LockWaitPolicy.wait
-    if case .lock(_, let locking) = operation.request.payload { policy = locking.policy }
+    if case .lock(let read, let locking) = operation.request.payload {
+      policy = locking.policy
+      if !locking.order.isEmpty {
+        guard let keys = firstFreeRows(of: wish.keys, read, locking, for: operation) else {
+          return complete(operation, .notReady)
+        }
+        wish.keys = keys
+      }
+    }
     if !policy.waits {
       handOn(wishedBy: wish, for: operation.owner)
       if mustAwaitDecision(wish, for: operation.owner) { return complete(operation, .notReady) }
@@ -274,7 +282,9 @@ extension TabletLeader {
     let rows = RowEvaluation(
       payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
       duplicates: operation.duplicates, readTime: operation.readTime, changedRows: operation.changedRows)
-    guard let evaluated = try result(of: rows, for: operation) else { return false }
+    var evaluated = removal(ofEntries: rows)
+    if evaluated == nil { evaluated = try result(of: rows, for: operation) }
+    guard let evaluated else { return false }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
     operation.storage = evaluator.codec.table.storage

@@ -1,0 +1,99 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// The document keys of the next rows that a query may lock, in its order; nil at the end. `count` says about how many are wanted.
+typealias LockCandidates = (_ count: Int) async throws(SQLError) -> [[UInt8]]?
+
+extension Executor {
+  /// Where the table or an index has the query's order, each call reads only as far as it is asked to.
+  /// - Parameters:
+  ///   - pipeline: its rows end with the table's primary key.
+  ///   - mayIncludeOthers: whether candidates may fail the filter.
+  /// - Returns: nil where no row can match.
+  func lockCandidates(
+    of plan: SelectPlan, in table: TableDescriptor, _ pipeline: RowPipeline, mayIncludeOthers: Bool
+  ) async throws(SQLError) -> LockCandidates? {
+    let isSorted = plan.sort.isEmpty || plan.isSortedBySource
+    let direction = plan.direction ?? .forward
+    var rows: any RowCursor
+    switch plan.source {
+    case .index(let path) where isSorted && path.others.isEmpty:
+      try requireReadable(path.index)
+      guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
+      let entries = pages(
+        of: path.relation, selection, path.entryFilter?.foldConstants(evaluation), direction, leadingTo: table,
+        by: Array(path.index.layout(of: table).primaryKeyPositions))
+      if mayIncludeOthers || path.isWholeCondition { return entries }
+      return { count throws(SQLError) in
+        guard let keys = try await entries(count) else { return nil }
+        let passing = self.pages(
+          of: table, .points(keys.sorted(by: KeyRange.isLess)), pipeline.filter, .forward, leadingTo: table,
+          by: table.keyPositions)
+        return keys.filter(Set(try await passing(keys.count) ?? []).contains)
+      }
+    case .index(let path):
+      guard let found = try await open(path, pipeline, direction: plan.direction) else { return nil }
+      rows = found
+    case .table(_, let keys):
+      guard let selection = try selection(of: keys, in: table) else { return nil }
+      if isSorted {
+        return pages(of: table, selection, pipeline.filter, direction, leadingTo: table, by: table.keyPositions)
+      }
+      rows = TabletCursor(try await read(tableRead(table, selection, pipeline, direction: plan.direction)))
+    default: return nil
+    }
+    if !isSorted, case .rows(let projection, _) = pipeline.output {
+      // No LIMIT here: which of the first rows can be locked is not known yet.
+      rows = sorting(rows, by: RowSorter(keys: plan.sort, types: projection.map(\.type)))
+    }
+    let keyCount = table.keyPositions.count
+    return { [rows] _ throws(SQLError) in
+      try await rows.next()?.map { row throws(SQLError) in try table.documentKey(keyValues: Array(row.suffix(keyCount)))
+      }
+    }
+  }
+
+  /// Reads a relation in key order, each call behind the last key of the call before.
+  /// - Parameter positions: the relation's columns that have the primary key of `table`.
+  private func pages(
+    of relation: TableDescriptor, _ selection: KeySelection, _ filter: Expression?, _ direction: ScanDirection,
+    leadingTo table: TableDescriptor, by positions: [Int]
+  ) -> LockCandidates {
+    let projection = (positions + relation.keyPositions).map { Expression.column($0, relation.columns[$0].type) }
+    var rest: KeySelection? = selection
+    return { count throws(SQLError) in
+      guard let selection = rest.take(), selection.firstKey != nil else { return nil }
+      let pipeline = RowPipeline(filter: filter, output: .rows(projection: projection, limit: count))
+      let read = self.tableRead(relation, selection, pipeline, direction: direction)
+      var rows: [Row] = []
+      if let found = self.readAtOnce(read) {
+        rows = found
+      } else {
+        let batches = try await self.read(read)
+        while let batch = try await batches.next() { rows += batch }
+      }
+      guard let last = rows.last else { return nil }
+      if rows.count == count {
+        let key = try relation.documentKey(keyValues: Array(last.dropFirst(positions.count)))
+        rest = selection.beyond(key, direction)
+      }
+      return try rows.map { row throws(SQLError) in try table.documentKey(keyValues: Array(row.prefix(positions.count)))
+      }
+    }
+  }
+}
+
+extension KeySelection {
+  /// The keys that a scan meets after a document.
+  fileprivate func beyond(_ key: [UInt8], _ direction: ScanDirection) -> KeySelection {
+    var rest = KeyRange.everything
+    if direction == .backward { rest.upper = key } else { rest.lower = KeyRange.successor(ofPrefix: key) ?? rest.upper }
+    switch self {
+    case .points(let keys): return .points(keys.filter(rest.contains))
+    case .ranges(let ranges): return .ranges(ranges.intersection(rest))
+    }
+  }
+}
