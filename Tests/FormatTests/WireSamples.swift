@@ -50,12 +50,15 @@ extension Sample {
     func rows(_ mutation: Mutation) -> MutateRequest.Payload {
       .rows(TableMutation(table: TableID(16_384), schemaVersion: 3, mutation: mutation, returning: [Example.number]))
     }
+    var ordered = RowLocking(strength: .update, policy: .skipLocked)
+    ordered.order = [[4], [1]]
     let payloads: KeyValuePairs<String, MutateRequest.Payload> = [
       "insert": rows(.insert(rows: [[.int4(1), .null]], onConflict: .fail)),
       "upsert": rows(.insert(rows: [[.int4(1)]], onConflict: .update(assignments, filter: Example.condition))),
       "update": rows(.update(points, filter: Example.condition, assignments)),
       "delete": rows(.delete(ranges, filter: nil)),
       "lock": .lock(read, RowLocking(strength: .keyShare, policy: .skipLocked)),
+      "ordered lock": .lock(read, ordered),
       "documents": .documents(Example.documents),
       "run": .run(Ingestion(relation: TableID(16_384), version: 3, snapshot: Example.time, run: run)),
     ]

@@ -89,6 +89,7 @@ struct NodeConfigurationTests {
       try Data((text + "\n").utf8).write(to: file)
     }
     #expect(group.memoryBytesMax == 1_000)
+    #expect([1, 2, 16].map(group.coreCount(of:)) == [1, 2, 2])
     #expect(group.processorLimit?.cores == 1.5 && group.processorLimit?.usedNanoseconds == 7_000)
   }
 }

@@ -51,6 +51,37 @@ struct CompactionTests {
     try check(cluster, watch, versionsMax: 600)
   }
 
+  @Test(
+    "Deleted rows go from a tablet that gets no more writes; after a restart a scan finds them",
+    arguments: [false, true])
+  func idleTablet(restarts: Bool) throws {
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: 5) { tablets in
+      tablets.historyMicroseconds = 20_000_000
+      tablets.garbageBytesMin = 1 << 10
+    }
+    try OpenSession(on: 1, of: cluster).run("INSERT INTO t SELECT g, g FROM generate_series(1, 300) g; DELETE FROM t")
+    if restarts {
+      cluster.advance(seconds: 1)
+      for node in cluster.members {
+        try cluster.run(on: node) { core in for host in core.tablets.hosts { await host.flushAll() } }
+        cluster.crash(node, .kill)
+      }
+      try cluster.startAll()
+      try watch.settle()
+      #expect(try OpenSession(on: 1, of: cluster).run("SELECT count(*) FROM t") == "0")
+    }
+    let nodes = restarts ? [try cluster.leaderOfTable()] : cluster.members
+    cluster.advance(seconds: 40)
+    for node in nodes {
+      let count = try cluster.run(on: node) { core in
+        let tablet = try PairTable("t", at: core).tablets[0]
+        return try await core.tablets.host(of: tablet).versions(of: tablet).count
+      }
+      #expect(count < 30, "node \(node)")
+    }
+    try watch.checkStores()
+  }
+
   private func begin(seed: UInt64) throws -> (SimulatedCluster, ClusterWatch) {
     try SimulatedCluster.withTable(seed: seed) { tablets in
       tablets.historyMicroseconds = Self.historyMicroseconds
