@@ -317,9 +317,11 @@ package final class SimulatedCluster {
     }
   }
 
-  /// Removes one version from a replica's store in a way that no checksum shows. The node must be down, and the version flushed.
+  /// Removes one version from a replica's store in a way that no checksum shows. The node must be down, and the version flushed
+  /// into the replica's first store.
   package func lose(version key: [UInt8], of tablet: TabletID, on node: Int) throws {
-    let store = try engines[node]?.openStore(at: "\(Self.dataDirectory)/tablets/\(tablet)", options: StoreOptions())
+    let store = try engines[node]?.openStore(
+      at: "\(Self.dataDirectory)/tablets/\(tablet)/store-1", options: StoreOptions())
     guard let store, let frontier = store.appliedFrontier else {
       throw failed("\(tablet) has no store on node \(node)")
     }

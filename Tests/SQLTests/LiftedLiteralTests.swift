@@ -27,6 +27,7 @@ import Testing
     var liftedRuns: UInt64 = 0
     for name in TranscriptTests.scripts {
       let node = Node(.always)
+      node.plane.state.withLock { $0.hasLeaders = true }
       let session = try await node.session()
       let text = try String(contentsOf: TranscriptTests.directory.appending(path: name), encoding: .utf8)
       for block in Script.blocks(text) {

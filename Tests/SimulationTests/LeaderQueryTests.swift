@@ -30,9 +30,13 @@ struct LeaderQueryTests {
       // The first query finds the leader.
       try session.run(Self.queries[0])
       for sql in Self.queries + ["BEGIN; \(Self.queries[0]); COMMIT"] {
-        let start = try now()
-        #expect(try session.run(sql) == "1", "\(sql)")
-        times.append((try now() - start) / (2 * oneWay))
+        // A read may have to wait for the leader's horizon, and so for a disk.
+        let runs = try (0..<3).map { _ in
+          let start = try now()
+          #expect(try session.run(sql) == "1", "\(sql)")
+          return (try now() - start) / (2 * oneWay)
+        }
+        times.append(runs.sorted()[1])
       }
     }
     #expect(times.sorted() == [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1])

@@ -48,7 +48,8 @@ struct SeveralLoopsTests {
       "SELECT count(*), sum(k * v)::int8, count(DISTINCT v) FROM @",
       "SELECT v, min(k), count(*) FROM @ GROUP BY v ORDER BY v",
       "SELECT k FROM @ ORDER BY v DESC, k LIMIT 40", "SELECT k FROM @ WHERE v = 3 ORDER BY k",
-      "SELECT k FROM @ WHERE v > 3 OR k > 2000 ORDER BY k", "SELECT count(*) FROM @ WHERE k BETWEEN 100 AND 2900",
+      "SELECT k FROM @ WHERE v > 3 OR k > 2000 ORDER BY k",
+      "SELECT count(*) FROM @ WHERE k BETWEEN 100 AND 2900 AND v::text ~ '1'",
     ] {
       let before = count(of: "a scan runs in parts", in: cluster)
       let found = try session.run(query.replacing("@", with: "s"))

@@ -135,7 +135,7 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT score, note FROM pe
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Sort (actual rows=6 loops=1)
+  ->  Sort (actual rows=4 loops=1)
         Sort Key: score DESC NULLS LAST
         ->  Append (actual rows=6 loops=1)
               ->  Limit (actual rows=4 loops=1)

@@ -67,3 +67,4 @@ pgcrypto|t
 plpgsql|t
 uuid-ossp|t
 SELECT 4
+

@@ -224,3 +224,4 @@ SELECT 4
 drop table used;
 ----
 DROP TABLE
+

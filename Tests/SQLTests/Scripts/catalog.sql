@@ -115,3 +115,4 @@ SELECT count(*) > 0 AS some, bool_and(EXISTS (SELECT FROM pg_depend d WHERE d.cl
 some:boolean|all:boolean
 t|t
 SELECT 1
+

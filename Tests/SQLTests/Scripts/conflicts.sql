@@ -250,3 +250,4 @@ INSERT INTO stock VALUES (4, 'p5', 5) ON CONFLICT (code) DO UPDATE SET item = st
 item:integer|code:text|n:integer
 1|p5|6
 INSERT 0 1
+

@@ -546,3 +546,4 @@ SELECT count(*) FROM task;
 count:bigint
 0
 SELECT 1
+

@@ -219,3 +219,4 @@ g:integer
 2
 3
 FETCH 2
+

@@ -128,3 +128,4 @@ POSITION: 57
 drop table places, copied;
 ----
 DROP TABLE
+

@@ -369,7 +369,7 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT * FROM feed ORDER B
 QUERY PLAN:text
 Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
-  ->  Sort (actual rows=200 loops=1)
+  ->  Sort (actual rows=3 loops=1)
         Sort Key: author, at DESC
         ->  Seq Scan on feed (actual rows=200 loops=1)
               Tablets: 1 of 1

@@ -195,3 +195,4 @@ SELECT 2
 drop table versions, seen;
 ----
 DROP TABLE
+

@@ -214,3 +214,4 @@ select '(1,2)'::record;
 ----
 ERROR: 0A000: input of anonymous composite types is not implemented
 POSITION: 8
+

@@ -10,3 +10,4 @@ SELECT DISTINCT ON (x) x, generate_series(1, 2) FROM generate_series(1, 3) o(x) 
 ERROR: 0A000: DISTINCT ON with a set-returning function outside of ORDER BY is not supported
 POSITION: 21
 HINT: Put DISTINCT ON into a subquery, and call the function in the query around it.
+

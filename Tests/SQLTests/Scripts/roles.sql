@@ -109,3 +109,4 @@ ERROR: 0A000: this form of ALTER TABLE (SetRelOptions) is not supported
 ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
 ----
 ERROR: 0A000: this form of ALTER TABLE (EnableRowSecurity) is not supported
+

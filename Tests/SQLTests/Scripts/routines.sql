@@ -220,3 +220,4 @@ DROP FUNCTION
 drop table notes;
 ----
 DROP TABLE
+

@@ -67,3 +67,4 @@ SELECT pg_relation_size('sized', 'other');
 ----
 ERROR: 22023: invalid fork name
 HINT: Valid fork names are "main", "fsm", "vm", and "init".
+

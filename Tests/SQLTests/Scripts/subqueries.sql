@@ -210,7 +210,6 @@ id:integer
 1
 SELECT 1
 
-
 # LATERAL reads queries around its own, whatever the order of the joins, and relations before the join that it is in.
 CREATE TABLE w (a int, b int);
 ----
@@ -278,7 +277,6 @@ DROP TABLE w;
 ----
 DROP TABLE
 
-
 # What the outer row alone decides comes first: the other conditions are not computed where it says no.
 SELECT id, (SELECT k FROM (VALUES (2, 'two')) w(i, k) WHERE v.id <> 0 AND w.i = 10 / v.id) AS k,
   EXISTS (SELECT 1 FROM (VALUES (2)) w(i) WHERE v.id <> 0 AND w.i = 10 / v.id) AS found FROM (VALUES (0), (5), (1)) v(id);
@@ -288,3 +286,4 @@ id:integer|k:text|found:boolean
 5|two|t
 1|∅|f
 SELECT 3
+

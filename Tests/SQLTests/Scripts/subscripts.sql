@@ -309,3 +309,4 @@ UPDATE 1
 drop table t, numbers;
 ----
 DROP TABLE
+

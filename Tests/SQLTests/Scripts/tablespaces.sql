@@ -208,7 +208,6 @@ DROP TABLESPACE pg_default;
 ----
 ERROR: 42501: permission denied for tablespace pg_default
 
-
 CREATE TABLESPACE filled WITH (survive = 'zone');
 ----
 CREATE TABLESPACE
@@ -224,3 +223,4 @@ ERROR: 42704: tablespace "nowhere" does not exist
 DROP TABLESPACE filled;
 ----
 ERROR: 55000: tablespace "filled" is not empty
+

@@ -286,3 +286,4 @@ ROLLBACK
 drop table moved;
 ----
 DROP TABLE
+

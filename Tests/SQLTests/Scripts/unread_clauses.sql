@@ -52,3 +52,4 @@ SET work_mem FROM CURRENT
 ----
 ERROR: 0A000: SET … FROM CURRENT is not supported
 HINT: Give the value.
+

@@ -117,3 +117,4 @@ x:integer|first_value:integer
 10|20
 50|∅
 SELECT 5
+

@@ -152,3 +152,4 @@ INSERT INTO s VALUES (101, CASE WHEN 7 IN (SELECT generate_series(2, 20000)) THE
 n:integer
 1
 INSERT 0 1
+
