@@ -52,10 +52,19 @@ extension Definer {
           "moving a table in a transaction whose snapshot may be older than some of its rows",
           hint: "Move the table in a READ COMMITTED transaction.")
       }
+      let elsewhere = table.indexes.filter { changes.catalog.tables[$0.relation]?.tablespace != table.tablespace }
       let copy = table.emptyCopy(in: tablespace, sharding, changes.catalog)
-      return try await TableRewrite(
+      try await TableRewrite(
         changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true
       ).run()
+      // An entry with NULL has its row's key, which begins with the storage. So such an index cannot stay where it is.
+      for index in elsewhere where index.isUnique && !index.nullsAreEqual {
+        if index.keys.allSatisfy({ $0.column.map { table.columns[$0].isNotNull } ?? false }) { continue }
+        let rebuilt = RebuiltIndex(index, in: changes.catalog)
+        try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
+        try await rebuilt.build(on: table.id, changes)
+      }
+      return
     }
     let transaction = dataPlane.begin(TransactionOptions(processID: facts.processID))
     do throws(SQLError) {

@@ -57,7 +57,8 @@ struct TableRewrite {
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
       pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
-    if let ingester = changes.ingester {
+    // The replacement's indexes get their entries from ordinary inserts.
+    if let ingester = changes.ingester, target.indexes.isEmpty {
       read.wantsColumns = converted.isEmpty
       let rows = try await changes.read(read)
       return try await changes.queryLoop.compute { () throws(SQLError) in

@@ -62,6 +62,17 @@ struct CheckTests {
     #expect(try findings() == [])
   }
 
+  @Test("finds nothing after a new table has moved within its transaction", arguments: ["", "TABLESPACE far"])
+  func moved(indexPlace: String) throws {
+    _ = try run("CREATE TABLESPACE far WITH (survive = 'zone')")
+    _ = try run(
+      """
+      BEGIN; CREATE TABLE m (k int PRIMARY KEY, u int); CREATE UNIQUE INDEX ON m (u) \(indexPlace);
+      INSERT INTO m VALUES (1, NULL), (2, NULL), (3, 3); ALTER TABLE m SET TABLESPACE far; COMMIT
+      """)
+    #expect(try run("SELECT unnest(apus_check('m'))").isEmpty)
+  }
+
   @Test("finds a row that one replica has lost")
   func replica() throws {
     cluster.world.advance(nanoseconds: 5_000_000_000)
