@@ -224,7 +224,8 @@ let package = Package(
     .executableTarget(
       name: "apus",
       dependencies: [
-        "Mutants", "Security", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads", logging,
+        "Mutants", "Schema", "Security", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads",
+        logging,
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ],
       swiftSettings: strict,
