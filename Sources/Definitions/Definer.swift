@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import Keys
 import Planner
 import Schema
 import SessionState
@@ -32,6 +33,15 @@ package struct Definer {
   package var catalog: CatalogSnapshot { session.catalog }
 
   package func bindingContext() -> BindingContext { session.bindingContext() }
+
+  /// Refuses to define what nodes of an earlier release could not read.
+  /// - Parameter what: its name in the plural, such as "triggers".
+  func requireUpgradedCluster(for what: String) throws(SQLError) {
+    guard catalog.clusterVersion < ClusterVersion.applications else { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState, "\(what) need cluster version \(ClusterVersion.applications)",
+      hint: "Upgrade all nodes, then run apus upgrade finalize.")
+  }
 
   /// One attempt of `define`.
   /// - Returns: the command's tag.

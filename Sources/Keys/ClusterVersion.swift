@@ -11,6 +11,16 @@ package enum ClusterVersion {
   package static let joinTokens: UInt32 = 11
   /// From here on a gateway sends whole queries to leaders.
   package static let leaderReads: UInt32 = 11
+  /// From here on a gateway sends whole statements that write to leaders.
+  package static let leaderWrites: UInt32 = 11
+  /// From here on a tablet's log may hold sorted runs.
+  package static let sortedRuns: UInt32 = 11
+  /// From here on nodes tell each other the progress of long statements.
+  package static let progress: UInt32 = 11
+  /// From here on the catalog may hold what applications define beyond tables, views and functions in SQL.
+  package static let applications: UInt32 = 11
+  /// From here on the catalog may hold backup schedules and branches, and tablets export their rows.
+  package static let backups: UInt32 = 11
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }

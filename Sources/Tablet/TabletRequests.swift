@@ -186,8 +186,3 @@ package enum TabletAnswer<Value: Sendable>: Sendable {
   /// It was proposed, and leadership was lost: ask again with the same request id.
   case outcomeUnknown
 }
-
-extension ClusterVersion {
-  /// From here on a gateway sends whole statements that write to leaders.
-  package static let leaderWrites: UInt32 = 11
-}

@@ -5,11 +5,8 @@ import Tablet
 import Values
 
 extension Gateway: IngestingPlane {
-  /// The cluster version that has sorted runs.
-  private static var ingestingVersion: UInt32 { 11 }
-
   package func ingester(for transaction: TransactionID) -> (any Ingester)? {
-    catalog.clusterVersion >= Self.ingestingVersion ? transactions[transaction] : nil
+    catalog.clusterVersion >= ClusterVersion.sortedRuns ? transactions[transaction] : nil
   }
 }
 

@@ -18,9 +18,6 @@ package struct WorkProgress: Hashable, Sendable {
     case finishing = "waiting for readers before marking valid"
   }
 
-  /// From this one on nodes tell each other.
-  package static let clusterVersion: UInt32 = 11
-
   package var command: Command
   /// 0 where there is none: the table of a query, the index of a primary key.
   package var table: TableID
