@@ -200,6 +200,13 @@ extension CatalogPlanner {
       user.version += 1
       plan.put(user)
     }
+    for (user, policy) in dependents.policies {
+      var user = try table(user.id, after: plan)
+      user.traits.policies.removeAll { $0.name == policy.name }
+      user.comments[.policy(policy.name)] = nil
+      user.version += 1
+      plan.put(user)
+    }
     for index in dependents.indexes {
       guard let id = index.indexedTable else { continue }
       plan.put(try TableAlteration.dropIndex(relation: index.id).applied(to: try table(id, after: plan), in: catalog))

@@ -386,6 +386,7 @@ package struct CatalogPlanner: Sendable {
     rewritten.name = table.name
     rewritten.version = max(table.version, replacement.version) + 1
     rewritten.partIDs = table.partIDs
+    rewritten.traits = table.traits
     rewritten.comments = table.comments
     rewritten.access = table.access
     rewritten.skipsForeignKeys = table.skipsForeignKeys

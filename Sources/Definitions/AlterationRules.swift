@@ -26,6 +26,7 @@ extension AlterationSyntax {
       default: .addIndex
       }
     case .addIdentity: .addOther
+    case .setTrait: .rest
     case .validateConstraint, .skipForeignKeys, .setIdentity, .alterConstraint, .changeOwner, .setTablespace, .tune,
       .split, .attachPartition, .detachPartition:
       .rest

@@ -22,6 +22,7 @@ struct DefaultBuilder {
     }
     var context = context
     context.calledFunctions = CalledFunctions()
+    context.isInDefault = context.catalog.clusterVersion >= ClusterVersion.applications
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "DEFAULT expressions"
     if let names = syntax.firstColumn {

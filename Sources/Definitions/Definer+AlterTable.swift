@@ -66,6 +66,7 @@ extension Definer {
         throw .unsupported(
           "a tablespace for a primary key alone",
           hint: "The rows lie in their key. Use ALTER TABLE \(table.name) SET TABLESPACE.")
+      case .setTrait: continue
       case .changeOwner, .tune: continue
       default: suitsAnyRelation = false
       }
@@ -151,6 +152,7 @@ extension Definer {
         return
       }
     case .skipForeignKeys(let skips): try await changes.redefine(table.id) { $0.skipsForeignKeys = skips }
+    case .setTrait(let trait): try await set(trait, of: table, changes)
     case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)
     case .addColumn(let column, let ifNotExists):
       if ifNotExists, table.column(named: column.name) != nil {

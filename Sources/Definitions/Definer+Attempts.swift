@@ -44,6 +44,7 @@ extension Definer {
     let (relation, command): (RelationSyntax, String)
     switch syntax {
     case .alterTable(_, let named, _, _): (relation, command) = (named, "ALTER TABLE")
+    case .policy(let policy): (relation, command) = (policy.table, policy.command)
     case .createIndex(let create): (relation, command) = (create.relation, "CREATE INDEX")
     case .rename(let rename) where rename.type != .schema: (relation, command) = (rename.relation, "ALTER TABLE")
     default: return

@@ -1,6 +1,7 @@
 import Batches
 import Expressions
 import Keys
+import Plan
 import Planner
 import Schema
 import Syntax
@@ -27,14 +28,16 @@ extension Definer {
     let evaluation = executor.evaluation
     // Rows that are there get the same value without being written, unless each needs one of its own.
     var rewritten: Expression?
+    let isNumbered = !ColumnSource(defaultOf: column).sequences.isEmpty
     switch column.insertedDefault {
+    case .expression where isNumbered: break
     case .expression(let value, _) where !value.isVolatile:
       column.missingValue = try await evaluate(value, evaluation)
     case .expression(let value, _), .generated(let value, _): rewritten = value
     case .nextValue, .identity, .rowID, nil: break
     }
     let isNotNull = column.isNotNull
-    if rewritten == nil, column.insertedDefault?.sequence == nil, let domain = column.domain {
+    if rewritten == nil, !isNumbered, let domain = column.domain {
       do throws(SQLError) {
         try domain.check(column.missingValue ?? .null, evaluation)
       } catch {
@@ -42,7 +45,7 @@ extension Definer {
         guard try await changes.isEmpty(table) else { throw error }
       }
     }
-    var takesNumbers = column.insertedDefault?.sequence != nil
+    var takesNumbers = isNumbered
     if takesNumbers || rewritten != nil || isNotNull && column.missingValue?.isNull ?? true {
       table = try await changes.hold(table)
     }
@@ -132,10 +135,12 @@ extension Definer {
     let defaults = (sequences.isEmpty ? [] : Dependents(of: sequences, in: catalog).defaults).filter {
       $0.column.id != column.id || $0.table.partition?.table ?? $0.table.id != table.id
     }
-    let dependents =
+    let policies = catalog.policies { $0.reads(table.id, column: column.id) }
+    var dependents =
       defaults.map { "default value for column \($0.column.name) of table \($0.table.name)" }
       + views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
       + generated.map { "column \($0.name) of table \(table.name)" }
+    dependents += policies.map { $0.policy.shown(on: $0.table) }
     // It may be a key, or have dependents of its own.
     if cascade, let other = generated.first {
       try await notice(SQLError("00000", "drop cascades to column \(other.name) of table \(table.name)"), .notice)
@@ -148,6 +153,7 @@ extension Definer {
         try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(dependent)"), .notice)
       }
     }
+    for (user, policy) in policies { try await changes.redefine(user.id) { $0.removePolicy(policy.name) } }
     if !defaults.isEmpty { try await changes.change(.dropObjects(sequences, cascade: true)) }
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
     for user in users { try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name))) }
@@ -353,6 +359,7 @@ extension AlterationSyntax {
       case .primaryKey, .deferrablePrimaryKey, .usingIndex: false
       default: true
       }
+    case .setTrait: false
     case .dropConstraint(_, _, let cascade): !cascade
     case .validateConstraint, .skipForeignKeys, .changeOwner, .setTablespace, .tune, .split: true
     // A serial column comes with a sequence, and rows that are there get values of it.

@@ -60,6 +60,7 @@ extension Definer {
         }
       }
     }
+    try await renameInPolicies(of: relation.id, changes) { $0.renaming(name, to: new) }
     try await rename()
     if let broken = working.first(where: { !isWorking($0.id) }) {
       throw .unsupported(

@@ -44,15 +44,13 @@ extension Definer {
           throw SQLError(.wrongObjectType, "\"\(replaced.name)\" is not a view")
         }
       }
-      guard binder.parameters.slots.allSatisfy(\.mayBeStored) else {
-        throw .unsupported("a function of the session in a view", hint: "Call it in the query that reads the view.")
-      }
       var made = TableDescriptor(
         .view(
           ViewDefinition(
             sql: StoredQuery.text(of: [.select(syntax.query)], names), dependencies: dependencies)),
         schema: schema, name: syntax.relation.name)
       made.columns = try columns(of: plan, named: syntax.columnNames)
+      try apply(syntax.options, to: &made)
       view = made
     } catch { throw error.located(in: sourceText) }
     if becomesTemporary {
@@ -69,7 +67,7 @@ extension Definer {
     try replaced.requireReplaceable(by: view)
     try await protectOldViews(reading: replaced, changes)
     try await changes.redefine(replaced.id) { object throws(SQLError) in
-      (object.kind, object.columns) = (view.kind, view.columns)
+      (object.kind, object.columns, object.traits) = (view.kind, view.columns, view.traits)
     }
   }
 

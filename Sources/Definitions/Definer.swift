@@ -49,6 +49,12 @@ package struct Definer {
     _ syntax: StatementSyntax
   ) async throws(SQLError) -> String {
     switch syntax {
+    case .policy(let policy):
+      try await change(policy)
+      return policy.command
+    case .createAggregate(let create):
+      try await createAggregate(create)
+      return "CREATE AGGREGATE"
     case .createTable(let create):
       try await createTable(create)
       return "CREATE TABLE"

@@ -266,7 +266,8 @@ struct TableBuilder {
             .invalidParameterValue, "value out of bounds for option \"fillfactor\"",
             detail: "Valid values are between \"10\" and \"100\".")
         }
-      case let name where name.hasPrefix("autovacuum_"): break
+      case let name where name.hasPrefix("autovacuum_") || TreeReader.storageOptions.contains(name): break
+      case "oids" where (try? StatementBinder.isOn(option)) == false: break
       default:
         throw SQLError(.invalidParameterValue, "unrecognized parameter \"\(option.name)\"")
       }

@@ -73,6 +73,11 @@ struct TypeChange {
         .featureNotSupported, "cannot alter type of a column used by a view or rule",
         detail: "rule _RETURN on view \(view.name) depends on column \"\(column.name)\"")
     }
+    if let (user, policy) = catalog.policies(where: { $0.reads(table.id, column: column.id) }).first {
+      throw SQLError(
+        .featureNotSupported, "cannot alter type of a column used in a policy definition",
+        detail: "\(policy.shown(on: user)) depends on column \"\(column.name)\"")
+    }
     for other in table.visibleColumns {
       if case .generated(let value, _)? = other.defaultValue, value.columnsUsed.contains(position) {
         throw SQLError(

@@ -36,7 +36,9 @@ extension Executor {
     let mark = transaction.mark()
     var previous: SQLError?
     for _ in 0..<Self.arbiterAttemptsMax {
-      let (subqueries, settled) = applied(plan.subqueries, to: onConflict, behind: 2 * plan.table.columns.count)
+      let (subqueries, places) = applied(
+        plan.subqueries, for: onConflict.columnsUsed, behind: 2 * plan.table.columns.count)
+      let settled = onConflict.mapped { $0.mapColumns { places[$0] ?? $0 } }
       var resolution =
         if case .update(let assignments, let filter) = settled {
           try ConflictResolution(
@@ -45,12 +47,21 @@ extension Executor {
           ConflictResolution(by: keys, ignoring: try await takenKeys(of: rows, by: keys), evaluation)
         }
       resolution.earlier = earlierWrites
+      if !plan.checks.isEmpty {
+        // Before any expression of the statement sees them.
+        let met = try rows.map { row throws(SQLError) in try resolution.row(metBy: row) }
+        try await require(plan.checks, .stored, of: met.compactMap { $0 })
+      }
       for (position, row) in rows.enumerated() {
         var values: Row = []
         if !subqueries.isEmpty, let met = try resolution.row(metBy: row) {
           for subquery in subqueries { values.append(try await subquery.value(for: met + row + values)) }
         }
         try resolution.propose(row, at: position, with: values)
+      }
+      if !plan.checks.isEmpty {
+        try await require(plan.checks, .updated, of: resolution.updated.map(\.row))
+        try await require(plan.checks, .inserted, of: resolution.inserted.map(\.row))
       }
       do throws(SQLError) {
         return try await write(resolution, plan, in: transaction)
@@ -72,25 +83,17 @@ extension Executor {
       detail: "Another transaction inserted a row with the same key.", hint: "Run the transaction again.")
   }
 
-  /// The subqueries that DO UPDATE asks for each row, and what it does with their values behind the stored row and the new one.
-  private func applied(
-    _ subqueries: [SubqueryPlan], to onConflict: ConflictAction, behind width: Int
-  ) -> ([AppliedSubquery], ConflictAction) {
-    var applied: [AppliedSubquery] = []
-    var places: [Int: Int] = [:]
-    for number in subqueries.asked(by: onConflict.columnsUsed).sorted() {
-      let place = width + applied.count
-      places[SubqueryPlan.valueBase + number] = place
-      applied.append(AppliedSubquery(subqueries[number], at: place, self) { $0.mapColumns { places[$0] ?? $0 } })
-    }
-    return (applied, onConflict.mapped { $0.mapColumns { places[$0] ?? $0 } })
-  }
-
   private func write(
     _ resolution: ConflictResolution, _ plan: InsertPlan, in transaction: any Transaction
   ) async throws(SQLError) -> WriteOutcome {
     let table = plan.table
-    let returning = plan.returning?.map { $0.foldConstants(evaluation) }
+    func returning(after action: ConflictAction) -> [Expression]? {
+      var parameters = evaluation.parameters
+      if let mark = plan.updateMark {
+        parameters[mark] = if case .update = action { .bool(true) } else { .bool(false) }
+      }
+      return plan.returning?.map { $0.foldConstants(evaluation.with(parameters: parameters)) }
+    }
     // The rows are there and locked: each is replaced as a whole.
     let replacement = table.columns.indices.filter { !table.keyPositions.contains($0) }.map {
       Assignment(column: $0, value: .column(table.columns.count + $0, table.columns[$0].type))
@@ -102,7 +105,8 @@ extension Executor {
       together: parts.map { part in
         TableMutation(
           table: table.id, schemaVersion: table.version,
-          mutation: .insert(rows: part.rows.map(\.row), onConflict: part.onConflict), returning: returning)
+          mutation: .insert(rows: part.rows.map(\.row), onConflict: part.onConflict),
+          returning: returning(after: part.onConflict))
       }, deadline: deadline)
     var outcome = WriteOutcome(affectedCount: 0, returned: [])
     var returned: [(position: Int, row: Row)] = []

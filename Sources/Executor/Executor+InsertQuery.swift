@@ -26,7 +26,9 @@ extension Executor {
     do throws(SQLError) {
       let memory = limits.share()
       var (rows, returnedSize) = (first, 0)
-      if case .fail = plan.onConflict, plan.returning == nil, let load = try await TableLoad(into: plan.table, copy) {
+      if case .fail = plan.onConflict, plan.returning == nil, plan.checks.isEmpty,
+        let load = try await TableLoad(into: plan.table, copy)
+      {
         while !rows.isEmpty, !load.isOver {
           try await load.add(rows, ordinals: outcome.affectedCount...)
           outcome.affectedCount += rows.count

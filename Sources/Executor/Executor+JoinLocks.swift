@@ -66,10 +66,15 @@ extension Executor {
       var keys: [[UInt8]] = []
       for row in left {
         let own = Array(row[range])
+        if lock.isOfMerge, own[table.keyPositions[0]].isNull { continue }
         let key = try table.documentKey(for: own)
         keys.append(key)
-        seen[key] = own
+        guard seen.updateValue(own, forKey: key) != nil, lock.isOfMerge else { continue }
+        throw SQLError(
+          .cardinalityViolation, "MERGE command cannot affect row a second time",
+          hint: "Ensure that not more than one source row matches any one target row.")
       }
+      if seen.isEmpty { continue }
       let projection = table.columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
       let read = TableRead(
         table: table.id, schemaVersion: table.version,
@@ -122,6 +127,9 @@ extension Executor {
         found.rows.append(row)
       }
     }
+    if plan.checks.isEmpty { return found }
+    try await require(plan.checks, .stored, of: found.rows)
+    try await require(plan.checks, .updated, of: found.rows.map(plan.updated))
     return found
   }
 

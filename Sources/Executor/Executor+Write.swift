@@ -114,7 +114,11 @@ extension Executor {
   }
 
   package func insert(_ rows: [Row], _ plan: InsertPlan) async throws(SQLError) -> WriteOutcome {
+    if !plan.checks.isEmpty { try await require(plan.checks, .proposed, of: rows) }
     let onConflict = plan.onConflict.mapped { $0.foldConstants(evaluation) }
+    if plan.updateMark != nil || plan.checks.contains(where: { $0.subject != .proposed }) {
+      return try await insert(rows, plan, onConflict)
+    }
     // What a subquery says of a row is known to the gateway only.
     let asksSubquery = onConflict.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
     let mayMeetOwnRows = if case .update = onConflict { !earlierWrites.rows.isEmpty } else { false }

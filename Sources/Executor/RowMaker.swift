@@ -61,6 +61,11 @@ package struct RowMaker {
       for (sequence, missing) in Self.sequences(asked: sources, column) {
         try await fill(&rows, column, missing, from: sequence)
       }
+      for index in sources.indices {
+        if case .numbered = sources[index][column] {
+          try await number(&rows, column, [index], by: sources[index][column])
+        }
+      }
     }
     for (index, row) in sources.enumerated() { try generate(row, in: &rows[index]) }
     for row in rows { try check(row) }
@@ -105,6 +110,7 @@ package struct RowMaker {
       if case .sequence(let sequence) = sources[column] {
         try await fill(&rows, column, Array(rows.indices), from: sequence)
       }
+      if case .numbered = sources[column] { try await number(&rows, column, Array(rows.indices), by: sources[column]) }
     }
     for index in rows.indices { try generate(sources, in: &rows[index]) }
     return rows
@@ -120,7 +126,7 @@ package struct RowMaker {
       case .value(.constant(let datum, _)): row.append(datum)
       case .value(.column(let index, _)) where index < input.count: row.append(input[index])
       case .value(let expression): row.append(try expression.evaluate(row: input, evaluation))
-      case .sequence, .generated: row.append(.null)
+      case .sequence, .numbered, .generated: row.append(.null)
       case .rowID: row.append(.uuid(rowIDs.next(at: evaluation.clock(), random: random)))
       }
     }
@@ -131,12 +137,28 @@ package struct RowMaker {
   private func fill(
     _ rows: inout [Row], _ column: Int, _ missing: [Int], from sequence: TableID
   ) async throws(SQLError) {
-    if missing.isEmpty { return }
+    try put(try await draw(missing.count, from: sequence), into: &rows, column, missing)
+  }
+
+  /// Gives these rows values that are computed from the next ones of sequences.
+  private func number(_ rows: inout [Row], _ column: Int, _ missing: [Int], by source: ColumnSource)
+    async throws(SQLError)
+  {
+    guard case .numbered(let value, let sequences) = source else { return }
+    var drawn: [[Int64]] = []
+    for sequence in sequences { drawn.append(try await draw(missing.count, from: sequence)) }
+    for (place, index) in missing.enumerated() {
+      rows[index][column] = try value.evaluate(row: drawn.map { .int8($0[place]) }, evaluation)
+    }
+  }
+
+  private func draw(_ count: Int, from sequence: TableID) async throws(SQLError) -> [Int64] {
+    if count == 0 { return [] }
     guard let (source, user, taken) = sequences else { throw SQLError(.internalError, "no source of sequence values") }
-    let values = try await source.nextValues(of: sequence, count: missing.count, for: user)
-    guard values.count == missing.count else { throw SQLError(.internalError, "too few sequence values") }
+    let values = try await source.nextValues(of: sequence, count: count, for: user)
+    guard values.count == count else { throw SQLError(.internalError, "too few sequence values") }
     if let last = values.last, Rule.defaultsSetLastValue.holds { taken.took(last, of: sequence) }
-    try put(values, into: &rows, column, missing)
+    return values
   }
 
   private func put(_ values: [Int64], into rows: inout [Row], _ column: Int, _ missing: [Int]) throws(SQLError) {

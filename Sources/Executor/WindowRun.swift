@@ -14,6 +14,8 @@ struct WindowRun {
   /// The rows that are equal to it in the order, itself included.
   private var peers = 0..<0
   private var denseRank: Int64 = 0
+  /// For `GROUPS`: where each group of peers begins, and then the number of rows.
+  private var groupStarts: [Int] = []
 
   // Where the frame is so many rows away, or so far in the order's value. The places of bounds by distance never go back.
   private let startOffset: CompiledExpression?
@@ -108,8 +110,11 @@ struct WindowRun {
   /// The places of the rows that the function sees; may be empty.
   private mutating func frame() async throws(SQLError) -> Range<Int> {
     if !areBoundsChecked { try checkDistances() }
+    if call.countsGroups, groupStarts.isEmpty { try await findGroups() }
     let start: Int
     switch call.start {
+    case .offset(_, let isPreceding) where call.countsGroups:
+      start = startOfGroup(try offset(startOffset, isPreceding, "starting"))
     case .unbounded: start = 0
     case .currentRow: start = call.countsRows ? place : peers.lowerBound
     case .offset(_, let isPreceding): start = max(0, try offset(startOffset, isPreceding, "starting"))
@@ -120,6 +125,8 @@ struct WindowRun {
     }
     let end: Int
     switch call.end {
+    case .offset(_, let isPreceding) where call.countsGroups:
+      end = startOfGroup(try offset(endOffset, isPreceding, "ending") + 1)
     case .unbounded: end = rows.count
     case .currentRow: end = call.countsRows ? place + 1 : peers.upperBound
     case .offset(_, let isPreceding): end = min(rows.count, try offset(endOffset, isPreceding, "ending") + 1)
@@ -129,6 +136,30 @@ struct WindowRun {
       end = endPlace
     }
     return start < end ? start..<end : 0..<0
+  }
+
+  private mutating func findGroups() async throws(SQLError) {
+    groupStarts = [0]
+    for next in 1..<max(1, rows.count) {
+      if next & 0x3ff == 0 { try await Pace.breathe() }
+      if sorter.compare(try await rows.order(next - 1), try await rows.order(next)) != 0 { groupStarts.append(next) }
+    }
+    groupStarts.append(rows.count)
+  }
+
+  private func startOfGroup(_ number: Int) -> Int { groupStarts[min(max(0, number), groupStarts.count - 1)] }
+
+  /// What `EXCLUDE` leaves of a frame.
+  private func parts(of frame: Range<Int>) -> [Range<Int>] {
+    let own = place..<place + 1
+    let kept: [Range<Int>] =
+      switch call.exclusion {
+      case nil: [frame]
+      case .currentRow?: [0..<place, own.upperBound..<rows.count]
+      case .group?: [0..<peers.lowerBound, peers.upperBound..<rows.count]
+      case .ties?: [0..<peers.lowerBound, own, peers.upperBound..<rows.count]
+      }
+    return kept.map { $0.clamped(to: frame) }.filter { !$0.isEmpty }
   }
 
   /// The order's value at which a row's frame starts or ends. Where two infinities cancel out, the bound admits every number.
@@ -160,7 +191,8 @@ struct WindowRun {
       throw SQLError(SQLState(code: "22013"), "frame \(what) offset must not be negative")
     }
     let distance = Int(min(count, Int64(rows.count)))
-    return isPreceding ? place - distance : place + distance
+    let own = call.countsGroups ? Int(denseRank) - 1 : place
+    return isPreceding ? own - distance : own + distance
   }
 
   private mutating func checkDistances() throws(SQLError) {
@@ -188,15 +220,22 @@ struct WindowRun {
 
   private mutating func frameValue() async throws(SQLError) -> Datum {
     let frame = try await frame()
-    var chosen = call.function == .lastValue ? frame.upperBound - 1 : frame.lowerBound
+    let parts = parts(of: frame)
+    var skipped = call.function == .lastValue ? parts.map(\.count).reduce(0, +) - 1 : 0
     if call.function == .nthValue {
       guard let number = try await integer(1) else { return .null }
       guard number > 0 else {
         throw SQLError(SQLState(code: "22016"), "argument of nth_value must be greater than zero")
       }
-      chosen += number - 1
+      skipped = number - 1
     }
-    return frame.contains(chosen) ? try arguments[0].evaluate(try await rows.row(chosen), context) : .null
+    for part in parts {
+      if skipped < part.count {
+        return try arguments[0].evaluate(try await rows.row(part.lowerBound + skipped), context)
+      }
+      skipped -= part.count
+    }
+    return .null
   }
 
   /// A frame that only grows is added up once; any other is added up for each row.
@@ -208,11 +247,11 @@ struct WindowRun {
       value = try empty.finish()
     }
     let frame = try await frame()
-    if frame == covered { return value }
-    if frame.lowerBound != covered.lowerBound || frame.upperBound < covered.upperBound {
+    if frame == covered, call.exclusion == nil { return value }
+    if call.exclusion != nil || frame.lowerBound != covered.lowerBound || frame.upperBound < covered.upperBound {
       (state, covered) = (fresh, frame.lowerBound..<frame.lowerBound)
     }
-    for index in covered.upperBound..<frame.upperBound {
+    for index in parts(of: covered.upperBound..<frame.upperBound).joined() {
       if index & 0x3ff == 0x3ff { try await Pace.breathe() }
       let row = try await rows.row(index)
       if let filter, try !filter.isTrue(row, context) { continue }

@@ -71,7 +71,7 @@ package final class WritePlan: Sendable {
   package static func of(_ plan: StatementPlan, isCheap: Bool) -> WritePlan? {
     guard plan.slots.isEmpty, plan.changes.isEmpty, plan.secondRowRefusal == nil else { return nil }
     switch plan.body {
-    case .insert(let insert) where isCheap: return WritePlan(insert)
+    case .insert(let insert) where isCheap && insert.checks.isEmpty: return WritePlan(insert)
     case .update(let update) where isCheap && update.joined == nil: return WritePlan(update)
     case .delete(let delete) where isCheap && delete.joined == nil: return WritePlan(delete)
     case .select(let query): return locking(query)

@@ -12,6 +12,8 @@ extension StatementPlan {
       guard plan.subqueries.isEmpty, case .values(let rows) = plan.source, rows.count <= Self.cheapRowsMax else {
         return false
       }
+      guard plan.updateMark == nil, plan.checks.allSatisfy(\.subqueries.isEmpty) else { return false }
+      budget.charge(plan.checks.map(\.condition))
       budget.charge(plan.onConflict)
       budget.charge(plan.returning ?? [])
       budget.charge(checksOf: plan.table)
@@ -43,6 +45,7 @@ extension CostBudget {
     for source in sources {
       switch source {
       case .value(.constant), .sequence, .rowID: break
+      case .numbered: exhaust()
       case .value(let expression), .generated(let expression): charge(expression)
       }
     }

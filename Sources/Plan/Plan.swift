@@ -88,6 +88,7 @@ package struct JoinedWritePlan: Sendable {
   package var returning: [Expression]?
   /// Whether another part of the statement changes rows of the same table.
   package var isShared = false
+  package var checks: [RowCheck] = []
 
   package init(
     table: TableDescriptor, query: SelectPlan, width: Int, assigned: [Int]? = nil, returning: [Expression]? = nil,
@@ -115,6 +116,8 @@ package struct JoinLock: Sendable {
   /// The output column that is the first of the table's: they are all there.
   package var offset: Int
   package var locking: RowLocking
+  /// For the target of MERGE: a row of the query may lack the table's row, and no two may have the same.
+  package var isOfMerge = false
 
   package init(table: TableDescriptor, offset: Int, locking: RowLocking) {
     self.table = table
@@ -198,6 +201,10 @@ package struct SelectPlan: Sendable {
   package var groupingSets: GroupingSets?
   /// Whether it is the query of a view, for whose rows no way was chosen yet.
   package var isUnplanned = false
+  /// Whether it hides rows that the conditions of a query around it must not see, unless they are leakproof.
+  package var isBarrier = false
+  /// Set where it only applies policies: it yields the columns of this table.
+  package var securedTable: TableDescriptor?
   /// Whether each execution chooses the way to its table's rows (`plannedLate`).
   package var isPlannedLate = false
   /// Whether the rows that OFFSET skips come, too: the query around it skips them.
@@ -245,6 +252,8 @@ package enum ColumnSource: Sendable {
   case value(Expression)
   /// The next value of a sequence.
   case sequence(TableID)
+  /// Over the next values of sequences, which stand for its columns.
+  case numbered(Expression, [TableID])
   /// Over the new row, when it has its other values.
   case generated(Expression)
   case rowID
@@ -253,12 +262,38 @@ package enum ColumnSource: Sendable {
   package init(defaultOf column: ColumnDescriptor) {
     self =
       switch column.insertedDefault {
-      case .expression(let expression, _): .value(expression)
+      case .expression(let expression, _): Self(stored: expression)
       case .nextValue(let sequence), .identity(_, let sequence): .sequence(sequence)
       case .generated(let expression, _): .generated(expression)
       case .rowID: .rowID
       case nil: .value(.constant(.null, column.type))
       }
+  }
+
+  /// Those that it takes values of.
+  package var sequences: [TableID] {
+    switch self {
+    case .sequence(let sequence): [sequence]
+    case .numbered(_, let sequences): sequences
+    default: []
+    }
+  }
+
+  private init(stored value: Expression) {
+    var sequences: [TableID] = []
+    // It records the sequences that it calls.
+    guard !value.recordedFunctions.isEmpty else {
+      self = .value(value)
+      return
+    }
+    let overNumbers = value.replacing { node in
+      guard case .call(.nextValue, let operands, _) = node, case .constant(.oid(let id), _)? = operands.first else {
+        return nil
+      }
+      sequences.append(TableID(id))
+      return .column(sequences.count - 1, .int8)
+    }
+    self = sequences.isEmpty ? .value(value) : .numbered(overNumbers, sequences)
   }
 }
 
@@ -267,6 +302,9 @@ package struct InsertPlan: Sendable {
   package var source: Source
   package var onConflict: ConflictAction
   package var arbiter = ConflictArbiter.primaryKey
+  package var checks: [RowCheck] = []
+  /// The parameter that is true in RETURNING for a row that ON CONFLICT has updated: `xmax` reads it.
+  package var updateMark: Int?
   package var returning: [Expression]?
   /// Queries inside of VALUES and of ON CONFLICT DO UPDATE; only the latter can read the row that is written.
   package var subqueries: [SubqueryPlan] = []
@@ -473,6 +511,8 @@ extension StatementPlan.Body {
     case .select(let plan): return plan.rowAccess
     case .insert(let plan):
       switch (plan.source, plan.arbiter) {
+      case _ where plan.updateMark != nil || plan.checks.contains { $0.subject != .proposed || !$0.subqueries.isEmpty }:
+        return .several
       case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
       case (.query(let query, _), _) where query.readsTable: return .several
       case (.values, let arbiter) where !arbiter.indexes.isEmpty: return .search

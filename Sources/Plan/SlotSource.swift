@@ -73,15 +73,6 @@ package enum SlotSource: Sendable {
     }
   }
 
-  /// Whether a view may have it: it changes nothing, and names no object by a text.
-  package var mayBeStored: Bool {
-    switch self {
-    case .outerColumn, .fact, .currentSetting: true
-    case .within(_, let call): call.mayBeStored
-    default: false
-    }
-  }
-
   /// Whether it changes the session, or reads what other calls change.
   package var isOrdered: Bool {
     switch self {
@@ -157,6 +148,7 @@ package enum SessionFact: String, Sendable {
   case start = "pg_postmaster_start_time"
   case configurationLoad = "pg_conf_load_time"
   case query = "current_query"
+  case transaction = "txid_current"
   case encoding = "pg_client_encoding"
   case triggerDepth = "pg_trigger_depth"
   case cursors = "apus_cursors"
@@ -168,6 +160,7 @@ package enum SessionFact: String, Sendable {
     case .serverPort, .triggerDepth: .int4
     case .start, .configurationLoad: .timestampTZ
     case .query: .text
+    case .transaction: .int8
     case .encoding: .name
     case .cursors, .preparedStatements: SQLType(.json)
     }

@@ -1,4 +1,5 @@
 import Expressions
+import Syntax
 import Values
 
 /// A call of a window function. The output names its value as a column, number `valueBase` plus its place in the list.
@@ -66,6 +67,9 @@ package struct WindowCall: Sendable {
   package var order: [Order]
   /// Whether the frame's bounds count rows; otherwise the current row stands for all that are equal to it in the order.
   package var countsRows: Bool
+  /// Whether offsets count groups of such rows.
+  package var countsGroups = false
+  package var exclusion: WindowFrameSyntax.Exclusion?
   /// The order's only value, where a bound is a distance from it.
   package var measure: Expression?
   package var start: Bound
@@ -96,6 +100,7 @@ package struct WindowCall: Sendable {
   /// Whether one call can stand for both.
   package func isSame(as other: WindowCall) -> Bool {
     function == other.function && countsRows == other.countsRows
+      && countsGroups == other.countsGroups && exclusion == other.exclusion
       && aggregate?.fingerprint == other.aggregate?.fingerprint
       && fingerprints == other.fingerprints && !expressions.contains(where: \.isVolatile)
   }

@@ -78,6 +78,9 @@ extension ByteWriter {
     case .constraint(let name):
       write(UInt8(4))
       write(name)
+    case .policy(let name):
+      write(UInt8(180))
+      write(name)
     case .primaryKeyIndex: write(UInt8(5))
     case .rowType: write(UInt8(6))
     case .rowArrayType: write(UInt8(7))
@@ -164,6 +167,7 @@ extension ByteReader {
     case 2: .column(try readNarrow())
     case 3: .columnDefault(try readNarrow())
     case 4: .constraint(try readString())
+    case 180: .policy(try readString())
     case 5: .primaryKeyIndex
     case 6: .rowType
     case 7: .rowArrayType

@@ -83,6 +83,7 @@ package enum ObjectPart: Hashable, Sendable {
   case column(UInt16)
   case columnDefault(UInt16)
   case constraint(String)
+  case policy(String)
   /// The rows are the index of a primary key; PostgreSQL has a relation for it.
   case primaryKeyIndex
   /// The type of a relation's rows, and the type of arrays of them or of a domain.
@@ -179,6 +180,7 @@ extension TableDescriptor {
     case .table where isIndex: return []
     case .table:
       var parts: [ObjectPart] = [.rowType, .rowArrayType]
+      parts += traits.policies.map { .policy($0.name) }
       if hasUserKey { parts += [.primaryKeyIndex, .constraint(primaryKey.constraintName)] }
       parts += checks.map { .constraint($0.name) } + foreignKeys.map { .constraint($0.name) }
       parts += indexes.filter(\.isConstraint).map { .constraint($0.name) }

@@ -55,7 +55,7 @@ extension CatalogSnapshot {
     }
     if let base = object.domain?.base { all.append(Reference(base.id)) }
     all += object.function?.typesOfUsers.sorted().map { Reference($0) } ?? []
-    for dependency in object.dependencies {
+    for dependency in object.dependencies + object.traits.policies.flatMap(\.dependencies) {
       all.append(Reference(dependency.relation))
       for id in dependency.columns {
         all.append(Reference(dependency.relation, .column(id)))

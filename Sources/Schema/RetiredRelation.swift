@@ -104,6 +104,7 @@ extension CatalogSnapshot {
       // Privileges are today's, also for a read of the past; of a dropped relation, its last ones.
       let newest = self.tables[object.id] ?? lastState(object.id)
       object.storedAccess = newest?.storedAccess
+      if let newest { object.traits = newest.traits }
       tables[object.id] = object
     }
     return CatalogSnapshot(

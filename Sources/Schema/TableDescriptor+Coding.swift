@@ -38,8 +38,12 @@ extension ByteWriter {
     writeParts(table.comments) { $0.write($1) }
     writeOptional(table.partitioning) { $0.write($1) }
     // Directory format 9 has only the first of these bits.
-    write(UInt8((table.skipsForeignKeys ? 1 : 0) | (table.storedAccess == nil ? 0 : 2)))
+    var flags: UInt8 = table.skipsForeignKeys ? 1 : 0
+    if table.storedAccess != nil { flags |= 2 }
+    if !table.traits.isStandard { flags |= 8 }
+    write(flags)
     if let access = table.storedAccess { write(access) }
+    if flags & 8 != 0 { write(table.traits) }
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -131,9 +135,10 @@ extension ByteReader {
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
     let flags = try readByte()
-    guard flags < 4 else { throw .malformed(what: "flags of a table") }
+    guard flags & ~(1 | 2 | 8) == 0 else { throw .malformed(what: "flags of a table") }
     table.skipsForeignKeys = flags & 1 != 0
     if flags & 2 != 0 { table.storedAccess = try readObjectAccess() }
+    if flags & 8 != 0 { table.traits = try readObjectTraits() }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")

@@ -113,6 +113,13 @@ package struct TableDescriptor: Sendable {
       yield &details.partitioning
     }
   }
+  package var traits: ObjectTraits {
+    get { details.traits }
+    _modify {
+      own()
+      yield &details.traits
+    }
+  }
   /// Object ids of its parts (`numberParts`).
   package var partIDs: [ObjectPart: UInt32] {
     get { details.partIDs }
@@ -173,6 +180,7 @@ package struct TableDescriptor: Sendable {
     var foreignKeys: [ForeignKey] = []
     var readableFrom = HybridTime.zero
     var tablespace = TablespaceDescriptor.clusterID
+    var traits = ObjectTraits()
     var kind = ObjectKind.table
     var partitioning: Partitioning?
     var partIDs: [ObjectPart: UInt32] = [:]
@@ -189,6 +197,7 @@ package struct TableDescriptor: Sendable {
     func copy() -> Details {
       let copy = Details(schema: schema, name: name, columns: columns, primaryKey: primaryKey)
       (copy.checks, copy.sequences, copy.indexes, copy.foreignKeys) = (checks, sequences, indexes, foreignKeys)
+      copy.traits = traits
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
       (copy.partitioning, copy.partIDs, copy.comments) = (partitioning, partIDs, comments)
       copy.access = access

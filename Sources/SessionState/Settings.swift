@@ -38,6 +38,10 @@ package struct Settings: Sendable {
   private var followerStaleness = 0
   package var stalenessMilliseconds: Int { readStaleness > 0 ? readStaleness : isReadOnly ? followerStaleness : 0 }
   package private(set) var isHomeRegionOnly = false
+  /// Without it, a statement that policies would limit fails.
+  package private(set) var appliesRowSecurity = true
+  /// pg_dump sets it, so that it runs no query of a user's view.
+  package private(set) var forbidsViews = false
   /// Counts changes of what binding depends on: plans of another generation are stale.
   package private(set) var generation = 0
   /// Counts all changes.
@@ -252,7 +256,6 @@ package struct Settings: Sendable {
   private static func changeable(_ name: String) throws(SQLError) -> SettingDefinition? {
     let key = name.lowercased()
     guard let definition = SettingCatalog.byName[key] else {
-      if PostgresSettings.serverNames.contains(key) { throw readOnly(key) }
       guard key.contains("."), !key.hasPrefix("."), !key.hasSuffix(".") else { throw unknown(name) }
       return nil
     }
@@ -261,7 +264,7 @@ package struct Settings: Sendable {
   }
 
   private static func unknown(_ name: String) -> SQLError {
-    if PostgresSettings.serverNames.contains(name.lowercased()) || PostgresSettings.isUnsupported(name.lowercased()) {
+    if name.lowercased() == "seed" {
       return .unsupported("the setting \"\(name)\"", hint: "SHOW ALL lists the settings of Apus.")
     }
     return SQLError(.undefinedObject, "unrecognized configuration parameter \"\(name)\"")
@@ -372,7 +375,7 @@ package struct Settings: Sendable {
   }
 
   /// As SHOW writes a number with a unit: in the greatest that divides it.
-  private static func shown(_ value: Int, _ unit: SettingDefinition.Unit?) -> String {
+  static func shown(_ value: Int, _ unit: SettingDefinition.Unit?) -> String {
     guard let unit, value > 0 else { return String(value) }
     for (name, factor) in unit.multiples where Double(value).truncatingRemainder(dividingBy: factor) == 0 {
       return "\(Int(Double(value) / factor))\(name)"
@@ -454,6 +457,14 @@ package struct Settings: Sendable {
     defaultCharacteristics.set(.level, to: current("default_transaction_isolation"))
     defaultCharacteristics.set(.readOnly, to: current("default_transaction_read_only"))
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
+    if appliesRowSecurity == (current("row_security") == "off") {
+      appliesRowSecurity.toggle()
+      generation += 1
+    }
+    if forbidsViews != current("restrict_nonsystem_relation_kind").hasPrefix("view") {
+      forbidsViews.toggle()
+      generation += 1
+    }
     if format != oldFormat || searchPath != oldPath { generation += 1 }
   }
 

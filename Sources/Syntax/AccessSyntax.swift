@@ -21,6 +21,8 @@ package enum AccessSyntax: Sendable {
   /// `ALTER ROLE … SET` and `ALTER DATABASE … SET`; at least one of the two is named.
   case setting(role: RoleSyntax?, database: String?, SetSyntax)
   case alterDatabase(String, [OptionSyntax])
+  /// `COMMENT ON ROLE` or `DATABASE`.
+  case comment(name: String, isOfRole: Bool, String?)
   case privileges(PrivilegesSyntax, on: [AccessTargetSyntax])
   case defaultPrivileges(PrivilegesSyntax, creators: [RoleSyntax], schemas: [String])
   case changeOwner(AccessTargetSyntax, to: RoleSyntax, command: String)
@@ -36,6 +38,7 @@ package enum AccessSyntax: Sendable {
     case .membership(_, let command), .changeOwner(_, _, let command): command
     case .setting(let role, _, _): role == nil ? "ALTER DATABASE" : "ALTER ROLE"
     case .alterDatabase: "ALTER DATABASE"
+    case .comment: "COMMENT"
     case .privileges(let change, _): change.isGrant ? "GRANT" : "REVOKE"
     case .defaultPrivileges: "ALTER DEFAULT PRIVILEGES"
     case .reassignOwned: "REASSIGN OWNED"

@@ -145,8 +145,16 @@ package struct WindowFrameSyntax: Sendable {
   package var countsRows = false
   package var start = Bound.unbounded
   package var end = Bound.currentRow
-  /// The first of its parts that is not supported.
-  package var unsupportedPart: String?
+  /// `GROUPS`: offsets count groups of peers.
+  package var countsGroups = false
+  package var exclusion: Exclusion?
+
+  /// What `EXCLUDE` takes out of the frame.
+  package enum Exclusion: String, Sendable {
+    case currentRow = "CURRENT ROW"
+    case group = "GROUP"
+    case ties = "TIES"
+  }
 }
 
 /// A type's name: parts, modifiers, array bounds.

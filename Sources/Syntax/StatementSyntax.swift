@@ -7,6 +7,9 @@ package indirect enum StatementSyntax: Sendable {
   case insert(InsertSyntax)
   case update(UpdateSyntax)
   case delete(DeleteSyntax)
+  case merge(MergeSyntax)
+  case policy(PolicySyntax)
+  case createAggregate(CreateAggregateSyntax)
   case createTable(CreateTableSyntax)
   case createTableAs(CreateTableAsSyntax)
   case refreshView(RelationSyntax, isConcurrent: Bool, isFilled: Bool)
@@ -127,6 +130,7 @@ package struct CreateViewSyntax: Sendable {
   package var columnNames: [String]
   package var query: SelectSyntax
   package var replaces: Bool
+  package var options: [OptionSyntax] = []
 }
 
 /// `CREATE TABLE … AS`, `SELECT … INTO` and `CREATE MATERIALIZED VIEW`.
@@ -541,6 +545,7 @@ package enum AlterationSyntax: Sendable {
   case setIdentity(column: String, always: Bool?, [OptionSyntax])
   case dropExpression(column: String, ifExists: Bool)
   case alterConstraint(String, ConstraintDeferral)
+  case setTrait(TraitSyntax)
   case changeOwner(RoleSyntax)
   case setTablespace(String)
   /// How PostgreSQL is to use its pages, and what its planner is to know: there is nothing like it here.

@@ -24,17 +24,11 @@ extension TreeReader {
       return .alterSequence(
         relation(body["sequence"]), options(body.list("options")), ifExists: body.bool("missing_ok"))
     case "ViewStmt":
-      if let option = options(body.list("options")).first {
-        return .unsupported("the view option \(option.name)", hint: nil)
-      }
-      if let check = body.string("withCheckOption"), check != "NO_CHECK_OPTION" {
-        return .unsupported("WITH CHECK OPTION", hint: nil)
-      }
       guard let query = body["query"]?["SelectStmt"] else { return .unsupported("this view", hint: nil) }
       return .createView(
         CreateViewSyntax(
           relation: try newRelation(body["view"], "view"), columnNames: body.names("aliases"), query: try select(query),
-          replaces: body.bool("replace")))
+          replaces: body.bool("replace"), options: viewOptions(body)))
     case "CreateEnumStmt": return .createEnumeration(relation(named: body.names("typeName")), body.names("vals"))
     case "AlterEnumStmt":
       let type = relation(named: body.names("typeName"))
@@ -75,6 +69,7 @@ extension TreeReader {
     case "OBJECT_INDEX": .index
     case "OBJECT_SCHEMA": .schema
     case "OBJECT_COLUMN": .column
+    case "OBJECT_AGGREGATE": .function
     case "OBJECT_TABCONSTRAINT": .constraint
     case "OBJECT_TYPE": .type
     case "OBJECT_DOMAIN": .domain
@@ -124,7 +119,7 @@ extension TreeReader {
         relation(named: names(of: body["object"])),
         .renameConstraint(body.string("subname") ?? "", to: body.string("newname") ?? ""))
     }
-    if body.string("renameType") == "OBJECT_FUNCTION", let function = functionName(body["object"]) {
+    if objectType(body.string("renameType")) == .function, let function = functionName(body["object"]) {
       return .alterFunction(function, FunctionChangeSyntax(name: body.string("newname")))
     }
     guard let type = objectType(body.string("renameType")) else {
@@ -150,6 +145,10 @@ extension TreeReader {
     let names = function.map { [$0.name.name] } ?? names(of: body["object"])
     if body.string("objtype") == "OBJECT_EXTENSION" {
       return .needless(command: "COMMENT", notice: "comments on extensions are not kept")
+    }
+    if let kind = body.string("objtype"), kind == "OBJECT_ROLE" || kind == "OBJECT_DATABASE" {
+      let text = body.string("comment").flatMap { $0.isEmpty ? nil : $0 }
+      return .access(.comment(name: names.last ?? "", isOfRole: kind == "OBJECT_ROLE", text))
     }
     guard let type = objectType(body.string("objtype")), !names.isEmpty else {
       return .unsupported("COMMENT ON \(words(of: body.string("objtype")))", hint: nil)
@@ -221,6 +220,7 @@ extension TreeReader {
     let name = command.string("name") ?? ""
     let isMissingFine = command.bool("missing_ok")
     let definition = command["def"]
+    if let trait = trait(command) { return .setTrait(trait) }
     switch command.string("subtype") {
     case "AT_AddColumn":
       guard let node = definition?["ColumnDef"] else { return nil }
@@ -277,11 +277,12 @@ extension TreeReader {
     case "AT_SetLogged":
       return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune(column: nil)
     case "AT_SetStatistics", "AT_SetStorage", "AT_SetCompression": return .tune(column: name.isEmpty ? nil : name)
-    case "AT_ClusterOn", "AT_DropCluster": return .tune(column: nil)
+    case "AT_ClusterOn", "AT_DropCluster", "AT_DropOids": return .tune(column: nil)
+    case "AT_SetOptions", "AT_ResetOptions": return .tune(column: name)
     case "AT_SetRelOptions", "AT_ResetRelOptions":
       let isKnown = definition?["List"]?.list("items").allSatisfy { option in
         let name = option["DefElem"]?.string("defname") ?? ""
-        return name == "fillfactor" || name.hasPrefix("autovacuum_") || name == "toast_tuple_target"
+        return name.hasPrefix("autovacuum_") || Self.storageOptions.contains(name)
       }
       return isKnown ?? false ? .tune(column: nil) : nil
     default: return nil

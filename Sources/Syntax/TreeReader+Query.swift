@@ -83,13 +83,10 @@ extension TreeReader {
     return SetOperationSyntax(kind: own, isAll: isAll, branches: branches)
   }
 
-  private mutating func with(_ clause: ParseNode) throws(SQLError) -> WithSyntax {
+  mutating func with(_ clause: ParseNode) throws(SQLError) -> WithSyntax {
     var tables: [CommonTableSyntax] = []
     for item in clause.list("ctes") {
       guard let table = item["CommonTableExpr"] else { continue }
-      guard table["search_clause"] == nil, table["cycle_clause"] == nil else {
-        throw .unsupported("SEARCH or CYCLE in WITH", hint: "Carry the path in an array column.", at: table.location)
-      }
       let isMaterialized: Bool? =
         switch table.string("ctematerialized") {
         case "CTEMaterializeAlways": true
@@ -107,6 +104,7 @@ extension TreeReader {
           name: table.string("ctename") ?? "", columnAliases: table.names("aliascolnames"), query: query,
           change: change,
           isMaterialized: isMaterialized, location: table.location))
+      try addTraversal(of: table, to: &tables[tables.count - 1])
     }
     return WithSyntax(isRecursive: clause.bool("recursive"), tables: tables, location: clause.location)
   }
@@ -120,8 +118,10 @@ extension TreeReader {
       location: body.location)
     let options = body.int("frameOptions")
     window.frame.countsRows = options & 0x4 != 0
-    if options & 0x8 != 0 { window.frame.unsupportedPart = "GROUPS in a window's frame" }
-    if options & 0x38000 != 0 { window.frame.unsupportedPart = "EXCLUDE in a window's frame" }
+    window.frame.countsGroups = options & 0x8 != 0
+    if options & 0x8000 != 0 { window.frame.exclusion = .currentRow }
+    if options & 0x10000 != 0 { window.frame.exclusion = .group }
+    if options & 0x20000 != 0 { window.frame.exclusion = .ties }
     let (start, end) = (try optional(body["startOffset"]), try optional(body["endOffset"]))
     if options & 0x200 != 0 { window.frame.start = .currentRow }
     if options & 0x800 != 0, let start { window.frame.start = .preceding(start) }
@@ -189,7 +189,7 @@ extension TreeReader {
     return targets
   }
 
-  private mutating func fromItem(_ node: ParseNode) throws(SQLError) -> FromSyntax {
+  mutating func fromItem(_ node: ParseNode) throws(SQLError) -> FromSyntax {
     let item = try read(fromItem: node)
     if case .unsupported = item { node.skip() }
     return item
@@ -230,7 +230,7 @@ extension TreeReader {
       return .subquery(
         try select(query), alias: name, columnAliases: columns, isLateral: body.bool("lateral"))
     case "JoinExpr": return try join(body, alias: name, columnAliases: columns)
-    case "RangeTableSample": return .unsupported("TABLESAMPLE", at: body.location)
+    case "RangeTableSample": return try sample(body)
     default: return .unsupported("this FROM item (\(tag))", at: body.location)
     }
   }

@@ -134,6 +134,7 @@ extension TreeReader {
     return switch kind {
     case "OBJECT_TABLE", "OBJECT_SEQUENCE": .relation(relation(node))
     case "OBJECT_FUNCTION", "OBJECT_ROUTINE", "OBJECT_PROCEDURE": functionName(node).map { .function($0) }
+    case "OBJECT_AGGREGATE": functionName(node).map { .function($0) }
     case "OBJECT_TYPE": .type(.type, relation(named: names(of: node)))
     case "OBJECT_DOMAIN": .type(.domain, relation(named: names(of: node)))
     case "OBJECT_SCHEMA": .schema(name)

@@ -18,7 +18,11 @@ extension TreeReader {
 
   private mutating func read(statement node: ParseNode) throws(SQLError) -> StatementSyntax {
     let (tag, body) = node.tagged
+    if let policy = try policy(tag, body) { return .policy(policy) }
+    if let upkeep = tuning(tag, body) { return upkeep }
     switch tag {
+    case "MergeStmt": return try merge(body)
+    case "DefineStmt" where body.peek("kind")?.string == "OBJECT_AGGREGATE": return createAggregate(body)
     case "SelectStmt" where Self.into(of: body) != nil: return try createTableAs(body)
     case "SelectStmt": return .select(try select(body))
     case "InsertStmt": return .insert(try insert(body))

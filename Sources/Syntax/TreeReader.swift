@@ -369,7 +369,7 @@ package struct TreeReader {
     }
   }
 
-  private static let storageOptions: Set<String> = [
+  package static let storageOptions: Set<String> = [
     "fillfactor", "deduplicate_items", "toast_tuple_target", "parallel_workers", "vacuum_index_cleanup",
     "vacuum_truncate", "log_autovacuum_min_duration", "user_catalog_table",
   ]

@@ -12,7 +12,12 @@ extension CatalogNames {
     let first = arguments.first ?? .null
     var oid: UInt32 = 0
     if case .oid(let given) = first { oid = given }
+    if let value = try valueOfTraits(function, arguments) { return value }
     switch function {
+    case "to_regprocedure": return found(arguments, as: .regprocedure)
+    case "to_regoper": return found(arguments, as: .regoper)
+    case "to_regoperator": return found(arguments, as: .regoperator)
+    case "to_regcollation": return found(arguments, as: .regcollation)
     case "format_type": return formatType(arguments)
     case "pg_get_expr": return expression(arguments)
     case "pg_get_indexdef": return indexDefinition(oid, arguments)
@@ -164,6 +169,11 @@ extension CatalogNames {
       return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
     }
     if !ofColumn, let key = listedIndex(oid) { return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null }
+    if !ofColumn, let table = owner(of: oid),
+      let policy = table.traits.policies.first(where: { table.partIDs[.policy($0.name)] == oid })
+    {
+      return table.comments[.policy(policy.name)].map { .text($0) } ?? .null
+    }
     guard !ofColumn, let constraint = listedConstraint(oid) else { return .null }
     return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null
   }

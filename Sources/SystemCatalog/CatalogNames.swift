@@ -54,7 +54,7 @@ package final class CatalogNames: ObjectNames.Source {
     }
   }
 
-  private func owner(of oid: UInt32) -> TableDescriptor? {
+  func owner(of oid: UInt32) -> TableDescriptor? {
     (catalog.tables[TableID(oid)]?.indexedTable ?? listings.owners[oid]).flatMap { catalog.tables[$0] }
   }
 

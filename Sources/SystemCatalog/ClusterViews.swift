@@ -97,7 +97,9 @@ enum ClusterViews {
         let bound = ShownBound(relation: relation)
         // Bounds are values of rows.
         let table = relation.indexedTable.flatMap { input.catalog.tables[$0] } ?? relation
-        let isReadable = rights.isSuperuser || !table.isOfOtherDatabase && rights.has(.select, on: table)
+        let isReadable =
+          rights.isSuperuser
+          || !table.isOfOtherDatabase && rights.has(.select, on: table) && !rights.isLimited(byPoliciesOf: table)
         return [id, .oid(shown.id.rawValue), .text(shown.schema), .text(shown.name)]
           + [range.lower, range.upper].map { isReadable ? bound($0) : .null }
       }

@@ -19,7 +19,7 @@ enum ConstraintCatalog {
     [
       "indexrelid", "indrelid", "indnatts", "indnkeyatts", "indisunique", "indnullsnotdistinct", "indisprimary",
       "indimmediate", "indisvalid", "indisready", "indislive", "indkey", "indcollation", "indclass", "indoption",
-      "indexprs", "indpred",
+      "indexprs", "indpred", "indisreplident",
     ]
   ) { input in
     input.tables.flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
@@ -43,6 +43,7 @@ enum ConstraintCatalog {
         vector(keys.map(\.option)),
         expressions.isEmpty ? .null : .text(expressions.joined(separator: ", ")),
         listed.index?.predicate.map { .text($0.sql) } ?? .null,
+        .bool(listed.table.traits.replicaIdentity == .index(listed.oid)),
       ]
     }
   }

@@ -179,9 +179,10 @@ enum InformationSchema {
       guard object.view != nil, !object.isMaterializedView else { return nil }
       let own: Row = [
         .text(input.facts.database), .text(object.schema), .text(object.name),
-        .text(names.storedSQL(of: object)), .text("NONE"),
+        .text(names.storedSQL(of: object)), .text(object.traits.checkOption?.rawValue.uppercased() ?? "NONE"),
       ]
-      return own + (0..<5).map { _ in yes(false) }
+      let isWritable = names.writableColumns(of: object)?.contains(true) ?? false
+      return own + (0..<5).map { yes($0 < 2 && isWritable) }
     }
   }
 

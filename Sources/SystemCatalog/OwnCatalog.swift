@@ -69,7 +69,8 @@ enum OwnCatalog {
       + function.columns.map { _ in .text(isTable ? "t" : "o") }
     func list(_ values: [Datum], of type: TypeKind) -> Datum { .array(ArrayValue(values, of: type)) }
     let front: Row = [
-      .oid(object.id.rawValue), .text(function.name), .oid(14), .text("f"), .bool(function.returnsSet),
+      .oid(object.id.rawValue), .text(function.name), .oid(14), .text(object.traits.aggregate == nil ? "f" : "a"),
+      .bool(function.returnsSet),
       .bool(function.isStrict), .text(volatility), .text("u"), .oid(rest?.oid ?? 0),
       .oid(function.declaredResult.map(catalog.oid) ?? function.result.kind.oid),
     ]

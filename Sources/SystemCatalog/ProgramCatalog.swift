@@ -185,15 +185,25 @@ enum ProgramCatalog {
   }
 
   static let aggregates = VirtualTable(
-    "pg_aggregate", from: .program,
-    ["aggfnoid", "aggkind", "aggnumdirectargs", "aggtransfn", "aggfinalfn", "aggsortop", "aggtranstype"]
-  ) { _ in
-    CatalogTable.aggregates.rows { row -> Row in
-      let (oid, kind, count) = (row.number(), row.character(), row.number())
-      var values: Row = [.oid(oid), .text(String(kind)), .int2(Int16(truncatingIfNeeded: count))]
-      for _ in 0..<4 { values.append(.oid(row.number())) }
-      return values
+    "pg_aggregate",
+    [
+      "aggfnoid", "aggkind", "aggnumdirectargs", "aggtransfn", "aggfinalfn", "aggsortop", "aggtranstype", "agginitval",
+      "aggfinalmodify", "aggmfinalmodify",
+    ]
+  ) { input in
+    let own = input.catalog.sortedObjects.compactMap { object -> Row? in
+      guard let aggregate = object.traits.aggregate else { return nil }
+      let functions: Row = [.oid(aggregate.step), .oid(aggregate.final ?? 0), .oid(0), .oid(aggregate.state.kind.oid)]
+      let rest: Row = [InformationSchema.text(aggregate.initial), .text("r"), .text("r")]
+      return [.oid(object.id.rawValue), .text("n"), .int2(0)] + functions + rest
     }
+    return own
+      + CatalogTable.aggregates.rows { row -> Row in
+        let (oid, kind, count) = (row.number(), row.character(), row.number())
+        var values: Row = [.oid(oid), .text(String(kind)), .int2(Int16(truncatingIfNeeded: count))]
+        for _ in 0..<4 { values.append(.oid(row.number())) }
+        return values
+      }
   }
 
   static let methods = VirtualTable("pg_am", from: .program, ["oid", "amname", "amhandler", "amtype"]) { _ in

@@ -30,7 +30,8 @@ enum RelationCatalog {
     [
       "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
       "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
-      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relacl",
+      "relhasrules", "relhastriggers", "relispartition", "relpartbound", "relacl", "relrowsecurity",
+      "relforcerowsecurity", "reloptions",
     ]
   ) { input in
     let catalog = input.catalog
@@ -64,7 +65,7 @@ enum RelationCatalog {
       let first = rows.count
       defer {
         for place in first..<rows.count { rows[place][5] = object.ownerOID }
-        if first < rows.count { rows[first].append(input.acl(object.access.grants)) }
+        if first < rows.count { rows[first] += [input.acl(object.access.grants)] + object.listedTraits }
       }
       switch object.kind {
       case .table, .materializedView:
@@ -72,7 +73,7 @@ enum RelationCatalog {
         let kind = object.isMaterializedView ? "m" : object.partitioning == nil ? "r" : "p"
         var own = row(oid, object.name, object.schema, kind, object.lastVisibleNumber)
         if case .materializedView(_, let isPopulated) = object.kind { own[7] = .bool(isPopulated) }
-        own[8] = .text("d")
+        own[8] = object.listedReplicaIdentity
         rows.append(
           own
             + rest(
@@ -309,6 +310,7 @@ extension TableDescriptor {
         listed.append(ListedComment(oid: id.rawValue, relation: classes, column: Int32(position + 1), text: text))
       case .primaryKeyIndex:
         listed += partIDs[part].map { [ListedComment(oid: $0, relation: classes, text: text)] } ?? []
+      case .policy: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: PolicyCatalog.oid, text: text))
       case .constraint:
         listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: constraints, text: text))
       default: break

@@ -75,7 +75,8 @@ package enum ServerCatalog {
       [
         .text(table.schema), .text(table.name), input.ownerName(of: table),
         tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),
-        .bool(false), .bool(!table.foreignKeys.isEmpty || !input.catalog.referencing(table.id).isEmpty), .bool(false),
+        .bool(false), .bool(!table.foreignKeys.isEmpty || !input.catalog.referencing(table.id).isEmpty),
+        .bool(table.traits.hasRowSecurity),
       ]
     }
   }
@@ -143,9 +144,9 @@ enum EmptyCatalog {
     "pg_amop", "pg_amproc", "pg_conversion",
     "pg_event_trigger", "pg_foreign_data_wrapper", "pg_foreign_server", "pg_foreign_table",
     "pg_init_privs", "pg_largeobject", "pg_largeobject_metadata", "pg_parameter_acl",
-    "pg_policies", "pg_policy", "pg_prepared_xacts", "pg_publication",
+    "pg_prepared_xacts", "pg_publication",
     "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",
-    "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels", "pg_shdepend", "pg_shdescription",
+    "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels", "pg_shdepend",
     "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_subscription", "pg_subscription_rel",
     "pg_transform", "pg_trigger", "pg_ts_config", "pg_ts_config_map", "pg_ts_dict", "pg_ts_parser", "pg_ts_template",
     "pg_user_mapping", "pg_user_mappings",

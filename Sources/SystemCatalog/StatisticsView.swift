@@ -15,6 +15,7 @@ enum StatisticsView {
     input.catalog.sortedTables.flatMap { table -> [Row] in
       guard let statistics = input.catalog.statistics(of: table) else { return [] }
       let rights = input.rights
+      if rights.isLimited(byPoliciesOf: table) { return [] }
       return table.visibleColumns.filter { rights.has(.select, on: table, column: $0.id) }.compactMap { column in
         guard let known = statistics.columns[column.id], known.type == column.type.kind else { return nil }
         let common: [Datum] =

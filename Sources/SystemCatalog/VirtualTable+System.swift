@@ -5,7 +5,7 @@ extension VirtualTables {
   package static let standard: VirtualTables = {
     let relations =
       RelationCatalog.all + ConstraintCatalog.all + ProgramCatalog.all + ServerCatalog.all
-      + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all
+      + PartitionCatalog.all + OwnCatalog.all + RoleCatalog.all + PolicyCatalog.all
     let activity = [
       ActivityView.activity, TransactionViews.locks, TransactionViews.transactions, HistoryHoldView.holds,
       StatisticsView.columns, StatementsView.statements, ProgressViews.indexes, ProgressViews.copies,

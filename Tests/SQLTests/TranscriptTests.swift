@@ -5,11 +5,12 @@ import Testing
 /// Scripts of statements with what the session says to each: `Scripts/*.sql`, each statement up to a line with `----`,
 /// then the transcript up to an empty line.
 /// Run with `APUS_REWRITE_SCRIPTS=1` to write what is said now into the files, and review the difference.
+/// `APUS_SCRIPTS=views` runs only the files whose names begin so.
 @Suite struct TranscriptTests {
   static let directory = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts")
   static let scripts =
     ((try? FileManager.default.contentsOfDirectory(atPath: directory.path)) ?? []).filter { $0.hasSuffix(".sql") }
-    .sorted()
+    .filter { $0.hasPrefix(ProcessInfo.processInfo.environment["APUS_SCRIPTS"] ?? "") }.sorted()
 
   @Test("The gateway alone yields the rows that leaders do", arguments: scripts)
   func atGateway(_ name: String) async throws {

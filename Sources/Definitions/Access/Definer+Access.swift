@@ -24,6 +24,7 @@ extension Definer {
     case .setting(let role, let database, let setting):
       try await store([try holder(of: setting, role: role, database: database)], by: command)
     case .alterDatabase(let name, let options): try await store([try altered(database: name, options)], by: command)
+    case .comment(let name, let isOfRole, let text): try await comment(onShared: name, isOfRole: isOfRole, text)
     case .privileges(let change, let targets):
       try await store(try await objects(after: change, on: targets), by: command)
     case .defaultPrivileges(let change, let creators, let schemas):
@@ -55,7 +56,7 @@ extension Definer {
       }
       try await changes.redefine(object.id) { stored in
         stored.access = object.access
-        if object.isShared { (stored.name, stored.kind) = (object.name, object.kind) }
+        if object.isShared { (stored.name, stored.kind, stored.comments) = (object.name, object.kind, object.comments) }
       }
     }
   }

@@ -12,6 +12,8 @@ extension Definer {
   func authorize(_ syntax: StatementSyntax) throws(SQLError) {
     if rights.isSuperuser { return }
     switch syntax {
+    case .policy(let policy): try requireOwnership(of: policy.table)
+    case .createAggregate(let create): try requireCreation(of: create.name)
     case .createTable(let create): try authorize(create)
     case .createTableAs(let create):
       try requireCreation(of: create.relation)

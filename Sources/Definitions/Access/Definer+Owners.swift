@@ -86,6 +86,7 @@ extension Definer {
       if access != before || hasDefaults { changed.append(object) }
     }
     try await store(changed, by: "DROP OWNED", in: changes)
+    try await removeFromPolicies(former, changes)
     if !dropped.isEmpty { try await drop(dropped, cascade: cascade, by: "DROP OWNED") }
   }
 
@@ -117,7 +118,10 @@ extension Definer {
       let (access, name) = (object.access, shown(object).shownKind)
       if access.owner == role { return ["owner of \(name)"] }
       let columns = catalog.shape(of: object).visibleColumns.filter { access.columns[$0.id]?.mention(role) ?? false }
-      return (object.grants.mention(role) ? ["privileges for \(name)"] : [])
+      let policies = object.traits.policies.filter { $0.roles.contains(role) }.map {
+        "target of \($0.shown(on: object))"
+      }
+      return policies + (object.grants.mention(role) ? ["privileges for \(name)"] : [])
         + columns.map { "privileges for column \($0.name) of \(name)" }
     }
     let own = facts.record(ofDatabase: facts.database)

@@ -73,6 +73,8 @@ package enum FunctionCatalog {
       defineTextSearch()
       defineByteaFunctions()
       defineFormatting()
+      defineRowFunctions()
+      defineIdentifierFunctions()
       defineDateTimeOperators()
       defineDateTimeFunctions()
       defineJSONFunctions()
@@ -96,7 +98,7 @@ package enum FunctionCatalog {
         })
       let castFunctions = Set(FunctionCatalog.casts.values.map(\.function))
       var used: Set<Routine> = []
-      let own = BuiltinFunction.own.map { ($0, Routine.id($0.id.rawValue)) }
+      let own = (BuiltinFunction.own + BuiltinFunction.ofRows).map { ($0, Routine.id($0.id.rawValue)) }
       functions = (BuiltinFunction.readAll() + own).map { signature, source in
         let byID = Routine.id(signature.id.rawValue)
         let routine = routines[byID] == nil ? source : byID

@@ -22,6 +22,11 @@ package struct BindingRoles: Sendable {
   var isTargetNext = false
   /// That table, or the partition that the statement names in its place.
   var target: TableID?
+  /// `row_security`, and `restrict_nonsystem_relation_kind`.
+  package var (appliesRowSecurity, forbidsViews) = (true, false)
+  /// The tables whose policies are being bound, in the present statement or function.
+  var enteredPolicies: [TableID] = []
+  var isInPolicy = false
   fileprivate let verdict = Verdict()
 
   fileprivate final class Verdict: Sendable {
@@ -121,7 +126,8 @@ extension BindingContext {
     if !rights.has(.update, onAnyColumnOf: object) { refuse(.permissionDenied(for: object)) }
     guard case .view(let view) = object.kind else { return }
     for read in view.dependencies.compactMap({ catalog.tables[$0.relation] }) where read.accessClass == .table {
-      authorize(locking: read, as: rights.of(object.access.owner))
+      authorize(
+        locking: read, as: object.traits.isSecurityInvoker == true ? self.rights : rights.of(object.access.owner))
     }
   }
 
@@ -171,11 +177,11 @@ extension BindingContext {
   /// - Parameter columns: those that take their defaults.
   package func authorize(defaultsOf columns: some Sequence<ColumnDescriptor>) {
     guard roles.current != .superuser else { return }
-    for column in columns {
-      guard case .nextValue(let id)? = column.insertedDefault, let sequence = catalog.tables[id],
-        !rights.has([.usage, .update], on: sequence)
-      else { continue }
-      refuse(.permissionDenied(for: sequence))
+    for column in columns where column.insertedDefault?.isIdentity != true {
+      for id in ColumnSource(defaultOf: column).sequences {
+        guard let sequence = catalog.tables[id], !rights.has([.usage, .update], on: sequence) else { continue }
+        refuse(.permissionDenied(for: sequence))
+      }
     }
   }
 
@@ -187,7 +193,7 @@ extension BindingContext {
       case .query(_, let row): [row]
       }
     let numbered = table.columns.indices.filter { position in
-      rows.contains { if case .sequence = $0[position] { true } else { false } }
+      rows.contains { !$0[position].sequences.isEmpty }
     }
     authorize(defaultsOf: numbered.map { table.columns[$0] })
   }
@@ -197,7 +203,10 @@ extension BindingContext {
   /// From here on it binds the query of a view. That of a partition, a sequence or a system view is the system's own.
   mutating func enter(view: TableDescriptor) {
     if case .view = view.kind {
-      roles.viewOwner = view.access.owner
+      roles.viewOwner = view.traits.isSecurityInvoker == true ? nil : view.access.owner
+      if roles.forbidsViews, catalog.tables[view.id] != nil {
+        refuse(SQLError(.objectNotInPrerequisiteState, "access to non-system view \"\(view.name)\" is restricted"))
+      }
     } else {
       (roles.current, roles.viewOwner, roles.isOfDefiner) = (
         .superuser, nil, roles.current != .superuser || roles.isOfDefiner
@@ -212,7 +221,7 @@ extension BindingContext {
       if calledFunctions != nil { throw .permissionDenied(for: object) }
       refuse(.permissionDenied(for: object))
     }
-    roles.viewOwner = nil
+    (roles.viewOwner, roles.enteredPolicies) = (nil, [])
     enter(
       FunctionContext(
         role: object.function?.isSecurityDefiner == true ? object.access.owner : nil,

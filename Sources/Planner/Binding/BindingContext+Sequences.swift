@@ -16,7 +16,7 @@ extension BindingContext {
       case .query(_, let row): [row]
       }
     var advanced: Set<TableID> = []
-    for case .sequence(let id) in rows.joined() { advanced.insert(id) }
+    for source in rows.joined() { advanced.formUnion(source.sequences) }
     for slot in slots where !advanced.isEmpty {
       switch slot {
       case .lastValue: break

@@ -10,6 +10,7 @@ extension ExpressionBinder {
   package mutating func function(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
+    if let aggregate = try ownAggregate(call) { return aggregate }
     if call.name.count > 1, call.name[0] != "pg_catalog" {
       guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
         if let own = try ownFunction(call) { return own }
@@ -206,6 +207,8 @@ extension ExpressionBinder {
   /// Functions whose value comes from the session; nil for any other name.
   private mutating func sessionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     let count = call.arguments.count
+    if let stored = try callInDefault(name, call) { return stored }
+    if let composed = try composedFunction(name, call) { return composed }
     if let advisory = AdvisoryCall(name), count == 0 ? advisory.action == .unlockAll : count <= 2 {
       var keys: [Expression] = []
       for index in 0..<count { keys.append(try argument(call, index, count == 1 ? .int8 : .int4)) }
@@ -345,7 +348,10 @@ extension ExpressionBinder {
   /// The first argument of `nextval` and its kin, which is a name or an object id, as a name.
   private mutating func sequenceName(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
     var bound = try bindUnsettled(call.arguments[0])
-    if bound.type.representation != .text {
+    // Stored SQL has the sequence's id.
+    if bound.type.kind == .unknown, context.names != nil || context.isStored {
+      bound = try coerce(bound, to: SQLType(.regclass), .implicit, at: call.arguments[0].location)
+    } else if bound.type.representation != .text {
       guard FunctionCatalog.canCoerce(bound.type.kind, to: .regclass, .implicit) else {
         throw try undefinedFunction(call)
       }

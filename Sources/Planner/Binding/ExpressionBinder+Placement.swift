@@ -28,7 +28,7 @@ extension ExpressionBinder {
   func tableSource(ofTableOID names: [String]) -> TableSource? { tableSource(of: "tableoid", names) }
 
   /// The table of whose rows a name is a column that PostgreSQL gives to each of them.
-  private func tableSource(of column: String, _ names: [String]) -> TableSource? {
+  func tableSource(of column: String, _ names: [String]) -> TableSource? {
     guard names.last == column, names.count <= 2 else { return nil }
     let found = scopes.list.filter { scope in
       (names.count == 2 ? scope.isNamed && scope.name == names[0] : scope.isOpen) && scope.position(of: column) == nil

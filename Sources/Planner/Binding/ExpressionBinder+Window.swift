@@ -19,7 +19,9 @@ extension ExpressionBinder {
     windowCalls = nil
     defer { windowCalls = windowCalls ?? outer }
     let window = try resolved(syntax, among: windows[...])
-    if let part = window.frame.unsupportedPart { throw .unsupported(part, at: window.location) }
+    if window.frame.countsGroups, window.order.isEmpty {
+      throw SQLError("42P20", "GROUPS mode requires an ORDER BY clause", at: window.location)
+    }
     var bound = try bindWindowCall(name, call)
     for item in window.partition { bound.partition.append(try bind(item)) }
     for item in window.order {
@@ -29,6 +31,7 @@ extension ExpressionBinder {
           value: try bind(item.expression), isDescending: isDescending, nullsFirst: item.nullsFirst ?? isDescending))
     }
     bound.countsRows = window.frame.countsRows
+    (bound.countsGroups, bound.exclusion) = (window.frame.countsGroups, window.frame.exclusion)
     bound.start = try self.bound(window.frame.start, of: &bound, at: window.location)
     bound.end = try self.bound(window.frame.end, of: &bound, at: window.location)
     let inputs = bound.expressions + (subqueries?.inputs(of: bound.expressions) ?? [])
@@ -78,7 +81,7 @@ extension ExpressionBinder {
         .invalidColumnReference, "argument of \(call.countsRows ? "ROWS" : "RANGE") must not contain variables",
         at: offset.location)
     }
-    if call.countsRows {
+    if call.countsRows || call.countsGroups {
       return .offset(
         try coerce(given, to: .int8, .assignment, at: offset.location), isPreceding: isPreceding)
     }

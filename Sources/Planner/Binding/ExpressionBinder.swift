@@ -38,6 +38,10 @@ package struct BindingContext: Sendable {
   package var isForDefinition = false
   /// Whether it needs no more of the functions that it calls than their signatures.
   var skipsBodies = false
+  /// Whether it binds the default of a column.
+  package var isInDefault = false
+  /// In the RETURNING of an INSERT that reads `xmax`.
+  var isUpdatedByConflict: Expression?
   package let shapes = RowShapes()
   package let sessionUse = SessionUse()
   let depth = BindingDepth()
@@ -201,6 +205,7 @@ package struct ExpressionBinder {
     case .column(let names, let at):
       if let source = tableSource(ofTableOID: names) { return tableOID(of: source, at: at) }
       if let version = rowVersion(names, at: at) { return version }
+      if let system = systemColumn(names, at: at) { return system }
       if let number = argument(names, at: at) {
         context.names?.note(parameter: number, named: names, at: at)
         return try bindNode(.parameter(number, at: at))

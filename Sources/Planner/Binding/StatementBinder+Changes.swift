@@ -164,10 +164,10 @@ extension StatementPlan.Body {
     let own: [SelectPlan] =
       switch self {
       case .select(let plan): [plan]
-      case .insert(let plan): plan.source.queries + plan.subqueries.map(\.query)
+      case .insert(let plan): plan.source.queries + (plan.subqueries + plan.checks.flatMap(\.subqueries)).map(\.query)
       case .update(let plan): plan.subqueries.map(\.query) + (plan.joined.map { [$0.query] } ?? [])
       case .delete(let plan): plan.subqueries.map(\.query) + (plan.joined.map { [$0.query] } ?? [])
-      case .joinedWrite(let plan): [plan.query]
+      case .joinedWrite(let plan): [plan.query] + plan.checks.flatMap(\.subqueries).map(\.query)
       case .explain, .utility, .routine: []
       }
     return own + (returned.map { [$0.query] } ?? [])

@@ -20,6 +20,9 @@ extension StatementBinder {
     excluded.hiddenName = nil
     excluded.schema = nil
     excluded.offset = table.columns.count
+    for (place, column) in scope.columns.enumerated() {
+      excluded.columns[place].value = column.value?.mapColumns { $0 + table.columns.count }
+    }
     var binder = self.binder(Scopes([scope, excluded]), clause: "ON CONFLICT DO UPDATE")
     binder.rowsAreMany = true
     var bound = try bindAssignments(assignments, table, &binder).filter { assignment in

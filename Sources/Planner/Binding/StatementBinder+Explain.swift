@@ -30,7 +30,7 @@ extension StatementBinder {
       }
     }
     switch inner {
-    case .select, .insert, .update, .delete: break
+    case .select, .insert, .update, .delete, .merge: break
     default: throw .unsupported("EXPLAIN of this statement")
     }
     let statement = try plan(inner)

@@ -32,7 +32,7 @@ extension StatementBinder {
   ) throws(SQLError) -> (JoinTree, [Scope]) {
     if case .join(let join) = item { return try bindJoin(join, behind: visible, at: &width) }
     var (source, scope, lateral) = try bindRelation(item, behind: visible)
-    if locksRows, case .subquery(let query) = source, let wide = query.withTableRow {
+    if locksRows, case .subquery(let query) = source, query.securedTable == nil, let wide = query.withTableRow {
       scope.columns += wide.columns[scope.columns.count...].map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
       source = .subquery(wide)
     }
@@ -87,6 +87,8 @@ extension StatementBinder {
       }
       return try lateral(behind: isLateral ? visible : nil) { binder throws(SQLError) in
         try select.requireNoChanges()
+        binder.lockedEntries.isNextLocked = binder.lockedEntries.contains(alias)
+        defer { binder.lockedEntries.isNextLocked = false }
         let plan = try binder.bindSelect(select)
         return (.subquery(plan), try Self.scope(named: alias, columnAliases, over: plan))
       }
@@ -98,7 +100,8 @@ extension StatementBinder {
   private mutating func bindNamed(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope) {
     let isTarget = context.roles.isTargetNext
     context.roles.isTargetNext = false
-    if relation.schema == nil, let table = context.commonTables[relation.name] {
+    if isTarget, let entry = try entryOfWrittenView(relation) { return entry }
+    if relation.schema == nil, !isTarget, let table = context.commonTables[relation.name] {
       if case .change = table.rows, table.columns.isEmpty {
         throw SQLError(
           .featureNotSupported, "WITH query \"\(table.name)\" does not have a RETURNING clause", at: relation.location)
@@ -120,10 +123,13 @@ extension StatementBinder {
       var scope = try Scope(table: table, alias: relation.alias, at: nil)
       scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
       scope = try context.entry(scope, for: relation, table.id)
-      if let before = context.changedTables[table.id] { return (.common(before), scope) }
-      return (.table(table, .whole), scope)
+      let rows: RowSource = context.changedTables[table.id].map { .common($0) } ?? .table(table, .whole)
+      return (try visibleRows(rows, of: table, named: scope.name, isTarget: isTarget), scope)
     case .query(let view, let definition):
-      let plan = try bindView(view, definition)
+      lockedEntries.isNextLocked = lockedEntries.contains(relation.alias ?? view.name)
+      defer { lockedEntries.isNextLocked = false }
+      var plan = try bindView(view, definition)
+      if view.traits.isSecurityBarrier == true { plan.isBarrier = true }
       let columns = zip(view.columns, plan.columns).enumerated().map { index, column in
         ScopeColumn(
           name: column.0.name, type: column.1.type, isHidden: column.0.isHidden, tableOID: view.id.rawValue,
@@ -379,10 +385,10 @@ extension RowSource {
   var keyedTables: [(offset: Int, TableDescriptor)] {
     switch self {
     case .table(let table, _) where table.hasPrimaryKey: [(0, table)]
+    case .subquery(let query) where query.securedTable != nil: query.source.keyedTables
     case .joined(let tree):
       tree.leaves.compactMap { leaf in
-        guard case .table(let table, _) = leaf.query.source, table.hasPrimaryKey else { return nil }
-        return (leaf.offset, table)
+        leaf.query.source.keyedTables.first.map { (leaf.offset, $0.1) }
       }
     default: []
     }

@@ -43,6 +43,7 @@ extension StatementBinder {
     let condition = try filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
     absorb(binder)
     let subqueries = takeSubqueries()
+    let checks = try assignments.map { own throws(SQLError) in try self.checks(ofUpdateOf: table, own) } ?? []
     let types = source.types
     let returning = try bindReturning(
       returned, scopes, over: types,
@@ -59,6 +60,7 @@ extension StatementBinder {
       source: source, filter: condition, shape: .plain(output), sort: [], isDistinct: false, limit: nil, offset: nil,
       visibleCount: output.count, columns: output.map { ResultColumn(name: "", type: $0.type) })
     query.subqueries = subqueries
+    if subqueries.isEmpty, others.isEmpty { SelectPlanner.improve(&query, in: context.catalog) }
     let keepsKeys = assignments.map { !table.hasKeyColumn(among: $0) } ?? false
     query.joinLocks = [
       JoinLock(
@@ -67,7 +69,7 @@ extension StatementBinder {
     var plan = JoinedWritePlan(
       table: table, query: query, width: types.count, assigned: assignments?.map(\.column),
       returning: returning?.expressions)
-    plan.isShared = isShared
+    (plan.isShared, plan.checks) = (isShared, checks)
     return (.joinedWrite(plan), returning?.columns)
   }
 }

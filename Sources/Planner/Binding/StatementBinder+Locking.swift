@@ -111,6 +111,12 @@ extension StatementBinder {
         strength: max(before.strength, locking.strength),
         policy: policies.first { $0 == before.policy || $0 == locking.policy } ?? locking.policy)
     case .subquery(var inner):
+      // Only the rows that pass the conditions of this query, too, are locked.
+      if let table = inner.securedTable, case .plain(let output) = plan.shape {
+        plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
+        plan.shape = .plain(output + table.types.enumerated().map { Expression.column($0.offset, $0.element) })
+        return
+      }
       try lock(&inner, locking)
       plan.source = .subquery(inner)
     case .joined, .setOperation, .common:
@@ -133,7 +139,7 @@ extension RowSource {
   fileprivate var lockableTable: TableDescriptor? {
     switch self {
     case .table(let table, _): table
-    case .subquery(let query): query.soleTable
+    case .subquery(let query): query.securedTable ?? query.soleTable
     default: nil
     }
   }
@@ -146,6 +152,7 @@ extension SelectPlan {
     return switch source {
     case .table(let table, _): table
     case .index(let path), .indexOnly(let path, _): path.table
+    case .subquery(let query): query.securedTable
     default: nil
     }
   }

@@ -40,6 +40,9 @@ extension StatementBinder {
     let around = (context.commonTables, subqueries, locksRows)
     (subqueries, locksRows) = ([], !syntax.locking.isEmpty)
     defer { (context.commonTables, subqueries, locksRows) = around }
+    let outerLocks = lockedEntries
+    defer { lockedEntries = outerLocks }
+    lockedEntries = LockedEntries(syntax.locking, in: outerLocks)
     if let with = syntax.with { try bindWith(with) }
     if let operation = syntax.setOperation { return try bindSetOperation(operation, syntax) }
     if !syntax.values.isEmpty {

@@ -32,23 +32,27 @@ extension StatementBinder {
     let scope = try targetScope(table, syntax.relation)
     let (onConflict, arbiter) = try bindConflict(syntax.onConflict, table, scope)
     let subqueries = takeSubqueries()
+    let checks = try checks(ofInsertInto: table, onConflict)
+    let updateMark = markUpdates(for: syntax.returning, onConflict)
+    defer { context.isUpdatedByConflict = nil }
     let returning = try bindReturning(
       syntax.returning, Scopes([scope]), over: table.columns.map(\.type), changing: [table])
+    if updateMark != nil, returned != nil { throw .unsupported("xmax in a RETURNING with subqueries") }
     try context.requireNoCurrentValue(among: parameters.slots.dropFirst(slotCount), of: source)
-    return (
-      InsertPlan(
-        table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.expressions,
-        subqueries: subqueries),
-      returning?.columns
-    )
+    var plan = InsertPlan(
+      table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.expressions,
+      subqueries: subqueries)
+    (plan.checks, plan.updateMark) = (checks, updateMark)
+    return (plan, returning?.columns)
   }
 
   private func targetScope(_ table: TableDescriptor, _ relation: RelationSyntax) throws(SQLError) -> Scope {
-    context.authorized(target: try Scope(table: table, alias: relation.alias, at: relation.location))
+    if let scope = scopeOfWrittenView(relation) { return scope }
+    return context.authorized(target: try Scope(table: table, alias: relation.alias, at: relation.location))
   }
 
   /// The positions of the columns that are given values.
-  private func insertTargets(_ syntax: InsertSyntax, _ table: TableDescriptor) throws(SQLError) -> [Int] {
+  func insertTargets(_ syntax: InsertSyntax, _ table: TableDescriptor) throws(SQLError) -> [Int] {
     if syntax.columns.isEmpty {
       let all = table.columns.indices.filter { !table.columns[$0].isHidden }
       for position in all { context.names?.note(read: table.columns[position].name, of: table.id) }
@@ -91,12 +95,14 @@ extension StatementBinder {
     table.columns.map(ColumnSource.init(defaultOf:))
   }
 
-  private mutating func bindInsertRows(
-    _ rows: [[ExpressionSyntax]], _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor
+  /// - Parameter given: for values that read a row.
+  mutating func bindInsertRows(
+    _ rows: [[ExpressionSyntax]], _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor,
+    by given: ExpressionBinder? = nil
   ) throws(SQLError) -> [[ColumnSource]] {
     let defaults = defaults(of: table)
     subqueries = []
-    var binder = rowFreeBinder(clause: "VALUES")
+    var binder = given ?? rowFreeBinder(clause: "VALUES")
     var bound: [[ColumnSource]] = []
     bound.reserveCapacity(rows.count)
     for row in rows {
@@ -200,10 +206,12 @@ extension StatementBinder {
     binder.rowsAreMany = true
     let assignments = try bindAssignments(syntax.assignments, table, &binder)
     binder.clause = "WHERE"
-    let condition = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    let given = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
     absorb(binder)
+    let condition = try restricted(given, of: table)
     let subqueries = takeSubqueries()
-    if subqueries.contains(where: \.isCorrelated) {
+    let checks = try checks(ofUpdateOf: table, assignments)
+    if subqueries.contains(where: \.isCorrelated) || !checks.isEmpty {
       self = before
       return try bindJoinedUpdate(syntax)
     }
@@ -265,7 +273,15 @@ extension StatementBinder {
         value = try binder.bindPart(item, item.value, of: column, in: before)
       } else if case .defaultValue = item.value {
         switch column.insertedDefault {
-        case .expression(let expression, _): value = expression
+        case .expression(let expression, _):
+          guard case .numbered(let overNumbers, let sequences) = ColumnSource(defaultOf: column) else {
+            value = expression
+            break
+          }
+          var (counter, numbers): (ColumnDescriptor, [Expression]) = (column, [])
+          counter.type = .int8
+          for id in sequences { numbers.append(try nextValue(of: id, for: counter, &binder, at: item.location)) }
+          value = overNumbers.replacing { if case .column(let place, _) = $0 { numbers[place] } else { nil } }
         // What it is computed from decides.
         case .generated: continue
         case .nextValue(let sequence), .identity(_, let sequence):
@@ -328,8 +344,9 @@ extension StatementBinder {
     subqueries = []
     var binder = self.binder(scopes, clause: "WHERE")
     binder.rowsAreMany = true
-    let condition = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    let given = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
     absorb(binder)
+    let condition = try restricted(given, of: table)
     let subqueries = takeSubqueries()
     if subqueries.contains(where: \.isCorrelated) {
       self = before

@@ -25,6 +25,8 @@ package struct StatementBinder {
   var isForView = false
   /// Whether the query that is being bound has `FOR UPDATE` or its like.
   var locksRows = false
+  var lockedEntries = LockedEntries()
+  var written = WrittenRelation()
   /// The partition that an UPDATE names, in whose place its table is.
   var updatedPartition: TableDescriptor?
   /// The partition that an INSERT or UPDATE names: its defaults apply.
@@ -74,6 +76,9 @@ package struct StatementBinder {
     case .insert, .update, .delete:
       let (body, columns) = try bindChange(syntax)
       return try finished(body, columns: columns)
+    case .merge(let merge):
+      let changed = try bindMerge(merge)
+      return try finished(.select(changed), columns: nil)
     case .explain(let inner, let options):
       let (plan, columns) = try bindExplain(inner, options)
       // These are the explained statement's: only ANALYZE makes the changes.
@@ -97,12 +102,13 @@ package struct StatementBinder {
   /// INSERT, UPDATE or DELETE, with the tables of WITH in its reach.
   mutating func bindChange(_ syntax: StatementSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let around = context.commonTables
-    defer { context.commonTables = around }
+    defer { (context.commonTables, written) = (around, WrittenRelation()) }
     context.noteSharedTables(of: syntax)
     switch syntax {
     case .insert(var insert):
       if let with = insert.with { try bindWith(with) }
       context.authorize(change: syntax)
+      if case .insert(let lowered) = try beginWrite(syntax) { insert = lowered }
       let partition = context.replacePartition(&insert.relation)
       writtenPartition = partition
       defer { writtenPartition = nil }
@@ -112,6 +118,7 @@ package struct StatementBinder {
     case .update(var update):
       if let with = update.with { try bindWith(with) }
       context.authorize(change: syntax)
+      if case .update(let lowered) = try beginWrite(syntax) { update = lowered }
       try context.requireRows(of: update.relation)
       updatedPartition = context.replacePartition(&update.relation)
       update.filter = try located(update.filter, in: update.relation)
@@ -124,6 +131,7 @@ package struct StatementBinder {
     case .delete(var delete):
       if let with = delete.with { try bindWith(with) }
       context.authorize(change: syntax)
+      if case .delete(let lowered) = try beginWrite(syntax) { delete = lowered }
       try context.requireRows(of: delete.relation)
       let partition = context.replacePartition(&delete.relation)
       delete.filter = try located(delete.filter, in: delete.relation)
@@ -132,6 +140,7 @@ package struct StatementBinder {
       }
       return try bindDelete(delete)
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
+    case .merge: throw SQLError(.featureNotSupported, "MERGE not supported in WITH query")
     default: throw SQLError(.internalError, "a statement that changes no rows")
     }
   }
@@ -182,6 +191,7 @@ package struct StatementBinder {
   /// The table that a statement writes, or changes in another way.
   /// - Parameter orMaterializedView: whether it may be one of those, whose rows only REFRESH writes.
   package func table(_ relation: RelationSyntax, orMaterializedView: Bool = false) throws(SQLError) -> TableDescriptor {
+    if let view = written.views.last { return view.source }
     switch try context.relation(relation) {
     case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isRefreshing:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")

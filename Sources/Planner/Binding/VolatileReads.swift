@@ -64,7 +64,7 @@ extension StatementPlan.Body {
 extension BindingContext {
   /// - Throws: 0A000 if the function is volatile and reads a table that an earlier part of the statement changes.
   func noteReads(of function: FunctionDescriptor, _ body: SelectPlan, at location: Int?) throws(SQLError) {
-    guard function.volatility == .volatile else { return }
+    guard function.volatility == .volatile, !roles.isInPolicy else { return }
     for (_, before) in changedTables.sorted(by: { $0.key < $1.key }) where body.reads(before) {
       throw SQLError.readsOwnChanges(function.name, before.name).at(location)
     }

@@ -60,6 +60,8 @@ struct AccessPlanner {
     isSorted: (TableDescriptor, KeyPlan, IndexTranslation?) -> Bool = { _, _, _ in false },
     covers: (IndexTranslation) -> Bool = { _ in false }
   ) -> Access {
+    let byAddress = given?.conjuncts.flatMap(\.conditionsOnKey) ?? []
+    let given = byAddress.isEmpty ? given : Expression.conjunction(byAddress + (given?.conjuncts ?? []))
     let condition = PartitionPruning(table: table, catalog: catalog)(given)
     let (single, merit) = best(for: condition, isSorted: isSorted, covers: covers)
     return union(for: condition, narrowerThan: merit) ?? single

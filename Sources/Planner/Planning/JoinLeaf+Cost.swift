@@ -19,6 +19,7 @@ extension JoinLeaf {
 extension RowEstimator {
   /// How a table's rows are found by values of one of its columns; nil where they are not found by it.
   package func lookup(in source: RowSource, by column: Expression) -> Lookup? {
+    if case .subquery(let inner) = source, inner.securedTable != nil { return lookup(in: inner.source, by: column) }
     guard case .table(let table, _) = source, case .column(_, let type) = column else { return nil }
     let probe = Expression.inList(column, [.constant(.null, type), .constant(.null, type)])
     let isByIndex: Bool
@@ -45,6 +46,9 @@ extension RowEstimator {
         }
       // By a key, a few more than those that pass the other conditions.
       return isWhole ? rows : min(rows, inputRows(of: query) * 3)
+    case .subquery(var inner) where inner.securedTable != nil:
+      inner.filter = Expression.conjunction([inner.filter, query.filter].compactMap { $0 })
+      return rowsLookedAt(by: inner)
     case .subquery(let inner): return rowsLookedAt(by: inner) + rows(of: inner)
     case .joined(let tree): return tree.leaves.reduce(0) { $0 + rowsLookedAt(by: $1.query) }
     case .setOperation(let operation): return operation.branches.reduce(0) { $0 + rowsLookedAt(by: $1) }

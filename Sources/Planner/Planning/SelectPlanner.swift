@@ -17,6 +17,8 @@ package enum SelectPlanner {
         continue
       }
       view.isUnplanned = false
+      // The conditions count in its choice of a way.
+      if let filter = plan.filter { plan.filter = Expression.conjunction(view.taking(filter.conjuncts)) }
       if view.subqueries.isEmpty { improve(&view, in: catalog) }
       plan.source = .subquery(view)
     }
@@ -164,10 +166,17 @@ extension SelectPlan {
       let inner = condition.replacing { node in
         if case .column(let place, _) = node { output[place] } else { nil }
       }
-      if inner.hasOutgrown(condition) { rest.append(condition) } else { own.append(inner) }
+      if !inner.hasOutgrown(condition), let safe = admitted(inner) { own.append(safe) } else { rest.append(condition) }
     }
     if !own.isEmpty { filter = Expression.conjunction((filter?.conjuncts ?? []) + own) }
     return rest
+  }
+
+  /// A condition of the query around it as it may join this one's; nil where it could see a row that a barrier hides.
+  private func admitted(_ condition: Expression) -> Expression? {
+    guard isBarrier, !condition.isLeakproof else { return condition }
+    guard case .table = source, case .plain = shape, subqueries.isEmpty, filter?.isVolatile != true else { return nil }
+    return filter.map { condition.guarded(by: $0) } ?? condition
   }
 
   /// One query over the tables of a view, so that its conditions can choose a key; nil where the view's rows have to be made
@@ -189,7 +198,11 @@ extension SelectPlan {
     }
     var merged = self
     merged.source = view.source
-    merged.filter = Expression.conjunction((view.filter?.conjuncts ?? []) + (filter.map(overTables)?.conjuncts ?? []))
+    let own = filter.map(overTables)?.conjuncts ?? []
+    let admitted = own.compactMap(view.admitted)
+    guard admitted.count == own.count else { return nil }
+    merged.filter = Expression.conjunction((view.filter?.conjuncts ?? []) + admitted)
+    merged.isBarrier = isBarrier || view.isBarrier
     switch shape {
     case .plain(let projection):
       merged.shape = .plain(projection.map(overTables))

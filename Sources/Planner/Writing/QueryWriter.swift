@@ -5,7 +5,7 @@ import Values
 
 /// Writes a query as SQL, laid out as PostgreSQL's `pg_get_viewdef` does.
 struct QueryWriter {
-  let spelling: Spelling
+  var spelling: Spelling
   /// Without brackets where none are needed around a whole expression.
   var isPretty = false
   /// The names of WITH in reach.
@@ -20,6 +20,7 @@ struct QueryWriter {
 
   func within(_ with: WithSyntax?) -> QueryWriter {
     var inner = self
+    inner.spelling.impliedSource = nil
     inner.commonTables += with?.tables.map(\.name) ?? []
     return inner
   }
@@ -366,8 +367,10 @@ struct QueryWriter {
     if !window.partition.isEmpty { parts.append("PARTITION BY \(list(window.partition))") }
     if !window.order.isEmpty { parts.append("ORDER BY \(order(window.order))") }
     let (start, end) = (bound(window.frame.start, "PRECEDING"), bound(window.frame.end, "FOLLOWING"))
-    if window.frame.countsRows || start != "UNBOUNDED PRECEDING" || end != "CURRENT ROW" {
-      parts.append("\(window.frame.countsRows ? "ROWS" : "RANGE") BETWEEN \(start) AND \(end)")
+    let unit = window.frame.countsRows ? "ROWS" : window.frame.countsGroups ? "GROUPS" : "RANGE"
+    let exclusion = window.frame.exclusion.map { " EXCLUDE \($0.rawValue)" } ?? ""
+    if unit != "RANGE" || start != "UNBOUNDED PRECEDING" || end != "CURRENT ROW" || !exclusion.isEmpty {
+      parts.append("\(unit) BETWEEN \(start) AND \(end)\(exclusion)")
     }
     return parts.joined(separator: " ")
   }

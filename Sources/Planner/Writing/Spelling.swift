@@ -16,6 +16,8 @@ struct Spelling {
   }
 
   let findings: NameLog.Findings
+  /// The entry of FROM whose columns need no qualifier.
+  var impliedSource: Int?
   /// Nil for SQL that is stored.
   let reader: Reader?
   /// Of tables and views in FROM, by location.
@@ -65,6 +67,19 @@ struct Spelling {
       columnNames[location] = shown
       let last = names.indices.last { names[$0] != entry.columns[$0].catalogName || entry.columns[$0].hasAlias }
       columnAliases[location] = last.map { Array(names[...$0]) } ?? []
+    }
+  }
+
+  /// For the condition of a policy, which can name its table and that table's columns only as they are called today.
+  mutating func imply(_ relation: RelationSyntax, as table: TableDescriptor) {
+    guard let location = relation.location else { return }
+    var taken = TextSet(findings.relations.values.map(\.name) + [table.name])
+    for (other, entry) in findings.relations.sorted(by: { $0.key < $1.key }) where entry.name == table.name {
+      aliases[other] = Self.free(entry.name, among: &taken)
+    }
+    (impliedSource, aliases[location]) = (location, table.name)
+    for column in findings.relations[location]?.columns ?? [] {
+      if let written = column.name { columnNames[location]?[written] = column.catalogName }
     }
   }
 
@@ -154,7 +169,7 @@ struct Spelling {
     if let number = column.parameter { return Column(sql: "$\(number)", name: column.name, isQualified: false) }
     let source = column.origin.source ?? -1
     let name = columnNames[source]?[column.name] ?? column.name
-    let qualifier = isExpression ? nil : aliases[source] ?? column.origin.qualifier
+    let qualifier = isExpression || source == impliedSource ? nil : aliases[source] ?? column.origin.qualifier
     let sql = (qualifier.map { SQLText.identifier($0) + "." } ?? "") + SQLText.identifier(name)
     return Column(sql: sql, implied: name, name: column.name, isQualified: qualifier != nil)
   }

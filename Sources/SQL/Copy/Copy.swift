@@ -38,14 +38,17 @@ extension SQLSession {
   ) async throws(SQLError) -> Int {
     // Names mean what they meant at that time.
     if readTime != nil { try beginData() }
-    let (plan, parameterCount) = try outputPlan(copy)
+    let (plan, slots) = try outputPlan(copy)
     for column in plan.columns where column.type.kind == .void {
       throw .unsupported("COPY of a column of type void")
     }
     try plan.columns.requireSendable()
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)
-    var executor = execution.executor.with(parameters: Row(repeating: .null, count: parameterCount))
+    var query = execution
+    query.plan = StatementPlan(
+      body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false)
+    var executor = try await filled(query, sink: sink)
     executor.transaction = try dataTransaction(for: plan.rowAccess, writes: false, query: plan)
     executor.transaction?.beginStatement()
     let cursor = QueryThreadCursor(plan, executor, on: queryLoop)
@@ -73,7 +76,7 @@ extension SQLSession {
     return count
   }
 
-  private func outputPlan(_ copy: CopySyntax) throws(SQLError) -> (SelectPlan, parameterCount: Int) {
+  private func outputPlan(_ copy: CopySyntax) throws(SQLError) -> (SelectPlan, [SlotSource]) {
     var binder = StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
     guard let relation = copy.relation else {
       guard case .select(let select) = copy.query else {
@@ -99,16 +102,13 @@ extension SQLSession {
     return try outputPlan(select, &binder)
   }
 
-  /// - Returns: the plan, and how many parameters its correlated subqueries have.
+  /// - Returns: the plan, and the values that it takes from the session.
   private func outputPlan(
     _ select: SelectSyntax, _ binder: inout StatementBinder
-  ) throws(SQLError) -> (SelectPlan, parameterCount: Int) {
+  ) throws(SQLError) -> (SelectPlan, [SlotSource]) {
     let plan = try binder.bindSelect(select)
     try binder.context.requirePrivileges()
-    guard binder.parameters.slots.allSatisfy({ if case .outerColumn = $0 { true } else { false } }) else {
-      throw .unsupported("functions of the session in COPY", hint: "Call them in a statement of their own.")
-    }
-    return (plan, binder.parameters.slots.count)
+    return (plan, binder.parameters.slots)
   }
 
   // MARK: - FROM STDIN

@@ -67,6 +67,7 @@ extension SelectPlan {
 extension StatementSyntax {
   fileprivate var readsCatalog: Bool {
     switch self {
+    case .merge, .policy, .createAggregate: true
     case .select, .insert, .update, .delete, .explain, .setConstraints, .lockTables, .copy, .prepare, .execute,
       .maintain, .declareCursor, .tablespace, .createDatabase, .dropDatabase:
       true

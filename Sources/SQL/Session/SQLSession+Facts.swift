@@ -27,6 +27,8 @@ extension SQLSession {
       case .portal(let portal)?: return .text(portal.sentText ?? portal.statement.text)
       case nil: return .null
       }
+    // The time at which the transaction began, by a clock that gives no time twice.
+    case .transaction: return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
     case .encoding: return .text(settings.clientEncoding.name)
     case .triggerDepth: return .int4(0)
     case .cursors: return openCursors()

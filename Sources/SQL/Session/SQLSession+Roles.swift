@@ -97,6 +97,11 @@ extension SQLSession {
     let context = bindingContext()
     guard !context.rights.isSuperuser, let object = context.object(relation) else { return }
     try context.requireUsage(ofSchema: relation.schema)
+    if context.isLimited(byPoliciesOf: object) {
+      try context.requirePrivileges()
+      throw SQLError(
+        .featureNotSupported, "COPY FROM not supported with row-level security", hint: "Use INSERT statements instead.")
+    }
     let table = catalog.shape(of: object)
     let given = try table.positions(copying: copy.columns)
     context.authorize(.insert, on: given.map { table.columns[$0].name }, of: object)
@@ -118,7 +123,7 @@ extension SQLSession {
     let quoted =
       error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
     // A failed transaction may have taken its new table along.
-    guard let quoted, !rights.has(.select, on: quoted) else { return error }
+    guard let quoted, !rights.has(.select, on: quoted) || rights.isLimited(byPoliciesOf: quoted) else { return error }
     return bare
   }
 }

@@ -47,7 +47,7 @@ extension SQLSession {
       return known.format
     }
     var format = settings.format
-    format.names = ObjectNames(names)
+    format.names = ObjectNames(SessionNames(names, settings: settings))
     knownFormat = KnownFormat(
       catalog: catalog, changeCount: settings.changeCount, temporarySchema: temporarySchema, format: format)
     return format
@@ -72,6 +72,9 @@ extension SQLSession {
       catalog: catalog, virtualTables: .standard, searchPath: searchPath, format: formatSettings,
       now: transaction?.startTime ?? now(), facts: facts)
     (context.roles.current, context.roles.session) = (settings.role, settings.sessionRole)
+    (context.roles.appliesRowSecurity, context.roles.forbidsViews) = (
+      settings.appliesRowSecurity, settings.forbidsViews
+    )
     return context
   }
 
@@ -233,6 +236,12 @@ extension SQLSession {
       let isUpdate = plan.assigned != nil
       try requireWritable(isUpdate ? "UPDATE" : "DELETE")
       return try await write(plan.table.id, execution, isUpdate ? .update : .delete)
+    // That of MERGE has a row for each one that was changed.
+    case .select(let plan) where execution.plan.columns == nil:
+      let rows = QueryThreadCursor(plan, execution.executor, on: queryLoop)
+      var count = 0
+      while let more = try await rows.next() { count += more.count }
+      return .command(tag: "MERGE \(count)")
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any RowCursor =
@@ -347,7 +356,7 @@ extension SQLSession {
   // MARK: - Slots
 
   /// Computes the values that the statement takes from the session, in order.
-  private func filled(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> Executor {
+  func filled(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> Executor {
     var parameters = execution.executor.evaluation.parameters
     var executor = execution.executor
     for slot in execution.plan.slots {

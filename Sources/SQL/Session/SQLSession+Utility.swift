@@ -11,7 +11,8 @@ extension SQLSession {
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     switch syntax {
-    case .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
+    case .policy, .createAggregate,
+      .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
       .dropFunctions, .dropObjects, .rename, .moveToSchema, .comment, .access, .reindex:
@@ -104,7 +105,7 @@ extension SQLSession {
       return .command(tag: "CLOSE CURSOR")
     case .refused(let error): throw error
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
-    case .select, .insert, .update, .delete, .explain:
+    case .select, .insert, .update, .delete, .merge, .explain:
       throw SQLError(.internalError, "a statement that should have a plan")
     }
   }
@@ -324,6 +325,7 @@ extension StatementSyntax {
 
   var changesSchema: Bool {
     switch self {
+    case .policy, .createAggregate: true
     case .lockTables, .createTable, .createTableAs, .refreshView, .dropTables, .createIndex, .dropIndexes, .alterTable,
       .truncate,
       .tablespace, .createDatabase, .dropDatabase, .createSchema, .createView, .createSequence, .alterSequence,

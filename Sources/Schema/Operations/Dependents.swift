@@ -19,6 +19,10 @@ package struct Dependents {
   package var checks: [(table: TableDescriptor, check: CheckConstraint)] {
     found.compactMap { if case .check(let table, let check) = $0.part { (table, check) } else { nil } }
   }
+  /// Policies of tables that stay, which name an object that goes.
+  package var policies: [(table: TableDescriptor, policy: Policy)] {
+    found.compactMap { if case .policy(let table, let policy) = $0.part { (table, policy) } else { nil } }
+  }
   /// Indexes of tables that stay, which call a function that goes.
   package var indexes: [TableDescriptor] {
     found.compactMap { if case .object(let object) = $0.part, object.isIndex { object } else { nil } }
@@ -34,6 +38,7 @@ package struct Dependents {
   private enum Part {
     case object(TableDescriptor)
     case foreignKey(TableDescriptor, ForeignKey)
+    case policy(TableDescriptor, Policy)
     case check(TableDescriptor, CheckConstraint)
     case columnDefault(TableDescriptor, ColumnDescriptor)
     case column(TableDescriptor, ColumnDescriptor)
@@ -41,6 +46,7 @@ package struct Dependents {
     /// As messages name it.
     var shown: String {
       switch self {
+      case .policy(let table, let policy): policy.shown(on: table)
       case .object(let object): object.shownKind
       case .foreignKey(let table, let key): "constraint \(key.name) on table \(table.name)"
       case .check(let table, let check): "constraint \(check.name)" + (table.isTable ? " on table \(table.name)" : "")
@@ -65,6 +71,7 @@ package struct Dependents {
     // What belongs to a table that goes needs no mention.
     found = search.found.reversed().filter { found in
       switch found.part {
+      case .policy(let table, _): !search.gone.contains(table.id)
       case .object(let object): !(object.indexedTable.map(search.gone.contains) ?? false)
       case .foreignKey(let table, _), .check(let table, _), .columnDefault(let table, _), .column(let table, _):
         !search.gone.contains(table.id)
@@ -128,6 +135,10 @@ package struct Dependents {
           guard let relation = catalog.tables[index.relation] else { continue }
           let user = User(part: .object(relation), order: (relation.id.rawValue, 0))
           for function in index.recordedFunctions { users[function, default: []].append(user) }
+        }
+        for policy in object.traits.policies {
+          let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))
+          for id in Set(policy.dependencies.map(\.relation)) { users[id, default: []].append(user) }
         }
         for key in object.foreignKeys {
           users[key.referencedTable, default: []].append(

@@ -104,9 +104,9 @@ ALTER TABLE
 
 ALTER TABLE owned SET (parallel_workers = 4);
 ----
-ERROR: 0A000: this form of ALTER TABLE (SetRelOptions) is not supported
+ALTER TABLE
 
 ALTER TABLE owned ENABLE ROW LEVEL SECURITY;
 ----
-ERROR: 0A000: this form of ALTER TABLE (EnableRowSecurity) is not supported
+ALTER TABLE
 

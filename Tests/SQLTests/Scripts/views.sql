@@ -116,9 +116,8 @@ DETAIL: rule _RETURN on view old depends on column "born"
 
 INSERT INTO old VALUES (1)
 ----
-ERROR: 0A000: changing the view "old" is not supported
-POSITION: 13
-HINT: Change the tables that it reads.
+ERROR: 23505: duplicate key value violates unique constraint "people_pkey"
+DETAIL: Key (id)=(1) already exists.
 
 DROP TABLE old
 ----

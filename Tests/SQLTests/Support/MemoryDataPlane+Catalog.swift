@@ -13,7 +13,8 @@ extension MemoryDataPlane {
   }
 
   static let emptyCatalog = CatalogSnapshot(
-    version: 0, tables: [:], tablets: [:], nodes: Dictionary(uniqueKeysWithValues: nodes.map { ($0.id, $0) }))
+    version: 0, tables: [:], tablets: [:], nodes: Dictionary(uniqueKeysWithValues: nodes.map { ($0.id, $0) }),
+    clusterVersion: ClusterVersion.applications)
 
   /// The placement service's own planner decides; here its documents are the catalog at once.
   func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
@@ -79,7 +80,7 @@ extension MemoryDataPlane.State {
       version: version, tables: tables, tablets: tablets, nodes: catalog.nodes, tablespaces: tablespaces)
     catalog = CatalogSnapshot(
       version: version, tables: tables, tablets: tablets.filter { new.isCurrent($0.value) }, nodes: catalog.nodes,
-      tablespaces: tablespaces, statistics: statistics)
+      tablespaces: tablespaces, statistics: statistics, clusterVersion: ClusterVersion.applications)
   }
 }
 

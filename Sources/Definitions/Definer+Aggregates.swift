@@ -1,0 +1,95 @@
+import Executor
+import Expressions
+import Keys
+import Planner
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// `CREATE AGGREGATE`. An aggregate is a function whose traits say how it is computed.
+extension Definer {
+  func createAggregate(_ given: CreateAggregateSyntax) async throws(SQLError) {
+    var syntax = given
+    try await session.placeTemporary(&syntax.name)
+    try requireUpgradedCluster(for: "aggregates")
+    let (changes, context) = (try schemaChanges("CREATE AGGREGATE", isOneStep: false), bindingContext())
+    guard let stateName = syntax.state else { throw SQLError("42P13", "aggregate stype must be specified") }
+    guard !syntax.step.isEmpty else { throw SQLError("42P13", "aggregate sfunc must be specified") }
+    guard FunctionCatalog.functions(named: syntax.name.name).isEmpty else {
+      throw .unsupported("an aggregate with the name of a built-in function", hint: "Give it another name.")
+    }
+    let state = try context.parameter("", stateName)
+    guard state.declared == nil else { throw .unsupported("an aggregate whose state is a row or of a domain") }
+    let parameters = try syntax.parameters.map { own throws(SQLError) in try context.parameter(own.name, own.type) }
+    let step = try part(named: syntax.step, taking: ([state] + parameters).map(\.type.kind))
+    let final = try syntax.final.map { name throws(SQLError) in try part(named: name, taking: [state.type.kind]) }
+    guard step.result == state.type.kind || step.result.isPolymorphic else {
+      throw SQLError(
+        .datatypeMismatch,
+        "return type of transition function \(syntax.step.joined(separator: ".")) is not \(state.typeName)")
+    }
+    if step.isStrict, syntax.initial == nil, parameters.first?.type.kind != state.type.kind {
+      throw SQLError(
+        "42P13",
+        "must not omit initial value when transition function is strict and transition type is not compatible with input type"
+      )
+    }
+    if let text = syntax.initial, !state.type.kind.isPolymorphic {
+      _ = try TextFormat.parse(text, as: state.type, settings: context.format, now: context.now)
+    }
+
+    var function = FunctionDescriptor(
+      name: syntax.name.name, parameters: parameters, result: final.map { SQLType($0.result) } ?? state.type,
+      returnsSet: false, columns: [], body: "SELECT NULL", isStrict: false, volatility: .immutable)
+    let ids = Set([step, final].compactMap { $0.map { TableID($0.id) } }).filter { catalog.tables[$0] != nil }
+    function.dependencies = ids.sorted().map { ViewDefinition.Dependency(relation: $0, columns: []) }
+    let schema = try TableBuilder.targetSchema(syntax.name, context)
+    var object = TableDescriptor(.function(function), schema: schema, name: function.objectName)
+    object.traits.aggregate = AggregateDefinition(
+      step: step.id, final: final?.id, state: state.type, initial: syntax.initial)
+    guard let known = catalog.relation(schema: schema, name: object.name) else {
+      try await changes.change(.createObject(object))
+      return
+    }
+    guard syntax.replaces else {
+      throw SQLError("42723", "function \"\(function.name)\" already exists with same argument types")
+    }
+    try rights.requireOwnership(of: known)
+    guard known.traits.aggregate != nil else { throw SQLError(.wrongObjectType, "cannot change routine kind") }
+    guard known.function?.result == function.result else {
+      throw SQLError("42P13", "cannot change return type of existing function")
+    }
+    try await changes.redefine(known.id) { ($0.kind, $0.traits) = (object.kind, object.traits) }
+  }
+
+  /// The function that takes these types as they are.
+  private func part(named name: [String], taking types: [TypeKind]) throws(SQLError)
+    -> (id: UInt32, result: TypeKind, isStrict: Bool)
+  {
+    typealias Candidate = (id: UInt32, types: [TypeKind], result: TypeKind, isStrict: Bool)
+    var all: [Candidate] = []
+    if name.count == 1 || name[0] == "pg_catalog" {
+      for own in FunctionCatalog.functions(named: name.last ?? "") where own.kind == .function && !own.returnsSet {
+        all.append((own.id.rawValue, own.argumentTypes, own.returnType, own.isStrict))
+      }
+    }
+    for object in bindingContext().ownFunctions(named: name) where object.traits.aggregate == nil {
+      guard let own = object.function, !own.returnsSet else { continue }
+      all.append((object.id.rawValue, own.parameters.map(\.type.kind), own.result.kind, own.isStrict))
+    }
+    let generic = all.first { own in
+      own.types.count == types.count && zip(own.types, types).allSatisfy { $0 == $1 || $0.isPolymorphic }
+    }
+    guard let found = all.first(where: { $0.types == types }) ?? generic else {
+      let shown = types.map { TypeCatalog.format(SQLType($0)) }.joined(separator: ", ")
+      throw SQLError(.undefinedFunction, "function \(name.joined(separator: "."))(\(shown)) does not exist")
+    }
+    if FunctionCatalog.function(FunctionID(found.id))?.isImplemented == false {
+      throw .unsupported("the function \(name.joined(separator: "."))")
+    }
+    if let object = catalog.tables[TableID(found.id)] { try rights.require(.execute, on: object) }
+    let actual = try? Polymorphism(found.types, types).actual(found.result, for: .unknown)
+    return (found.id, actual ?? found.result, found.isStrict)
+  }
+}

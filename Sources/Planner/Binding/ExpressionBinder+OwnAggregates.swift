@@ -1,0 +1,75 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// An aggregate that a user defined collects its inputs in an array. The gateway then runs the step over each group's array.
+extension ExpressionBinder {
+  /// - Returns: nil where the call is of no such aggregate.
+  mutating func ownAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    let isBuiltIn =
+      call.name.count == 1 ? !FunctionCatalog.functions(named: call.name[0]).isEmpty : call.name[0] == "pg_catalog"
+    guard !isBuiltIn, context.ownFunctions(named: call.name).contains(where: { $0.traits.aggregate != nil }) else {
+      return nil
+    }
+    var probe = self
+    probe.isInsideAggregate = true
+    guard let own = try probe.resolvedOwnFunction(call),
+      let aggregate = own.context.enteredFunctions.last.flatMap({ context.catalog.tables[$0] })?.traits.aggregate
+    else { return nil }
+    guard call.argumentNames.isEmpty, !call.isWithinGroup else {
+      throw .unsupported("this call of an aggregate", at: call.location)
+    }
+    var collecting = call
+    (collecting.name, collecting.isStar) = (["pg_catalog", "array_agg"], false)
+    collecting.arguments = [.row(call.arguments, at: nil)]
+    // With DISTINCT the order has to be by the argument.
+    if call.isDistinct, call.arguments.count == 1, call.orderBy.count == 1 {
+      let (argument, key) = (try probe.bind(call.arguments[0]), try probe.bind(call.orderBy[0].expression))
+      if argument.isSame(as: key) { collecting.orderBy[0].expression = collecting.arguments[0] }
+    }
+    let inputs = try function(collecting)
+
+    let declared = own.context.enteredFunctions.last.flatMap { context.catalog.tables[$0]?.function }?.parameters ?? []
+    let types = own.function.parameters.map(\.type)
+    var state = aggregate.state
+    if state.kind.isPolymorphic {
+      state = SQLType(try Polymorphism(declared.map(\.type.kind), types.map(\.kind)).actual(state.kind, for: .unknown))
+    }
+    var first = Expression.constant(.null, state)
+    if let text = aggregate.initial {
+      first = try coerce(.constant(.text(text), .unknown), to: state, .explicit, at: nil)
+    }
+    var operands = [Expression.column(0, state)]
+    for (place, given) in try probe.unsettled(call.arguments).enumerated() {
+      let field = Expression.column(place + 1, given.type.kind == .unknown ? .text : given.type)
+      operands.append(try coerce(field, to: types[place], .explicit, at: nil))
+    }
+    let step = try coerce(try part(aggregate.step, of: own, operands), to: state, .assignment, at: nil)
+    let isStrict =
+      context.catalog.tables[TableID(aggregate.step)]?.function?.isStrict
+      ?? FunctionCatalog.function(FunctionID(aggregate.step))?.isStrict ?? false
+    let last = Expression.fold(inputs, from: first, by: step, isStrict: isStrict)
+    guard let final = aggregate.final else { return last }
+    return try part(final, of: own, [.column(0, state)]).replacing { if case .column = $0 { last } else { nil } }
+  }
+
+  /// A call of an aggregate's step or final function.
+  private mutating func part(_ id: UInt32, of aggregate: OwnCall, _ arguments: [Expression]) throws(SQLError)
+    -> Expression
+  {
+    let name =
+      FunctionCatalog.function(FunctionID(id)).map { ["pg_catalog", $0.name] } ?? [StoredQuery.name(of: TableID(id))]
+    let columns = arguments.enumerated().map { ScopeColumn(name: "a\($0)", type: $1.type, value: $1) }
+    var binder = ExpressionBinder(
+      context: aggregate.context, scopes: Scopes([Scope(name: "", columns: columns)]), parameters: parameters)
+    (binder.clause, binder.rowsAreMany) = ("an aggregate", true)
+    let bound = try binder.function(
+      FunctionCallSyntax(name: name, arguments: columns.map { .column([$0.name], at: nil) }))
+    parameters = binder.parameters
+    return bound
+  }
+}

@@ -1,0 +1,89 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+extension ExpressionBinder {
+  /// `ctid`, and `xmax` in RETURNING; nil for any other name.
+  mutating func systemColumn(_ names: [String], at location: Int?) -> Expression? {
+    switch names.last {
+    case "ctid": return rowAddress(names, at: location)
+    case "xmax":
+      guard let isUpdated = context.isUpdatedByConflict, tableSource(of: "xmax", names) != nil,
+        let version = rowVersion(names.dropLast() + ["xmin"], at: location)
+      else { return nil }
+      let none = Expression.constant(.oid(0), version.type)
+      return .when([WhenClause(condition: isUpdated, result: version)], otherwise: none, version.type)
+    default: return nil
+    }
+  }
+
+  /// Rows lie in their keys, so the key is their address.
+  private mutating func rowAddress(_ names: [String], at location: Int?) -> Expression? {
+    if (try? Scopes(scopes.list).resolve(names, at: nil)) != nil { return nil }
+    guard let source = tableSource(of: "ctid", names) else {
+      var outer = self
+      for level in scopes.outer {
+        outer.scopes = Scopes(level)
+        if outer.tableSource(of: "ctid", names) != nil { return parameters.outerColumn(names, .text, at: location) }
+      }
+      return nil
+    }
+    for position in source.table.keyPositions { context.authorize(reading: source.scope.columns[position]) }
+    let address = Expression.call(.rowAddress, source.table.keyPositions.map(source.scope.value), .text)
+    return seen(address, named: "ctid", at: location)
+  }
+}
+
+extension StatementBinder {
+  /// Lets the RETURNING of an INSERT read `xmax`, by which clients tell inserted rows from updated ones.
+  /// - Returns: `InsertPlan.updateMark`.
+  mutating func markUpdates(for items: [TargetSyntax], _ conflict: ConflictAction) -> Int? {
+    func readsMark(_ syntax: ExpressionSyntax) -> Bool {
+      if case .column(let names, _) = syntax { names.last == "xmax" } else { syntax.parts.contains(where: readsMark) }
+    }
+    guard items.map(\.value).contains(where: readsMark) else { return nil }
+    guard case .update = conflict else {
+      context.isUpdatedByConflict = .constant(.bool(false), .boolean)
+      return nil
+    }
+    context.isUpdatedByConflict = parameters.addSlot(.outerColumn, type: .boolean)
+    return parameters.types.count - 1
+  }
+}
+
+extension Expression {
+  /// What `ctid = …` and `ctid IN (…)` say of the key's columns, so that the rows are looked up.
+  var conditionsOnKey: [Expression] {
+    var (operand, listed): (Expression, [Datum])
+    switch self {
+    case .inList(let tested, let values):
+      guard case .call(.rowAddress, _, _) = tested, values.allSatisfy(\.isConstant) else { return [] }
+      (operand, listed) = (tested, [])
+      for case .constant(let value, _) in values { listed.append(value) }
+    case .quantified(let function, let tested, .constant(.array(let array), _), false)
+    where Comparison(function) == .equal:
+      (operand, listed) = (tested, array.elements)
+    case .call(let function, let operands, _) where operands.count == 2:
+      guard case .call(.rowAddress, _, _) = operands[0], case .constant(let value, _) = operands[1],
+        Comparison(function) == .equal
+      else { return [] }
+      (operand, listed) = (operands[0], [value])
+    default: return []
+    }
+    guard case .call(.rowAddress, let columns, _) = operand else { return [] }
+    var keys: [[Datum]] = []
+    for case .text(let text) in listed {
+      guard let key = RowAddress.key(of: text, types: columns.map(\.type)) else { return [] }
+      keys.append(key)
+    }
+    return columns.enumerated().map { place, column in
+      var seen: Set<GroupKey> = []
+      let values = keys.map { $0[place] }.filter { seen.insert(GroupKey([$0])).inserted }
+      return .inList(column, values.map { .constant($0, SQLType(column.type.kind)) })
+    }
+  }
+}

@@ -1,0 +1,152 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// How a statement comes to the table that it changes.
+struct WrittenRelation {
+  /// Whose policies choose the rows.
+  var command = Policy.Command.select
+  /// Whether it reads values of these rows: then the policies for SELECT apply, too.
+  var readsRows = false
+  /// The view that it names, and those below it.
+  var views: [WrittenView] = []
+
+  init() {}
+
+  init(_ change: StatementSyntax) {
+    var read: [ExpressionSyntax?] = []
+    switch change {
+    case .insert(let insert):
+      command = .insert
+      read = insert.returning.map(\.value)
+      readsRows = insert.onConflict.map { $0.elements != nil || $0.constraint != nil } ?? false
+    case .update(let update):
+      command = .update
+      read = [update.filter] + (update.assignments + update.returning).map(\.value)
+    case .delete(let delete):
+      command = .delete
+      read = [delete.filter] + delete.returning.map(\.value)
+    default: break
+    }
+    readsRows = readsRows || read.contains { $0?.mayReadRow ?? false }
+  }
+}
+
+/// What policies and views ask of the rows that a statement changes.
+extension StatementBinder {
+  /// The table's policies apply to the owner of the view that names it.
+  private var contextOfTable: BindingContext { written.views.last?.context ?? context }
+
+  private func policies(of table: TableDescriptor, for command: Policy.Command, areNew: Bool) throws(SQLError)
+    -> [RowRule]
+  {
+    guard table.traits.hasRowSecurity else { return [] }
+    let own = try contextOfTable.rules(of: table, for: command, areNew: areNew)
+    return written.readsRows && command != .select ? try own + contextOfTable.rules(of: table, for: .select) : own
+  }
+
+  /// What chooses the rows: the policies, then each view from the table up. Each sees only the rows that those before it leave.
+  private func layers(of table: TableDescriptor) throws(SQLError) -> [[RowRule]] {
+    let views = written.views.reversed().compactMap(\.filter).map { [RowRule(choices: [$0])] }
+    let policies = try policies(of: table, for: written.command, areNew: false)
+    return policies.isEmpty ? views : [policies] + views
+  }
+
+  /// The rows that the statement may change, for a query that finds them.
+  mutating func writtenRows(_ source: RowSource, of table: TableDescriptor) throws(SQLError) -> RowSource {
+    var source = source
+    for rules in try layers(of: table) { source = try hiding(source, of: table, by: rules) }
+    return source
+  }
+
+  /// The condition of an UPDATE or DELETE, for the rows alone that it may change.
+  mutating func restricted(_ condition: Expression?, of table: TableDescriptor) throws(SQLError) -> Expression? {
+    var all: [Expression] = []
+    func add(_ conditions: [Expression], _ subqueries: [SubqueryPlan]) {
+      guard let barrier = Expression.conjunction(all) else { return all = conditions }
+      all += conditions.map { condition in
+        // The value of a subquery stands for a comparison with its rows.
+        ([condition] + subqueries.inputs(of: [condition])).allSatisfy(\.isLeakproof)
+          ? condition : condition.guarded(by: barrier)
+      }
+    }
+    for rules in try layers(of: table) {
+      var own: [Expression] = []
+      for rule in rules { own += try bind(rule).conjuncts }
+      add(own, subqueries ?? [])
+    }
+    if all.isEmpty { return condition }
+    add(condition?.conjuncts ?? [], subqueries ?? [])
+    return Expression.conjunction(all)
+  }
+
+  // MARK: Checks
+
+  mutating func checks(ofInsertInto table: TableDescriptor, _ conflict: ConflictAction) throws(SQLError) -> [RowCheck] {
+    var checks = try self.checks(.proposed, of: table, for: .insert)
+    if case .fail = conflict { return try checks + checkOptions(.proposed) }
+    checks += try checkOptions(.inserted)
+    guard case .update = conflict else { return checks }
+    checks += try self.checks(.stored, of: table, for: .update)
+    return try checks + self.checks(.updated, of: table, for: .update) + checkOptions(.updated)
+  }
+
+  /// - Returns: none where each row passes them because it passed the same conditions with its old values.
+  mutating func checks(ofUpdateOf table: TableDescriptor, _ assignments: [Assignment]) throws(SQLError) -> [RowCheck] {
+    let checks = try self.checks(.updated, of: table, for: .update) + checkOptions(.updated)
+    let areAlike = table.traits.policies.allSatisfy { policy in
+      policy.command == .insert || policy.check == nil || policy.check?.sql == policy.using?.sql
+    }
+    let assigned = assignments.map(\.column)
+    return areAlike && checks.allSatisfy { $0.columnsUsed.isDisjoint(with: assigned) } ? [] : checks
+  }
+
+  /// Those of the table's policies.
+  mutating func checks(_ subject: RowCheck.Subject, of table: TableDescriptor, for command: Policy.Command)
+    throws(SQLError) -> [RowCheck]
+  {
+    var checks: [RowCheck] = []
+    for rule in try policies(of: table, for: command, areNew: subject != .stored) {
+      let row = subject == .stored && written.command != .insert ? "target" : "new"
+      let policy = (rule.name.map { " \"\($0)\"" } ?? "") + (subject == .stored ? " (USING expression)" : "")
+      let message = "\(row) row violates row-level security policy\(policy) for table \"\(table.name)\""
+      checks.append(try check(subject, rule, else: SQLError(.insufficientPrivilege, message)))
+    }
+    return checks
+  }
+
+  private mutating func checkOptions(_ subject: RowCheck.Subject) throws(SQLError) -> [RowCheck] {
+    var (checks, isCascaded): ([RowCheck], Bool) = ([], false)
+    for own in written.views {
+      let option = own.view.traits.checkOption
+      isCascaded = isCascaded || option == .cascaded
+      guard isCascaded || option != nil, let filter = own.filter else { continue }
+      let error = SQLError("44000", "new row violates check option for view \"\(own.view.name)\"")
+      checks.insert(try check(subject, RowRule(choices: [filter]), else: error), at: 0)
+    }
+    return checks
+  }
+
+  private mutating func check(_ subject: RowCheck.Subject, _ rule: RowRule, else error: SQLError) throws(SQLError)
+    -> RowCheck
+  {
+    let around = subqueries
+    subqueries = []
+    defer { subqueries = around }
+    let condition = try bind(rule)
+    return RowCheck(subject, condition: condition, subqueries: subqueries ?? [], error: error)
+  }
+}
+
+extension ExpressionSyntax {
+  fileprivate var mayReadRow: Bool {
+    switch self {
+    case .column, .star, .subquery: true
+    default: parts.contains(where: \.mayReadRow)
+    }
+  }
+}

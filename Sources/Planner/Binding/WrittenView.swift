@@ -1,0 +1,180 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// A view that a statement writes to, as a condition and expressions over the row of the table below it (PostgreSQL manual,
+/// CREATE VIEW, "Updatable Views").
+package struct WrittenView {
+  var view: TableDescriptor
+  /// The table or view that its query reads.
+  var source: TableDescriptor
+  /// In which its query is bound.
+  var context: BindingContext
+  var filter: StoredCondition?
+  /// Each with its value.
+  var columns: [ScopeColumn]
+  /// For each column the source's; nil for one that is computed.
+  var sourceNames: [String?]
+
+  /// The one relation of a view's query.
+  /// - Throws: 55000 where the rows of the view are not those of a relation.
+  static func relation(of query: SelectSyntax, in view: TableDescriptor, _ context: BindingContext, action: String)
+    throws(SQLError) -> RelationSyntax
+  {
+    let isPlain =
+      !query.isDistinct && query.groupBy.isEmpty && query.groupingSets == nil && query.having == nil
+      && query.with == nil && query.limit == nil && query.offset == nil
+    let computesRows = query.items.contains { item in
+      Scopes().findAggregate(in: item.value) || context.yieldsSet(item.value) || item.value.hasWindow
+    }
+    guard isPlain, !computesRows, query.from.count == 1, case .relation(let relation) = query.from[0],
+      let source = context.object(relation), !source.isMaterializedView, source.isTable || source.view != nil
+    else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "cannot \(action) view \"\(view.name)\"",
+        detail: "Only views that show rows of a single table or view are automatically updatable.",
+        hint: "Provide an INSTEAD OF trigger.")
+    }
+    return relation
+  }
+
+  /// For each column of a view whether statements can write to it; nil where they cannot write to the view.
+  package static func writableColumns(of view: TableDescriptor, in context: BindingContext) -> [Bool]? {
+    var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    binder.context.isForDefinition = true
+    guard let views = try? binder.open(view, in: binder.context, action: "update") else { return nil }
+    return view.columns.map { column in
+      views.reduce(Optional(column.name)) { name, view in name.flatMap { try? view.sourceName(of: $0, action: "") } }
+        != nil
+    }
+  }
+
+  fileprivate func sourceName(of name: String, action: String, at location: Int? = nil) throws(SQLError) -> String {
+    guard let place = columns.firstIndex(where: { $0.name == name }) else {
+      throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(view.name)\" does not exist", at: location)
+    }
+    guard let own = sourceNames[place] else {
+      throw SQLError(
+        .featureNotSupported, "cannot \(action) column \"\(name)\" of view \"\(view.name)\"",
+        detail: "View columns that are not columns of their base relation are not updatable.")
+    }
+    return own
+  }
+
+  /// Gives targets the names that the source has for them, and checks that the view's owner may write these.
+  fileprivate func lower(_ targets: inout [TargetSyntax], _ privilege: Privileges) throws(SQLError) {
+    for (place, target) in targets.enumerated() {
+      let action = privilege == .insert ? "insert into" : "update"
+      targets[place].name = try sourceName(of: target.name ?? "", action: action, at: target.location)
+    }
+    context.authorize(privilege, on: targets.compactMap(\.name), of: source)
+  }
+}
+
+extension StatementBinder {
+  /// Notes how a change comes to its table. If it names a view, its targets become columns of the table.
+  mutating func beginWrite(_ change: StatementSyntax) throws(SQLError) -> StatementSyntax {
+    written = WrittenRelation(change)
+    switch change {
+    case .insert(var insert):
+      guard let top = try openViews(insert.relation, action: "insert into") else { return change }
+      if insert.columns.isEmpty, let source = insert.source {
+        let count = source.values.first?.count ?? source.columnCount ?? .max
+        insert.columns = top.columns.prefix(count).map { TargetSyntax(name: $0.name, value: .defaultValue(at: nil)) }
+      }
+      for view in written.views {
+        try view.lower(&insert.columns, .insert)
+        guard var assignments = insert.onConflict?.assignments else { continue }
+        try view.lower(&assignments, .update)
+        insert.onConflict?.assignments = assignments
+      }
+      return .insert(insert)
+    case .update(var update):
+      guard try openViews(update.relation, action: "update") != nil else { return change }
+      for view in written.views { try view.lower(&update.assignments, .update) }
+      return .update(update)
+    case .delete(let delete):
+      guard try openViews(delete.relation, action: "delete from") != nil else { return change }
+      for view in written.views where !view.context.readerRights.has(.delete, on: view.source) {
+        context.refuse(.permissionDenied(for: view.source))
+      }
+      return change
+    default: return change
+    }
+  }
+
+  private mutating func openViews(_ relation: RelationSyntax, action: String) throws(SQLError) -> WrittenView? {
+    guard let view = context.object(relation), case .view = view.kind else { return nil }
+    _ = try context.relation(relation)
+    written.views = try open(view, in: context, action: action)
+    return written.views.first
+  }
+
+  /// - Returns: the view, and those below it.
+  fileprivate mutating func open(_ view: TableDescriptor, in outer: BindingContext, action: String) throws(SQLError)
+    -> [WrittenView]
+  {
+    guard let definition = view.view else { return [] }
+    try outer.depth.enter(BindingDepth.levelsOfQuery)
+    defer { outer.depth.leave(BindingDepth.levelsOfQuery) }
+    var inner = outer.ofStored(definition)
+    inner.enter(view: view)
+    let query = try StoredQuery.parse(definition.sql)
+    let relation = try WrittenView.relation(of: query, in: view, inner, action: action)
+    guard let source = inner.object(relation) else { return [] }
+    let below = try open(source, in: inner, action: action)
+    var scope = try Scope(table: source, alias: relation.alias, at: nil)
+    if let next = below.first { scope.columns = next.columns }
+    let scopes = Scopes([try inner.entry(inner.authorized(reading: scope, of: source), for: relation, source.id)])
+
+    var binder = ExpressionBinder(context: inner, scopes: scopes, parameters: parameters)
+    binder.clause = "a column of a view that is written to"
+    binder.rowsAreMany = true
+    var own = WrittenView(view: view, source: source, context: inner, columns: [], sourceNames: [])
+    let items = try StatementBinder(context: inner, parameters: parameters).expandStars(query.items, scopes)
+    for (column, item) in zip(view.columns, items) {
+      let value = try binder.bind(item.value)
+      own.sourceNames.append(scopes.column(of: item.value)?.catalogName)
+      own.columns.append(
+        ScopeColumn(
+          name: column.name, type: value.type, tableOID: view.id.rawValue,
+          attributeNumber: Int16(own.columns.count + 1), value: value))
+    }
+    parameters = binder.parameters
+    own.filter = query.filter.map { StoredCondition(syntax: $0, scope: scopes.list[0], context: inner) }
+    return [own] + below
+  }
+
+  /// The columns of the view that the statement names, behind those of the table, which it cannot name.
+  func scopeOfWrittenView(_ relation: RelationSyntax) -> Scope? {
+    guard let top = written.views.first, let table = written.views.last?.source else { return nil }
+    let hidden = table.columns.map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
+    return context.authorized(
+      target: Scope(
+        name: relation.alias ?? top.view.name, schema: relation.alias == nil ? top.view.schema : nil,
+        columns: hidden + top.columns))
+  }
+
+  /// That view as an entry of FROM.
+  mutating func entryOfWrittenView(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope)? {
+    guard let scope = scopeOfWrittenView(relation), let table = written.views.last?.source else { return nil }
+    let rows = try writtenRows(context.changedTables[table.id].map { .common($0) } ?? .table(table, .whole), of: table)
+    var plan = SelectPlan(allOf: rows, scope.columns.map { ResultColumn(name: $0.name, type: $0.type) })
+    for place in table.columns.count..<scope.columns.count {
+      plan.shape.projection[place] = .constant(.null, scope.columns[place].type)
+    }
+    plan.isUnplanned = true
+    return (.subquery(plan), scope)
+  }
+}
+
+extension ExpressionSyntax {
+  fileprivate var hasWindow: Bool {
+    if case .call(let call) = self, call.window != nil { return true }
+    return parts.contains(where: \.hasWindow)
+  }
+}

@@ -1,0 +1,45 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// The condition of a policy. It is stored as a query of its table, so that it keeps its meaning as a view does.
+package enum StoredPolicy {
+  package static func condition(_ syntax: ExpressionSyntax, on table: RelationSyntax, in context: BindingContext)
+    throws(SQLError) -> ViewDefinition
+  {
+    let (query, names) = (SelectSyntax(from: [.relation(table)], filter: syntax), NameLog())
+    try bind(query, in: context, noting: names)
+    return ViewDefinition(
+      sql: StoredQuery.text(of: [.select(query)], names), dependencies: names.dependencies(in: context.catalog))
+  }
+
+  private static func bind(_ query: SelectSyntax, in context: BindingContext, noting names: NameLog) throws(SQLError) {
+    var context = context
+    (context.names, context.isForDefinition) = (names, true)
+    var binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+    if case .grouped = try binder.bindSelect(query).shape {
+      throw SQLError(.groupingError, "aggregate functions are not allowed in policy expressions")
+    }
+  }
+
+  /// With the names of today. Types and functions of users still have their marks.
+  package static func shown(
+    _ stored: ViewDefinition, of table: TableDescriptor, in context: BindingContext,
+    isVisible: @escaping (TableDescriptor) -> Bool
+  ) -> String {
+    guard let query = try? StoredQuery.parse(stored.sql), let condition = query.filter,
+      case .relation(let relation)? = query.from.first
+    else { return stored.sql }
+    var inner = context.ofStored(stored)
+    inner.skipsBodies = true
+    let names = NameLog()
+    try? bind(query, in: inner, noting: names)
+    var spelling = Spelling(showing: names.findings, of: stored.sql, to: .init(context: context, isVisible: isVisible))
+    spelling.imply(relation, as: table)
+    return QueryWriter(spelling: spelling).text(condition)
+  }
+}

@@ -1,0 +1,61 @@
+import Values
+
+/// `MERGE INTO … USING … ON …`.
+package struct MergeSyntax: Sendable {
+  /// One `WHEN` clause.
+  package struct Clause: Sendable {
+    package var isMatched: Bool
+    package var condition: ExpressionSyntax?
+    /// An INSERT, UPDATE or DELETE of the target, without a condition; nil for `DO NOTHING`.
+    package var action: StatementSyntax?
+  }
+
+  package var relation: RelationSyntax
+  /// The target, then the source. Rows of the source without a partner are kept if a clause asks for them.
+  package var join: JoinSyntax
+  package var clauses: [Clause]
+  package var with: WithSyntax?
+}
+
+extension TreeReader {
+  mutating func merge(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
+    guard let source = body["sourceRelation"] else { return .unsupported("this MERGE", hint: nil) }
+    let relation = relation(body["relation"])
+    var clauses: [MergeSyntax.Clause] = []
+    for clause in body.list("mergeWhenClauses").compactMap({ $0["MergeWhenClause"] }) {
+      let isMatched = clause.bool("matched")
+      if clauses.contains(where: { $0.isMatched == isMatched && $0.condition == nil }) {
+        throw SQLError(.syntaxError, "unreachable WHEN clause specified after unconditional WHEN clause")
+      }
+      clauses.append(
+        MergeSyntax.Clause(
+          isMatched: isMatched, condition: try optional(clause["condition"]), action: try action(clause, on: relation)))
+    }
+    let join = JoinSyntax(
+      kind: clauses.allSatisfy(\.isMatched) ? .inner : .right, isNatural: false, using: [], usingAlias: nil,
+      condition: try optional(body["joinCondition"]), left: .relation(relation), right: try fromItem(source),
+      alias: nil, columnAliases: [], location: nil, number: body.index)
+    var merge = MergeSyntax(relation: relation, join: join, clauses: clauses)
+    if let clause = body["withClause"] { merge.with = try with(clause) }
+    if merge.with?.isRecursive == true {
+      throw SQLError(.syntaxError, "WITH RECURSIVE is not supported for MERGE statement")
+    }
+    return .merge(merge)
+  }
+
+  private mutating func action(_ clause: ParseNode, on relation: RelationSyntax) throws(SQLError) -> StatementSyntax? {
+    let (columns, overriding) = (try targets(clause.list("targetList")), clause.string("override"))
+    switch clause.string("commandType") {
+    case "CMD_UPDATE": return .update(UpdateSyntax(relation: relation, assignments: columns, returning: []))
+    case "CMD_DELETE": return .delete(DeleteSyntax(relation: relation, returning: []))
+    case "CMD_INSERT":
+      let values = try expressions(clause.list("values"))
+      var insert = InsertSyntax(relation: relation, columns: columns, returning: [])
+      if !values.isEmpty { insert.source = SelectSyntax(values: [values]) }
+      if overriding == "OVERRIDING_USER_VALUE" { insert.overriding = .user }
+      if overriding == "OVERRIDING_SYSTEM_VALUE" { insert.overriding = .system }
+      return .insert(insert)
+    default: return nil
+    }
+  }
+}
