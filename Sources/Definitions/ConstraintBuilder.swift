@@ -374,7 +374,7 @@ extension TypeKind {
     let families: [Set<TypeKind>] = [Self.integers, texts, [.float4, .float8], [.date, .timestamp]]
     return self == other || families.contains { $0.isSuperset(of: [self, other]) }
       || Self.integers.contains(self) && [.numeric, .float4, .float8].contains(other)
-      || self == .char && texts.contains(other)
+      || self == .char && texts.contains(other) || texts.contains(self) && other == .char
   }
 }
 

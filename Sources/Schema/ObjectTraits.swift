@@ -100,15 +100,15 @@ extension ByteReader {
     traits.hasRowSecurity = try readBool()
     traits.forcesRowSecurity = try readBool()
     traits.policies = try readArray { reader throws(CodingError) in try reader.readPolicy() }
-    let identity: UInt32 = try readNarrow()
+    let identity = try readTableID().rawValue
     traits.replicaIdentity =
       identity == 0 ? .standard : identity == 1 ? .full : identity == 2 ? .nothing : .index(identity)
     traits.isSecurityInvoker = try readOptional { reader throws(CodingError) in try reader.readBool() }
     traits.isSecurityBarrier = try readOptional { reader throws(CodingError) in try reader.readBool() }
     traits.checkOption = ObjectTraits.CheckOption(rawValue: try readString())
     guard try readBool() else { return traits }
-    let step: UInt32 = try readNarrow()
-    let final: UInt32? = try readOptional { reader throws(CodingError) -> UInt32 in try reader.readNarrow() }
+    let step = try readTableID().rawValue
+    let final = try readOptional { reader throws(CodingError) in try reader.readTableID().rawValue }
     traits.aggregate = AggregateDefinition(
       step: step, final: final, state: try readSQLType(),
       initial: try readOptional { reader throws(CodingError) in try reader.readString() })

@@ -12,7 +12,7 @@ extension ClusterTests {
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
         "values",
         "sessions",
-        "row_security", "merge_and_views", "own_aggregates",
+        "row_security", "merge_and_views", "aggregates_and_options",
         "names_and_rows", "views", "names", "clauses", "cascades",
         "column_types", "partitions", "sequences", "constraints", "roles", "lookups",
       ])

@@ -18,6 +18,18 @@ struct RowRule {
   var choices: [StoredCondition]
   /// Of a restrictive policy.
   var name: String?
+  /// The policies whose `USING` the choices are.
+  var policies: [String] = []
+}
+
+extension [RowRule] {
+  /// These, and those of the others that do not follow from them: a policy for ALL is tested once.
+  func adding(_ others: [RowRule]) -> [RowRule] {
+    self
+      + others.filter { other in
+        !contains { $0.policies.count == $0.choices.count && $0.policies.allSatisfy(other.policies.contains) }
+      }
+  }
 }
 
 extension BindingContext {
@@ -43,10 +55,12 @@ extension BindingContext {
     for policy in readerRights.policies(of: table, for: command) {
       guard let stored = areNew ? policy.check ?? policy.using : policy.using else { continue }
       let condition = try self.condition(stored, of: table)
+      let own = stored.sql == policy.using?.sql ? [policy.name] : []
       if policy.isPermissive {
         rules[0].choices.append(condition)
+        rules[0].policies += own
       } else {
-        rules.append(RowRule(choices: [condition], name: policy.name))
+        rules.append(RowRule(choices: [condition], name: policy.name, policies: own))
       }
     }
     return rules
@@ -129,7 +143,7 @@ extension StatementBinder {
     if isTarget { return try writtenRows(source, of: table) }
     guard table.traits.hasRowSecurity else { return source }
     let locked = lockedEntries.contains(name) ? try context.rules(of: table, for: .update) : []
-    return try hiding(source, of: table, by: try context.rules(of: table, for: .select) + locked)
+    return try hiding(source, of: table, by: try context.rules(of: table, for: .select).adding(locked))
   }
 }
 

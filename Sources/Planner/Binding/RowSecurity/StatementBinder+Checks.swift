@@ -46,7 +46,7 @@ extension StatementBinder {
   {
     guard table.traits.hasRowSecurity else { return [] }
     let own = try contextOfTable.rules(of: table, for: command, areNew: areNew)
-    return written.readsRows && command != .select ? try own + contextOfTable.rules(of: table, for: .select) : own
+    return written.readsRows && command != .select ? own.adding(try contextOfTable.rules(of: table, for: .select)) : own
   }
 
   /// What chooses the rows: the policies, then each view from the table up. Each sees only the rows that those before it leave.

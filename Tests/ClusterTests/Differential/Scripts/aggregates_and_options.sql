@@ -65,3 +65,13 @@ WITH RECURSIVE walk (a, b) AS (SELECT * FROM edges WHERE a = 1 UNION ALL SELECT 
 WITH RECURSIVE walk AS (SELECT a, b FROM edges WHERE a = 1 UNION ALL SELECT e.a, e.b FROM edges e, walk WHERE e.a = walk.b) SEARCH DEPTH FIRST BY a, b SET place CYCLE b SET seen TO 'y' DEFAULT 'n' USING path SELECT * FROM walk ORDER BY place -- ordered
 WITH RECURSIVE walk (n) AS (SELECT 1 UNION ALL SELECT b FROM edges JOIN walk ON a = n WHERE b > 1) SEARCH BREADTH FIRST BY n SET place SELECT * FROM walk ORDER BY place -- ordered
 WITH RECURSIVE walk (n) AS (SELECT 1 UNION ALL SELECT n FROM walk) CYCLE m SET c USING p SELECT * FROM walk -- fails
+-- A key of type char(n) for a column of text.
+CREATE TABLE padded (id char(6) PRIMARY KEY)
+CREATE TABLE plain (id varchar(8) REFERENCES padded ON DELETE CASCADE ON UPDATE CASCADE)
+ALTER TABLE plain SET UNLOGGED
+INSERT INTO padded VALUES ('ab'), ('abcdef')
+INSERT INTO plain VALUES ('ab'), ('abcdef')
+INSERT INTO plain VALUES ('abcdefg') -- fails
+UPDATE padded SET id = 'x' WHERE id = 'ab'
+DELETE FROM padded WHERE id = 'abcdef'
+SELECT id || '.' FROM plain
