@@ -52,14 +52,16 @@ let package = Package(
     .systemLibrary(name: "CLibPQ", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CLibSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
+    .systemLibrary(name: "CCrypt", pkgConfig: "libxcrypt", providers: [.apt(["libcrypt-dev"])]),
     .target(name: "CRocksDBFiles", linkerSettings: [.linkedLibrary("rocksdb")]),
+    .target(name: "CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
     .target(name: "CCatalogData", exclude: ["tables"]),
     .target(name: "Coding", swiftSettings: strict),
     .target(name: "Encodings", swiftSettings: strict),
     .target(name: "Mutants", swiftSettings: strict),
 
     // Floor 1
-    .target(name: "Values", dependencies: ["Coding", "CCatalogData"], swiftSettings: strict),
+    .target(name: "Values", dependencies: ["Coding", "CCatalogData", "CICU"], swiftSettings: strict),
     .target(
       name: "Runtime", dependencies: ["Mutants", nio, nioPosix, logging, deque, heap], swiftSettings: strict),
     .target(name: "PostgresClient", dependencies: ["CLibPQ", "Encodings"], swiftSettings: strict),
@@ -87,7 +89,8 @@ let package = Package(
       name: "Transport", dependencies: ["Mutants", "Runtime", "Coding", "Keys", "CISAL", nio, deque, logging],
       swiftSettings: strict),
     .target(
-      name: "Expressions", dependencies: ["Mutants", "Values", "Coding", "Batches", "COpenSSL"], swiftSettings: strict),
+      name: "Expressions", dependencies: ["Mutants", "Values", "Coding", "Batches", "CCrypt", "COpenSSL"],
+      swiftSettings: strict),
 
     // Floor 4
     .target(

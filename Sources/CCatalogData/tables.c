@@ -4,22 +4,26 @@
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
 static const unsigned char types[] = {
-#embed "tables/types.tsv"
+#embed "tables/types.tsv" suffix(, )
+#embed "tables/extension_types.tsv"
 };
 struct catalog_table catalog_types(void) { return (struct catalog_table){types, sizeof types}; }
 
 static const unsigned char functions[] = {
-#embed "tables/functions.tsv"
+#embed "tables/functions.tsv" suffix(, )
+#embed "tables/extension_functions.tsv"
 };
 struct catalog_table catalog_functions(void) { return (struct catalog_table){functions, sizeof functions}; }
 
 static const unsigned char operators[] = {
-#embed "tables/operators.tsv"
+#embed "tables/operators.tsv" suffix(, )
+#embed "tables/extension_operators.tsv"
 };
 struct catalog_table catalog_operators(void) { return (struct catalog_table){operators, sizeof operators}; }
 
 static const unsigned char casts[] = {
-#embed "tables/casts.tsv"
+#embed "tables/casts.tsv" suffix(, )
+#embed "tables/extension_casts.tsv"
 };
 struct catalog_table catalog_casts(void) { return (struct catalog_table){casts, sizeof casts}; }
 

@@ -47,7 +47,9 @@ extension CatalogSnapshot {
     for id in scope.objects.sorted() {
       guard let object = tables[id] else { continue }
       problems += references(of: object).filter { !$0.resolves(to: tables[$0.target]) }.map { .unresolved(id, $0) }
-      if !object.isSchema, !object.isShared, !schemas.contains(object.schema) { problems.append(.missingSchema(id)) }
+      if !object.isSchema, !object.isShared, !object.isExtensionOfCatalog, !schemas.contains(object.schema) {
+        problems.append(.missingSchema(id))
+      }
       if !hasTablespace(object.tablespace) { problems.append(.missingTablespace(id)) }
       if scope.isWhole, relation(schema: object.schema, name: object.name)?.id != id { problems.append(.takenName(id)) }
       if !placedRanges(of: object).allSatisfy(hasTablets) { problems.append(.keysWithoutTablet(id)) }

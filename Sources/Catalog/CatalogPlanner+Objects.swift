@@ -19,7 +19,7 @@ extension CatalogPlanner {
 
   func create(_ object: TableDescriptor, counters: inout CatalogCounters) throws(SQLError) -> Plan {
     try requireFree(object.name, in: object.schema)
-    if !object.isSchema, !object.isShared { try requireSchema(object.schema) }
+    if !object.isSchema, !object.isShared, !object.isExtensionOfCatalog { try requireSchema(object.schema) }
     var object = object
     if object.isSchema, object.name == TableDescriptor.publicSchema.name,
       catalog.tables[TableDescriptor.publicSchema.id]?.name.isEmpty ?? false
@@ -102,7 +102,7 @@ extension CatalogPlanner {
         throw SQLError(.duplicateTable, "relation \"\(new.name)\" already exists in schema \"\(new.schema)\"")
       }
       try requireFree(new.name, in: new.schema)
-      if !new.isSchema, !new.isShared { try requireSchema(new.schema) }
+      if !new.isSchema, !new.isShared, !new.isExtensionOfCatalog { try requireSchema(new.schema) }
     }
     new.version += 1
     plan.put(new)
@@ -245,6 +245,11 @@ extension CatalogPlanner {
 }
 
 extension TableDescriptor {
+  /// `pg_catalog` has no record.
+  var isExtensionOfCatalog: Bool {
+    extensionName != nil && (schema == "pg_catalog" || schema.hasSuffix("\u{1f}pg_catalog"))
+  }
+
   fileprivate func hasForeignKey(_ name: String) -> Bool { foreignKeys.contains { $0.name == name } }
 }
 

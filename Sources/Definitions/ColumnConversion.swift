@@ -23,7 +23,7 @@ struct ColumnConversion {
   let keepsValues: Bool
 
   init(
-    of position: Int, in table: TableDescriptor, to syntax: TypeNameSyntax, collation: String?,
+    of position: Int, in table: TableDescriptor, to syntax: TypeNameSyntax, collation: [String]?,
     using: ExpressionSyntax?, _ context: BindingContext
   ) throws(SQLError) {
     let old = table.columns[position]
@@ -36,10 +36,11 @@ struct ColumnConversion {
     if syntax.names.count == 1, TypeCatalog.isSerial(syntax.names[0]) {
       throw SQLError(.undefinedObject, "type \"\(syntax.names[0])\" does not exist", at: syntax.location)
     }
-    let type = try context.type(syntax)
+    let (type, oid) = try context.collate(try context.type(syntax), by: collation, at: syntax.location)
+    try context.catalog.requireNestable(type, in: table)
     try TableBuilder.requireStorable(type, in: old.name, at: syntax.location)
     (self.position, name, self.type, domain) = (position, old.name, type, context.domain(syntax))
-    self.collation = try CollationNames.oid(of: collation, for: type, at: syntax.location)
+    self.collation = oid
     var binder = try ExpressionBinder(over: table, clause: "transform expressions", context)
     let own = Expression.column(position, old.type)
     let source = try using.map { using throws(SQLError) in try binder.bindUnsettled(using) } ?? own
@@ -110,6 +111,8 @@ struct ColumnConversion {
 extension SQLType {
   /// Whether every value of this type is stored as the same bytes as it is in the other.
   fileprivate func isHeldAlike(as other: SQLType) -> Bool {
+    // Keys hold what the collation makes of a text.
+    guard kind.order === other.kind.order else { return false }
     let texts: Set<TypeKind> = [.text, .varchar]
     switch (kind, other.kind) {
     case let (a, b) where texts.isSuperset(of: [a, b]):

@@ -156,6 +156,13 @@ struct ConstraintBuilder {
     var binder = try ExpressionBinder(over: table, clause: "index expressions", context)
     try SystemColumns.requireNone(in: syntax.expression, over: table)
     let bound = try binder.bind(syntax.expression)
+    // The collation changes nothing.
+    if case .collate(let operand, _, _) = syntax.expression, case .column = bound {
+      var plain = syntax
+      plain.expression = operand
+      return try key(plain, at: location)
+    }
+    try FunctionCatalog.requireCollation(of: bound.type.kind)
     try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)
     do {
       try KeyEncoder.requireOrder(of: bound.type)
@@ -381,6 +388,12 @@ extension TypeKind {
 extension ColumnDescriptor {
   /// - Throws: 42804 where PostgreSQL cannot compare the two columns of a foreign key, 0A000 where only it can.
   func requireReferable(to other: ColumnDescriptor, by key: String, at location: Int?) throws(SQLError) {
+    if !type.kind.hasSameOrder(as: other.type.kind), type.kind.equatesOtherBytes || other.type.kind.equatesOtherBytes {
+      throw .unsupported(
+        "a foreign key between a nondeterministic collation and another one",
+        hint: "Give both columns the same collation.",
+        at: location)
+    }
     if type.kind.isReferable(to: other.type.kind) { return }
     let (own, referenced) = (TypeCatalog.format(type), TypeCatalog.format(other.type))
     let isOfTimes = Set<TypeKind>([.date, .timestamp, .timestampTZ]).isSuperset(of: [type.kind, other.type.kind])

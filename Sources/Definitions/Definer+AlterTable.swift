@@ -18,6 +18,12 @@ extension Definer {
     }
     let alterations = table.partitioning == nil ? given : given.map(\.keyedByIndex)
     for alteration in alterations { try await requireFit(alteration, for: table, isOnly: relation.isOnly) }
+    for alteration in alterations {
+      switch alteration {
+      case .addColumn, .dropColumn, .setType: try requireNoStoredRows(of: table)
+      default: break
+      }
+    }
     let changes = try schemaChanges("ALTER TABLE", isOneStep: isOneStep(alterations))
     try await requireNoPendingChecks(of: [table.id], for: "ALTER TABLE", changes)
     try await protectOldViews(reading: table, changes)

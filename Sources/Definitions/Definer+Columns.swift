@@ -326,6 +326,7 @@ extension Definer {
       _ = try changes.catalog.shape(of: relation).requirePosition(of: name)
       throw SQLError(.invalidTableDefinition, "cannot rename inherited column \"\(name)\"")
     }
+    try requireNoStoredRows(of: relation)
     if relation.isTable { try SystemColumns.requireOther(than: new, at: nil) }
     guard relation.isTable || relation.view != nil else {
       throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not a table or view")

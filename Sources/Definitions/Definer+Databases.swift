@@ -94,7 +94,8 @@ extension Definer {
         $0.isSchema && $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
       }
       let access = catalog.tables[catalog.databaseObject(named: name).id]
-      return (schemas + [access].compactMap { $0 }).map(\.id).sorted()
+      let extensions = catalog.objects(in: database.outer("pg_catalog"))
+      return (schemas + extensions + [access].compactMap { $0 }).map(\.id).sorted()
     }
     while true {
       let (version, dropped) = (dataPlane.cluster.catalog.version, parts())

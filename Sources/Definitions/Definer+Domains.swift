@@ -106,12 +106,13 @@ extension Definer {
   ) async throws(SQLError) {
     let catalog = changes.catalog
     var changed: [(table: TableID, columns: [UInt16])] = []
-    for table in catalog.sortedTables {
+    for table in catalog.sortedObjects where table.isTable || table.isComposite {
       let ids = table.columns.filter { column in
         column.domain.map { catalog.isDomain($0.id, over: domain) } ?? false
       }.map(\.id)
       if ids.isEmpty { continue }
-      changed.append((table.id, ids))
+      if added != nil { try requireNoStoredRows(of: table) }
+      if table.isTable { changed.append((table.id, ids)) }
       try await changes.redefine(table.id) { table in
         for id in ids {
           guard let position = table.position(ofColumn: id), let own = table.columns[position].domain else { continue }

@@ -258,6 +258,9 @@ extension TableDescriptor {
     case .sequence: .sequence
     case .schema, .shared: .schema
     case .enumeration: .type
+    case .composite: .type
+    case .collation: .collation
+    case .installedExtension: .extension
     case .partition: .table
     case .domain: .domain
     case .function: .function

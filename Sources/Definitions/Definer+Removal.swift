@@ -76,11 +76,13 @@ extension Definer {
     let expected = Dependents(of: ids, in: catalog)
     let divided = Set(partitions(expected).compactMap(\.partition?.table)).sorted()
     // Readers have to leave an index before it goes: a transaction sees to that.
-    let changes = try schemaChanges(command, isOneStep: divided.isEmpty && expected.indexes.isEmpty)
+    let changes = try schemaChanges(
+      command, isOneStep: divided.isEmpty && expected.indexes.isEmpty && expected.columns.isEmpty)
     for id in divided { try await changes.lock(id) }
     let dependents = divided.isEmpty ? expected : Dependents(of: ids, in: catalog)
     try await requireNoPendingChecks(of: dependents.gone.sorted() + divided, for: command, changes)
     if cascade { try await noticeDependents(of: ids, catalog) }
+    if cascade { try await dropColumns(among: dependents, changes) }
     // Otherwise the catalog refuses.
     for object in cascade || dependents.names.isEmpty ? partitions(dependents) : [] {
       try await dropKeys(to: object, besides: dependents.gone, cascade: cascade, changes)

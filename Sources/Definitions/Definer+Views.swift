@@ -49,7 +49,7 @@ extension Definer {
           ViewDefinition(
             sql: StoredQuery.text(of: [.select(syntax.query)], names), dependencies: dependencies)),
         schema: schema, name: syntax.relation.name)
-      made.columns = try columns(of: plan, named: syntax.columnNames)
+      made.columns = try columns(of: plan, named: syntax.columnNames, isStored: false)
       try apply(syntax.options, to: &made)
       view = made
     } catch { throw error.located(in: sourceText) }
@@ -72,7 +72,9 @@ extension Definer {
   }
 
   /// The columns that a query's result has as a relation.
-  private func columns(of plan: SelectPlan, named names: [String]) throws(SQLError) -> [ColumnDescriptor] {
+  private func columns(of plan: SelectPlan, named names: [String], isStored: Bool = true) throws(SQLError)
+    -> [ColumnDescriptor]
+  {
     guard names.count <= plan.columns.count else {
       throw SQLError(.syntaxError, "too many column names were specified")
     }
@@ -85,11 +87,18 @@ extension Definer {
       guard column.type.kind != .void else {
         throw SQLError(.invalidTableDefinition, "column \"\(name)\" has pseudo-type void")
       }
-      let type = column.type.hasShape ? SQLType(column.type.kind) : column.type
+      try FunctionCatalog.requireCollation(of: column.type.kind)
+      // A view that yields the rows of a table does not keep it from changing.
+      let isNamed = column.type.composite.map { isStored || catalog.tables[TableID($0)]?.isComposite == true } ?? false
+      let kind = column.type.kind.collated(by: column.type.kind.order)
+      let type = SQLType(kind, column.type.hasShape && !isNamed ? .none : column.type.modifier)
       columns.append(
         ColumnDescriptor(
           id: UInt16(index + 1), name: name, type: type.kind == .unknown ? .text : type,
           isNotNull: false, defaultValue: nil))
+      columns[index].collation = column.type.kind.collation.flatMap {
+        $0.oid == PredefinedCollation.defaultOID ? nil : $0.oid
+      }
     }
     return columns
   }
@@ -123,7 +132,7 @@ extension Definer {
       let count = statement.parameterCount
       var binder = StatementBinder(context: context, parameters: ParameterTypes(count: count, given: []))
       var columns = try columns(of: try binder.bindSelect(syntax.query), named: syntax.columnNames)
-      if columns.contains(where: \.type.holdsRows) { throw .unsupported("a stored column of row values") }
+      for column in columns { try TableBuilder.requireStorable(column.type, in: column.name, at: nil) }
       let key = TableBuilder.rowIDKey(name: "\(syntax.relation.name)_pkey", of: &columns, isSpread: false)
       table = NewTable(
         name: TableName(schema: schema, name: syntax.relation.name), columns: columns, primaryKey: key, checks: [],

@@ -36,12 +36,7 @@ package struct Definer {
 
   /// Refuses to define what nodes of an earlier release could not read.
   /// - Parameter what: its name in the plural, such as "triggers".
-  func requireUpgradedCluster(for what: String) throws(SQLError) {
-    guard catalog.clusterVersion < ClusterVersion.applications else { return }
-    throw SQLError(
-      .objectNotInPrerequisiteState, "\(what) need cluster version \(ClusterVersion.applications)",
-      hint: "Upgrade all nodes, then run apus upgrade finalize.")
-  }
+  func requireUpgradedCluster(for what: String) throws(SQLError) { try catalog.requireUpgrade(for: what) }
 
   /// One attempt of `define`.
   /// - Returns: the command's tag.
@@ -118,6 +113,9 @@ package struct Definer {
     case .alterEnumeration(let name, let change):
       try await alterEnumeration(name, change)
       return "ALTER TYPE"
+    case .typeDefinition(let definition):
+      do throws(SQLError) { try await define(definition) } catch { throw error.located(in: sourceText) }
+      return definition.command
     case .createDomain(let create):
       try await createDomain(create)
       return "CREATE DOMAIN"

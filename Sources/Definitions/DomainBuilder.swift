@@ -14,8 +14,8 @@ struct DomainBuilder {
 
   func build(_ syntax: CreateDomainSyntax) throws(SQLError) -> DomainDescriptor {
     let base = context.domain(syntax.type)
-    let type = try context.type(syntax.type)
-    if TypeCatalog.entry(type.kind).type == "p" {
+    let (type, _) = try context.collate(try context.type(syntax.type), by: syntax.collation, at: syntax.type.location)
+    if TypeCatalog.entry(type.kind).type == "p", type.composite == nil {
       throw SQLError(
         .datatypeMismatch, "\"\(TypeCatalog.format(type))\" is not a valid base type for a domain",
         at: syntax.type.location)

@@ -45,6 +45,7 @@ struct TableBuilder {
         options: [], ifNotExists: false), context)
     try builder.add(column)
     guard var made = builder.columns.first else { throw SQLError(.internalError, "a column without a descriptor") }
+    try context.catalog.requireNestable(made.type, in: table)
     made.id = table.nextColumnID
     var sequence = builder.sequences.first
     sequence?.column = made.id
@@ -290,7 +291,8 @@ struct TableBuilder {
       id: UInt16(columns.count + 1), name: column.name, type: try context.type(column.type),
       isNotNull: isSerial, defaultValue: nil)
     descriptor.domain = context.domain(column.type)
-    descriptor.collation = try CollationNames.oid(of: column.collation, for: descriptor.type, at: column.location)
+    (descriptor.type, descriptor.collation) = try context.collate(
+      descriptor.type, by: column.collation, at: column.location)
     try Self.requireStorable(descriptor.type, in: column.name, at: column.location)
     if isSerial {
       descriptor.defaultValue = .nextValue(of: TableID(0))
@@ -307,7 +309,7 @@ struct TableBuilder {
   }
 
   static func requireStorable(_ type: SQLType, in column: String, at location: Int?) throws(SQLError) {
-    guard TypeCatalog.entry(type.kind).type == "p" else { return }
+    guard TypeCatalog.entry(type.kind).type == "p", type.composite == nil else { return }
     throw SQLError(
       .invalidTableDefinition, "column \"\(column)\" has pseudo-type \(TypeCatalog.format(type))", at: location)
   }

@@ -7,6 +7,8 @@ package struct ClientEncoding: Hashable, Sendable {
     package var bytes: [UInt8]
     package var source: ClientEncoding
     package var target: ClientEncoding
+    /// Whether the bytes are no character of their own encoding.
+    package var isInvalid = false
   }
 
   /// Into `known`.
@@ -25,11 +27,7 @@ package struct ClientEncoding: Hashable, Sendable {
 
   /// Whether PostgreSQL has an encoding of this name that is not supported here.
   package static func isUnsupported(_ name: String) -> Bool {
-    [
-      "big5", "euccn", "eucjis2004", "eucjp", "euckr", "euctw", "gb18030", "gbk", "johab", "mskanji", "muleinternal",
-      "shiftjis", "shiftjis2004", "sjis", "uhc", "win932", "win936", "win949", "win950", "windows932", "windows936",
-      "windows949", "windows950",
-    ].contains(key(name))
+    ["eucjis2004", "johab", "muleinternal", "shiftjis2004"].contains(key(name))
   }
 
   package var name: String { Self.known[index].name }
@@ -39,6 +37,11 @@ package struct ClientEncoding: Hashable, Sendable {
 
   package func toUTF8(_ bytes: some Collection<UInt8>) throws(Untranslatable) -> [UInt8] {
     guard converts else { return Array(bytes) }
+    if isMultibyte {
+      let (converted, rest) = try beginningToUTF8(Array(bytes))
+      guard rest.isEmpty else { throw Untranslatable(bytes: rest, source: self, target: .utf8, isInvalid: true) }
+      return converted
+    }
     let characters = Self.tables[index].characters
     var result: [UInt8] = []
     result.reserveCapacity(bytes.count)
@@ -54,9 +57,27 @@ package struct ClientEncoding: Hashable, Sendable {
     return result
   }
 
+  /// For a piece of a stream, which may end inside of a character.
+  /// - Returns: also the bytes of that character.
+  package func beginningToUTF8(_ bytes: [UInt8]) throws(Untranslatable) -> (converted: [UInt8], rest: [UInt8]) {
+    guard isMultibyte else { return (try toUTF8(bytes), []) }
+    let outcome = Conversion(bytes, from: Self.known[index].iconvName, to: "UTF-8")
+    guard outcome.rest.isEmpty || outcome.endsInCharacter else {
+      throw Untranslatable(bytes: Array(outcome.rest.prefix(2)), source: self, target: .utf8, isInvalid: true)
+    }
+    return (outcome.converted, Array(outcome.rest))
+  }
+
   /// - Parameter bytes: valid UTF-8.
   package func fromUTF8(_ bytes: some Collection<UInt8>) throws(Untranslatable) -> [UInt8] {
     guard converts else { return Array(bytes) }
+    if isMultibyte {
+      let outcome = Conversion(Array(bytes), from: "UTF-8", to: Self.known[index].iconvName)
+      guard let lacking = String(decoding: outcome.rest.prefix(4), as: UTF8.self).unicodeScalars.first else {
+        return outcome.converted
+      }
+      throw Untranslatable(bytes: Array(lacking.utf8), source: .utf8, target: self)
+    }
     var result: [UInt8] = []
     for character in String(decoding: bytes, as: UTF8.self).unicodeScalars {
       guard let byte = byte(for: character) else {
@@ -69,7 +90,7 @@ package struct ClientEncoding: Hashable, Sendable {
 
   /// For messages, which must go out in any case: a character that the encoding lacks becomes `?`.
   package func bytes(showing text: String) -> [UInt8] {
-    converts ? text.unicodeScalars.map { byte(for: $0) ?? UInt8(ascii: "?") } : Array(text.utf8)
+    (try? fromUTF8(text.utf8)) ?? text.unicodeScalars.flatMap { (try? fromUTF8($0.utf8)) ?? [UInt8(ascii: "?")] }
   }
 
   /// For display: bytes that mean nothing become U+FFFD.
@@ -77,6 +98,8 @@ package struct ClientEncoding: Hashable, Sendable {
     guard converts, let converted = try? toUTF8(bytes) else { return String(decoding: bytes, as: UTF8.self) }
     return String(decoding: converted, as: UTF8.self)
   }
+
+  private var isMultibyte: Bool { index >= Self.tables.count }
 
   private func byte(for character: Unicode.Scalar) -> UInt8? {
     character.isASCII ? UInt8(character.value) : Self.tables[index].bytes[character]
@@ -98,7 +121,17 @@ package struct ClientEncoding: Hashable, Sendable {
     }
   }
 
-  private static let known: [Definition] = {
+  private static let known = singleByte + multibyte
+
+  /// In some of these a later byte of a character may look like ASCII, so text is converted before it is parsed.
+  private static let multibyte = [
+    Definition("SJIS", "CP932", "mskanji", "shiftjis", "win932", "windows932"), Definition("EUC_JP", "EUC-JP-MS"),
+    Definition("GBK", "GBK", "win936", "windows936"), Definition("GB18030", "GB18030"), Definition("EUC_CN", "EUC-CN"),
+    Definition("BIG5", "BIG5", "win950", "windows950"), Definition("EUC_TW", "EUC-TW"), Definition("EUC_KR", "EUC-KR"),
+    Definition("UHC", "CP949", "win949", "windows949"),
+  ]
+
+  private static let singleByte: [Definition] = {
     var all = [Definition("UTF8", "UTF-8", "unicode"), Definition("SQL_ASCII", "ASCII")]
     for (index, part) in [1, 2, 3, 4, 9, 10, 13, 14, 15, 16].enumerated() {
       all.append(Definition("LATIN\(index + 1)", "ISO-8859-\(part)", "iso8859\(part)"))
@@ -108,7 +141,7 @@ package struct ClientEncoding: Hashable, Sendable {
     return all + [Definition("KOI8R", "KOI8-R", "koi8"), Definition("KOI8U", "KOI8-U")]
   }()
 
-  private static let tables = known.map { UpperHalf($0.iconvName) }
+  private static let tables = singleByte.map { UpperHalf($0.iconvName) }
 }
 
 /// What the bytes from 0x80 on mean in an encoding with one byte for a character, as the C library knows it.

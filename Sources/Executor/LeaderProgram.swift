@@ -83,7 +83,7 @@ package final class LeaderProgram: LeaderPlan {
     let needsNames = stable.contains { expression in
       expression.contains { node in
         let kind = node.type.kind.element ?? node.type.kind
-        return kind.enumeration != nil || kind.isObjectName
+        return node.type.ownObject != nil || kind.isObjectName
       }
     }
     return needsNames ? nil : EncodedPlan(bytes: tree.encoded(), readsSession: !stable.isEmpty)

@@ -82,7 +82,7 @@ extension ByteWriter {
       write(isAll)
     case .inSession(let session, let operand):
       write(UInt8(18))
-      write(session, labelsOf: operand.enumerations)
+      write(session, describing: operand.ownTypes)
       write(operand)
     }
   }
@@ -145,7 +145,7 @@ extension ByteReader {
     let type = try readSQLType()
     let isPossible =
       switch (type.kind.element ?? type.kind, type.modifier) {
-      case (_, .none): true
+      case (_, .none), (.record, .composite), (.interval, .fields), (.bit, .length), (.varbit, .length): true
       case (.varchar, .length(let length)), (.char, .length(let length)): length >= 1
       case (.numeric, .precisionScale(let precision, let scale)):
         (1...1000).contains(precision) && (-1000...1000).contains(scale)

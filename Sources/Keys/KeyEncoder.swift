@@ -13,7 +13,11 @@ package enum KeyEncoder {
       throw SQLError(.invalidTableDefinition, "a key column cannot have a pseudo-type")
     }
     let held = type.kind.element ?? type.kind
-    switch held.representation {
+    if type.composite != nil {
+      throw SQLError(
+        .featureNotSupported, "a key of a composite type is not supported", hint: "Create an index on its fields.")
+    }
+    switch held == .lquery || held == .ltxtquery ? .none : held.representation {
     case .json, .none, .array, .record:
       throw SQLError(
         .undefinedObject,
@@ -63,7 +67,14 @@ package enum KeyEncoder {
     case (.float8, .float8(let value)): appendBigEndian(OrderedFloat.bits(of: value), into: &key)
     case (.numeric, .numeric(let value)): OrderedNumeric.append(value, into: &key)
     case (.text, .text(let value)):
-      if type.kind == .char {
+      if let order = type.kind.order {
+        try order.requireRecordedVersion()
+        let text = type.kind == .char ? value.withoutTrailingBlanks : value
+        appendEscaped(order.sortKey(text), into: &key)
+        if order.definition.isDeterministic { appendEscaped(text.utf8, into: &key) }
+      } else if type.kind == .citext {
+        appendEscaped(value.caseFolded.utf8, into: &key)
+      } else if type.kind == .char {
         appendEscaped(withoutTrailingBlanks(value), into: &key)
       } else {
         appendEscaped(value.utf8, into: &key)

@@ -5,7 +5,8 @@ import Values
 ///
 /// What comes back is equal (`=`) to what went in, and the same in all but these: a `numeric` comes with as few digits
 /// as show it, a `char(n)` without its blanks, an `interval` as months, days and time of the same span, `-0` as `0`. Numbers within a
-/// `jsonb` are as `numeric`. The row itself holds every column, so these are lost only from the key.
+/// `jsonb` are as `numeric`. A `citext` is in lower case, and of a text with a nondeterministic collation only the bytes of its sort key
+/// are there. The row itself holds every column, so these are lost only from the key.
 package struct KeyReader: Sendable {
   private let bytes: [UInt8]
   /// Offset of the next column.
@@ -53,7 +54,10 @@ package struct KeyReader: Sendable {
     case .float4: return .float4(OrderedFloat.float(from: try readBigEndian(UInt32.self)))
     case .float8: return .float8(OrderedFloat.double(from: try readBigEndian(UInt64.self)))
     case .numeric: return .numeric(try OrderedNumeric.read(from: &self))
-    case .text: return .text(try readText())
+    case .text:
+      guard let order = type.kind.order else { return .text(try readText()) }
+      let sortKey = try readEscaped()
+      return order.definition.isDeterministic ? .text(try readText()) : .bytes(sortKey)
     case .bytes: return .bytes(try readEscaped())
     case .uuid:
       return .uuid(UUIDValue(high: try readBigEndian(UInt64.self), low: try readBigEndian(UInt64.self)))

@@ -33,6 +33,7 @@ enum ValueCodec {
       writer.writeFixed(value.microseconds)
     case (.array, .array(let value)): writer.write(value)
     case (.range, .range(let value)): writer.write(value)
+    case (.record, .record(let value)): writer.write(value)
     default:
       throw SQLError(.internalError, "a value of a row is not held as its type \(TypeCatalog.format(type)) says")
     }
@@ -129,7 +130,12 @@ enum ValueCodec {
       let value = try reader.readRangeValue()
       guard reader.isAtEnd else { throw .malformed(what: "range of a row") }
       return .range(value)
-    case .record, .none: throw .malformed(what: "type of a row's column")
+    case .record:
+      var reader = ByteReader(copy(bytes, in: range))
+      let value = try reader.readRecordValue(depth: 0)
+      guard reader.isAtEnd else { throw .malformed(what: "record of a row") }
+      return .record(value)
+    case .none: throw .malformed(what: "type of a row's column")
     }
   }
 

@@ -34,7 +34,10 @@ extension CatalogSnapshot {
 
   /// Its row in `pg_type`.
   package func oid(of type: DeclaredType) -> UInt32 {
-    tables[type.id]?.partIDs[type.isArray ? .rowArrayType : .rowType] ?? type.id.rawValue
+    guard let domain = tables[type.id], domain.domain != nil else {
+      return SQLType(composite: type.id.rawValue, isArray: type.isArray).oid
+    }
+    return (type.isArray ? domain.partIDs[.rowArrayType] : nil) ?? type.id.rawValue
   }
 
   package func type(
@@ -60,7 +63,7 @@ extension CatalogSnapshot {
 
 extension TableDescriptor {
   /// Whether it is a type that a user made.
-  package var isType: Bool { labels != nil || domain != nil }
+  package var isType: Bool { labels != nil || domain != nil || isComposite }
 
   /// The columns of its primary key, whether the rows or an index keep that. Nil where it has none, or a deferrable one.
   package var immediateKeyPositions: [Int]? {

@@ -117,7 +117,8 @@ package struct KeyPlanner {
       return condition(column, .equal, elements, index)
     case .quantified(let function, let operand, let array, isAll: false):
       guard Comparison(function) == .equal, let column = keyColumn(operand), isFixed(array),
-        let element = array.type.kind.element, Self.areComparable(table.columns[column].type.kind, element)
+        let element = array.type.kind.element,
+        Self.areComparable(table.columns[column].type.kind, element, forEquality: true)
       else { return nil }
       return (column, Condition(comparison: .equal, values: [array], isArray: true, conjunct: index, isExact: false))
     case .or(let branches):
@@ -186,7 +187,9 @@ package struct KeyPlanner {
     _ column: Int, _ comparison: Comparison, _ values: [Expression], _ index: Int
   ) -> (Int, Condition)? {
     let kind = table.columns[column].type.kind
-    guard values.allSatisfy({ Self.areComparable(kind, $0.type.kind) }) else { return nil }
+    guard values.allSatisfy({ Self.areComparable(kind, $0.type.kind, forEquality: comparison == .equal) }) else {
+      return nil
+    }
     return (
       column,
       Condition(
@@ -223,8 +226,12 @@ package struct KeyPlanner {
   private static func isText(_ kind: TypeKind) -> Bool { kind == .text || kind == .varchar || kind == .name }
 
   /// Whether key order is the order in which these two types compare.
-  static func areComparable(_ column: TypeKind, _ value: TypeKind) -> Bool {
-    column == value || (isInteger(column) && isInteger(value)) || (isText(column) && isText(value))
+  /// The value has the collation of the comparison.
+  static func areComparable(_ column: TypeKind, _ value: TypeKind, forEquality: Bool = false) -> Bool {
+    guard column.hasSameOrder(as: value) || forEquality && !column.equatesOtherBytes && !value.equatesOtherBytes else {
+      return false
+    }
+    return column == value || (isInteger(column) && isInteger(value)) || (isText(column) && isText(value))
   }
 
   package static func hasExactKeys(_ kind: TypeKind) -> Bool {

@@ -36,7 +36,9 @@ package struct ScopeColumn: Sendable {
     value: Expression? = nil
   ) {
     self.name = name
-    self.type = type
+    // Outside of its own query, what `COLLATE` has said counts no more than a column's collation.
+    self.type =
+      type.kind.hasExplicitCollation ? SQLType(type.kind.collated(by: type.kind.collation), type.modifier) : type
     self.isHidden = isHidden
     self.tableOID = tableOID
     self.attributeNumber = attributeNumber

@@ -75,7 +75,7 @@ extension BackendMessage {
     case .parameterDescription(let types):
       out.writeMessage("t") { out in
         out.writeInteger(UInt16(clamping: types.count))
-        for type in types { out.writeInteger(type.kind.oid) }
+        for type in types { out.writeInteger(type.oid) }
       }
     case .rowDescription(let columns): Self.writeRowDescription(columns, encoding, into: &out)
     case .commandComplete(let tag): out.writeMessage("C") { $0.writeCString(tag) }
@@ -103,7 +103,7 @@ extension BackendMessage {
         out.writeCString(column.name, encoding)
         let type = column.type.kind
         out.writeMultipleIntegers(
-          column.tableOID, column.attributeNumber, type.oid, TypeCatalog.entry(type).length,
+          column.tableOID, column.attributeNumber, column.type.oid, TypeCatalog.entry(type).length,
           TypeCatalog.typmod(column.type),
           column.format.rawValue)
       }

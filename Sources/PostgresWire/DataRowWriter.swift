@@ -55,7 +55,7 @@ struct DataRowWriter {
     switch (datum, column.format) {
     case (.null, _): out.writeInteger(-1 as Int32)
     case (.int4(let value), .text): out.writeDecimalValue(Int64(value))
-    case (.int8(let value), .text): out.writeDecimalValue(value)
+    case (.int8(let value), .text) where column.type.kind != .money: out.writeDecimalValue(value)
     case (.int2(let value), .text): out.writeDecimalValue(Int64(value))
     case (.oid(let value), .text) where !column.type.kind.isObjectName: out.writeDecimalValue(Int64(value))
     case (.int4(let value), .binary): out.writeMultipleIntegers(4 as Int32, value)

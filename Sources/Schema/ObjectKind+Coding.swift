@@ -23,6 +23,15 @@ extension ByteWriter {
         writer.writeVarint(UInt64(label.number))
         writer.write(label.name)
       }
+    case .composite: write(UInt8(140))
+    case .collation(let collation):
+      write(UInt8(141))
+      write(collation.definition)
+      write(collation.provider == .icu)
+      write(collation.localeName)
+    case .installedExtension(let name):
+      write(UInt8(142))
+      write(name)
     case .partition(let partition):
       write(UInt8(6))
       write(partition)
@@ -119,6 +128,11 @@ extension ByteReader {
         try readArray(minimumSize: 2) { reader throws(CodingError) in
           EnumerationLabel(number: try reader.readNarrow(), name: try reader.readString())
         })
+    case 140: return .composite
+    case 141:
+      return .collation(
+        CollationDescriptor(try readCollation(), provider: try readBool() ? .icu : .libc, localeName: try readString()))
+    case 142: return .installedExtension(try readString())
     case 6: return .partition(try readPartition())
     case 7: return .materializedView(try readViewDefinition(hasNames: false), isPopulated: try readBool())
     case 8: return .domain(try readDomainDescriptor())

@@ -15,6 +15,11 @@ package enum ObjectKind: Sendable {
   case schema
   /// A type whose values are labels, in their order.
   case enumeration([EnumerationLabel])
+  /// A type whose values are rows. Its attributes are the descriptor's columns.
+  case composite
+  case collation(CollationDescriptor)
+  /// Says that a database has the extension of this name, in the descriptor's schema.
+  case installedExtension(String)
   /// Some of the rows of a partitioned table.
   case partition(Partition)
   case domain(DomainDescriptor)
@@ -176,6 +181,7 @@ extension TableDescriptor {
     case .view, .materializedView: return [.rowType, .rowArrayType, .viewRule]
     case .partition: return [.rowType, .rowArrayType] + checks.map { .constraint($0.name) }
     case .sequence, .schema, .enumeration, .function, .shared: return []
+    case .composite, .collation, .installedExtension: return []
     case .domain(let domain): return domain.checks.map { .constraint($0.name) } + [.rowArrayType]
     case .table where isIndex: return []
     case .table:

@@ -65,7 +65,7 @@ extension CatalogSnapshot {
     for (id, own) in pending where own.owner == transaction { tables[id] = own.newest }
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics)
+      retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)
   }
 
   /// Whether a transaction has made or emptied the table: nobody else has, or can have, rows in it.

@@ -64,6 +64,9 @@ extension CatalogSnapshot {
         all.append(Reference(dependency.relation, .columnType(id, column.type)))
       }
     }
+    if object.isComposite {
+      return all + object.visibleColumns.compactMap(\.type.ownObject).map { Reference(TableID($0)) }
+    }
     guard object.isTable else { return all }
     let functions = object.checks.flatMap(\.expression.recordedFunctions) + object.indexes.flatMap(\.recordedFunctions)
     all += functions.map { Reference($0) }
@@ -72,7 +75,12 @@ extension CatalogSnapshot {
         Reference(key.referencedTable, key.referencedIndex.map { .index($0) } ?? .primaryKey(key.referencedColumns)))
     }
     for column in object.columns where !column.isHidden {
-      if let type = column.type.kind.ownEnumeration { all.append(Reference(TableID(type))) }
+      if let type = column.type.ownObject { all.append(Reference(TableID(type))) }
+      // Each stored value of a composite type has the names and types of its fields.
+      if let type = column.type.composite.flatMap({ tables[TableID($0)] }) {
+        all += type.visibleColumns.map { Reference(type.id, .columnName($0.id, $0.name)) }
+        all += type.visibleColumns.map { Reference(type.id, .columnType($0.id, $0.type)) }
+      }
       switch column.defaultValue {
       case .nextValue(let sequence), .identity(_, let sequence): all.append(Reference(sequence))
       case .expression(let value, _), .generated(let value, _): all += value.recordedFunctions.map { Reference($0) }

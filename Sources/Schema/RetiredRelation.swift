@@ -109,7 +109,7 @@ extension CatalogSnapshot {
     }
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics)
+      retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)
   }
 }
 

@@ -15,6 +15,17 @@ extension ClientEncoding {
     do { return try toUTF8(bytes) } catch { throw SQLError(error) }
   }
 
+  /// A piece of a stream.
+  /// - Parameter rest: the beginning of a character, which the piece before has left, and this one leaves.
+  package func decoded(_ piece: [UInt8], rest: inout [UInt8]) throws(SQLError) -> [UInt8] {
+    guard converts else { return piece }
+    do {
+      let outcome = try beginningToUTF8(rest + piece)
+      rest = outcome.rest
+      return outcome.converted
+    } catch { throw SQLError(error) }
+  }
+
   package func encoded(_ bytes: [UInt8]) throws(SQLError) -> [UInt8] {
     guard converts else { return bytes }
     do { return try fromUTF8(bytes) } catch { throw SQLError(error) }
@@ -44,7 +55,7 @@ extension ClientEncoding {
     var bytes: [UInt8] = []
     BinaryFormat.write(value, as: type, settings: settings, into: &bytes)
     if text.allSatisfy({ $0 < 0x80 }) || type.kind.isObjectName { return bytes }
-    if [.array, .record].contains(type.kind.representation) { throw nestedText }
+    if [.array, .record].contains(type.kind.representation) || type.kind == .hstore { throw nestedText }
     return try encoded(bytes)
   }
 
@@ -62,6 +73,10 @@ extension ClientEncoding {
 extension SQLError {
   fileprivate init(_ failure: ClientEncoding.Untranslatable) {
     let bytes = failure.bytes.map { "0x" + String($0, radix: 16) }.joined(separator: " ")
+    if failure.isInvalid {
+      self.init(.characterNotInRepertoire, "invalid byte sequence for encoding \"\(failure.source.name)\": \(bytes)")
+      return
+    }
     self.init(
       .untranslatableCharacter,
       "character with byte sequence \(bytes) in encoding \"\(failure.source.name)\" has no equivalent in encoding "

@@ -16,7 +16,8 @@ package struct JSONRecords {
       case .precisionScale(let digits, let scale): name.modifiers = [Int(digits), Int(scale)]
       // That of an interval stands behind its fields, too.
       case .fraction(let digits) where type.kind != .interval: name.modifiers = [Int(digits)]
-      case .fraction, .none, .shape: break
+      case .fields(let mask, let digits): name.modifiers = [Int(mask)] + (digits < 0 ? [] : [Int(digits)])
+      case .fraction, .none, .shape, .composite: break
       }
       return name
     }
@@ -75,7 +76,7 @@ extension TypeNameSyntax {
 
   /// A type by the catalog's name for it.
   package init(_ type: SQLType) {
-    let element = type.kind.element.flatMap { $0.enumeration } ?? type.kind.enumeration
+    let element = type.kind.isOfExtension ? (type.kind.element ?? type.kind).oid : type.ownObject
     let names = element.map { ["#\($0)"] } ?? ["pg_catalog", TypeCatalog.entry(type.kind).internalName]
     self.init(
       names: names, modifiers: [], isArray: element != nil && type.kind.element != nil, location: nil)

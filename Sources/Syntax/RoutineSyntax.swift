@@ -4,6 +4,7 @@ import Expressions
 package struct CreateDomainSyntax: Sendable {
   package var name: RelationSyntax
   package var type: TypeNameSyntax
+  package var collation: [String]?
   package var constraints: [ConstraintSyntax]
 }
 

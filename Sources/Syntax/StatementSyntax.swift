@@ -52,7 +52,7 @@ package indirect enum StatementSyntax: Sendable {
   case maintain(command: String, analyzes: Bool, [RelationSyntax])
   case transaction(TransactionSyntax)
   case lockTables([RelationSyntax], mode: Int, isNoWait: Bool)
-  case createExtension(String, ifNotExists: Bool)
+  case typeDefinition(TypeDefinitionSyntax)
   /// Nil: all.
   case setConstraints([RelationSyntax]?, isDeferred: Bool)
   case listen(String)
@@ -91,6 +91,7 @@ package enum TransactionSyntax: Sendable {
 package enum ObjectTypeSyntax: String, Sendable {
   case table, view, sequence, index, schema, column, constraint, type, domain, function
   case materializedView = "materialized view"
+  case collation, `extension`
 }
 
 /// `ALTER TYPE … ADD VALUE …` and `… RENAME VALUE …`.
@@ -265,18 +266,16 @@ package struct TargetSyntax: Sendable {
   package var location: Int?
   /// What is set of the column, as `a[1]` and `j['x']` say it; none for all of it.
   package var subscripts: [SubscriptSyntax] = []
-  /// `SET a.b = …`.
-  package var field: String?
+  /// From the first field on, as in `SET a.b[1].c = …`.
+  package var steps: [TargetStep] = []
 
   package init(
-    name: String? = nil, value: ExpressionSyntax, location: Int? = nil, subscripts: [SubscriptSyntax] = [],
-    field: String? = nil
+    name: String? = nil, value: ExpressionSyntax, location: Int? = nil, subscripts: [SubscriptSyntax] = []
   ) {
     self.name = name
     self.value = value
     self.location = location
     self.subscripts = subscripts
-    self.field = field
   }
 }
 
@@ -451,7 +450,7 @@ package struct ColumnSyntax: Sendable {
   package var name: String
   package var type: TypeNameSyntax
   /// As `COLLATE` names it.
-  package var collation: String?
+  package var collation: [String]?
   package var constraints: [ConstraintSyntax]
   package var location: Int?
 }
@@ -538,7 +537,7 @@ package enum AlterationSyntax: Sendable {
   /// Nil drops the default.
   case setDefault(column: String, ExpressionSyntax?)
   case setNotNull(column: String, Bool)
-  case setType(column: String, TypeNameSyntax, collation: String?, using: ExpressionSyntax?)
+  case setType(column: String, TypeNameSyntax, collation: [String]?, using: ExpressionSyntax?)
   case addIdentity(column: String, always: Bool, [OptionSyntax])
   case dropIdentity(column: String, ifExists: Bool)
   /// `SET GENERATED …`, `SET INCREMENT …`, `RESTART`; `always` is nil where it is not said.

@@ -143,9 +143,6 @@ extension TreeReader {
   private func comment(_ body: ParseNode) -> StatementSyntax {
     let function = functionName(body["object"])
     let names = function.map { [$0.name.name] } ?? names(of: body["object"])
-    if body.string("objtype") == "OBJECT_EXTENSION" {
-      return .needless(command: "COMMENT", notice: "comments on extensions are not kept")
-    }
     if let kind = body.string("objtype"), kind == "OBJECT_ROLE" || kind == "OBJECT_DATABASE" {
       let text = body.string("comment").flatMap { $0.isEmpty ? nil : $0 }
       return .access(.comment(name: names.last ?? "", isOfRole: kind == "OBJECT_ROLE", text))
@@ -216,7 +213,7 @@ extension TreeReader {
     return .alterTable(type, relation(body["relation"]), alterations, ifExists: body.bool("missing_ok"))
   }
 
-  private mutating func alteration(_ command: ParseNode) throws(SQLError) -> AlterationSyntax? {
+  mutating func alteration(_ command: ParseNode) throws(SQLError) -> AlterationSyntax? {
     let name = command.string("name") ?? ""
     let isMissingFine = command.bool("missing_ok")
     let definition = command["def"]
@@ -240,9 +237,8 @@ extension TreeReader {
     case "AT_DropNotNull": return .setNotNull(column: name, false)
     case "AT_AlterColumnType":
       guard let node = definition?["ColumnDef"] else { return nil }
-      if let collation = node["collClause"]?.names("collname").last, !Self.isByteOrder(collation) { return nil }
       return .setType(
-        column: name, typeName(node["typeName"]), collation: node["collClause"]?.names("collname").last,
+        column: name, typeName(node["typeName"]), collation: node["collClause"]?.names("collname"),
         using: try optional(node["raw_default"]))
     case "AT_AddIdentity":
       guard let node = definition?["Constraint"] else { return nil }

@@ -179,9 +179,9 @@ extension TreeReader {
       var target = TargetSyntax(name: body.string("name"), value: value, location: body.location)
       for part in body.list("indirection") {
         if let bounds = part["A_Indices"] {
-          target.subscripts.append(try subscriptBounds(bounds))
+          target.append(try subscriptBounds(bounds))
         } else {
-          target.field = target.field ?? part["String"]?.string("sval") ?? "*"
+          target.steps.append(.field(part["String"]?.string("sval") ?? "*"))
         }
       }
       targets.append(target)

@@ -137,6 +137,7 @@ extension TreeReader {
     case "OBJECT_AGGREGATE": functionName(node).map { .function($0) }
     case "OBJECT_TYPE": .type(.type, relation(named: names(of: node)))
     case "OBJECT_DOMAIN": .type(.domain, relation(named: names(of: node)))
+    case "OBJECT_COLLATION": .type(.collation, relation(named: names(of: node)))
     case "OBJECT_SCHEMA": .schema(name)
     case "OBJECT_DATABASE": .database(name)
     case "OBJECT_TABLESPACE": .tablespace(name)

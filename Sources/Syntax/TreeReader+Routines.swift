@@ -4,18 +4,14 @@ import Values
 /// Domains, and functions that users write.
 extension TreeReader {
   package mutating func createDomain(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
-    if let collation = body["collClause"]?.names("collname").last, !Self.isByteOrder(collation) {
-      throw .unsupported(
-        "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".",
-        at: body["collClause"]?.location)
-    }
     var constraints: [ConstraintSyntax] = []
     for node in body.list("constraints") {
       if let constraint = node["Constraint"] { constraints.append(try self.constraint(constraint)) }
     }
     return .createDomain(
       CreateDomainSyntax(
-        name: relation(named: body.names("domainname")), type: typeName(body["typeName"]), constraints: constraints))
+        name: relation(named: body.names("domainname")), type: typeName(body["typeName"]),
+        collation: body["collClause"]?.names("collname"), constraints: constraints))
   }
 
   package mutating func alterDomain(_ body: ParseNode) throws(SQLError) -> StatementSyntax {

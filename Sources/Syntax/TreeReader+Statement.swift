@@ -9,8 +9,8 @@ extension TreeReader {
     case .unsupported, .transaction(.twoPhase): node.skip()
     // There are no pages to tidy.
     case .access, .needless, .reindex, .maintain: node.skip()
-    // The functions of extensions are built in, and no connection keeps a database from being dropped.
-    case .createExtension, .dropDatabase: node.skip()
+    // No connection keeps a database from being dropped.
+    case .dropDatabase: node.skip()
     default: break
     }
     return statement
@@ -20,6 +20,7 @@ extension TreeReader {
     let (tag, body) = node.tagged
     if let policy = try policy(tag, body) { return .policy(policy) }
     if let upkeep = tuning(tag, body) { return upkeep }
+    if let definition = try typeDefinition(tag, body) { return .typeDefinition(definition) }
     switch tag {
     case "MergeStmt": return try merge(body)
     case "DefineStmt" where body.peek("kind")?.string == "OBJECT_AGGREGATE": return createAggregate(body)
@@ -89,8 +90,6 @@ extension TreeReader {
     case "LockStmt":
       return .lockTables(
         body.list("relations").map { relation($0) }, mode: body.int("mode"), isNoWait: body.bool("nowait"))
-    case "CreateExtensionStmt":
-      return .createExtension(body.string("extname") ?? "", ifNotExists: body.bool("if_not_exists"))
     case "ConstraintsSetStmt":
       let names = body.list("constraints").map { relation($0) }
       return .setConstraints(names.isEmpty ? nil : names, isDeferred: body.bool("deferred"))

@@ -37,12 +37,7 @@ extension TreeReader {
   package mutating func column(_ node: ParseNode) throws(SQLError) -> ColumnSyntax {
     var column = ColumnSyntax(
       name: node.string("colname") ?? "", type: typeName(node["typeName"]), constraints: [], location: node.location)
-    if let collation = node["collClause"]?.names("collname").last, !Self.isByteOrder(collation) {
-      throw .unsupported(
-        "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".",
-        at: node["collClause"]?.location)
-    }
-    column.collation = node["collClause"]?.names("collname").last
+    column.collation = node["collClause"]?.names("collname")
     // The store compresses all values by its own method.
     if let method = node.peek("compression"), ["pglz", "lz4", "default"].contains(method.string) { method.skip() }
     for constraint in node.list("constraints") {
@@ -78,7 +73,7 @@ extension TreeReader {
   }
 
   /// The collations whose order is that of the bytes.
-  package static func isByteOrder(_ collation: String) -> Bool {
+  static func isByteOrder(_ collation: String) -> Bool {
     ["C", "POSIX", "default", "ucs_basic"].contains(collation)
   }
 
@@ -92,7 +87,9 @@ extension TreeReader {
     "bool_ops", "bpchar_ops", "bytea_ops", "date_ops", "float4_ops", "float8_ops", "int2_ops", "int4_ops", "int8_ops",
     "interval_ops", "jsonb_ops", "name_ops", "numeric_ops", "oid_ops", "text_ops", "time_ops", "timestamp_ops",
     "timestamptz_ops", "uuid_ops", "varchar_ops", "array_ops", "cidr_ops", "enum_ops", "inet_ops", "macaddr_ops",
-    "macaddr8_ops", "range_ops", "timetz_ops",
+    "macaddr8_ops", "range_ops", "timetz_ops", "bit_ops", "varbit_ops", "money_ops", "pg_lsn_ops", "xid8_ops",
+    "citext_ops",
+    "citext_pattern_ops", "btree_hstore_ops", "ltree_ops",
   ]
 
   package mutating func constraint(_ body: ParseNode) throws(SQLError) -> ConstraintSyntax {
@@ -232,11 +229,8 @@ extension TreeReader {
         "the operator class \"\(operatorClass)\"", hint: "Leave it out: values are kept in their type's own order.",
         at: location)
     }
-    if let collation = element.names("collation").last, !Self.isByteOrder(collation) {
-      throw .unsupported(
-        "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".")
-    }
-    if let node = element["expr"] { return try self.expression(node) }
-    return .column([element.string("name") ?? ""], at: nil)
+    let key = try optional(element["expr"]) ?? .column([element.string("name") ?? ""], at: nil)
+    let collation = element.names("collation")
+    return collation.isEmpty ? key : .collate(key, collation, at: nil)
   }
 }

@@ -195,10 +195,8 @@ package struct TreeReader {
 
   /// All operators are built in, so `OPERATOR(schema.+)` finds one only in `pg_catalog`.
   func operatorName(_ names: [String], at location: Int?) throws(SQLError) -> String? {
-    guard names.count < 2 || names[names.count - 2] == "pg_catalog" else {
-      throw SQLError(.undefinedFunction, "operator does not exist: \(names.joined(separator: "."))", at: location)
-    }
-    return names.last
+    // The binder looks for an extension in any other schema.
+    names.count < 2 || names[names.count - 2] == "pg_catalog" ? names.last : names.suffix(2).joined(separator: ".")
   }
 
   private mutating func operatorExpression(_ body: ParseNode) throws(SQLError) -> ExpressionSyntax {

@@ -58,6 +58,7 @@ extension CatalogNames {
     case "pg_char_to_encoding":
       if case .text(let name) = first, ["utf8", "utf-8", "unicode"].contains(name.lowercased()) { return .int4(6) }
       return .int4(-1)
+    case "pg_collation_actual_version": return try actualVersion(ofCollation: oid)
     case "pg_tablespace_location": return .text("")
     case "pg_get_function_result", "pg_get_function_arguments", "pg_get_function_identity_arguments":
       return signature(oid, function)
@@ -82,16 +83,16 @@ extension CatalogNames {
     case "pg_table_is_visible": return isVisible(relation: oid).map { .bool($0) } ?? .null
     case "pg_type_is_visible":
       if let kind = TypeCatalog.kind(oid: oid) {
-        guard let own = kind.ownEnumeration else { return .bool(true) }
+        guard let own = kind.ownEnumeration else {
+          return catalog.schema(ofBuiltIn: oid).map { .bool(isOnPath($0)) } ?? .null
+        }
         return catalog.tables[TableID(own)].map { .bool(isVisible($0)) } ?? .null
       }
-      if let domain = catalog.tables[TableID(oid)], domain.domain != nil { return .bool(isVisible(domain)) }
-      let owner = catalog.tables.values.first { $0.partIDs[.rowType] == oid || $0.partIDs[.rowArrayType] == oid }
-      return owner.map { .bool(isVisible($0)) } ?? .null
+      return catalog.declaredType(oid: oid).flatMap { catalog.tables[$0.id] }.map { .bool(isVisible($0)) } ?? .null
     case "pg_function_is_visible":
       if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(searchPath.contains(own.schema)) }
-      return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(true)
-    case "pg_collation_is_visible": return name(of: oid, as: .regcollation) == nil ? .null : .bool(true)
+      return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(qualifier(ofBuiltIn: oid).isEmpty)
+    case "pg_collation_is_visible": return catalog.collationName(oid) == nil ? .null : .bool(isVisible(collation: oid))
     // All others are built in.
     default: return .bool(true)
     }
@@ -161,7 +162,9 @@ extension CatalogNames {
 
   private func description(_ arguments: [Datum], ofColumn: Bool) -> Datum {
     guard case .oid(let oid)? = arguments.first else { return .null }
-    if let object = catalog.tables[TableID(TypeCatalog.kind(oid: oid)?.enumeration ?? oid)] {
+    if let object = catalog.tables[
+      TableID(SQLType(oid: oid).flatMap { $0.kind.element == nil ? $0.ownObject : nil } ?? oid)]
+    {
       guard ofColumn else { return object.comments[.whole].map { .text($0) } ?? .null }
       guard arguments.count > 1, case .int4(let number) = arguments[1],
         object.columns.indices.contains(Int(number) - 1)

@@ -9,11 +9,11 @@ import Values
 extension CatalogNames {
   /// SQL with names in the place of its marks and numbers. What stands inside of other strings stays as it is.
   package func naming(_ sql: String) -> String {
-    let bytes = Array(sql.utf8)
-    guard bytes.contains(UInt8(ascii: "#")) || bytes.firstRange(of: "::reg".utf8) != nil else { return sql }
+    let bytes = namingOperators(in: Array(sql.utf8))
     let tokens = Lexer.tokens(of: bytes)
     return bytes.replacingTokens(tokens) { index in
       let text = bytes[tokens[index].start..<tokens[index].end]
+      if let name = name(ofMark: text) ?? qualifiedFunction(at: index, tokens, bytes) { return name }
       if let object = object(markedBy: text) { return name(of: object) }
       guard text.first == UInt8(ascii: "'"), let type = type(ofCastAt: index + 1, tokens, bytes) else { return nil }
       let format = bindingContext.format
@@ -54,10 +54,14 @@ extension CatalogNames {
   private func type(ofCastAt index: Int, _ tokens: [Token], _ bytes: [UInt8]) -> SQLType? {
     guard index + 1 < tokens.count, bytes[tokens[index].start...].starts(with: "::".utf8) else { return nil }
     let text = bytes[tokens[index + 1].start..<tokens[index + 1].end]
+    let isArray = bytes[tokens[index + 1].end...].starts(with: "[]".utf8)
+    if let object = object(markedBy: text), object.isComposite || object.isTable {
+      return SQLType(composite: object.id.rawValue, isArray: isArray)
+    }
     let kind =
       object(markedBy: text).flatMap { $0.labels == nil ? $0.domain?.type.kind : $0.ownType }
       ?? (try? TypeCatalog.named(String(decoding: text, as: UTF8.self), modifiers: []))?.kind
     guard let kind, (kind.element ?? kind).isObjectName else { return nil }
-    return SQLType(bytes[tokens[index + 1].end...].starts(with: "[]".utf8) ? kind.array ?? kind : kind)
+    return SQLType(isArray ? kind.array ?? kind : kind)
   }
 }

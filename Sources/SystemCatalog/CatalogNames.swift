@@ -78,7 +78,7 @@ package final class CatalogNames: ObjectNames.Source {
     case .regrole: facts.name(of: RoleID(oid), in: catalog).map(Deparser.quoted)
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
     case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
-    case .regcollation: CollationNames.all.first { $0.value == oid }.map { Deparser.quoted($0.key) }
+    case .regcollation: collationName(oid)
     default: labels(of: type).first { $0.number == oid }?.name
     }
   }
@@ -135,11 +135,7 @@ package final class CatalogNames: ObjectNames.Source {
     case .regrole:
       return try facts.role(named: try Self.onlyPart(of: name), in: catalog).rawValue
     case .regcollation:
-      let collation = try QualifiedNameText.parts(of: name).last ?? ""
-      guard let oid = CollationNames.all[collation] else {
-        throw SQLError(.undefinedObject, "collation \"\(name)\" for encoding \"UTF8\" does not exist")
-      }
-      return oid
+      return try bindingContext.collation(named: try QualifiedNameText.parts(of: name), at: nil).oid
     case _ where type.enumeration != nil:
       let labels = labels(of: type)
       // Stored SQL has their numbers.
@@ -206,5 +202,7 @@ package final class CatalogNames: ObjectNames.Source {
 
 extension String {
   /// `character` for `bpchar`: what a type is called where no length is known.
-  fileprivate func replacingBlankPadded() -> String { replacing("bpchar", with: "character") }
+  fileprivate func replacingBlankPadded() -> String {
+    replacing("bpchar", with: "character").replacing("\"bit\"", with: "bit")
+  }
 }

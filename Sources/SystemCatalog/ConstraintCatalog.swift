@@ -36,7 +36,8 @@ enum ConstraintCatalog {
         vector(numbers),
         oids(
           keys.map { key in
-            key.column.flatMap { listed.table.columns[$0].collation } ?? TypeCatalog.entry(key.type.kind).collation
+            key.column.flatMap { listed.table.columns[$0].collation } ?? key.type.kind.order?.oid
+              ?? TypeCatalog.entry(key.type.kind).collation
           }),
         oids(keys.map { OperatorClass.standard(for: $0.type.kind) }),
         // DESC and NULLS FIRST.
@@ -92,6 +93,7 @@ enum ConstraintCatalog {
       row(relation, object, on: extensions, ProgramCatalog.languageExtension, "e")
     }
     var rows = [builtIn(schemas, RelationCatalog.schemaOID("sys", in: input.catalog))]
+    rows += TypeObjectCatalog.dependencies(in: input.catalog)
     rows += input.views.tables.filter { $0.schema == "sys" }.map { builtIn(classes, $0.oid) }
     for object in input.catalog.sortedObjects {
       let oid = object.id.rawValue

@@ -43,13 +43,14 @@ enum InformationSchema {
       "identity_cycle", "is_generated", "is_updatable", "column_default",
       "generation_expression", "identity_generation", "identity_start", "identity_increment", "identity_maximum",
       "identity_minimum",
-      "domain_catalog", "domain_schema", "domain_name",
+      "domain_catalog", "domain_schema", "domain_name", "collation_catalog", "collation_schema", "collation_name",
+      "interval_type",
     ] + typeColumns + lengthColumns
   ) { input in
     func row(
       _ schema: String, _ table: String, _ name: String, _ number: Int, _ type: SQLType, isNotNull: Bool = false,
       isUpdatable: Bool = false, _ defaults: Row? = nil, identity: SequenceDescriptor? = nil, isGenerated: Bool = false,
-      domain: TableDescriptor? = nil
+      domain: TableDescriptor? = nil, collation: UInt32? = nil
     ) -> Row {
       let names: Row = [
         .text(input.facts.database), .text(schema), .text(table), .text(name), .int4(Int32(number)),
@@ -60,8 +61,15 @@ enum InformationSchema {
         text($0.map { String($0) })
       }
       let domain = [domain.map { _ in input.facts.database }, domain?.schema, domain?.name].map(text)
-      return Row(
-        [names, defaults ?? [.null, .null, .null], bounds, domain, typeNames(type, input), lengths(type)].joined())
+      let named = collation.flatMap { input.catalog.collationName($0) }
+      var further: Row = [named.map { _ in input.facts.database }, named?.schema, named?.name, nil].map(text)
+      if type.kind == .interval, case .fields = type.modifier {
+        further[3] = .text(TypeCatalog.format(type).dropFirst("interval ".count).uppercased())
+      }
+      let parts: [Row] = [
+        names, defaults ?? [.null, .null, .null], bounds, domain, further, typeNames(type, input), lengths(type),
+      ]
+      return Row(parts.joined())
     }
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     func relation(_ oid: UInt32) -> String {
@@ -89,7 +97,8 @@ enum InformationSchema {
           row(
             object.schema, object.name, column.name, place + 1, column.type,
             isNotNull: column.isNotNull || domain?.domain?.isNotNull == true,
-            isUpdatable: table.isTable, defaults, identity: identity, isGenerated: isGenerated, domain: domain))
+            isUpdatable: table.isTable, defaults, identity: identity, isGenerated: isGenerated, domain: domain,
+            collation: column.collationOID))
       }
     }
     for view in input.views.tables {
@@ -111,10 +120,11 @@ enum InformationSchema {
   static func typeNames(_ type: SQLType, _ input: VirtualTables.Input) -> Row {
     let entry = TypeCatalog.entry(type.kind)
     let isArray = type.kind.element != nil && !type.kind.isVector
-    let own = type.kind.ownEnumeration.flatMap { input.catalog.tables[TableID($0)] }
+    let own = type.ownObject.flatMap { input.catalog.tables[TableID($0)] }
+    let schema = own?.schema ?? input.catalog.schema(ofBuiltIn: type.kind.oid) ?? "pg_catalog"
     return [
-      .text(isArray ? "ARRAY" : own == nil ? entry.sqlName : "USER-DEFINED"), .text(input.facts.database),
-      .text(own?.schema ?? "pg_catalog"), .text(own.map { (isArray ? "_" : "") + $0.name } ?? entry.internalName),
+      .text(isArray ? "ARRAY" : schema == "pg_catalog" ? entry.sqlName : "USER-DEFINED"), .text(input.facts.database),
+      .text(schema), .text(own.map { (isArray ? "_" : "") + $0.name } ?? entry.internalName),
     ]
   }
 
@@ -148,10 +158,12 @@ enum InformationSchema {
         if case .precisionScale(let digits, let behind) = type.modifier {
           (precision, scale) = (.int4(digits), .int4(behind))
         }
+      case .bit, .varbit: if case .length(let count) = type.modifier { length = .int4(count) }
       case .date: fraction = .int4(0)
       case .time, .timestamp, .timestampTZ, .interval:
         fraction = .int4(6)
         if case .fraction(let digits) = type.modifier { fraction = .int4(digits) }
+        if case .fields(_, let digits) = type.modifier, digits >= 0 { fraction = .int4(digits) }
       default: break
       }
     }

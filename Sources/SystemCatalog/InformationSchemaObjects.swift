@@ -210,7 +210,7 @@ enum InformationSchemaObjects {
       "collation_character_set_applicability", in: schema,
       ["collation_catalog", "collation_schema", "collation_name", "character_set_name"]
     ) { input in
-      CollationNames.all.keys.sorted().map { texts(input.facts.database, "pg_catalog", $0, "UTF8") }
+      input.catalog.collationNames.map { texts(input.facts.database, $0.schema, $0.name, "UTF8") }
     },
     VirtualTable(
       "character_sets", in: schema,
@@ -219,7 +219,7 @@ enum InformationSchemaObjects {
     VirtualTable(
       "collations", in: schema, ["collation_catalog", "collation_schema", "collation_name", "pad_attribute"]
     ) { input in
-      CollationNames.all.keys.sorted().map { texts(input.facts.database, "pg_catalog", $0, "NO PAD") }
+      input.catalog.collationNames.map { texts(input.facts.database, $0.schema, $0.name, "NO PAD") }
     },
   ]
 }

@@ -16,7 +16,8 @@ enum OwnCatalog {
     let entry = TypeCatalog.entry(domain.type.kind)
     var row: Row = [
       .oid(object.id.rawValue), .text(object.name), .oid(RelationCatalog.schemaOID(object.schema, in: catalog)),
-      .text("d"), .text(String(entry.category)), .oid(0), .oid(0), .oid(object.partIDs[.rowArrayType] ?? 0),
+      .text("d"), .text(domain.type.composite != nil && entry.kind == .record ? "C" : String(entry.category)), .oid(0),
+      .oid(0), .oid(object.partIDs[.rowArrayType] ?? 0),
       .text(String(entry.alignment)),
       .text(String(entry.storage)),
     ]
@@ -26,7 +27,7 @@ enum OwnCatalog {
     ]
     row += [
       .int2(entry.length), .bool(entry.isByValue), .bool(false), .text(","),
-      .oid(domain.base.map(catalog.oid) ?? domain.type.kind.oid), .oid(entry.collation),
+      .oid(domain.base.map(catalog.oid) ?? domain.type.oid), .oid(domain.type.kind.order?.oid ?? entry.collation),
     ]
     return row + [
       .owner, .bool(true), .int4(TypeCatalog.typmod(domain.type)), .bool(domain.isNotNull),
@@ -76,7 +77,9 @@ enum OwnCatalog {
     ]
     let types: Row = [
       .array(ArrayValue(inputs, of: .oid, lowerBound: 0)), .int2(Int16(inputs.count)),
-      !hasModes ? .null : list(inputs + function.columns.map { .oid($0.type.kind.oid) }, of: .oid),
+      !hasModes
+        ? .null
+        : list(inputs + function.columns.map { .oid($0.declared.map(catalog.oid) ?? $0.type.kind.oid) }, of: .oid),
       !hasModes ? .null : list(modes, of: .quotedChar),
       names.allSatisfy(\.isEmpty) ? .null : list(names.map { .text($0) }, of: .text),
       .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(body),
@@ -110,8 +113,12 @@ enum OwnCatalog {
 extension CatalogSnapshot {
   func declaredType(oid: UInt32) -> DeclaredType? {
     if tables[TableID(oid)]?.domain != nil { return DeclaredType(TableID(oid)) }
-    let owner = tables.values.first { $0.partIDs[.rowType] == oid || $0.partIDs[.rowArrayType] == oid }
-    return owner.map { DeclaredType($0.id, isArray: $0.partIDs[.rowArrayType] == oid) }
+    if let type = SQLType(oid: oid), let object = type.composite.flatMap({ tables[TableID($0)] }), object.hasRowType {
+      return DeclaredType(object.id, isArray: type.kind != .record)
+    }
+    return tables.values.first { $0.domain != nil && $0.partIDs[.rowArrayType] == oid }.map {
+      DeclaredType($0.id, isArray: true)
+    }
   }
 }
 

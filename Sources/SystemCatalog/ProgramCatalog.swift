@@ -6,10 +6,10 @@ import Values
 
 /// The relations of `pg_catalog` about what is built in: types, functions, operators. Tables bring the types of their rows.
 enum ProgramCatalog {
-  static let all = [
-    types, labels, functions, operators, casts, aggregates, methods, languages, collations, classes, families,
-    extensions, availableExtensions,
-  ]
+  static let all =
+    [
+      types, labels, functions, operators, casts, aggregates, methods, languages, classes, families,
+    ] + TypeObjectCatalog.all
 
   private static let schema = Datum.oid(11)
 
@@ -31,7 +31,9 @@ enum ProgramCatalog {
     ]
   ) { input in
     let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null]
-    var rows: [Row] = TypeCatalog.all.map { entry in
+    var rows: [Row] = TypeCatalog.all.compactMap { entry in
+      guard let place = input.catalog.schema(ofBuiltIn: entry.oid) else { return nil }
+      let schema = Datum.oid(RelationCatalog.schemaOID(place, in: input.catalog))
       let names: Row = [
         .oid(entry.oid), .text(entry.internalName), schema, .text(String(entry.type)), .text(String(entry.category)),
         .oid(entry.relation), .oid(entry.elementOID), .oid(entry.arrayOID), .text(String(entry.alignment)),
@@ -60,7 +62,8 @@ enum ProgramCatalog {
         ]
       }
       if let domain = object.domain { rows.append(OwnCatalog.type(object, domain, in: input.catalog, function)) }
-      guard let array = object.partIDs[.rowArrayType] else { continue }
+      guard object.domain != nil || object.hasRowType else { continue }
+      let array = input.catalog.oid(of: DeclaredType(object.id, isArray: true))
       let type = input.catalog.oid(of: DeclaredType(object.id))
       let own = Datum.oid(RelationCatalog.schemaOID(object.schema, in: input.catalog))
       let rest: Row = [.int2(-1), .bool(false), .bool(false), .text(","), .oid(0), .oid(0)]
@@ -117,7 +120,7 @@ enum ProgramCatalog {
   ) { input in
     // These rows serve every search path.
     let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
-    return builtIn
+    return builtIn + TypeObjectCatalog.functionRows(in: input.catalog)
       + input.catalog.sortedObjects.compactMap { object in
         object.function.map {
           OwnCatalog.function(object, $0, body: names.body(of: object), in: input.catalog) + [
@@ -154,7 +157,7 @@ enum ProgramCatalog {
         .int2(Int16(truncatingIfNeeded: defaultCount)), .text(source),
       ]
       return front + types + [schema, .owner, .float4(1)]
-    }
+    }.filter { !$0[0].isOfExtension }
 
   static let operators = VirtualTable(
     "pg_operator", from: .program,
@@ -168,7 +171,7 @@ enum ProgramCatalog {
       var values: Row = [.oid(oid), .text(name), .text(String(kind)), .bool(row.flag()), .bool(row.flag())]
       for _ in 0..<6 { values.append(.oid(row.number())) }
       return values + [schema, .owner]
-    }
+    }.filter { !$0[0].isOfExtension }
   }
 
   static let casts = VirtualTable(
@@ -181,7 +184,7 @@ enum ProgramCatalog {
         .oid(oid), .oid(row.number()), .oid(row.number()), .oid(row.number()), .text(String(row.character())),
         .text(String(row.character())),
       ]
-    }
+    }.filter { !$0[1].isOfExtension && !$0[2].isOfExtension }
   }
 
   static let aggregates = VirtualTable(
@@ -220,29 +223,6 @@ enum ProgramCatalog {
     return known.map { [.oid($0.oid), .text($0.name), .owner, .bool($0.name == "sql")] }
   }
 
-  /// The one collation under its names: the order of bytes.
-  static let collations = VirtualTable(
-    "pg_collation", from: .program,
-    [
-      "oid", "collname", "collnamespace", "collowner", "collprovider", "collisdeterministic", "collencoding",
-      "collcollate", "collctype",
-    ]
-  ) { _ in
-    let named: [(oid: UInt32, name: String, encoding: Int32, rule: String)] = [
-      (950, "C", -1, "C"), (951, "POSIX", -1, "POSIX"), (12_340, "ucs_basic", 6, "C"),
-    ]
-    var rows: [Row] = [
-      [.oid(100), .text("default"), schema, .owner, .text("d"), .bool(true), .int4(-1), .null, .null]
-    ]
-    for collation in named {
-      rows.append([
-        .oid(collation.oid), .text(collation.name), schema, .owner, .text("c"), .bool(true),
-        .int4(collation.encoding), .text(collation.rule), .text(collation.rule),
-      ])
-    }
-    return rows
-  }
-
   static let classes = VirtualTable(
     "pg_opclass", from: .program,
     [
@@ -266,19 +246,9 @@ enum ProgramCatalog {
 
   /// The id of `plpgsql`.
   static let languageExtension: UInt32 = 13_559
+}
 
-  /// `CREATE EXTENSION plpgsql` finds it there, as in PostgreSQL.
-  static let extensions = VirtualTable(
-    "pg_extension", from: .program, ["oid", "extname", "extowner", "extnamespace", "extversion"]
-  ) { _ in [[.oid(languageExtension), .text("plpgsql"), .owner, schema, .text("1.0")]] }
-
-  /// What `CREATE EXTENSION` takes: their functions are there without it.
-  static let availableExtensions = VirtualTable(
-    "pg_available_extensions", from: .program, ["name", "default_version", "installed_version", "comment"]
-  ) { _ in
-    [("plpgsql", "1.0"), ("pgcrypto", "1.3"), ("uuid-ossp", "1.1"), ("pg_stat_statements", "1.10")].map {
-      name, version in
-      [.text(name), .text(version), .text(version), .text("functions that are built in")]
-    }
-  }
+extension Datum {
+  /// Whether it is the id of a type, a function or an operator of an extension.
+  fileprivate var isOfExtension: Bool { if case .oid(let oid) = self { Extension.owning(oid) != nil } else { false } }
 }

@@ -60,7 +60,7 @@ enum RelationCatalog {
         + rest(method: isView ? 0 : 2, isView: isView)
     }
     for object in catalog.sortedObjects {
-      let (oid, type) = (object.id.rawValue, object.partIDs[.rowType] ?? 0)
+      let (oid, type) = (object.id.rawValue, SQLType(composite: object.id.rawValue).oid)
       // Its own row is the first; those of its indexes follow.
       let first = rows.count
       defer {
@@ -90,6 +90,8 @@ enum RelationCatalog {
       case .view:
         rows.append(
           row(oid, object.name, object.schema, "v", object.columns.count) + rest(type: type, isView: true))
+      case .composite: rows.append(row(oid, object.name, object.schema, "c", object.columns.count) + rest(type: type))
+      case .collation, .installedExtension: break
       case .sequence: rows.append(row(oid, object.name, object.schema, "S", 3) + rest(file: oid))
       case .partition(let partition):
         guard let table = catalog.tables[partition.table] else { continue }
@@ -124,9 +126,10 @@ enum RelationCatalog {
       let entry = TypeCatalog.entry(type.kind)
       let isArray = type.kind.element != nil && !type.kind.isVector
       let own: Row = [
-        .oid(relation), .text(name), .oid(type.kind.oid), .int2(entry.length), .int2(Int16(clamping: number)),
+        .oid(relation), .text(name), .oid(type.oid), .int2(entry.length), .int2(Int16(clamping: number)),
         .int4(TypeCatalog.typmod(type)), .int4(isArray ? 1 : 0), .bool(entry.isByValue),
-        .text(String(entry.alignment)), .text(String(entry.storage)), .oid(collation ?? entry.collation), .int4(-1),
+        .text(String(entry.alignment)), .text(String(entry.storage)),
+        .oid(collation ?? type.kind.order?.oid ?? entry.collation), .int4(-1),
         .int4(-1), .bool(true), .bool(isNotNull),
       ]
       let plain: Row = [.bool(false), .bool(false), .text(""), .text(""), .bool(false)]
@@ -283,7 +286,12 @@ extension DefaultValue {
 
 extension TableDescriptor {
   /// Whether `pg_class` has it.
-  package var isRelation: Bool { !isSchema && !isShared && !isType && function == nil }
+  package var isRelation: Bool {
+    isComposite || !isSchema && !isShared && !isType && function == nil && collation == nil && extensionName == nil
+  }
+
+  /// Whether `pg_type` has a composite type for it.
+  var hasRowType: Bool { isComposite || partIDs[.rowType] != nil }
 
   /// `pg_class.relfilenode`, of what has rows of its own: those of a partitioned table are its partitions'.
   var fileNumber: UInt32? {
@@ -301,6 +309,11 @@ extension TableDescriptor {
     for (part, text) in comments {
       switch part {
       case .whole where labels != nil: listed.append(ListedComment(oid: ownType.oid, relation: types, text: text))
+      case .whole where isComposite:
+        listed.append(ListedComment(oid: SQLType(composite: id.rawValue).oid, relation: types, text: text))
+      case .whole where collation != nil || extensionName != nil:
+        let relation = collation == nil ? TypeObjectCatalog.extensionClass : TypeObjectCatalog.collationClass
+        listed.append(ListedComment(oid: id.rawValue, relation: relation, text: text))
       case .whole where domain != nil: listed.append(ListedComment(oid: id.rawValue, relation: types, text: text))
       case .whole where function != nil:
         listed.append(ListedComment(oid: id.rawValue, relation: functions, text: text))

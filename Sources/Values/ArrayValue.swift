@@ -22,7 +22,8 @@ public final class ArrayValue: Sendable {
     precondition(
       dimensions.isEmpty ? elements.isEmpty : dimensions.reduce(1) { $0 * Int($1.count) } == elements.count,
       "\(elements.count) elements do not fill the dimensions \(dimensions)")
-    self.elementType = elementType
+    // A collation belongs to the column or expression.
+    self.elementType = elementType.collated(by: nil)
     self.dimensions = dimensions
     self.elements = elements
   }
@@ -75,8 +76,8 @@ public final class ArrayValue: Sendable {
 
 extension ArrayValue {
   /// PostgreSQL's order: element by element (NULL is greatest), then the fewer elements, dimensions, and lower subscripts.
-  static func compare(_ a: ArrayValue, _ b: ArrayValue) -> Int {
-    let type = SQLType(a.elementType)
+  static func compare(_ a: ArrayValue, _ b: ArrayValue, as element: TypeKind? = nil) -> Int {
+    let type = SQLType(element ?? a.elementType)
     for index in 0..<min(a.elements.count, b.elements.count) {
       let order = Datum.compare(a.elements[index], b.elements[index], as: type)
       if order != 0 { return order }

@@ -34,7 +34,7 @@ package enum BinaryFormat {
         }
         return .bytes(bytes)
       case .timeTZ: return .bytes(try readZonedTime(bytes).held)
-      default: return .bytes(bytes)
+      default: return .bytes(try HeldBytes.parse(binary: bytes, as: type.kind) ?? bytes)
       }
     case .uuid: return .uuid(UUIDValue(high: try reader.read(), low: try reader.read()))
     case .date:
@@ -66,9 +66,37 @@ package enum BinaryFormat {
     case .oid: return .oid(try reader.read())
     case .array: return .array(try readArray(&reader, as: type, settings))
     case .range: return .range(try readRange(&reader, as: type, settings))
-    case .record, .none:
+    case .record: return .record(try readRecord(&reader, as: type, settings))
+    case .none:
       throw SQLError(.featureNotSupported, "cannot accept a value of type \(TypeCatalog.format(SQLType(type.kind)))")
     }
+  }
+
+  /// The number of fields, then of each its type, and its value behind its length.
+  private static func readRecord(
+    _ reader: inout BigEndianReader, as type: SQLType, _ settings: FormatSettings
+  ) throws(SQLError) -> RecordValue {
+    let fields = try type.fields(settings)
+    let count: Int32 = try reader.read()
+    guard count == fields.count else {
+      throw SQLError(.datatypeMismatch, "wrong number of columns: \(count), expected \(fields.count)")
+    }
+    var values: [Datum] = []
+    for field in fields {
+      let (oid, length): (UInt32, Int32) = (try reader.read(), try reader.read())
+      // As in PostgreSQL, only two built-in types are compared: a client may name a domain.
+      guard oid == field.type.oid || max(oid, field.type.oid) >= 10_000 else {
+        throw SQLError(
+          .datatypeMismatch,
+          "binary data has type \(oid) instead of expected \(field.type.oid) in record column \(values.count + 1)")
+      }
+      guard length >= -1, Int(length) <= reader.remainingCount else {
+        throw SQLError(.invalidBinaryRepresentation, "insufficient data left in message")
+      }
+      var part = reader.take(max(0, Int(length)))
+      values.append(length < 0 ? .null : try parse(part.readRest()[...], as: field.type, settings: settings))
+    }
+    return try RecordValue(values, fields: fields, of: type, settings)
   }
 
   /// How many dimensions, whether there are NULLs, the type of the elements; count and lower bound of each dimension; then
@@ -88,7 +116,7 @@ package enum BinaryFormat {
     let flags: Int32 = try reader.read()
     guard flags == 0 || flags == 1 else { throw malformed("invalid array flags") }
     let elementOID: UInt32 = try reader.read()
-    guard elementOID == kind.oid else {
+    guard elementOID == type.element(kind).oid else {
       let sent = TypeCatalog.kind(oid: elementOID).map { TypeCatalog.format(SQLType($0)) } ?? "???"
       throw SQLError(
         .datatypeMismatch,
@@ -121,7 +149,7 @@ package enum BinaryFormat {
         throw malformed("insufficient data left in message")
       }
       var part = reader.take(Int(length))
-      elements.append(try read(&part, as: SQLType(kind), settings))
+      elements.append(try read(&part, as: type.element(kind), settings))
       guard part.isAtEnd else { throw malformed("improper binary format in array element \(elements.count)") }
     }
     return ArrayValue(elements, of: kind, dimensions: dimensions)
@@ -187,7 +215,7 @@ package enum BinaryFormat {
         bytes.appendBigEndian(time.time)
         bytes.appendBigEndian(-time.secondsEast)
       } else {
-        bytes.append(contentsOf: value)
+        bytes.append(contentsOf: HeldBytes.binary(value, as: type.kind) ?? value)
       }
     case .uuid(let value):
       bytes.appendBigEndian(value.high)
@@ -201,12 +229,12 @@ package enum BinaryFormat {
       bytes.append(contentsOf: value.utf8)
     case .oid where type.kind.enumeration != nil: TextFormat.write(datum, as: type, settings: settings, into: &bytes)
     case .oid(let value): bytes.appendBigEndian(value)
-    case .array(let value): write(value, settings, into: &bytes)
+    case .array(let value): write(value, of: type.element(value.elementType), settings, into: &bytes)
     case .range(let value): write(value, settings, into: &bytes)
     case .record(let value):
       bytes.appendBigEndian(Int32(value.values.count))
       for (value, field) in zip(value.values, value.fields) {
-        bytes.appendBigEndian(field.type.kind.oid)
+        bytes.appendBigEndian(field.type.oid)
         if value.isNull {
           bytes.appendBigEndian(-1 as Int32)
         } else {
@@ -216,10 +244,12 @@ package enum BinaryFormat {
     }
   }
 
-  private static func write(_ array: ArrayValue, _ settings: FormatSettings, into bytes: inout [UInt8]) {
+  private static func write(
+    _ array: ArrayValue, of type: SQLType, _ settings: FormatSettings, into bytes: inout [UInt8]
+  ) {
     bytes.appendBigEndian(Int32(array.dimensions.count))
     bytes.appendBigEndian(array.elements.contains(where: \.isNull) ? 1 as Int32 : 0)
-    bytes.appendBigEndian(array.elementType.oid)
+    bytes.appendBigEndian(type.oid)
     for dimension in array.dimensions {
       bytes.appendBigEndian(dimension.count)
       bytes.appendBigEndian(dimension.lowerBound)
@@ -228,7 +258,7 @@ package enum BinaryFormat {
       if element.isNull {
         bytes.appendBigEndian(-1 as Int32)
       } else {
-        writeBehindLength(element, as: SQLType(array.elementType), settings, into: &bytes)
+        writeBehindLength(element, as: type, settings, into: &bytes)
       }
     }
   }

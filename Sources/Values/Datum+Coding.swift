@@ -48,7 +48,14 @@ extension ByteWriter {
     for element in array.elements { write(element) }
   }
 
-  package mutating func write(_ kind: TypeKind) { writeVarint(UInt64(kind.oid)) }
+  /// The object id. Before it stand a mark and the collation, if that is one of ICU.
+  package mutating func write(_ kind: TypeKind) {
+    if let order = kind.order {
+      writeVarint(TypeKind.collationMark)
+      write(order.definition)
+    }
+    writeVarint(UInt64(kind.oid))
+  }
 
   private mutating func tagged(_ tag: UInt8, _ body: (inout ByteWriter) -> Void) {
     write(tag)
@@ -79,6 +86,13 @@ extension ByteWriter {
     write(type.kind)
     switch type.modifier {
     case .none, .shape: write(UInt8(0))
+    case .composite(let object):
+      write(UInt8(140))
+      writeVarint(UInt64(object))
+    case .fields(let mask, let digits):
+      write(UInt8(141))
+      writeSigned(Int64(mask))
+      writeSigned(Int64(digits))
     case .length(let length):
       write(UInt8(1))
       writeSigned(Int64(length))
@@ -201,10 +215,16 @@ extension ByteReader {
   }
 
   package mutating func readTypeKind() throws(CodingError) -> TypeKind {
-    guard let oid = UInt32(exactly: try readVarint()), let kind = TypeCatalog.kind(oid: oid) else {
+    var (number, collation): (UInt64, Collation?) = (try readVarint(), nil)
+    if number == TypeKind.collationMark {
+      let definition = try readCollation()
+      do { collation = try Collation.of(definition) } catch { throw .malformed(what: "collation") }
+      number = try readVarint()
+    }
+    guard let oid = UInt32(exactly: number), let kind = TypeCatalog.kind(oid: oid) else {
       throw .malformed(what: "type")
     }
-    return kind
+    return kind.collated(by: collation)
   }
 
   private mutating func readOID() throws(CodingError) -> UInt32 {
@@ -244,6 +264,9 @@ extension ByteReader {
     case 2:
       return SQLType(kind, .precisionScale(try readInteger(in: 1...1000), try readInteger(in: -1000...1000)))
     case 3: return SQLType(kind, .fraction(try readInteger(in: 0...6)))
+    case 140: return SQLType(kind, .composite(try readOID()))
+    case 141:
+      return SQLType(kind, .fields(try readInteger(in: 1...IntervalMask.all), fraction: try readInteger(in: -1...6)))
     default: throw .malformed(what: "type modifier")
     }
   }
@@ -266,4 +289,9 @@ extension ByteReader {
     error.context = try text()
     return error
   }
+}
+
+extension TypeKind {
+  /// No type has this object id.
+  fileprivate static let collationMark: UInt64 = 140
 }

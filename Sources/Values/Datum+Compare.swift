@@ -1,6 +1,6 @@
 import Glibc
 
-// PostgreSQL's btree order of each type, in the C collation: text by its UTF-8 bytes, never Swift's canonical order.
+// PostgreSQL's btree order of each type. Text without a collation goes by its UTF-8 bytes, never Swift's canonical order.
 
 extension Datum {
   package var isNull: Bool { if case .null = self { true } else { false } }
@@ -34,8 +34,10 @@ extension Datum {
     }
   }
 
-  /// As `compare`, with `char(n)`'s rule that trailing blanks do not count.
+  /// As `compare`, with the type's collation, and with its rule that trailing blanks or the case of letters do not count.
   package static func compare(_ a: Datum, _ b: Datum, as type: SQLType) -> Int {
+    if type.kind.collationNumber != 0, let order = type.kind.order { return compare(a, b, as: type.kind, by: order) }
+    if type.kind == .citext { return compare(a.equated(as: .citext), b.equated(as: .citext)) }
     if type.kind == .char, case .text(let x) = a, case .text(let y) = b {
       return orderBytes(x, y) { $0.droppingTrailingBlanks }
     }
@@ -46,6 +48,7 @@ extension Datum {
   /// Every value has to be held as its type is.
   package func orderLead(as type: SQLType) -> UInt64 {
     switch (self, type.kind) {
+    case _ where type.kind.collationNumber != 0: 0
     case (.int2(let value), .int2): Self.lead(Int64(value))
     case (.int4(let value), .int4): Self.lead(Int64(value))
     case (.int8(let value), .int8), (.timestamp(let value), .timestamp), (.timestampTZ(let value), .timestampTZ):
@@ -193,9 +196,10 @@ extension Datum {
 }
 
 extension Datum {
-  /// The value as `GroupKey` wants it: `character(n)` without its padding.
+  /// The value as `GroupKey` wants it: `character(n)` without its padding, and one value for all texts that are equal.
   package func groupable(as type: TypeKind) -> Datum {
-    if type == .char, case .text(let text) = self { .text(text.withoutTrailingBlanks) } else { self }
+    if type.equatesOtherBytes { return equated(as: type) }
+    return if type == .char, case .text(let text) = self { .text(text.withoutTrailingBlanks) } else { self }
   }
 }
 

@@ -14,6 +14,12 @@ extension Datum {
     case (.numeric(let value), .precisionScale(let precision, let scale)):
       return .numeric(try value.rounded(precision: Int(precision), scale: Int(scale)))
     case (.time(let value), .fraction(let digits)): return .time(Datum.rounded(value, fraction: digits) ?? value)
+    case (.bytes(let held), .length(let length)):
+      return .bytes(try BitString(held: held).fitted(to: Int(length), as: type.kind, explicitCast: explicitCast).held)
+    case (.interval(let value), .fields(let mask, let digits)):
+      return try Datum.interval(try IntervalMask(mask)?.truncated(value) ?? value)
+        .applyingModifier(of: SQLType(.interval, .fraction(digits)), explicitCast: explicitCast)
+    case (_, .composite): return self
     case (.bytes(let held), .fraction(let digits)):
       guard var value = ZonedTime(held: held) else { return self }
       value.time = Datum.rounded(value.time, fraction: digits) ?? value.time

@@ -35,11 +35,18 @@ package struct EnumerationLabel: Hashable, Sendable {
   }
 }
 
-/// The labels of some types, without a catalog: what tablets get along with an expression that asks for them.
+/// The labels and fields of some types, without a catalog: what tablets get along with an expression that asks for them.
 package final class EnumerationLabels: ObjectNames.Source {
   package let labels: [TypeKind: [EnumerationLabel]]
 
-  package init(_ labels: [TypeKind: [EnumerationLabel]]) { self.labels = labels }
+  private let composites: [UInt32: [RecordValue.Field]]
+
+  package init(_ labels: [TypeKind: [EnumerationLabel]], composites: [UInt32: [RecordValue.Field]] = [:]) {
+    self.labels = labels
+    self.composites = composites
+  }
+
+  package func fields(of composite: UInt32) -> [RecordValue.Field]? { composites[composite] }
 
   package func name(of oid: UInt32, as type: TypeKind) -> String? { labels[type]?.first { $0.number == oid }?.name }
 

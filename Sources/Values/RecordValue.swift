@@ -1,6 +1,6 @@
 package import Coding
 
-/// A row as a value: `ROW(1, 'a')`, or a table's name where a value is wanted. It lives in queries only; no column holds one.
+/// A row as a value: `ROW(1, 'a')`, or a table's name where a value is wanted, or a value of a composite type. It knows its fields.
 public final class RecordValue: Sendable {
   public struct Field: Hashable, Sendable {
     public var name: String
@@ -93,7 +93,7 @@ extension ByteWriter {
 extension ByteReader {
   /// - Parameter depth: how many records this one lies in.
   /// - Throws: `malformed` for what `write` never produces.
-  mutating func readRecordValue(depth: Int) throws(CodingError) -> RecordValue {
+  package mutating func readRecordValue(depth: Int) throws(CodingError) -> RecordValue {
     guard depth < RecordValue.depthMax else { throw .malformed(what: "depth of a record") }
     var (fields, values): ([RecordValue.Field], [Datum]) = ([], [])
     for _ in 0..<(try readCount(minimumSize: 3)) {

@@ -64,7 +64,7 @@ public enum Representation: UInt8, Hashable, Sendable, CaseIterable {
   case oid = 20
   case array = 21
   case range = 22
-  /// A row as a value. There are no columns of this type.
+  /// A row as a value.
   case record = 23
   /// There are no values here: a type that is known by name only, or a pseudo-type.
   case none = 0
@@ -75,6 +75,10 @@ public struct TypeKind: Hashable, Sendable {
   /// `pg_type.oid`. Built-in types have PostgreSQL's own, since drivers choose codecs by them.
   public let oid: UInt32
   public let representation: Representation
+  /// Whether `COLLATE` gave it its collation. That is neither stored nor sent.
+  @usableFromInline package var hasExplicitCollation = false
+  /// Of its `collation`; 0 for the default one.
+  @usableFromInline var collationNumber: UInt16 = 0
 
   @inlinable init(_ oid: UInt32, _ representation: Representation) {
     self.oid = oid
@@ -175,4 +179,8 @@ public enum TypeModifier: Hashable, Sendable {
   case fraction(Int32)
   /// Of a row value: the number under which the statement's binder knows its fields. It is neither stored nor sent.
   case shape(Int32)
+  /// Of a row value: the id of the catalog's object that says its fields, a composite type or a relation.
+  case composite(UInt32)
+  /// Of an interval: PostgreSQL's mask of its fields, and digits of fractional seconds or −1.
+  case fields(Int32, fraction: Int32)
 }

@@ -22,6 +22,7 @@ package enum TextFormat {
     case .boolean: return .bool(try parseBoolean(text))
     case .int2: return .int2(try parseInteger(text, typeName: "smallint"))
     case .int4: return .int4(try parseInteger(text, typeName: "integer"))
+    case .int8 where type.kind == .money: return .int8(try MoneyText.parse(text))
     case .int8: return .int8(try parseInteger(text, typeName: "bigint"))
     case .float4: return .float4(try FloatText.parse(text, as: Float.self, typeName: "real"))
     case .float8: return .float8(try FloatText.parse(text, as: Double.self, typeName: "double precision"))
@@ -38,7 +39,9 @@ package enum TextFormat {
       case .macaddr: return .bytes(try HardwareAddress.parse(text, count: 6, typeName: "macaddr"))
       case .macaddr8: return .bytes(try HardwareAddress.parse(text, count: 8, typeName: "macaddr8"))
       case .timeTZ: return .bytes(try DateTimeParser(text, as: .timeTZ, settings: settings, now: now).zonedTime().held)
-      default: return .bytes(try ByteaText.parse(text))
+      default:
+        if let held = try HeldBytes.parse(text, as: type.kind) { return .bytes(held) }
+        return .bytes(try ByteaText.parse(text))
       }
     case .uuid: return .uuid(try parseUUID(text))
     case .date: return .date(try DateTimeParser(text, as: .date, settings: settings, now: now).date())
@@ -47,7 +50,10 @@ package enum TextFormat {
       return .timestamp(try DateTimeParser(text, as: .timestamp, settings: settings, now: now).timestamp())
     case .timestampTZ:
       return .timestampTZ(try DateTimeParser(text, as: .timestampTZ, settings: settings, now: now).instant())
-    case .interval: return .interval(try IntervalFields.all.parse(text, style: settings.intervalStyle))
+    case .interval:
+      let fields =
+        if case .fields(let mask, _) = type.modifier { IntervalMask(mask)?.fields } else { IntervalFields?.none }
+      return .interval(try (fields ?? .all).parse(text, style: settings.intervalStyle))
     case .json:
       try JSONText.validate(text)
       return .json(text)
@@ -57,7 +63,7 @@ package enum TextFormat {
         type.kind.isObjectName ? try parseObjectName(text, as: type.kind, settings: settings) : try parseOID(text))
     case .array: return .array(try parseArray(text, as: type, settings: settings, now: now))
     case .range: return .range(try RangeText.parse(text, as: type.kind, settings: settings, now: now))
-    case .record: throw SQLError(.featureNotSupported, "input of anonymous composite types is not implemented")
+    case .record: return .record(try RecordText.parse(text, as: type, settings: settings, now: now))
     case .none:
       throw SQLError(.featureNotSupported, "cannot accept a value of type \(TypeCatalog.format(SQLType(type.kind)))")
     }
@@ -70,7 +76,7 @@ package enum TextFormat {
       throw SQLError(.featureNotSupported, "cannot accept a value of type \(TypeCatalog.format(type))")
     }
     func element(_ text: String) throws(SQLError) -> Datum {
-      try parseUnmodified(text, as: SQLType(kind), settings: settings, now: now)
+      try parseUnmodified(text, as: type.element(kind), settings: settings, now: now)
     }
     if type.kind.isVector { return try ArrayText.parseVector(text, of: kind, element) }
     return try ArrayText.parse(text, of: kind, delimiter: TypeCatalog.entry(kind).delimiter, element)
@@ -107,6 +113,7 @@ package enum TextFormat {
     case .bool(let value): bytes.append(UInt8(ascii: value ? "t" : "f"))
     case .int2(let value): writeInteger(Int64(value), into: &bytes)
     case .int4(let value): writeInteger(Int64(value), into: &bytes)
+    case .int8(let value) where type.kind == .money: MoneyText.write(value, into: &bytes)
     case .int8(let value): writeInteger(value, into: &bytes)
     case .oid(let value):
       if type.kind.isObjectName {
@@ -141,7 +148,9 @@ package enum TextFormat {
         bytes.append(contentsOf: (address?.text(isNetwork: type.kind == .cidr) ?? "").utf8)
       case .macaddr, .macaddr8: bytes.append(contentsOf: HardwareAddress.text(value).utf8)
       case .timeTZ: ZonedTime(held: value)?.write(into: &bytes)
-      default: ByteaText.write(value, as: settings.byteaOutput, into: &bytes)
+      default:
+        if let text = HeldBytes.text(value, as: type.kind) { return bytes.append(contentsOf: text) }
+        ByteaText.write(value, as: settings.byteaOutput, into: &bytes)
       }
     case .uuid(let value): write(value, into: &bytes)
     case .date(let value): writeDate(value, settings: settings, into: &bytes)

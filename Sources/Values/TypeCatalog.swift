@@ -84,7 +84,7 @@ package enum TypeCatalog {
       // cid, refcursor, cstring, regconfig, regdictionary
       TypeKind(29, .oid), TypeKind(1790, .text), TypeKind(2275, .text), TypeKind(3734, .oid), TypeKind(3769, .oid),
     ]
-    return Dictionary(uniqueKeysWithValues: kinds.map { ($0.oid, $0.representation) })
+    return Dictionary(uniqueKeysWithValues: (kinds + TypeKind.further).map { ($0.oid, $0.representation) })
   }()
 
   /// Names of which SQL has another one than the catalog.
@@ -125,14 +125,19 @@ package enum TypeCatalog {
   package static func kind(oid: UInt32) -> TypeKind? { TypeKind.made(oid: oid) ?? entry(oid: oid)?.kind }
 
   /// As SQL writes it. The names of enumerations are in the catalog: `"#16384"` stands for one, by the catalog's object.
-  package static func name(_ kind: TypeKind) -> String { kind.enumeration.map { "\"#\($0)\"" } ?? entry(kind).sqlName }
+  package static func name(_ kind: TypeKind) -> String {
+    (kind.isOfExtension ? kind.oid : kind.enumeration).map { "\"#\($0)\"" } ?? entry(kind).sqlName
+  }
 
   /// As PostgreSQL's `format_type`: `character varying(10)`, `timestamp(3) without time zone`, `integer[]`.
   package static func format(_ type: SQLType) -> String {
     if let element = type.kind.element, !type.kind.isVector { return format(SQLType(element, type.modifier)) + "[]" }
     let name = name(type.kind)
     switch type.modifier {
-    case .none, .shape: return type.kind == .char ? "bpchar" : name
+    case .none, .shape: return type.kind == .char ? "bpchar" : type.kind == .bit ? "\"bit\"" : name
+    case .composite(let object): return "\"#\(object)\""
+    case .fields(let mask, let digits):
+      return "\(name) \(IntervalMask(mask)?.words ?? "")" + (digits < 0 ? "" : "(\(digits))")
     case .length(let length): return "\(name)(\(length))"
     case .precisionScale(let precision, let scale): return "\(name)(\(precision),\(scale))"
     case .fraction(let digits):
@@ -151,6 +156,10 @@ extension TypeCatalog {
       "bigserial": .int8, "serial8": .int8, "smallserial": .int2, "serial2": .int2,
     ]
     for entry in all {
+      if entry.kind.isOfExtension {
+        kinds["#\(entry.oid)"] = entry.kind
+        continue
+      }
       kinds[entry.internalName] = entry.kind
       if sqlNames[entry.oid] != nil { kinds[entry.sqlName] = entry.kind }
     }
@@ -173,9 +182,9 @@ extension TypeCatalog {
       if modifiers.count > 1 { throw SQLError(.invalidParameterValue, "invalid type modifier") }
     }
     switch kind {
-    case .varchar, .char:
+    case .varchar, .char, .bit, .varbit:
       try onlyOne()
-      let shown = kind == .char ? "char" : "varchar"
+      let shown = kind == .char ? "char" : entry(kind).internalName
       if first < 1 { throw SQLError(.invalidParameterValue, "length for type \(shown) must be at least 1") }
       if first > lengthMax {
         throw SQLError(.invalidParameterValue, "length for type \(shown) cannot exceed \(lengthMax)")
@@ -212,16 +221,15 @@ extension TypeCatalog {
 // MARK: - pg_attribute.atttypmod
 
 extension TypeCatalog {
-  private static let intervalFullRange: Int32 = 0x7fff
-
   /// The modifier as PostgreSQL's integer; −1 for none.
   package static func typmod(_ type: SQLType) -> Int32 {
     switch type.modifier {
-    case .none, .shape: -1
-    case .length(let length): length &+ 4
+    case .none, .shape, .composite: -1
+    case .fields(let mask, let digits): mask << 16 | digits & 0xffff
+    case .length(let length): (type.kind.element ?? type.kind).isBitString ? length : length &+ 4
     case .precisionScale(let precision, let scale): ((precision << 16) | (scale & 0x7ff)) &+ 4
     case .fraction(let digits):
-      (type.kind.element ?? type.kind) == .interval ? (intervalFullRange << 16) | digits : digits
+      (type.kind.element ?? type.kind) == .interval ? (IntervalMask.all << 16) | digits : digits
     }
   }
 
@@ -230,6 +238,9 @@ extension TypeCatalog {
     if typmod < 0 { return SQLType(kind) }
     switch kind.element ?? kind {
     case .varchar where typmod > 4, .char where typmod > 4: return SQLType(kind, .length(typmod - 4))
+    case .bit where typmod > 0, .varbit where typmod > 0: return SQLType(kind, .length(typmod))
+    case .interval where IntervalMask(typmod >> 16) != nil:
+      return SQLType(kind, .fields(typmod >> 16, fraction: typmod & 0xffff <= 6 ? typmod & 0xffff : -1))
     case .numeric where typmod >= 4:
       let value = typmod - 4
       let scale = ((value & 0x7ff) ^ 1024) - 1024
@@ -252,12 +263,16 @@ extension TypeKind {
   package var element: TypeKind? {
     guard representation == .array else { return nil }
     if oid >= Self.enumerationBase { return .made(oid: oid - 1) }
-    return TypeCatalog.kind(oid: TypeCatalog.entry(self).elementOID)
+    var element = TypeCatalog.kind(oid: TypeCatalog.entry(self).elementOID)
+    element?.collationNumber = collationNumber
+    element?.hasExplicitCollation = hasExplicitCollation
+    return element
   }
 
   /// The type of arrays of it; nil where there is none.
   package var array: TypeKind? {
-    enumeration == nil ? TypeCatalog.kind(oid: TypeCatalog.entry(self).arrayOID) : .made(oid: oid + 1)
+    enumeration == nil
+      ? TypeCatalog.kind(oid: TypeCatalog.entry(self).arrayOID)?.collated(like: self) : .made(oid: oid + 1)
   }
 
   /// Whether it is one of the two array types that are written without braces and begin at 0.

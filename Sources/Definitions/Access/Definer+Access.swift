@@ -107,6 +107,7 @@ extension Definer {
       let isBuiltIn =
         name.name.schema ?? "pg_catalog" == "pg_catalog" && !FunctionCatalog.functions(named: name.name.name).isEmpty
       return isBuiltIn ? nil : try function(name)
+    case .type(.collation, let name): return try await collationOrExtension(name, .collation, ifExists: false)
     case .type(let type, let name):
       try context.requireUsage(ofSchema: name.schema)
       return try await object(name, type, ifExists: false)
@@ -126,6 +127,7 @@ extension Definer {
   /// The object under the name that messages have for it.
   func shown(_ object: TableDescriptor) -> TableDescriptor {
     var shown = object
+    shown.name = object.plainName
     if case .shared(.tablespace(let id)) = object.kind {
       shown.name = catalog.tablespaces[id]?.name ?? TablespaceDescriptor.clusterName
     } else if object.database != nil, object.name == facts.record(ofDatabase: facts.database) {

@@ -87,6 +87,8 @@ extension Definer {
     case .tablespace(let name, _, _): throw .denied("must be owner of tablespace \(name)")
     // These check for themselves.
     case .access: break
+    case .typeDefinition(.createComposite(let name, _)): try requireCreation(of: name)
+    case .typeDefinition: break
     default: try rights.requireSuperuser(to: "run this statement")
     }
   }
@@ -192,7 +194,7 @@ extension Definer {
   }
 
   /// The owner of a schema may drop all that is in it.
-  private func requireRemoval(of object: TableDescriptor?) throws(SQLError) {
+  func requireRemoval(of object: TableDescriptor?) throws(SQLError) {
     guard let object, catalog.schema(named: object.schema).map(rights.owns) != true else { return }
     try rights.requireOwnership(of: object)
   }
@@ -209,7 +211,7 @@ extension Definer {
     return schema
   }
 
-  private func requireCreation(in name: String) throws(SQLError) {
+  func requireCreation(in name: String) throws(SQLError) {
     if name.utf8.contains(0x1f) { throw .denied("permission denied for schema \(name)") }
     if TemporarySchema.processID(of: name) != nil { return try requireTemporary() }
     if let schema = catalog.schema(named: name) { try rights.require(.create, on: schema) }
@@ -226,7 +228,7 @@ extension Definer {
     try rights.require(.create, on: shown(catalog.tablespaceObject(id)))
   }
 
-  private func requireUsage(of type: TypeNameSyntax) throws(SQLError) {
+  func requireUsage(of type: TypeNameSyntax) throws(SQLError) {
     let context = bindingContext()
     try context.requireUsage(ofSchema: type.names.dropLast().last)
     guard let own = catalog.type(named: type.names, searchPath: context.searchPath, where: \.isType) else { return }

@@ -11,6 +11,7 @@ enum Accumulator: Sendable {
   case single(Float?)
   case double(Double?)
   case intervals(sum: Interval, count: Int64)
+  /// The least or greatest value; of bit strings also their AND, OR or XOR.
   case extreme(Datum)
   case truth(Bool?)
   case bits(Int64?)
@@ -30,6 +31,9 @@ enum Accumulator: Sendable {
     let isInteger = argument == .int2 || argument == .int4 || argument == .int8
     switch kind {
     case .countRows, .count: self = .count(0)
+    case .sum where argument == .money: self = .integers(sum: 0, count: 0)
+    case .bitAnd where argument == .bit, .bitOr where argument == .bit, .bitXor where argument == .bit:
+      self = .extreme(.null)
     case .sum where argument == .float4: self = .single(nil)
     case .sum where argument == .float8: self = .double(nil)
     case .average where isFloat: self = .floatMoments(count: 0, sum: 0, squares: 0)
@@ -68,6 +72,8 @@ enum Accumulator: Sendable {
       self = .double(try sum.map { (sum) throws(SQLError) in try FloatOperation.add.apply(sum, next) } ?? next)
     case .intervals(let sum, let count):
       self = .intervals(sum: try sum.adding(try value.interval()), count: count &+ 1)
+    case .extreme(let bits) where kind != .minimum && kind != .maximum:
+      self = .extreme(bits.isNull ? value : try bits.combiningBits(with: value, kind))
     case .extreme(let best): if Accumulator.replaces(value, best, kind, type) { self = .extreme(value) }
     case .truth(let sum):
       let next = try value.boolean()
@@ -120,8 +126,7 @@ enum Accumulator: Sendable {
       if let a, let b { self = .double(try FloatOperation.add.apply(a, b)) } else { self = .double(a ?? b) }
     case (.intervals(let a, let m), .intervals(let b, let n)):
       self = .intervals(sum: try a.adding(b), count: m &+ n)
-    case (.extreme(let a), .extreme(let b)):
-      if !b.isNull, Accumulator.replaces(b, a, kind, type) { self = other }
+    case (.extreme, .extreme(let b)): if !b.isNull { try add(b, .null, kind, type) }
     case (.truth(let a), .truth(let b)):
       if let a, let b { self = .truth(kind == .and ? a && b : a || b) } else { self = .truth(a ?? b) }
     case (.bits(let a), .bits(let b)): if let b { self = .bits(Accumulator.combine(a, b, kind)) }

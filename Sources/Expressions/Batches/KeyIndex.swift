@@ -38,7 +38,8 @@ package struct KeyIndex: Sendable {
       types.count <= 64
       && types.allSatisfy {
         switch $0.representation {
-        case .boolean, .int2, .int4, .int8, .oid, .date, .time, .timestamp, .timestampTZ, .text: true
+        case .boolean, .int2, .int4, .int8, .oid, .date, .time, .timestamp, .timestampTZ: true
+        case .text: !$0.equatesOtherBytes
         default: false
         }
       }

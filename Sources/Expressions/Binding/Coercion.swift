@@ -5,9 +5,13 @@ extension FunctionCatalog {
   /// `context` names the construct in the error: `CASE`.
   /// - Throws: 42804 where their categories differ, 42846 where one does not convert.
   package static func commonType(of types: [SQLType], context: String) throws(SQLError) -> SQLType {
+    try commonKind(of: types, context: context).collated(like: try collation(among: types))
+  }
+
+  private static func commonKind(of types: [SQLType], context: String) throws(SQLError) -> SQLType {
     let known = types.filter { $0.kind != .unknown }
     guard var chosen = known.first else { return .text }
-    if known.count == types.count, known.allSatisfy({ $0 == chosen }) { return chosen }
+    if known.count == types.count || chosen.composite != nil, known.allSatisfy({ $0 == chosen }) { return chosen }
     for type in known.dropFirst() where type.kind != chosen.kind {
       guard type.kind.category == chosen.kind.category else {
         throw SQLError(
@@ -36,16 +40,25 @@ extension FunctionCatalog {
     _ expression: Expression, to type: SQLType, context: CastContext, settings: FormatSettings = .standard,
     now: Int64 = 0
   ) throws(SQLError) -> Expression {
+    let value = try convert(expression, to: type, context: context, settings: settings, now: now)
+    // A value keeps its collation, unless the type has one.
+    let source = type.kind.hasCollation ? type.kind : expression.type.kind
+    return source.hasCollation ? value.collated(like: source) : value
+  }
+
+  private static func convert(
+    _ expression: Expression, to type: SQLType, context: CastContext, settings: FormatSettings, now: Int64
+  ) throws(SQLError) -> Expression {
     let from = expression.type
     if from == type || (from.kind == type.kind && type.modifier == .none) { return expression }
     switch expression {
     case .constant(let datum, let from) where from.kind == .unknown:
       guard case .text(let text) = datum else { return .constant(.null, type) }
-      let value = try TextFormat.parse(text, as: SQLType(type.kind), settings: settings, now: now)
+      let value = try TextFormat.parse(text, as: type.forInput, settings: settings, now: now)
       return .constant(try value.applyingModifier(of: type, explicitCast: context == .explicit), type)
     case .parameter(let index, let from) where from.kind == .unknown:
-      let typed = Expression.parameter(index, SQLType(type.kind))
-      return type.modifier == .none ? typed : .cast(typed, to: type, isExplicit: context == .explicit)
+      let typed = Expression.parameter(index, type.unmodified)
+      return type == typed.type ? typed : .cast(typed, to: type, isExplicit: context == .explicit)
     default: break
     }
     guard let cast = cast(from: from.kind, to: type.kind), cast.context <= context else {

@@ -81,10 +81,9 @@ extension Expression {
     for operand in operands { operand.collectColumns(into: &columns) }
   }
 
-  /// The types with labels that it has to do with.
-  var enumerations: Set<TypeKind> {
-    let kind = type.kind.element ?? type.kind
-    return operands.reduce(kind.enumeration == nil ? [] : [kind]) { $0.union($1.enumerations) }
+  /// The types of users that it has to do with.
+  var ownTypes: Set<SQLType> {
+    operands.reduce(type.ownObject == nil ? [] : [type]) { $0.union($1.ownTypes) }
   }
 
   package var containsParameter: Bool { contains { if case .parameter = $0 { true } else { false } } }
@@ -102,9 +101,11 @@ extension Expression {
     switch self {
     // `text || anynonarray` and its mirror image are casts to text.
     case .call(let id, let operands, _) where id.rawValue == 2003 || id.rawValue == 2004:
-      operands.map { Cast.volatility(from: $0.type.kind, to: .text) }.max() ?? .stable
+      operands.map { $0.type.composite == nil ? Cast.volatility(from: $0.type.kind, to: .text) : .stable }.max()
+        ?? .stable
     // A function that this node does not know may be anything.
     case .call(let id, _, _), .quantified(let id, _, _, _): FunctionCatalog.function(id)?.volatility ?? .volatile
+    case .cast(let operand, let type, _) where type.composite != nil || operand.type.composite != nil: .stable
     case .cast(let operand, let type, _): Cast.volatility(from: operand.type.kind, to: type.kind)
     case .parameter: .stable
     default: .immutable

@@ -48,7 +48,11 @@ extension FunctionCatalog {
   ) throws(SQLError) -> ResolvedCall {
     let name = name == "!=" ? "<>" : name
     let operands = (left.map { [$0] } ?? []) + [right]
-    let named = (tables.operatorsByName[name] ?? []).filter { ($0.left != nil) == (left != nil) }
+    let isExtended = operands.map(\.kind).includeExtension
+    let named = (tables.operatorsByName[name] ?? []).filter {
+      ($0.left != nil) == (left != nil)
+        && (isExtended || $0.left == nil || ![$0.left ?? $0.right, $0.right].includeExtension)
+    }
     func described() -> String {
       (left.map { "\($0.kind.sqlName) " } ?? "") + name + " \(right.kind.sqlName)"
     }
@@ -85,7 +89,7 @@ extension FunctionCatalog {
   package static func resolveFunction(
     _ name: String, _ arguments: [SQLType], hasArrayOfRest: Bool = false
   ) throws(SQLError) -> ResolvedCall {
-    let all = functions(named: name).filter { $0.kind != .aggregate }.compactMap {
+    let all = overloads(name, for: arguments).filter { $0.kind != .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: hasArrayOfRest)
     }
     // A variadic function gives way to one that has the same parameters by itself.
@@ -106,7 +110,9 @@ extension FunctionCatalog {
   /// `text(5)`, `date('2024-05-17')`: where no function fits exactly, the name of a type converts the argument, if that takes
   /// no function.
   private static func castCall(_ name: String, _ argument: SQLType) throws(SQLError) -> ResolvedCall? {
-    guard let type = try? TypeCatalog.named(name) else { return nil }
+    guard let type = (try? TypeCatalog.named(name)) ?? Extension.type(named: name).map({ SQLType($0) }) else {
+      return nil
+    }
     if type.representation == .none, TypeCatalog.entry(type.kind).type != "p",
       argument.kind.isText || argument.kind == .unknown
     {
@@ -123,7 +129,7 @@ extension FunctionCatalog {
   /// Finds the aggregate for arguments of these types; `count(*)` has none.
   /// - Throws: as `resolveFunction`.
   package static func resolveAggregate(_ name: String, _ arguments: [SQLType]) throws(SQLError) -> ResolvedAggregate {
-    let candidates = functions(named: name).filter { $0.kind == .aggregate }.compactMap {
+    let candidates = overloads(name, for: arguments).filter { $0.kind == .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: false)
     }
     let winner = try resolve(name, arguments, candidates)
@@ -133,7 +139,15 @@ extension FunctionCatalog {
     }
     if tables.aggregates[id]?.kind == .collectJSON(isObject: true) { try requireJSONKey(arguments[0]) }
     let (types, result) = try winner.settled(arguments)
-    return ResolvedAggregate(aggregate: id, argumentTypes: types, resultType: result)
+    let collation = try collation(among: arguments)
+    if let collation, name == "min" || name == "max" { try requireCollation(of: collation) }
+    return ResolvedAggregate(aggregate: id, argumentTypes: types, resultType: result.collated(like: collation))
+  }
+
+  private static func overloads(_ name: String, for arguments: [SQLType]) -> [BuiltinFunction] {
+    let named = functions(named: name)
+    if named.isEmpty { return extensionFunctions(named: name) }
+    return arguments.map(\.kind).includeExtension ? named : named.filter { !$0.argumentTypes.includeExtension }
   }
 
   private static func described(_ name: String, _ kinds: [TypeKind]) -> String {
@@ -231,9 +245,10 @@ private struct Candidate: Overload {
       defaults.append(.constant(try Self.value(text, type), SQLType(type)))
     }
     let packed = packedFrom.map { (start: $0, type: SQLType(function.argumentTypes.last ?? .textArray)) }
-    return ResolvedCall(
+    return try ResolvedCall(
       target: .function(function.id), argumentTypes: types, resultType: result, returnsSet: function.returnsSet,
-      packed: packed, defaults: defaults)
+      packed: packed, defaults: defaults
+    ).collated(for: arguments)
   }
 
   /// A parameter's default: a number, a truth value, or a text with its type.

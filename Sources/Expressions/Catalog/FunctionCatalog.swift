@@ -8,6 +8,12 @@ package enum FunctionCatalog {
 
   package static func function(_ id: FunctionID) -> BuiltinFunction? { tables.functionsByID[id] }
   package static func functions(named name: String) -> [BuiltinFunction] { tables.functionsByName[name] ?? [] }
+  /// Those of an extension whose name no function of `pg_catalog` has. `functions(named:)` leaves them out, since users' functions
+  /// may have these names.
+  package static func extensionFunctions(named name: String) -> [BuiltinFunction] {
+    tables.extensionFunctions[name] ?? []
+  }
+
   package static func aggregate(_ id: AggregateID) -> BuiltinAggregate? { tables.aggregates[id] }
 
   /// Whether there is a function, or an aggregate, of this name with any arguments.
@@ -54,14 +60,15 @@ package enum FunctionCatalog {
     private(set) var functions: [BuiltinFunction] = []
     private(set) var functionsByID: [FunctionID: BuiltinFunction] = [:]
     private(set) var functionsByName: [String: [BuiltinFunction]] = [:]
+    private(set) var extensionFunctions: [String: [BuiltinFunction]] = [:]
     private(set) var aggregates: [AggregateID: BuiltinAggregate] = [:]
     private(set) var strayRoutines: [String] = []
     private var routines: [Routine: BuiltinFunction.Implementation] = [:]
 
     init() {
-      operators = BuiltinOperator.readAll()
+      operators = BuiltinOperator.readAll() + BuiltinOperator.collated
       for definition in operators {
-        operatorsByName[definition.name, default: []].append(definition)
+        if definition.right != .any { operatorsByName[definition.name, default: []].append(definition) }
         operatorsByID[definition.oid] = definition
         operatorsByFunction[definition.function] = definition
       }
@@ -83,6 +90,15 @@ package enum FunctionCatalog {
       defineZonedTimeFunctions()
       defineRangeFunctions()
       defineExtensionFunctions()
+      definePasswordHashes()
+      defineCaselessFunctions()
+      defineKeyValueFunctions()
+      defineLabelPathFunctions()
+      defineBitFunctions()
+      defineMoneyFunctions()
+      defineLogPositions()
+      defineRecordFunctions()
+      defineCollatedFunctions()
       defineArrayFunctions()
       defineSetFunctions()
       defineSystemFunctions()
@@ -121,6 +137,8 @@ package enum FunctionCatalog {
           aggregates[aggregate.id] = aggregate
         }
       }
+      extensionFunctions = functionsByName.filter { $0.value.allSatisfy { Extension.owning($0.id.rawValue) != nil } }
+      for name in extensionFunctions.keys { functionsByName[name] = nil }
       strayRoutines = routines.keys.filter { !used.contains($0) }.map { "\($0)" }.sorted()
       routines = [:]
     }

@@ -133,7 +133,7 @@ extension BuiltinFunction {
         id: .domainRule, name: "domain_rule", kind: .function,
         argumentTypes: [.anyElement, .oid, .text, .bytea, .boolean],
         variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
-    ] + ofExtensions + ofJSONRecords
+    ] + ofExtensions + ofJSONRecords + ofPasswords + ofCollations
 }
 
 extension FunctionID {

@@ -10,7 +10,8 @@ struct Cast: Sendable {
   func apply(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if datum.isNull { return .null }
     if from.kind.isText != to.kind.isText { try context.checkCancellation() }
-    let converted = from.kind == to.kind ? datum : try convert(datum, context)
+    let isAlike = from.kind == to.kind && (to.composite == nil || to == from)
+    let converted = isAlike ? datum : try convert(datum, context)
     return to.modifier == .none && to.kind != .name && to.kind != .nameArray
       ? converted : try converted.applyingModifier(of: to, explicitCast: isExplicit)
   }
@@ -23,6 +24,7 @@ struct Cast: Sendable {
   }
 
   private func convert(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
+    if let converted = try further(datum) { return converted }
     switch to.representation {
     case .text: return to.kind == .quotedChar ? try toQuotedChar(datum) : try toText(datum, context)
     case .int2, .int4, .int8, .oid, .float4, .float8, .numeric:
@@ -71,8 +73,9 @@ struct Cast: Sendable {
       guard case .text(let text) = datum else { throw impossible }
       return try parse(text, context)
     case .record:
-      guard case .record = datum else { throw impossible }
-      return datum
+      if case .text(let text) = datum { return try parse(text, context) }
+      guard case .record(let record) = datum else { throw impossible }
+      return try toComposite(record, context)
     case .none: throw impossible
     }
   }
@@ -98,7 +101,7 @@ struct Cast: Sendable {
 
   private func toArray(_ array: ArrayValue, _ context: EvaluationContext) throws(SQLError) -> ArrayValue {
     guard let kind = to.kind.element else { return array }
-    let cast = Cast(from: SQLType(array.elementType), to: SQLType(kind), isExplicit: isExplicit)
+    let cast = Cast(from: SQLType(array.elementType), to: to.element(kind), isExplicit: isExplicit)
     var elements: [Datum] = []
     elements.reserveCapacity(array.elements.count)
     for element in array.elements { elements.append(try cast.apply(element, context)) }
@@ -118,7 +121,7 @@ struct Cast: Sendable {
   }
 
   private func parse(_ text: String, _ context: EvaluationContext) throws(SQLError) -> Datum {
-    try TextFormat.parse(text, as: SQLType(to.kind), settings: context.settings, now: context.transactionTime)
+    try TextFormat.parse(text, as: to.forInput, settings: context.settings, now: context.transactionTime)
   }
 
   private func toText(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {

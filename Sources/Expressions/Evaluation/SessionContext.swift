@@ -18,8 +18,9 @@ public final class SessionContext: Sendable {
 }
 
 extension ByteWriter {
-  /// The times, then the settings as `SET` takes them. Of the names of catalog objects only the labels of some types go along.
-  mutating func write(_ session: SessionContext, labelsOf types: Set<TypeKind>) {
+  /// The times, then the settings as `SET` takes them. Of the names of catalog objects only the labels and fields of some types go
+  /// along.
+  mutating func write(_ session: SessionContext, describing types: Set<SQLType>) {
     writeSigned(session.statementTime)
     writeSigned(session.transactionTime)
     write(session.settings.dateStyleName)
@@ -27,9 +28,23 @@ extension ByteWriter {
     write(session.settings.timeZone.name)
     writeSigned(Int64(session.settings.extraFloatDigits))
     write(session.settings.byteaOutput == .escape)
-    writeArray(types.sorted { $0.oid < $1.oid }) { writer, type in
-      writer.write(type)
-      writer.writeArray(session.settings.names?.labels(of: type) ?? []) { writer, label in
+    let names = session.settings.names
+    var (left, described): ([SQLType], [UInt32: SQLType]) = (Array(types), [:])
+    while let type = left.popLast() {
+      guard let object = type.ownObject, described.updateValue(type, forKey: object) == nil else { continue }
+      left += type.composite.flatMap { names?.fields(of: $0) }?.map(\.type) ?? []
+    }
+    writeArray(described.sorted { $0.key < $1.key }) { writer, entry in
+      let kind = entry.value.kind.element ?? entry.value.kind
+      writer.write(kind)
+      if kind == .record {
+        writer.writeVarint(UInt64(entry.key))
+        return writer.writeArray(names?.fields(of: entry.key) ?? []) { writer, field in
+          writer.write(field.name)
+          writer.write(field.type)
+        }
+      }
+      writer.writeArray(names?.labels(of: kind) ?? []) { writer, label in
         writer.writeVarint(UInt64(label.number))
         writer.write(label.name)
       }
@@ -48,19 +63,23 @@ extension ByteReader {
     settings.extraFloatDigits = Int(digits)
     settings.byteaOutput = try readBool() ? .escape : .hex
     var labels: [TypeKind: [EnumerationLabel]] = [:]
-    for (type, known) in try readArray(
-      minimumSize: 2,
-      { reader throws(CodingError) in
-        (
-          try reader.readTypeKind(),
-          try reader.readArray(minimumSize: 2) { reader throws(CodingError) in
-            EnumerationLabel(
-              number: UInt32(truncatingIfNeeded: try reader.readVarint()), name: try reader.readString())
-          }
-        )
-      })
-    { labels[type] = known }
-    if !labels.isEmpty { settings.names = ObjectNames(EnumerationLabels(labels)) }
+    var composites: [UInt32: [RecordValue.Field]] = [:]
+    for _ in 0..<(try readCount(minimumSize: 2)) {
+      let kind = try readTypeKind()
+      if kind == .record {
+        let object = UInt32(truncatingIfNeeded: try readVarint())
+        composites[object] = try readArray(minimumSize: 3) { reader throws(CodingError) in
+          RecordValue.Field(name: try reader.readString(), type: try reader.readSQLType())
+        }
+        continue
+      }
+      labels[kind] = try readArray(minimumSize: 2) { reader throws(CodingError) in
+        EnumerationLabel(number: UInt32(truncatingIfNeeded: try reader.readVarint()), name: try reader.readString())
+      }
+    }
+    if !labels.isEmpty || !composites.isEmpty {
+      settings.names = ObjectNames(EnumerationLabels(labels, composites: composites))
+    }
     return SessionContext(statementTime: statementTime, transactionTime: transactionTime, settings: settings)
   }
 }

@@ -57,6 +57,8 @@ enum Comparator: Sendable {
   case text
   /// `character(n)`: trailing blanks do not count.
   case paddedText
+  /// `citext`: the case of letters does not count.
+  case caseless
   case bytes
   /// Two values of one date or time type.
   case instant
@@ -77,6 +79,7 @@ enum Comparator: Sendable {
     case .numeric: return Numeric.compare(try a.numeric(), try b.numeric())
     case .text: return compareBytes(try a.string(), try b.string())
     case .paddedText: return compareBytes(try a.string().withoutTrailingBlanks, try b.string().withoutTrailingBlanks)
+    case .caseless: return Datum.compare(a, b, as: SQLType(.citext))
     case .bytes: return compareBytes(try a.byteArray(), try b.byteArray())
     case .instant: return order(try a.instant(), try b.instant())
     case .dateAndTimestamp: return order(try a.localTimestamp(), try b.localTimestamp())
@@ -168,7 +171,7 @@ extension Comparator {
       self = .integer
     case (.float4, .float4), (.float4, .float8), (.float8, .float4), (.float8, .float8): self = .float
     case (.numeric, .numeric): self = .numeric
-    case (.text, .text): self = left == .char ? .paddedText : .text
+    case (.text, .text): self = left == .char ? .paddedText : left == .citext ? .caseless : .text
     case (.bytes, .bytes): self = .bytes
     case (.date, .date), (.time, .time), (.timestamp, .timestamp), (.timestampTZ, .timestampTZ): self = .instant
     case (.date, .timestamp), (.timestamp, .date): self = .dateAndTimestamp

@@ -1,6 +1,6 @@
 import Values
 
-/// The functions of PostgreSQL's extensions `pgcrypto` and `uuid-ossp` that are built in here. What `pgcrypto` has for passwords,
+/// The functions of PostgreSQL's extensions `pgcrypto` and `uuid-ossp` that are built in here. What `pgcrypto` has for
 /// ciphers and PGP is not.
 extension BuiltinFunction {
   static let ofExtensions: [FunctionSignature] = {

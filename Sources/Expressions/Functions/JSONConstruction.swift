@@ -112,6 +112,8 @@ func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext, sep
   case .null: return "null"
   case .bool(let flag): return flag ? "true" : "false"
   case .json(let text), .jsonb(let text): return text
+  case .int8 where type.kind == .money: return quotedJSON(outputText(value, type, context))
+  case .bytes where type.kind == .hstore: return try value.store().json(isLoose: false)
   case .int2, .int4, .int8: return outputText(value, type, context)
   case .array(let array): return try jsonText(array, context, separator: separator)
   case .record(let record):

@@ -28,18 +28,21 @@ extension FunctionCatalog.Tables {
       }
       let name = try values[1].string()
       guard let member = members.last(where: { equalBytes($0.name, name) }) else { return .null }
-      return try value(of: member.value, as: types[2], name: name, context)
+      return try fieldValue(of: member.value, as: types[2], name: name, context)
     }
   }
 }
 
-/// A JSON array becomes an array, and all else is read from its text; a string without its quotes.
-private func value(of json: String, as type: SQLType, name: String, _ context: EvaluationContext) throws(SQLError)
+/// A JSON array becomes an array, an object a row, and all else is read from its text; a string without its quotes.
+func fieldValue(of json: String, as type: SQLType, name: String, _ context: EvaluationContext) throws(SQLError)
   -> Datum
 {
   guard case .text(let plain) = try plainText(.json(json)) else { return .null }
   if let element = type.kind.element, json.utf8.first != UInt8(ascii: "\"") {
     return .array(try array(of: json, element: SQLType(element, type.modifier), name: name, context))
+  }
+  if type.kind == .record, json.utf8.first != UInt8(ascii: "\"") {
+    return try RecordValue.base(.null, of: type, context).populated(from: json, as: type, context)
   }
   let text = type.kind == .json || type.kind == .jsonb ? json : plain
   return try TextFormat.parse(text, as: type, settings: context.settings, now: context.transactionTime)
@@ -72,6 +75,6 @@ private func array(
   } while level.first?.utf8.first == UInt8(ascii: "[")
 
   var elements: [Datum] = []
-  for text in level { elements.append(try value(of: text, as: element, name: name, context)) }
+  for text in level { elements.append(try fieldValue(of: text, as: element, name: name, context)) }
   return ArrayValue(elements, of: element.kind, dimensions: elements.isEmpty ? [] : dimensions)
 }

@@ -4,7 +4,7 @@ import Values
 extension FunctionCatalog.Tables {
   mutating func defineSystemFunctions() {
     typed("pg_typeof") { _, types, _ in
-      .oid((types.first ?? .unknown).kind.oid)
+      .oid((types.first ?? .unknown).oid)
     }
     for (routine, isFirst) in [(Routine(name: "enum_first"), true), (Routine(name: "enum_last"), false)] {
       typed(routine) { _, types, context in

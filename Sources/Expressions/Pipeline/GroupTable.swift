@@ -76,7 +76,7 @@ package struct GroupTable: Sendable {
     // Without grouping there is one group: no need to look for it.
     if groups.isEmpty && !entries.isEmpty { return 0 }
     let key = GroupKey(
-      groupKinds.contains(.char) ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
+      groupKinds.contains(where: \.hasLooseEquality) ? zip(values, groupKinds).map { $0.groupable(as: $1) } : values)
     if let position = positions[key] { return position }
     positions[key] = entries.count
     entries.append((values, fresh))

@@ -14,7 +14,7 @@ extension ExpressionBinder {
       if case .array(let inner, let at) = element {
         bound.append(try array(inner, of: wanted, at: at))
       } else {
-        bound.append(try bindUnsettled(element))
+        bound.append(try bindUnsettled(element, for: wanted ?? .record, .explicit))
       }
     }
     guard let wanted else {
@@ -62,10 +62,7 @@ extension ExpressionBinder {
     } else {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires array on right side", at: location)
     }
-    let resolved: ResolvedCall
-    do {
-      resolved = try FunctionCatalog.resolveOperator(name, left: value.type, right: element)
-    } catch { throw error.at(location) }
+    let resolved = try context.resolveOperator(name, left: value.type, right: element, at: location)
     guard resolved.resultType == .boolean, let function = resolved.function else {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires operator to yield boolean", at: location)
     }
@@ -92,6 +89,9 @@ extension ExpressionBinder {
   ) throws(SQLError) -> Expression {
     let value = try bindUnsettled(operand)
     if value.type.kind == .jsonb { return try jsonPart(of: value, at: subscripts) }
+    if value.type.kind == .hstore {
+      return try FunctionCatalog.bindOperator("->", left: value, right: try storeKey(subscripts, at: location))
+    }
     if value.type.kind == .name, subscripts.count == 1, !subscripts[0].isSlice, let index = subscripts[0].upper {
       return try byte(of: value, at: index)
     }

@@ -11,7 +11,8 @@ extension ExpressionBinder {
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
     if let aggregate = try ownAggregate(call) { return aggregate }
-    if call.name.count > 1, call.name[0] != "pg_catalog" {
+    let isOfExtension = context.isOfExtension(call)
+    if call.name.count > 1, call.name[0] != "pg_catalog", !isOfExtension {
       guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
         if let own = try ownFunction(call) { return own }
         throw try undefinedFunction(call)
@@ -40,9 +41,12 @@ extension ExpressionBinder {
       throw SQLError(.wrongObjectType, "window function \(name) requires an OVER clause", at: call.location)
     }
     if let session = try sessionFunction(name, call) { return session }
-    if FunctionCatalog.functions(named: name).isEmpty {
+    if FunctionCatalog.functions(named: name).isEmpty, !isOfExtension {
       if let own = try ownFunction(call) { return own }
       if let field = try fieldOfRow(call) { return field }
+      if Extension.providing(function: name) != nil || Extension.type(named: name) != nil {
+        throw try undefinedFunction(call)
+      }
     }
     let (resolved, expression) = try resolvedCall(name, call)
     return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
@@ -92,7 +96,7 @@ extension ExpressionBinder {
   }
 
   package mutating func undefinedFunction(_ call: FunctionCallSyntax) throws(SQLError) -> SQLError {
-    let types = try unsettled(call.arguments).map { TypeCatalog.format(SQLType($0.type.kind)) }
+    let types = try unsettled(call.arguments).map { TypeCatalog.format($0.type.unmodified) }
     return SQLError(
       .undefinedFunction,
       "function \(call.name.joined(separator: "."))(\(types.joined(separator: ", "))) does not exist",
@@ -234,6 +238,7 @@ extension ExpressionBinder {
       guard let declared = declaredType(of: call.arguments[0]) else { return nil }
       _ = try bindUnsettled(call.arguments[0])
       return .constant(.oid(context.catalog.oid(of: declared)), SQLType(.regtype))
+    case ("pg_collation_for", 1): return try collationName(of: call.arguments[0])
     case ("version", 0): return .constant(.text(ServerVersion.text), .text)
     case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
     case ("current_schema", 0): return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))

@@ -3,24 +3,25 @@ import Syntax
 import Values
 
 extension ExpressionBinder {
-  /// The standard's `INTERVAL '1 2' DAY TO HOUR`; nil for any other cast.
+  /// The standard's `INTERVAL '1 2' DAY TO HOUR`; nil for any other cast. The fields have done their work on the constant, so its
+  /// type is one that any cluster version has.
   mutating func intervalWithFields(_ operand: ExpressionSyntax, _ type: TypeNameSyntax) throws(SQLError) -> Expression?
   {
-    guard type.names.last == "interval", !type.isArray, let mask = type.modifiers.first, mask != 0x7fff,
-      case .constant(.string(let text), let at) = operand
+    guard type.names.last == "interval", !type.isArray, case .constant(.string(let text), let at) = operand,
+      let restricted = try Self.restrictedInterval(type)
     else { return nil }
-    let units = Self.fieldBits.filter { mask & $0.bit != 0 }.map(\.unit)
-    guard let first = units.first, let last = units.last else { return nil }
-    let interval: Interval
     do {
-      interval = try IntervalFields(from: first, to: last).parse(text, style: context.format.intervalStyle)
+      return .constant(
+        try TextFormat.parse(text, as: restricted, settings: context.format, now: context.now), .interval)
     } catch { throw error.at(at) }
-    let precise = try TypeCatalog.named("interval", modifiers: Array(type.modifiers.dropFirst()))
-    return try coerce(.constant(.interval(interval), .interval), to: precise, .explicit, at: at)
   }
 
-  /// The bits of the parser's mask, the largest unit first.
-  private static let fieldBits: [(bit: Int, unit: DateTimeUnit)] = [
-    (4, .year), (2, .month), (8, .day), (1024, .hour), (2048, .minute), (4096, .second),
-  ]
+  /// The parser gives a mask of fields, then the precision. Nil where all fields are there.
+  static func restrictedInterval(_ syntax: TypeNameSyntax) throws(SQLError) -> SQLType? {
+    guard let mask = syntax.modifiers.first.map({ Int32(clamping: $0) }), mask != IntervalMask.all else { return nil }
+    guard IntervalMask(mask) != nil, syntax.modifiers.count <= 2, syntax.modifiers.allSatisfy({ $0 >= 0 }) else {
+      throw SQLError(.invalidParameterValue, "invalid INTERVAL type modifier", at: syntax.location)
+    }
+    return SQLType(.interval, .fields(mask, fraction: Int32(min(6, syntax.modifiers.dropFirst().first ?? -1))))
+  }
 }

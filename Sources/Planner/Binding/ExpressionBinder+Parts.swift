@@ -3,7 +3,7 @@ import Schema
 import Syntax
 import Values
 
-/// Assignments to parts of a column: `a[5] = …`, `a[1:2] = …`, `j['x'] = …`.
+/// Assignments to parts of a column: `a[5] = …`, `a[1:2] = …`, `j['x'] = …`, `c.f = …`.
 extension ExpressionBinder {
   /// The whole new value of a column.
   /// - Parameter old: its value before.
@@ -21,6 +21,10 @@ extension ExpressionBinder {
     valueAt location: Int?
   ) throws(SQLError) -> Expression {
     let (type, subscripts) = (column.type, target.subscripts)
+    if !target.steps.isEmpty { return try innerPart(target, value, of: column, in: old, valueAt: location) }
+    if type.kind == .hstore {
+      return try store(old, with: try coerce(value, to: .text, .assignment, at: location), at: target)
+    }
     guard type.kind == .jsonb || type.kind.element != nil else {
       throw SQLError(
         .datatypeMismatch,
@@ -50,9 +54,55 @@ extension ExpressionBinder {
   }
 }
 
+extension ExpressionBinder {
+  /// The same where the way to the part leads through a field: it takes the first step, and assigns to the rest.
+  private mutating func innerPart(
+    _ target: TargetSyntax, _ value: Expression, of column: ColumnDescriptor, in old: Expression, valueAt location: Int?
+  ) throws(SQLError) -> Expression {
+    try context.depth.enter(1)
+    defer { context.depth.leave(1) }
+    _ = try bounded(old, at: target.location)
+    var (rest, inner) = (target, column)
+    if !target.subscripts.isEmpty {
+      guard let element = column.type.kind.element, !target.subscripts.contains(where: \.isSlice) else {
+        throw SQLError(
+          .datatypeMismatch, "cannot assign to a field of this part of \"\(column.name)\"", at: target.location)
+      }
+      (rest.subscripts, inner.type) = ([], SQLType(element, column.type.modifier))
+      var (whole, arguments) = (target, [old])
+      whole.steps = []
+      for part in target.subscripts { arguments.append(try bound(part.upper)) }
+      let new = try innerPart(rest, value, of: inner, in: .call(.element, arguments, inner.type), valueAt: location)
+      return try part(whole, new, of: column, in: old, valueAt: location)
+    }
+    guard case .field(let name) = rest.steps.removeFirst() else {
+      throw SQLError(.internalError, "subscripts behind subscripts")
+    }
+    let refusal = "cannot assign to field \"\(name)\" of column \"\(column.name)\" because"
+    let shown = TypeCatalog.format(column.type.unmodified)
+    guard let fields = fields(of: old), let types = context.shapes.fields(of: column.type)?.map(\.type) else {
+      throw SQLError(.datatypeMismatch, "\(refusal) its type \(shown) is not a composite type", at: target.location)
+    }
+    guard let place = fields.firstIndex(where: { $0.name == name }) else {
+      throw SQLError(.undefinedColumn, "\(refusal) there is no such column in data type \(shown)", at: target.location)
+    }
+    (inner.name, inner.type) = (name, types[place])
+    if case .subscripts(let subscripts)? = rest.steps.first {
+      (rest.subscripts, rest.steps) = (subscripts, Array(rest.steps.dropFirst()))
+    }
+    var values = fields.map(\.value)
+    values[place] =
+      rest.isWhole
+      ? try assignment(value, to: inner, at: location)
+      : try part(rest, value, of: inner, in: values[place], valueAt: location)
+    return try row(of: values, as: column.type, .assignment, at: location)
+  }
+}
+
 extension SQLType {
   /// What is assigned to a part of a value of this type.
   package func part(at subscripts: [SubscriptSyntax]) -> SQLType {
+    if kind == .hstore, !subscripts.isEmpty { return .text }
     guard !subscripts.isEmpty, !subscripts.contains(where: \.isSlice), let element = kind.element else { return self }
     return SQLType(element, modifier)
   }

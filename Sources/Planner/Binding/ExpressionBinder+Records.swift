@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Schema
 import Syntax
 import Values
@@ -31,7 +32,12 @@ extension ExpressionBinder {
     guard let row = namedRow(syntax) else { return nil }
     var values: [Expression] = []
     for column in row.columns { values.append(try bindUnsettled(column.value)) }
-    let record = try record(values, names: row.columns.map(\.name))
+    var record = try record(values, names: row.columns.map(\.name))
+    if row.scope.source != nil, let relation = context.catalog.tables[TableID(row.scope.columns.first?.tableOID ?? 0)],
+      relation.fields == context.shapes.fields(of: record.type)
+    {
+      record = .call(.record, record.operands, context.rowType(of: relation))
+    }
     guard row.scope.isOptional, !values.isEmpty else { return record }
     // Behind an outer join there may be no row, which is another thing than a row of NULLs. Such a row counts as none here.
     return .when(
@@ -78,6 +84,10 @@ extension ExpressionBinder {
     }
     let bound = try bindUnsettled(operand)
     if let field = fields(of: bound)?.first(where: { $0.name == name }) { return field.value }
+    if bound.type.kind == .record, bound.type.composite != nil {
+      throw SQLError(
+        .undefinedColumn, "column \"\(name)\" not found in data type \(TypeCatalog.format(bound.type))", at: location)
+    }
     if bound.type.kind == .record {
       throw SQLError(.undefinedColumn, "could not identify column \"\(name)\" in record data type", at: location)
     }
@@ -92,19 +102,59 @@ extension ExpressionBinder {
     _ row: Expression, as type: SQLType, _ castContext: CastContext, at location: Int?
   ) throws(SQLError) -> Expression {
     if case .constant(.null, _) = row { return .constant(.null, type) }
-    guard let wanted = context.shapes.fields(of: type), let given = fields(of: row), given.count == wanted.count else {
-      throw SQLError(.cannotCoerce, "cannot cast type record to a row type with other columns", at: location)
+    if type.composite != nil, row.isVolatile && !row.isRowConstructor || fields(of: row) == nil {
+      return .cast(row, to: type, isExplicit: castContext == .explicit)
     }
-    var values: [Expression] = []
-    for (field, target) in zip(given, wanted) {
-      var value = field.value
-      // ROW has made its literals text.
-      if case .constant(let literal, .text) = value { value = .constant(literal, .unknown) }
-      values.append(try coerce(value, to: target.type, castContext, at: location))
+    // ROW has made its literals text.
+    let given = fields(of: row)?.map { _, value in
+      if case .constant(let literal, .text) = value { Expression.constant(literal, .unknown) } else { value }
     }
-    let converted = Expression.call(.record, try record(values, names: wanted.map(\.name)).operands, type)
-    if case .call(.record, _, _) = row { return converted }
+    let converted = try self.row(of: given ?? [], as: type, castContext, at: location)
+    if row.isRowConstructor { return converted }
     return .when([WhenClause(condition: .not(.isNull(row)), result: converted)], otherwise: nil, type)
+  }
+
+  /// Binds a value that is to become one of a type. In `ROW(…)`, literals and parameters take the types of that one's fields.
+  mutating func bindUnsettled(_ syntax: ExpressionSyntax, for type: SQLType, _ castContext: CastContext)
+    throws(SQLError) -> Expression
+  {
+    guard type.kind == .record, type.hasShape, case .row(let elements, let at) = syntax,
+      !elements.contains(where: \.isStar)
+    else { return try bindUnsettled(syntax) }
+    let wanted = context.shapes.fields(of: type) ?? []
+    var values: [Expression] = []
+    for (place, element) in elements.enumerated() {
+      let own = place < wanted.count ? wanted[place].type : .record
+      values.append(try bindUnsettled(element, for: own, castContext))
+    }
+    return try row(of: values, as: type, castContext, at: at)
+  }
+
+  /// A value of a row type, made of one value for each field.
+  mutating func row(of given: [Expression], as type: SQLType, _ castContext: CastContext, at location: Int?)
+    throws(SQLError)
+    -> Expression
+  {
+    func mismatch(_ detail: String) -> SQLError {
+      SQLError(.cannotCoerce, "cannot cast type record to \(TypeCatalog.format(type))", detail: detail, at: location)
+    }
+    guard let wanted = context.shapes.fields(of: type) else { throw mismatch("Its fields are not known.") }
+    guard given.count == wanted.count else {
+      throw mismatch("Input has too \(given.count < wanted.count ? "few" : "many") columns.")
+    }
+    let columns = type.composite.flatMap { context.catalog.tables[TableID($0)]?.visibleColumns }
+    var values: [Expression] = []
+    for (place, (value, field)) in zip(given, wanted).enumerated() {
+      guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: field.type.kind, castContext)
+      else {
+        throw mismatch(
+          "Cannot cast type \(TypeCatalog.format(value.type.unmodified)) to \(TypeCatalog.format(field.type.unmodified)) "
+            + "in column \(place + 1).")
+      }
+      let converted = try coerce(value, to: field.type, castContext, at: location).collated(like: field.type.kind)
+      values.append(checked(converted, as: columns?[place].domain?.type))
+    }
+    return .call(.record, try record(values, names: wanted.map(\.name)).operands, type)
   }
 
   package mutating func record(_ values: [Expression], names: [String]) throws(SQLError) -> Expression {
@@ -152,4 +202,8 @@ extension ExpressionBinder {
       }
     )
   }
+}
+
+extension Expression {
+  fileprivate var isRowConstructor: Bool { if case .call(.record, _, _) = self { true } else { false } }
 }

@@ -10,7 +10,8 @@ extension ExpressionBinder {
   /// The type of a cast.
   package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> (SQLType, DeclaredType?) {
     let (type, declared) = try context.valueType(syntax)
-    if let own = declared?.id ?? type.kind.ownEnumeration.map({ TableID($0) }) {
+    let provided = type.kind.isOfExtension ? (type.kind.element ?? type.kind).oid : nil
+    if let own = declared?.id ?? (provided ?? type.kind.ownEnumeration).map({ TableID($0) }) {
       context.names?.note(object: own, at: syntax.location)
     }
     return (type, declared)
@@ -23,12 +24,7 @@ extension ExpressionBinder {
   ) throws(SQLError) -> SQLType {
     let name = syntax.names.last ?? ""
     let isBuiltIn = syntax.names.count == 1 || syntax.names[0] == "pg_catalog"
-    var modifiers = name == "bit" || name == "varbit" ? [] : syntax.modifiers
-    if name == "interval", let range = modifiers.first {
-      // The first is a mask of fields; 0x7fff is "all".
-      if range != 0x7fff { throw .unsupported("an interval restricted to fields", at: syntax.location) }
-      modifiers.removeFirst()
-    }
+    let modifiers = name == "interval" ? Array(syntax.modifiers.dropFirst()) : syntax.modifiers
     var type: SQLType
     do throws(SQLError) {
       if StandardDomain(syntax) != nil { throw .unsupported("a domain of information_schema outside of a cast") }
@@ -36,6 +32,7 @@ extension ExpressionBinder {
         throw SQLError(.undefinedObject, "type \"\(syntax.names.joined(separator: "."))\" does not exist")
       }
       type = try TypeCatalog.named(name, modifiers: modifiers)
+      if type.kind == .interval, let restricted = try restrictedInterval(syntax) { type = restricted }
     } catch {
       guard error.state == .undefinedObject, let own = madeByUser(syntax.names) else {
         throw error.at(syntax.location)
@@ -60,16 +57,21 @@ extension BindingContext {
   /// A type that a column can have, also one that a user made.
   package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> SQLType {
     let type = try valueType(syntax).type
-    if type.hasShape { throw .unsupported("the row type of a relation in this place", at: syntax.location) }
+    if type.hasShape { try catalog.requireUpgrade(for: "columns of composite types") }
     return type
   }
 
-  /// A type that a value in a query can have: also the row type of a relation.
+  /// A type that a value in a query can have.
   package func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
     var own: TableDescriptor?
     let type = try ExpressionBinder.type(syntax) { names in
       own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
-      return own.map { $0.domain?.type ?? ($0.labels == nil ? rowType(of: $0) : SQLType($0.ownType)) }
+      guard let own else { return extensionType(named: names).map { SQLType($0) } }
+      return own.domain?.type ?? (own.labels == nil ? rowType(of: own) : SQLType(own.ownType))
+    }
+    let isRestricted = if case .fields = type.modifier { true } else { false }
+    if isRestricted || TypeKind.further.contains(type.kind.element ?? type.kind) {
+      try catalog.requireUpgrade(for: "values of type \(TypeCatalog.format(type))")
     }
     guard let own, own.labels == nil else { return (type, nil) }
     if syntax.isArray, own.domain?.type.kind.element != nil {
@@ -80,7 +82,8 @@ extension BindingContext {
   }
 
   package func rowType(of relation: TableDescriptor) -> SQLType {
-    shapes.type(of: relation.visibleColumns.map { RowShapes.Field(name: $0.name, type: $0.type) })
+    catalog.clusterVersion < ClusterVersion.applications
+      ? shapes.type(of: relation.fields) : SQLType(composite: relation.id.rawValue)
   }
 
   /// The rules of a column of this type; nil where it names no domain.

@@ -42,7 +42,7 @@ package struct BindingContext: Sendable {
   package var isInDefault = false
   /// In the RETURNING of an INSERT that reads `xmax`.
   var isUpdatedByConflict: Expression?
-  package let shapes = RowShapes()
+  package let shapes: RowShapes
   package let sessionUse = SessionUse()
   let depth = BindingDepth()
   let volatileReads = VolatileReads()
@@ -52,6 +52,7 @@ package struct BindingContext: Sendable {
     facts: SessionFacts
   ) {
     self.catalog = catalog
+    shapes = RowShapes(catalog)
     self.virtualTables = virtualTables
     self.searchPath = searchPath
     self.format = format
@@ -111,7 +112,7 @@ package struct ExpressionBinder {
   package mutating func bindAssignment(
     _ syntax: ExpressionSyntax, to column: ColumnDescriptor
   ) throws(SQLError) -> Expression {
-    let bound = try bindUnsettled(syntax)
+    let bound = try bindUnsettled(syntax, for: column.type, .assignment)
     return try assignment(bound, to: column, at: syntax.start)
   }
 
@@ -122,11 +123,12 @@ package struct ExpressionBinder {
     else {
       throw SQLError(
         .datatypeMismatch,
-        "column \"\(column.name)\" is of type \(TypeCatalog.format(SQLType(column.type.kind))) but expression is of type "
-          + TypeCatalog.format(SQLType(bound.type.kind)),
+        "column \"\(column.name)\" is of type \(TypeCatalog.format(column.type.unmodified)) but expression is of type "
+          + TypeCatalog.format(bound.type.unmodified),
         hint: "You will need to rewrite or cast the expression.", at: location)
     }
-    return try coerce(bound, to: column.type, .assignment, at: location)
+    return try coerce(
+      bound, to: SQLType(column.type.kind.collated(by: nil), column.type.modifier), .assignment, at: location)
   }
 
   /// Converts, and lets a parameter of unknown type take the type on.
@@ -144,14 +146,16 @@ package struct ExpressionBinder {
     }
     do {
       let given = expression
+      let plain = given.type.kind == type.kind ? SQLType(type.kind) : type.forInput
       expression = try FunctionCatalog.coerce(
-        expression, to: SQLType(type.kind), context: castContext, settings: context.format, now: context.now)
+        expression, to: plain, context: castContext, settings: context.format, now: context.now)
       context.names?.note(literal: given, as: expression, at: location)
     } catch {
       throw error.at(location)
     }
     guard type.modifier != .none, expression.type != type else { return expression }
     if type.hasShape { return try row(expression, as: type, castContext, at: location) }
+    let type = type.collated(like: expression.type.kind)
     // What is too long is found when the value is stored: PostgreSQL does not point at it.
     if case .constant(let datum, _) = expression {
       return .constant(
@@ -291,13 +295,7 @@ package struct ExpressionBinder {
     case .array(let elements, let at): return try array(elements, of: nil, at: at)
     case .subscripts(let operand, let subscripts, let at): return try subscripted(operand, subscripts, at: at)
     case .field(let operand, let name, let at): return try field(name, of: operand, at: at)
-    case .collate(let operand, let names, let at):
-      guard TreeReader.isByteOrder(names.last ?? "") else {
-        throw .unsupported(
-          "the collation \"\(names.joined(separator: "."))\"",
-          hint: "Text is compared by its bytes, as with COLLATE \"C\".", at: at)
-      }
-      return try bindUnsettled(operand)
+    case .collate(let operand, let names, let at): return try collated(operand, by: names, at: at)
     case .subquery(let subquery): return try self.subquery(subquery)
     case .defaultValue(let at): throw SQLError(.syntaxError, "DEFAULT is not allowed in this context", at: at)
     case .unsupported(let what, let at):
@@ -330,7 +328,7 @@ package struct ExpressionBinder {
     if case .array(let elements, let at) = operand, let element = target.kind.element {
       bound = try array(elements, of: SQLType(element, target.modifier), at: at)
     } else {
-      bound = try bindUnsettled(operand)
+      bound = try bindUnsettled(operand, for: target, .explicit)
     }
     // What is wrong inside a literal is shown there.
     let value = try coerce(
@@ -368,7 +366,10 @@ package struct ExpressionBinder {
         return .constant(try TextFormat.parse(text, as: .numeric, settings: context.format, now: context.now), .numeric)
       } catch { throw error.at(location) }
     case .string(let text): return .constant(.text(text), .unknown)
-    case .bitString: throw .unsupported("a bit string", at: location)
+    case .bitString(let text):
+      do { return .constant(try TextFormat.parse(text, as: SQLType(.bit), now: 0), SQLType(.bit)) } catch {
+        throw error.at(location)
+      }
     case .boolean(let value): return .constant(.bool(value), .boolean)
     case .null: return .constant(.null, .unknown)
     }
@@ -388,10 +389,7 @@ package struct ExpressionBinder {
   package mutating func operation(
     _ name: String, left: Expression?, right: Expression, operands: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
-    let call: ResolvedCall
-    do {
-      call = try FunctionCatalog.resolveOperator(name, left: left?.type, right: right.type)
-    } catch { throw error.at(location) }
+    let call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
     if let left, right.type.holdsRows, call.resultType == .boolean {
       try context.shapes.requireComparable([left.type, right.type])
     }
@@ -499,6 +497,7 @@ package struct ExpressionBinder {
       }
       return .or(tests)
     }
+    try FunctionCatalog.requireCollation(of: type.kind)
     if type.holdsRows { try context.shapes.requireComparable([bound.type] + values.map(\.type)) }
     let plain = SQLType(type.kind)
     for index in values.indices {

@@ -154,7 +154,8 @@ extension BindingContext {
   package func shaped(_ function: FunctionDescriptor) -> FunctionDescriptor {
     var function = function
     function.mapTypes { type, declared in
-      guard let relation = declared.flatMap({ catalog.tables[$0.id] }), relation.domain == nil else { return type }
+      guard let relation = declared.flatMap({ catalog.tables[$0.id] }) else { return type }
+      if let base = relation.domain?.type { return base.composite == nil ? type : SQLType(type.kind, base.modifier) }
       return SQLType(type.kind, rowType(of: relation).modifier)
     }
     if function.columns.count > 1 {

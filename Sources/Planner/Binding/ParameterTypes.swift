@@ -21,7 +21,7 @@ package struct ParameterTypes {
 
   /// Gives a parameter of unknown type its type.
   mutating func assign(_ index: Int, _ type: SQLType) {
-    if types[index].kind == .unknown { types[index] = SQLType(type.kind) }
+    if types[index].kind == .unknown { types[index] = SQLType(type.kind.collated(by: nil), type.unmodified.modifier) }
   }
 
   mutating func addSlot(_ source: SlotSource, type: SQLType) -> Expression {

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Schema
 import Synchronization
 import Values
@@ -8,6 +9,9 @@ import Values
 package final class RowShapes: Sendable {
   package typealias Field = RecordValue.Field
   private let known = Mutex<(list: [[Field]], numbers: [[Field]: Int32])>(([], [:]))
+  private let catalog: CatalogSnapshot
+
+  init(_ catalog: CatalogSnapshot) { self.catalog = catalog }
 
   package func type(of fields: [Field]) -> SQLType {
     known.withLock { known in
@@ -21,6 +25,7 @@ package final class RowShapes: Sendable {
 
   /// Nil for a type that is no row, or whose fields are not known.
   package func fields(of type: SQLType) -> [Field]? {
+    if type.kind == .record, let object = type.composite { return catalog.tables[TableID(object)]?.fields }
     guard type.kind == .record, case .shape(let number) = type.modifier else { return nil }
     return known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)] : nil }
   }
@@ -44,7 +49,7 @@ package final class RowShapes: Sendable {
 }
 
 extension SQLType {
-  package var hasShape: Bool { if case .shape = modifier { true } else { false } }
+  package var hasShape: Bool { if case .shape = modifier { true } else { composite != nil } }
   /// Whether it is the type of rows, or of arrays of rows.
   package var holdsRows: Bool { (kind.element ?? kind) == .record }
 

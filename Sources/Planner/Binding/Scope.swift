@@ -41,7 +41,7 @@ package struct Scope: Sendable {
     let columns = table.columns.enumerated().map { position, column in
       // No identifier is empty, so no statement can name a dropped column.
       ScopeColumn(
-        name: column.isDropped ? "" : column.name, type: column.type, isHidden: column.isHidden,
+        name: column.isDropped ? "" : column.name, type: column.collatedType, isHidden: column.isHidden,
         tableOID: table.id.rawValue,
         attributeNumber: Int16(truncatingIfNeeded: position + 1))
     }

@@ -29,7 +29,9 @@ extension StatementBinder {
           break
         }
         value = try binder.value(of: own)
-      } else if case .call(let call) = syntax, FunctionCatalog.hasSetFunction(named: name) {
+      } else if case .call(let call) = syntax,
+        FunctionCatalog.hasSetFunction(named: name) || context.yieldsRowsOfExtension(call)
+      {
         let (resolved, expression) = try binder.resolvedCall(name, call)
         value = expression
         outputs = (resolved.function.flatMap { FunctionCatalog.function($0)?.outputs } ?? []).map {

@@ -95,7 +95,7 @@ extension StatementBinder {
         }
       let literal = output.count < literals.count ? literals[output.count] : .text
       if bound.type.kind == .unknown, literal.kind != .unknown {
-        bound = try binder.coerce(bound, to: SQLType(literal.kind), .implicit, at: item.value.location)
+        bound = try binder.coerce(bound, to: literal.forInput, .implicit, at: item.value.location)
       }
       output.append(bound)
       columns.append(resultColumn(item, bound, scopes))
@@ -153,6 +153,7 @@ extension StatementBinder {
 
   /// - Throws: 42883 where values of one of the types cannot be compared.
   static func requireEquality(_ types: [SQLType]) throws(SQLError) {
+    for type in types { try FunctionCatalog.requireCollation(of: type.kind) }
     guard let type = types.first(where: { ($0.kind.element ?? $0.kind) == .json }) else { return }
     throw SQLError(.undefinedFunction, "could not identify an equality operator for type \(TypeCatalog.format(type))")
   }
@@ -339,6 +340,7 @@ extension StatementBinder {
         }
       }
       guard position < output.count, visibleCount <= output.count else { continue }
+      try FunctionCatalog.requireCollation(of: output[position].type.kind)
       if output[position].type.kind == .json {
         throw SQLError(
           .undefinedFunction, "could not identify an ordering operator for type json",

@@ -74,9 +74,10 @@ extension StatementBinder {
         let next = branch.columns[column].type
         // A modifier stays where all have it.
         if next != type {
-          type = try FunctionCatalog.commonType(of: [SQLType(type.kind), SQLType(next.kind)], context: name)
+          type = try FunctionCatalog.commonType(of: [type.unmodified, next.unmodified], context: name)
         }
         if type.kind == .unknown { type = .text }
+        type = type.collated(like: try FunctionCatalog.collation(among: [type, next]))
       }
       if operation.kind != .union || !operation.isAll {
         try context.shapes.requireComparable(branches.map { $0.columns[column].type })

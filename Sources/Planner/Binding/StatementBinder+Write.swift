@@ -62,7 +62,7 @@ extension StatementBinder {
     for column in syntax.columns {
       let position = try self.position(of: column, in: table)
       let isTaken = targets.enumerated().contains { place, target in
-        target == position && (column.subscripts.isEmpty || syntax.columns[place].subscripts.isEmpty)
+        target == position && (column.isWhole || syntax.columns[place].isWhole)
       }
       if isTaken {
         throw SQLError(
@@ -80,13 +80,6 @@ extension StatementBinder {
         .undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist", at: target.location)
     }
     context.names?.note(read: name, of: table.id)
-    if let field = target.field {
-      throw SQLError(
-        .datatypeMismatch,
-        "cannot assign to field \"\(field)\" of column \"\(name)\" because its type "
-          + "\(TypeCatalog.format(SQLType(table.columns[position].type.kind))) is not a composite type",
-        at: target.location)
-    }
     return position
   }
 
@@ -114,7 +107,7 @@ extension StatementBinder {
       var parts = PartsOfColumns()
       for (place, (value, target)) in zip(row, targets).enumerated() {
         let column = table.columns[target]
-        if place < syntax.columns.count, !syntax.columns[place].subscripts.isEmpty {
+        if place < syntax.columns.count, !syntax.columns[place].isWhole {
           _ = try overridesIdentity(column, syntax)
           let new = try binder.bindPart(syntax.columns[place], value, of: column, in: parts[target, column])
           parts[target, column] = new
@@ -166,9 +159,10 @@ extension StatementBinder {
   private mutating func bindInsertQuery(
     _ select: SelectSyntax, _ targets: [Int], _ syntax: InsertSyntax, _ table: TableDescriptor
   ) throws(SQLError) -> InsertPlan.Source {
-    let literals = targets.enumerated().map { place, target in
-      place < syntax.columns.count
-        ? table.columns[target].type.part(at: syntax.columns[place].subscripts) : table.columns[target].type
+    let literals = targets.enumerated().map { place, target -> SQLType in
+      guard place < syntax.columns.count else { return table.columns[target].type }
+      return syntax.columns[place].steps.isEmpty
+        ? table.columns[target].type.part(at: syntax.columns[place].subscripts) : .text
     }
     let plan = try bindSelect(select, literals: Rule.literalsTakeColumnTypes.holds ? literals : [])
     try checkCount(plan.visibleCount, select.items.last?.location, targets, syntax)
@@ -179,7 +173,7 @@ extension StatementBinder {
       let column = table.columns[target]
       let value = Expression.column(index, plan.columns[index].type)
       let location = index < select.items.count ? select.items[index].location : nil
-      if index < syntax.columns.count, !syntax.columns[index].subscripts.isEmpty {
+      if index < syntax.columns.count, !syntax.columns[index].isWhole {
         let part = syntax.columns[index]
         _ = try overridesIdentity(column, syntax)
         let new = try binder.part(part, value, of: column, in: parts[target, column], valueAt: location)
@@ -263,12 +257,12 @@ extension StatementBinder {
       let column = table.columns[position]
       let earlier = assignments.firstIndex { $0.column == position }
       // Parts of a column are set one after the other.
-      let isWhole = items[...place].contains { $0.name == item.name && $0.subscripts.isEmpty }
+      let isWhole = items[...place].contains { $0.name == item.name && $0.isWhole }
       if earlier != nil, isWhole {
         throw SQLError(.syntaxError, "multiple assignments to same column \"\(column.name)\"")
       }
       let value: Expression
-      if !item.subscripts.isEmpty {
+      if !item.isWhole {
         let before = earlier.map { assignments[$0].value } ?? .column(position, column.type)
         value = try binder.bindPart(item, item.value, of: column, in: before)
       } else if case .defaultValue = item.value {

@@ -311,7 +311,8 @@ extension BindingContext {
       if let found = catalog.relation(schema: schema, name: relation.name) { return try self.relation(found, relation) }
     }
     // PostgreSQL installs the extension there, and tools name the schema.
-    if relation.schema == "public", relation.name == "pg_stat_statements",
+    if relation.name == "pg_stat_statements",
+      relation.schema == "public" || relation.schema == catalog.installed(extension: relation.name)?.schema,
       let view = virtualTables.table(schema: "pg_catalog", name: relation.name)
     {
       return .view(view)
@@ -341,6 +342,9 @@ extension BindingContext {
       let (view, definition) = SessionViews.view(ofSequence: found)
       return .query(view, definition)
     case .enumeration, .domain, .function, .shared:
+      throw SQLError(.undefinedTable, "relation \"\(syntax.name)\" does not exist", at: syntax.location)
+    case .composite: throw SQLError(.wrongObjectType, "\"\(syntax.name)\" is a composite type", at: syntax.location)
+    case .collation, .installedExtension:
       throw SQLError(.undefinedTable, "relation \"\(syntax.name)\" does not exist", at: syntax.location)
     case .table, .schema:
       throw SQLError(

@@ -131,7 +131,9 @@ extension Expression {
 
   /// A column of text is compared as text, whatever its type is called.
   fileprivate var withoutRelabelling: Expression {
-    if case .cast(let inner, let type, _) = self, inner.type.kind == .varchar, type.kind == .text {
+    if case .cast(let inner, let type, _) = self, inner.type.kind == .varchar, type.kind == .text,
+      inner.type.kind.hasSameOrder(as: type.kind)
+    {
       inner
     } else {
       self

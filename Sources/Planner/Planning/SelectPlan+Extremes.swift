@@ -40,6 +40,11 @@ extension SelectPlan {
 extension Expression {
   /// A `varchar` column in place of its cast to `text`, which has the same order.
   fileprivate var withoutRelabelling: Expression {
-    if case .cast(let inner, .text, _) = self, inner.type.kind == .varchar { inner } else { self }
+    if case .cast(let inner, .text, _) = self, inner.type.kind == .varchar, inner.type.kind.hasSameOrder(as: type.kind)
+    {
+      inner
+    } else {
+      self
+    }
   }
 }

@@ -10,6 +10,9 @@ package struct Deparser {
   /// What stands for parameters that have a name of their own, as columns of an outer query.
   package var parameters: [Int: String] = [:]
 
+  /// Whether the text is to be stored (see `marked`).
+  var marksOperators = false
+
   /// - Parameter columns: names, put in quotes where they need them.
   package init(columns: [String]) { self.columns = columns.map(Self.quoted) }
 
@@ -22,6 +25,11 @@ package struct Deparser {
     case .column(let index, _): return columns.indices.contains(index) ? columns[index] : further[index] ?? "?column?"
     case .parameter(let index, _): return parameters[index] ?? "$\(index + 1)"
     case .call(let id, let arguments, _): return call(id, arguments)
+    case .cast(let operand, let type, _)
+    where type == operand.type && !type.kind.hasSameCollation(as: operand.type.kind):
+      guard type.kind.hasExplicitCollation, let collation = type.kind.collation else { return text(operand) }
+      let name = PredefinedCollation.with(oid: collation.oid).map { Self.quoted($0.name) } ?? collation.mark
+      return "(\(text(operand)) COLLATE \(name))"
     case .cast(let operand, let type, _):
       return "(\(text(operand)))::\(TypeCatalog.format(type))"
     case .and(let operands): return "(" + operands.map(text).joined(separator: " AND ") + ")"
@@ -30,7 +38,7 @@ package struct Deparser {
     case .not(.isBool(let operand, let expected)): return "(\(text(operand)) IS NOT \(expected ? "TRUE" : "FALSE"))"
     case .not(.isDistinct(let a, let b)): return "(NOT (\(text(a)) IS DISTINCT FROM \(text(b))))"
     case .not(.inList(let operand, let elements)):
-      return "(\(text(operand)) <> ALL (\(array(elements))))"
+      return "(\(text(operand)) \(comparison("<>", of: operand)) ALL (\(array(elements))))"
     case .not(let operand): return "(NOT \(text(operand)))"
     case .isNull(let operand): return "(\(text(operand)) IS NULL)"
     case .isBool(let operand, let expected): return "(\(text(operand)) IS \(expected ? "TRUE" : "FALSE"))"
@@ -43,8 +51,9 @@ package struct Deparser {
     case .least(let operands, _): return "LEAST(\(list(operands)))"
     case .inSession(_, let operand): return text(operand)
     case .quantified(let id, let operand, let array, let isAll):
-      return "(\(text(operand)) \(Self.operatorNames[id] ?? "=") \(isAll ? "ALL" : "ANY") (\(text(array))))"
-    case .inList(let operand, let elements): return "(\(text(operand)) = ANY (\(array(elements))))"
+      return "(\(text(operand)) \(operatorName(id) ?? "=") \(isAll ? "ALL" : "ANY") (\(text(array))))"
+    case .inList(let operand, let elements):
+      return "(\(text(operand)) \(comparison("=", of: operand)) ANY (\(array(elements))))"
     }
   }
 
@@ -69,7 +78,7 @@ package struct Deparser {
 
   /// A modifier has done its work on a constant already.
   static func name(ofConstant type: SQLType) -> String {
-    type.kind == .char ? "bpchar" : TypeCatalog.format(SQLType(type.kind))
+    type.kind == .char ? "bpchar" : TypeCatalog.format(type.unmodified)
   }
 
   private func constant(_ datum: Datum, _ type: SQLType) -> String {
@@ -96,7 +105,7 @@ package struct Deparser {
     case .domainRule, .withFunctions: return text(arguments[0])
     default: break
     }
-    if let name = Self.operatorNames[id], arguments.count <= 2 {
+    if let name = operatorName(id), arguments.count <= 2 {
       switch arguments.count {
       case 2: return "(\(text(arguments[0])) \(name) \(text(arguments[1])))"
       case 1: return "(\(name) \(text(arguments[0])))"
@@ -113,6 +122,21 @@ package struct Deparser {
     let bounds = arguments.dropFirst(2).enumerated().map { missing & (1 << Int32($0)) != 0 ? "" : text($1) }
     for index in stride(from: 0, to: bounds.count - 1, by: 2) { result += "[\(bounds[index]):\(bounds[index + 1])]" }
     return result
+  }
+
+  /// The operator of an extension has a comment before it, by which `CatalogNames` finds the schema that a dump has to name.
+  static func marked(_ name: String, of function: FunctionID?) -> String {
+    guard let function, Extension.owning(function.rawValue) != nil else { return name }
+    return "/*#\(function.rawValue)*/\(name)"
+  }
+
+  private func operatorName(_ id: FunctionID) -> String? {
+    Self.operatorNames[id].map { marksOperators ? Self.marked($0, of: id) : $0 }
+  }
+
+  private func comparison(_ name: String, of operand: Expression) -> String {
+    guard marksOperators, operand.type.kind.isOfExtension else { return name }
+    return Self.marked(name, of: FunctionCatalog.comparison(name, of: operand.type.kind))
   }
 
   private static let operatorNames: [FunctionID: String] = {

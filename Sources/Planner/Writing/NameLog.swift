@@ -68,6 +68,12 @@ package final class NameLog: Sendable {
     var conversions: [Int: [TypeKind?]] = [:]
     /// Names by which columns of relations are found through a join.
     var joinedNames: TextSet = []
+    /// Of the names behind `COLLATE`, unless they change nothing.
+    var collations: [[String]: TableID] = [:]
+    /// The functions of the operators of extensions.
+    var operators: [Int: FunctionID] = [:]
+    /// What the text needs without a mark for it.
+    fileprivate var needed: Set<TableID> = []
     fileprivate var read: [TableID: TextSet] = [:]
   }
   private let state = Mutex(Findings())
@@ -139,6 +145,15 @@ package final class NameLog: Sendable {
     state.withLock { $0.objects[location] = $0.objects[location] ?? object }
   }
 
+  func note(collation: TableID, named names: [String]) { state.withLock { $0.collations[names] = collation } }
+
+  func note(needed object: TableID) { state.withLock { _ = $0.needed.insert(object) } }
+
+  func note(operator function: FunctionID?, at location: Int?) {
+    guard let location else { return }
+    state.withLock { $0.operators[location] = function }
+  }
+
   func note(systemSchema: String, at location: Int?) {
     guard let location else { return }
     state.withLock { $0.systemSchemas[location] = systemSchema }
@@ -198,6 +213,15 @@ package final class NameLog: Sendable {
   ) -> [ViewDefinition.Dependency] {
     let findings = findings
     var (objects, read) = (Set(findings.objects.values), findings.read)
+    objects.formUnion(findings.needed)
+    objects.formUnion(findings.collations.values.filter { catalog.tables[$0] != nil })
+    // The type of an extension stands for the extension.
+    let provided = objects.map(\.rawValue) + findings.literals.values.compactMap { $0?.type.kind.oid }
+    for oid in provided where catalog.tables[TableID(oid)] == nil {
+      guard let owner = Extension.owning(oid) else { continue }
+      objects.remove(TableID(oid))
+      if let object = catalog.installed(extension: owner.name) { objects.insert(object.id) }
+    }
     for case let literal? in findings.literals.values {
       guard literal.type.kind == .regclass, case .oid(let oid) = literal.value,
         let relation = catalog.tables[TableID(oid)], !relation.isIndex

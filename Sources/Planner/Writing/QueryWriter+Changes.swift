@@ -45,7 +45,13 @@ extension QueryWriter {
   }
 
   private func column(_ target: TargetSyntax) -> String {
-    SQLText.identifier(target.name ?? "") + target.subscripts.map(self.subscript).joined()
+    let steps = ([.subscripts(target.subscripts)] + target.steps).map { step in
+      switch step {
+      case .field(let name): "." + SQLText.identifier(name)
+      case .subscripts(let subscripts): subscripts.map(self.subscript).joined()
+      }
+    }
+    return SQLText.identifier(target.name ?? "") + steps.joined()
   }
 
   private func assignments(_ targets: [TargetSyntax]) -> String {

@@ -241,7 +241,8 @@ struct QueryWriter {
     case .star(let names, _): return (names.map(Deparser.quoted) + ["*"]).joined(separator: ".")
     case .starColumn(_, _, let name, _): return Deparser.quoted(name)
     case .parameter(let number, _): return "$\(number)"
-    case .operation(let name, let operands, _):
+    case .operation(let written, let operands, let at):
+      let name = spelling.operator(written, at: at)
       return operands.count == 1
         ? "(\(name) \(text(operands[0])))" : "(\(text(operands[0])) \(name) \(text(operands[1])))"
     case .and(let operands, _): return "(\(operands.map(text).joined(separator: " AND ")))"
@@ -256,8 +257,8 @@ struct QueryWriter {
     case .between(let operand, let low, let high, let isNegated, let isSymmetric, _):
       let words = "\(isNegated ? "NOT " : "")BETWEEN\(isSymmetric ? " SYMMETRIC" : "")"
       return "(\(text(operand)) \(words) \(text(low)) AND \(text(high)))"
-    case .quantified(let name, let operand, let array, let isAll, _):
-      return "(\(text(operand)) \(name) \(isAll ? "ALL" : "ANY") (\(text(array))))"
+    case .quantified(let name, let operand, let array, let isAll, let at):
+      return "(\(text(operand)) \(spelling.operator(name, at: at)) \(isAll ? "ALL" : "ANY") (\(text(array))))"
     case .caseWhen(let operand, let clauses, let otherwise, _):
       let whens = clauses.map { " WHEN \(text($0.condition)) THEN \(text($0.result))" }.joined()
       return "CASE\(operand.map { " \(text($0))" } ?? "")\(whens)\(otherwise.map { " ELSE \(text($0))" } ?? "") END"
@@ -283,7 +284,7 @@ struct QueryWriter {
       }
       return "(\(text(operand))).\(name == "*" ? name : Deparser.quoted(name))"
     case .collate(let operand, let name, _):
-      return "(\(text(operand)) COLLATE \(name.map(Deparser.quoted).joined(separator: ".")))"
+      return "(\(text(operand)) COLLATE \(spelling.collation(name)))"
     case .subquery(let subquery): return self.subquery(subquery)
     case .defaultValue: return "DEFAULT"
     case .unsupported(let what, _): return what
@@ -320,20 +321,10 @@ struct QueryWriter {
 
   private func type(_ type: TypeNameSyntax) -> String {
     if let own = spelling.object(at: type.location) { return own + (type.isArray ? "[]" : "") }
-    if type.names.last == "interval", let fields = type.modifiers.first.flatMap({ Self.intervalFields[$0] }) {
-      return "interval \(fields)" + type.modifiers.dropFirst().map { "(\($0))" }.joined() + (type.isArray ? "[]" : "")
-    }
     if let known = try? ExpressionBinder.type(type) { return TypeCatalog.format(known) }
     let modifiers = type.modifiers.isEmpty ? "" : "(\(type.modifiers.map(String.init).joined(separator: ",")))"
     return type.names.map(Deparser.quoted).joined(separator: ".") + modifiers + (type.isArray ? "[]" : "")
   }
-
-  /// By their bits in the parser's mask.
-  private static let intervalFields = [
-    4: "year", 2: "month", 8: "day", 1024: "hour", 2048: "minute", 4096: "second", 6: "year to month",
-    1032: "day to hour", 3080: "day to minute", 7176: "day to second", 3072: "hour to minute", 7168: "hour to second",
-    6144: "minute to second",
-  ]
 
   private func call(_ call: FunctionCallSyntax) -> String {
     // `f(t)` for `t.f`.

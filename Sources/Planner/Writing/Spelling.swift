@@ -181,6 +181,18 @@ struct Spelling {
     location.flatMap { findings.objects[$0] }.map { SQLText.identifier(StoredQuery.name(of: $0)) }
   }
 
+  /// What stands behind `COLLATE`: the mark of a user's collation.
+  func collation(_ names: [String]) -> String {
+    guard let id = findings.collations[names], PredefinedCollation.with(oid: id.rawValue) == nil else {
+      return names.map(SQLText.identifier).joined(separator: ".")
+    }
+    return SQLText.identifier(StoredQuery.name(of: id))
+  }
+
+  func `operator`(_ name: String, at location: Int?) -> String {
+    Deparser.marked(name.withoutSchema, of: location.flatMap { findings.operators[$0] })
+  }
+
   /// A string constant. One whose value depends on settings, the time or names in the catalog is written as that value.
   /// - Returns: also its type, where that is to be shown.
   func literal(_ text: String, at location: Int?) -> (sql: String, type: SQLType?) {

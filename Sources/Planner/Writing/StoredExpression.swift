@@ -32,8 +32,11 @@ extension ExpressionBinder {
     let names = NameLog()
     _ = rebound(syntax, noting: names)
     let findings = names.findings
+    var deparser = deparser
+    deparser.marksOperators = true
     let text = deparser.text(bound)
-    if findings.objects.values.allSatisfy({ context.catalog.tables[$0]?.labels != nil }),
+    if findings.collations.isEmpty,
+      findings.objects.values.allSatisfy({ context.catalog.tables[$0].map { $0.labels != nil } ?? true }),
       let again = (try? context.syntax(of: text)).flatMap({ rebound($0, noting: nil) }),
       deparser.text(again) == text, again.functions == bound.functions
     {

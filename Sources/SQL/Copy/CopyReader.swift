@@ -42,6 +42,9 @@ struct CopyReader {
     self.table = table
   }
 
+  /// The beginning of a character with which the last piece ended.
+  private var undecoded: [UInt8] = []
+
   mutating func add(_ piece: [UInt8]) throws(SQLError) {
     if isOver { return }
     if position > 1 << 16 {
@@ -49,7 +52,7 @@ struct CopyReader {
       scanned -= position
       position = 0
     }
-    bytes += options.format == .binary ? piece : try options.encoding.decoded(piece)
+    bytes += options.format == .binary ? piece : try options.encoding.decoded(piece, rest: &undecoded)
   }
 
   mutating func end() { isAtEnd = true }
@@ -57,6 +60,7 @@ struct CopyReader {
   /// The next row, or nil if more input is needed (or there is none).
   mutating func next() throws(SQLError) -> CopyRow? {
     if options.format == .binary { return isOver ? nil : try nextBinary() }
+    if isAtEnd, !isOver, !undecoded.isEmpty { _ = try options.encoding.decoded(undecoded) }
     while !isOver {
       guard let (whole, quoted) = try takeLine() else { return nil }
       var raw = whole

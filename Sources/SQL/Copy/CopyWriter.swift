@@ -17,27 +17,38 @@ struct CopyWriter {
 
   func writeHeader(into bytes: inout [UInt8]) throws(SQLError) {
     if options.format == .binary { return bytes.append(contentsOf: BinaryCopy.header) }
+    let start = bytes.count
     for (index, column) in columns.enumerated() {
       if index > 0 { bytes.append(options.delimiter) }
-      writeField(try options.encoding.encoded(Array(column.name.utf8)), forced: false, into: &bytes)
+      writeField(Array(column.name.utf8), forced: false, into: &bytes)
     }
-    bytes.append(10)
+    try endLine(from: start, in: &bytes)
   }
 
   func write(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
     if options.format == .binary { return try writeBinary(row, into: &bytes) }
     var field: [UInt8] = []
+    let start = bytes.count
     for index in columns.indices {
       if index > 0 { bytes.append(options.delimiter) }
       guard index < row.count, !row[index].isNull else {
-        bytes += try options.encoding.encoded(options.null)
+        bytes += options.null
         continue
       }
       field.removeAll(keepingCapacity: true)
       TextFormat.write(row[index], as: columns[index].type, settings: settings, into: &field)
-      writeField(try options.encoding.encoded(field), forced: forcesQuote[index], into: &bytes)
+      writeField(field, forced: forcesQuote[index], into: &bytes)
     }
+    try endLine(from: start, in: &bytes)
+  }
+
+  /// A line is converted last: a byte of a character may look like one that has to be escaped.
+  private func endLine(from start: Int, in bytes: inout [UInt8]) throws(SQLError) {
     bytes.append(10)
+    guard options.encoding.converts else { return }
+    let line = Array(bytes[start...])
+    bytes.removeSubrange(start...)
+    bytes += try options.encoding.encoded(line)
   }
 
   /// The number of fields, then each behind its length.

@@ -77,7 +77,8 @@ extension StatementSyntax {
       .createFunction, .alterFunction, .dropFunctions, .dropObjects,
       .rename, .moveToSchema, .comment, .access, .refused, .reindex:
       true
-    case .createExtension, .set, .show, .deallocate, .discard, .transaction, .listen, .unlisten, .notify, .fetch,
+    case .typeDefinition: true
+    case .set, .show, .deallocate, .discard, .transaction, .listen, .unlisten, .notify, .fetch,
       .closeCursor,
       .needless, .unsupported:
       false

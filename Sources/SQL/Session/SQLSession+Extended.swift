@@ -29,8 +29,8 @@ extension SQLSession {
     for oid in parameterTypes {
       if oid == 0 {
         given.append(.unknown)
-      } else if let kind = TypeCatalog.kind(oid: oid), kind.representation != .none {
-        given.append(SQLType(kind))
+      } else if let type = SQLType(oid: oid), type.representation != .none {
+        given.append(type)
       } else {
         throw .unsupported(
           "the parameter type with OID \(oid)", hint: "Send the parameter as text, without a type.")

@@ -24,7 +24,7 @@ extension SQLSession {
         return [
           ("name", .string(name)), ("statement", .string(statement.statement.text)),
           ("prepare_time", time(statement.preparedAt)),
-          ("parameter_types", .string("{\(types.map { "\($0.kind.oid)" }.joined(separator: ","))}")),
+          ("parameter_types", .string("{\(types.map { "\($0.oid)" }.joined(separator: ","))}")),
           ("from_sql", .bool(statement.isOfSQL)), ("generic_plans", .number("0")), ("custom_plans", .number("0")),
         ]
       })

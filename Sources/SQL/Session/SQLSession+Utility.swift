@@ -11,7 +11,7 @@ extension SQLSession {
     _ syntax: StatementSyntax, _ execution: Execution, sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     switch syntax {
-    case .policy, .createAggregate,
+    case .policy, .createAggregate, .typeDefinition,
       .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
@@ -72,9 +72,6 @@ extension SQLSession {
     case .lockTables(let relations, let mode, let isNoWait):
       try await lock(relations, mode: mode, isNoWait: isNoWait, execution, sink: sink)
       return .command(tag: "LOCK TABLE")
-    case .createExtension(let name, let ifNotExists):
-      try await createExtension(name, ifNotExists: ifNotExists, sink: sink)
-      return .command(tag: "CREATE EXTENSION")
     case .setConstraints(let names, let isDeferred):
       try await setConstraints(names, isDeferred: isDeferred, sink: sink)
       return .command(tag: "SET CONSTRAINTS")
@@ -219,20 +216,6 @@ extension SQLSession {
     }
   }
 
-  /// `plpgsql` is there from the start in PostgreSQL, and schema files ask for it.
-  private func createExtension(_ name: String, ifNotExists: Bool, sink: any ResultSink) async throws(SQLError) {
-    // Their functions are there from the start.
-    if ["pg_stat_statements", "pgcrypto", "uuid-ossp"].contains(name) { return }
-    guard name == "plpgsql" else {
-      throw SQLError(
-        .featureNotSupported, "extension \"\(name)\" is not available",
-        hint: "gen_random_uuid() and the digests sha224 to sha512 and md5 need no extension.")
-    }
-    let existing = "extension \"\(name)\" already exists"
-    guard ifNotExists else { throw SQLError(.duplicateObject, existing) }
-    try await notice(SQLError(.duplicateObject, "\(existing), skipping"), .notice, sink)
-  }
-
   private func setConstraints(
     _ names: [RelationSyntax]?, isDeferred: Bool, sink: any ResultSink
   ) async throws(SQLError) {
@@ -325,7 +308,7 @@ extension StatementSyntax {
 
   var changesSchema: Bool {
     switch self {
-    case .policy, .createAggregate: true
+    case .policy, .createAggregate, .typeDefinition: true
     case .lockTables, .createTable, .createTableAs, .refreshView, .dropTables, .createIndex, .dropIndexes, .alterTable,
       .truncate,
       .tablespace, .createDatabase, .dropDatabase, .createSchema, .createView, .createSequence, .alterSequence,

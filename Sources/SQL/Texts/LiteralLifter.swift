@@ -67,7 +67,7 @@ struct LiteralLifter {
   private mutating func assignments(_ targets: [TargetSyntax]) -> [TargetSyntax] {
     targets.map { target in
       var target = target
-      if target.subscripts.isEmpty, target.field == nil { target.value = value(target.value) }
+      if target.isWhole { target.value = value(target.value) }
       return target
     }
   }

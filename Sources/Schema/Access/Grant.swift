@@ -109,7 +109,7 @@ extension TableDescriptor {
     case .table, .view, .materializedView, .partition: .table
     case .sequence: .sequence
     case .schema: .schema
-    case .enumeration, .domain: .type
+    case .enumeration, .domain, .composite, .collation, .installedExtension: .type
     case .function: .function
     case .shared(.tablespace): .tablespace
     case .shared: .database
@@ -130,7 +130,9 @@ extension TableDescriptor {
     case .materializedView: "materialized view"
     case .sequence: "sequence"
     case .schema: "schema"
-    case .enumeration, .domain: "type"
+    case .enumeration, .domain, .composite: "type"
+    case .collation: "collation"
+    case .installedExtension: "extension"
     case .function: "function"
     case .shared(.role): "role"
     case .shared(.database): "database"

@@ -51,7 +51,8 @@ package struct Dependents {
       case .foreignKey(let table, let key): "constraint \(key.name) on table \(table.name)"
       case .check(let table, let check): "constraint \(check.name)" + (table.isTable ? " on table \(table.name)" : "")
       case .columnDefault(let table, let column): "default value for column \(column.name) of table \(table.name)"
-      case .column(let table, let column): "column \(column.name) of table \(table.name)"
+      case .column(let table, let column):
+        "column \(column.name) of \(table.isComposite ? "composite type" : "table") \(table.name)"
       }
     }
   }
@@ -106,7 +107,10 @@ package struct Dependents {
     private(set) var users: [TableID: [User]] = [:]
     private(set) var members: TextMap<[User]> = [:]
 
+    private let needs: TypeNeeds
+
     init(_ catalog: CatalogSnapshot) {
+      needs = TypeNeeds(catalog)
       for object in catalog.tables.values {
         let whole = User(part: .object(object), order: (object.id.rawValue, 0))
         if !object.isSchema, !object.isIndex { members[object.schema, default: []].append(whole) }
@@ -119,6 +123,7 @@ package struct Dependents {
         }
         if let base = object.domain?.base { users[base.id, default: []].append(whole) }
         for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
+        for needed in needs.of(whole: object) { users[needed, default: []].append(whole) }
         for relation in Set(object.dependencies.map(\.relation)) {
           users[relation, default: []].append(whole)
         }
@@ -128,13 +133,18 @@ package struct Dependents {
         }
         for check in object.domain?.checks ?? object.checks {
           let user = User(part: .check(object, check), order: (object.partIDs[.constraint(check.name)] ?? 0, 0))
-          for function in check.expression.recordedFunctions { users[function, default: []].append(user) }
+          for function in check.expression.recordedFunctions + needs.of(check.expression, in: object) {
+            users[function, default: []].append(user)
+          }
         }
-        guard object.isTable else { continue }
+        guard object.isTable || object.isComposite else { continue }
         for index in object.indexes {
           guard let relation = catalog.tables[index.relation] else { continue }
           let user = User(part: .object(relation), order: (relation.id.rawValue, 0))
-          for function in index.recordedFunctions { users[function, default: []].append(user) }
+          let parts = index.keys.map(\.expression) + (index.predicate.map { [$0.expression] } ?? [])
+          for function in index.recordedFunctions + Set(parts.flatMap { needs.of($0, in: object) }).sorted() {
+            users[function, default: []].append(user)
+          }
         }
         for policy in object.traits.policies {
           let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))
@@ -151,6 +161,10 @@ package struct Dependents {
                 part: .column(object, column), order: (object.id.rawValue, place + 1),
                 isOfArray: column.type.kind.enumeration == nil))
           }
+          for needed in object.view == nil ? needs.of(column, in: object) : [] {
+            users[needed, default: []].append(
+              User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
+          }
           if let domain = column.domain {
             users[domain.id, default: []].append(
               User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
@@ -166,7 +180,11 @@ package struct Dependents {
 
     private mutating func addDefault(of column: ColumnDescriptor, in object: TableDescriptor) {
       var needed = column.defaultValue?.sequence.map { [$0] } ?? []
-      if case .expression(let value, _)? = column.defaultValue { needed = value.recordedFunctions }
+      if case .expression(let value, _)? = column.defaultValue {
+        // A default goes with its column.
+        let ofColumn = needs.of(column, in: object)
+        needed = value.recordedFunctions + needs.of(value, in: object).filter { !ofColumn.contains($0) }
+      }
       let user = User(part: .columnDefault(object, column), order: (object.partIDs[.columnDefault(column.id)] ?? 0, 0))
       for id in needed { users[id, default: []].append(user) }
     }
@@ -207,7 +225,7 @@ extension TableDescriptor {
   package var shownKind: String {
     let isPlain =
       schema.isEmpty || schema == TableDescriptor.publicSchema.name || TemporarySchema.processID(of: schema) != nil
-    let name = isPlain ? name : "\(schema).\(name)"
+    let name = isPlain || extensionName != nil ? plainName : "\(schema).\(plainName)"
     return "\(kindName) \(isShared ? self.name : name)"
   }
 }

@@ -14,6 +14,7 @@ extension ClusterTests {
         "sessions",
         "row_security", "merge_and_views", "aggregates_and_options",
         "names_and_rows", "views", "names", "clauses", "cascades",
+        "composites", "collations", "extensions", "bits_and_money",
         "column_types", "partitions", "sequences", "constraints", "roles", "lookups",
       ])
     func script(_ name: String) throws {

@@ -71,9 +71,9 @@ SHOW myapp.user;
 ERROR: 42601: syntax error at or near "user"
 POSITION: 12
 
-SET client_encoding = 'SJIS';
+SET client_encoding = 'JOHAB';
 ----
-ERROR: 0A000: the encoding "SJIS" is not supported
+ERROR: 0A000: the encoding "JOHAB" is not supported
 HINT: Use UTF8.
 
 SET standard_conforming_strings = off;

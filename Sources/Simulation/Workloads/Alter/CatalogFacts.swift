@@ -48,6 +48,7 @@ struct CatalogFacts {
         guard object.name == "counter", let sequence = object.sequence else { continue }
         values["increment"] = sequence.increment == 1 ? nil : "\(sequence.increment)"
         values["maximum"] = sequence.maximum == .max ? nil : "\(sequence.maximum)"
+      case .composite, .collation, .installedExtension: break
       case .schema, .materializedView, .shared: break
       }
     }

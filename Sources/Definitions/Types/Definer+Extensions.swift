@@ -1,0 +1,91 @@
+import Expressions
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+extension Definer {
+  /// All extensions are trusted: `CREATE` on the database is enough.
+  func createExtension(_ name: String, _ options: [OptionSyntax], ifNotExists: Bool) async throws(SQLError) {
+    let changes = try schemaChanges("CREATE EXTENSION")
+    if name == Extension.language.name || catalog.installed(extension: name) != nil {
+      let existing = "extension \"\(name)\" already exists"
+      guard ifNotExists else { throw SQLError(.duplicateObject, existing) }
+      return try await skip(existing, .duplicateObject)
+    }
+    guard let known = Extension.named(name) else {
+      throw SQLError(
+        .featureNotSupported, "extension \"\(name)\" is not available",
+        hint: "pg_available_extensions lists those that are.")
+    }
+    // Such a cluster keeps no record of it, and has most of these functions in any case.
+    if catalog.clusterVersion < ClusterVersion.applications,
+      ["pg_stat_statements", "pgcrypto", "uuid-ossp"].contains(name)
+    {
+      return
+    }
+    try requireUpgradedCluster(for: "extensions")
+    try rights.require(.create, on: shown(facts.databaseObject(in: catalog)))
+    var given: String?
+    for option in options {
+      switch (option.name, option.value) {
+      case ("schema", .text(let schema)): given = schema
+      case ("new_version", .text(let version)): try known.require(version: version)
+      // No extension needs another one.
+      case ("cascade", _): break
+      default: throw .unsupported("the option \(option.name) of an extension", at: option.location)
+      }
+    }
+    var object = TableDescriptor(
+      .installedExtension(name), schema: try schema(named: given, for: known),
+      name: TableDescriptor.objectName(ofExtension: name))
+    object.comments[.whole] = known.comment
+    try await changes.change(.createObject(object))
+  }
+
+  /// - Parameter name: nil for the first schema of the search path.
+  func schema(named name: String?, for known: Extension) throws(SQLError) -> String {
+    if let fixed = known.schema {
+      guard name ?? fixed == fixed else {
+        throw SQLError(.featureNotSupported, "extension \"\(known.name)\" must be installed in schema \"\(fixed)\"")
+      }
+      return fixed
+    }
+    if name == "pg_catalog" { return "pg_catalog" }
+    let schema = try TableBuilder.targetSchema(RelationSyntax(schema: name, name: known.name), bindingContext())
+    for entry in TypeCatalog.all where known.oids.contains(entry.oid) {
+      guard catalog.relation(schema: schema, name: entry.internalName) == nil else {
+        throw SQLError(.duplicateObject, "type \"\(entry.internalName)\" already exists")
+      }
+    }
+    return schema
+  }
+
+  /// `ALTER EXTENSION … UPDATE`.
+  func noticeNewest(_ known: Extension, asked version: String?) async throws(SQLError) {
+    try known.require(version: version ?? known.version)
+    let message = "version \"\(known.version)\" of extension \"\(known.name)\" is already installed"
+    try await notice(SQLError("00000", message), .notice)
+  }
+
+  /// `plpgsql` has no record.
+  func changeLanguageExtension(_ change: TypeDefinitionSyntax.Change) async throws(SQLError) {
+    switch change {
+    // Older dumps have it.
+    case .comment: try await notice(SQLError("00000", "the comment on extension \"plpgsql\" stays as it is"), .notice)
+    case .update(let version): try await noticeNewest(.language, asked: version)
+    case .move, .rename: throw SQLError(.featureNotSupported, "extension \"plpgsql\" does not support SET SCHEMA")
+    }
+  }
+}
+
+extension Extension {
+  fileprivate func require(version asked: String) throws(SQLError) {
+    guard asked != version else { return }
+    throw SQLError(
+      .invalidParameterValue,
+      "extension \"\(name)\" has no installation script nor update path for version \"\(asked)\"",
+      hint: "Only version \(version) is available.")
+  }
+}

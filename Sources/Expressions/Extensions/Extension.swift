@@ -1,0 +1,77 @@
+import Values
+
+/// An extension that `CREATE EXTENSION` takes. Its types and functions are part of the program; creating it makes their names known
+/// in a schema.
+package struct Extension: Sendable {
+  package let name: String
+  package let version: String
+  package let comment: String
+  /// The object ids of its types, functions and operators.
+  package var oids: Range<UInt32> = 0..<0
+  /// Functions of `pg_catalog` that it also has under its own schema.
+  package var aliases: [String] = []
+  /// The only schema that it can be in.
+  package var schema: String?
+
+  /// Every database has this one from the start.
+  package static let language = Extension(
+    name: "plpgsql", version: "1.0", comment: "PL/pgSQL procedural language", schema: "pg_catalog")
+
+  package static let all: [Extension] = [
+    language,
+    Extension(
+      name: "citext", version: "1.6", comment: "data type for case-insensitive character strings", oids: 15_500..<15_600
+    ),
+    Extension(
+      name: "hstore", version: "1.8", comment: "data type for storing sets of (key, value) pairs", oids: 15_600..<15_700
+    ),
+    Extension(
+      name: "ltree", version: "1.2", comment: "data type for hierarchical tree-like structures", oids: 15_700..<15_900),
+    Extension(
+      name: "pg_stat_statements", version: "1.10",
+      comment: "track planning and execution statistics of all SQL statements executed"),
+    Extension(
+      name: "pgcrypto", version: "1.3", comment: "cryptographic functions", oids: 15_910..<15_920,
+      aliases: ["gen_random_uuid"]),
+    Extension(
+      name: "uuid-ossp", version: "1.1", comment: "generate universally unique identifiers (UUIDs)",
+      oids: 15_900..<15_910),
+  ]
+
+  package static func named(_ name: String) -> Extension? { all.first { $0.name == name } }
+
+  /// The one that a type, a function or an operator belongs to.
+  package static func owning(_ oid: UInt32) -> Extension? {
+    (15_000..<16_384).contains(oid) ? all.first { $0.oids.contains(oid) } : nil
+  }
+
+  /// The one that has a function of this name, perhaps beside those of `pg_catalog`.
+  package static func providing(function name: String) -> Extension? { byFunctionName[name] }
+
+  private static let byFunctionName: [String: Extension] = {
+    var found: [String: Extension] = [:]
+    for function in FunctionCatalog.functions {
+      if let owner = owning(function.id.rawValue) { found[function.name] = owner }
+    }
+    for owner in all {
+      for name in owner.aliases { found[name] = owner }
+    }
+    return found
+  }()
+
+  /// The type of this name, or the type of its arrays.
+  package static func type(named name: String) -> TypeKind? {
+    TypeCatalog.all.last { $0.kind.isOfExtension && $0.internalName == name }?.kind
+  }
+}
+
+extension BuiltinFunction {
+  /// Before cluster version 11 a database kept no record of its extensions, and had these functions in any case. It still has.
+  package var needsNoExtension: Bool { (15_900...15_914).contains(id.rawValue) }
+}
+
+extension [TypeKind] {
+  /// Whether one of them is a type of an extension, or an array of one. An overload that takes such a type counts only for a call
+  /// with one, so that it cannot make a call with literals ambiguous in a database without the extension.
+  var includeExtension: Bool { contains(where: \.isOfExtension) }
+}

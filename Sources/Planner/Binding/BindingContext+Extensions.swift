@@ -1,0 +1,100 @@
+import Expressions
+import Plan
+import Schema
+import Syntax
+import Values
+
+/// The types and functions of an extension are known where the database has created it, under its schema.
+extension BindingContext {
+  /// Whether a name leads to the schema of an extension. Stored SQL has found it before, wherever it is now.
+  private func reaches(_ owner: Extension, by names: [String]) -> Bool {
+    guard let object = catalog.installed(extension: owner.name) else { return false }
+    return isStored || (names.dropLast().last.map { [$0] } ?? schemasSearched).contains(object.schema)
+  }
+
+  func extensionType(named names: [String]) -> TypeKind? {
+    guard let kind = Extension.type(named: names.last ?? ""), let owner = Extension.owning(kind.oid) else { return nil }
+    return reaches(owner, by: names) ? kind : nil
+  }
+
+  /// Whether a call means a function of an extension, or a cast to one of its types. A user's function that takes as many
+  /// arguments comes first.
+  package func isOfExtension(_ call: FunctionCallSyntax) -> Bool {
+    let name = call.name.last ?? ""
+    let isShared = !FunctionCatalog.functions(named: name).isEmpty
+    if isShared, call.name.count == 1 { return false }
+    guard
+      let owner = Extension.providing(function: name)
+        ?? Extension.type(named: name).flatMap({ Extension.owning($0.oid) })
+    else { return false }
+    if ownFunctions(named: call.name).contains(where: { $0.function?.parameters.count == call.arguments.count }) {
+      return false
+    }
+    let isAlwaysThere =
+      call.name.dropLast().last ?? "pg_catalog" == "pg_catalog"
+      && FunctionCatalog.extensionFunctions(named: name).contains(where: \.needsNoExtension)
+    guard isAlwaysThere || reaches(owner, by: call.name) else { return false }
+    if let object = names == nil ? nil : catalog.installed(extension: owner.name) { names?.note(needed: object.id) }
+    return true
+  }
+
+  /// Whether a call means a function of an extension that yields rows.
+  package func yieldsRowsOfExtension(_ call: FunctionCallSyntax) -> Bool {
+    FunctionCatalog.extensionFunctions(named: call.name.last ?? "").contains(where: \.returnsSet) && isOfExtension(call)
+  }
+
+  /// Finds an operator. Its name has a schema before it where the text says `OPERATOR(public.=)`.
+  func resolveOperator(_ name: String, left: SQLType?, right: SQLType, at location: Int?) throws(SQLError)
+    -> ResolvedCall
+  {
+    let plain = name.withoutSchema
+    let call: ResolvedCall
+    do { call = try FunctionCatalog.resolveOperator(plain, left: left, right: right) } catch {
+      throw error.at(location)
+    }
+    let owner = call.function.flatMap { Extension.owning($0.rawValue) }
+    if plain != name {
+      guard let owner, reaches(owner, by: [String(name.dropLast(plain.count + 1)), plain]) else {
+        throw SQLError(.undefinedFunction, "operator does not exist: \(name)", at: location)
+      }
+    }
+    if let owner {
+      guard let object = catalog.installed(extension: owner.name) else {
+        throw SQLError(.undefinedFunction, "operator does not exist: \(name)", at: location)
+      }
+      names?.note(needed: object.id)
+      names?.note(operator: call.function, at: location)
+    }
+    return call
+  }
+}
+
+extension String {
+  /// Of an operator's name.
+  var withoutSchema: String {
+    utf8.lastIndex(of: UInt8(ascii: ".")).map { String(self[utf8.index(after: $0)...]) } ?? self
+  }
+}
+
+extension ExpressionBinder {
+  /// The key of `h['key']`.
+  mutating func storeKey(_ subscripts: [SubscriptSyntax], at location: Int?) throws(SQLError) -> Expression {
+    guard subscripts.count == 1, !subscripts[0].isSlice, let key = subscripts[0].upper else {
+      throw SQLError(.featureNotSupported, "hstore allows only one subscript", at: location)
+    }
+    return try coerce(try bindUnsettled(key), to: .text, .assignment, at: key.location)
+  }
+
+  /// An `hstore` after `h['key'] = value`.
+  mutating func store(_ old: Expression, with value: Expression, at target: TargetSyntax) throws(SQLError) -> Expression
+  {
+    let pair = try FunctionCatalog.bindFunction(
+      "hstore",
+      [
+        .call(.array, [try storeKey(target.subscripts, at: target.location)], .textArray),
+        .call(.array, [value], .textArray),
+      ])
+    let empty = Expression.constant(.bytes(KeyValueStore([]).held), old.type)
+    return try FunctionCatalog.bindOperator("||", left: .coalesce([old, empty], old.type), right: pair)
+  }
+}

@@ -1,0 +1,87 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Composite types, collations, and the parts of extensions.
+extension CatalogNames {
+  package func fields(of composite: UInt32) -> [RecordValue.Field]? { catalog.tables[TableID(composite)]?.fields }
+
+  package func requireRules(of composite: UInt32, in values: [Datum]) throws(SQLError) {
+    for (column, value) in zip(catalog.tables[TableID(composite)]?.visibleColumns ?? [], values) {
+      try column.domain?.check(value, EvaluationContext(statementTime: 0, transactionTime: 0))
+    }
+  }
+
+  func isOnPath(_ schema: String) -> Bool { schema == "pg_catalog" || searchPath.contains(schema) }
+
+  /// The schema and a dot, where the search path does not lead to a part of an extension.
+  func qualifier(ofBuiltIn oid: UInt32) -> String {
+    guard let schema = catalog.schema(ofBuiltIn: oid), !isOnPath(schema) else { return "" }
+    return SQLText.identifier(schema) + "."
+  }
+
+  /// With its schema, unless the search path leads to it.
+  func collationName(_ oid: UInt32) -> String? {
+    catalog.collationName(oid).map { schema, name in
+      (isVisible(collation: oid) ? "" : SQLText.identifier(schema) + ".") + SQLText.identifier(name)
+    }
+  }
+
+  func isVisible(collation oid: UInt32) -> Bool {
+    guard let (schema, name) = catalog.collationName(oid), schema != "pg_catalog" else { return true }
+    return (try? bindingContext.collation(named: [name], at: nil))?.oid == oid
+  }
+
+  /// `pg_collation_actual_version`.
+  func actualVersion(ofCollation oid: UInt32) throws(SQLError) -> Datum {
+    guard
+      let definition = PredefinedCollation.with(oid: oid)?.definition
+        ?? catalog.tables[TableID(oid)]?.collation?.definition
+    else { throw SQLError(.undefinedObject, "collation with OID \(oid) does not exist") }
+    guard let locale = definition.locale else { return .null }
+    return .text(try Collation.version(ofLocale: locale))
+  }
+
+  /// The name for the mark of a collation, or of an extension's type.
+  func name(ofMark text: ArraySlice<UInt8>) -> String? {
+    guard text.starts(with: "\"#".utf8), let oid = UInt32(SQLText.unquoted(text).dropFirst()) else { return nil }
+    guard let entry = TypeCatalog.entry(oid: oid), entry.kind.isOfExtension else { return collationName(oid) }
+    return qualifier(ofBuiltIn: oid) + entry.internalName
+  }
+
+  /// The function of an extension with its schema, where a call names it without and the search path does not lead to it.
+  func qualifiedFunction(at index: Int, _ tokens: [Token], _ bytes: [UInt8]) -> String? {
+    let token = tokens[index]
+    guard token.kind == .word, token.end < bytes.count, bytes[token.end] == UInt8(ascii: "("),
+      index == 0 || tokens[index - 1].kind != .mark(UInt8(ascii: "."))
+    else { return nil }
+    let name = String(decoding: bytes[token.start..<token.end], as: UTF8.self)
+    return FunctionCatalog.extensionFunctions(named: name).first.map { qualifier(ofBuiltIn: $0.id.rawValue) + name }
+  }
+
+  /// SQL without the comments that mark the operators of extensions. One that the search path does not lead to gets its schema.
+  func namingOperators(in bytes: [UInt8]) -> [UInt8] {
+    guard bytes.firstRange(of: "/*#".utf8) != nil else { return bytes }
+    var (result, copied): ([UInt8], Int) = ([], 0)
+    for token in Lexer.tokens(of: bytes) {
+      let gap = bytes[copied..<token.start]
+      let text = bytes[token.start..<token.end]
+      copied = token.end
+      guard token.kind == .operation, let mark = gap.firstRange(of: "/*#".utf8),
+        let oid = UInt32(String(decoding: gap[mark.upperBound...].dropLast(2), as: UTF8.self))
+      else {
+        result += gap + text
+        continue
+      }
+      let qualifier = qualifier(ofBuiltIn: oid)
+      result += gap[..<mark.lowerBound]
+      result +=
+        qualifier.isEmpty ? Array(text) : Array("OPERATOR(\(qualifier)\(String(decoding: text, as: UTF8.self)))".utf8)
+    }
+    return result + bytes[copied...]
+  }
+}

@@ -1,0 +1,195 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// What `pg_catalog` says of collations and extensions, and what depends on them and on composite types.
+enum TypeObjectCatalog {
+  static let all = [collations, extensions, availableExtensions, availableVersions]
+
+  /// The ids of the catalogs, as `pg_depend` and `pg_description` name them.
+  static let (types, functions, classes): (UInt32, UInt32, UInt32) = (1247, 1255, 1259)
+  static let (collationClass, extensionClass): (UInt32, UInt32) = (3456, 3079)
+
+  // MARK: - Collations
+
+  private static let collations = VirtualTable(
+    "pg_collation",
+    [
+      "oid", "collname", "collnamespace", "collowner", "collprovider", "collisdeterministic", "collencoding",
+      "collcollate", "collctype", "colliculocale", "collversion",
+    ]
+  ) { input in
+    predefined
+      + input.catalog.sortedObjects.compactMap { object in
+        object.collation.map { own in
+          let schema = RelationCatalog.schemaOID(object.schema, in: input.catalog)
+          return [.oid(object.id.rawValue), .text(object.plainName), .oid(schema), object.ownerOID] + row(of: own)
+        }
+      }
+  }
+
+  private static let predefined: [Row] = (PredefinedCollation.byteOrders + PredefinedCollation.ofLanguages).map {
+    collation in
+    let front: Row = [.oid(collation.oid), .text(collation.name), .oid(11), .owner]
+    if collation.oid == PredefinedCollation.defaultOID {
+      return front + [.text("d"), .bool(true), .int4(-1), .null, .null, .null, .null]
+    }
+    var rest = row(of: collation.descriptor)
+    if collation.name == "C" || collation.name == "POSIX" { rest[2] = .int4(-1) }
+    return front + rest
+  }
+
+  private static func row(of collation: CollationDescriptor) -> Row {
+    let (isICU, locale) = (collation.provider == .icu, Datum.text(collation.localeName))
+    let version = collation.definition.version
+    let front: Row = [.text(isICU ? "i" : "c"), .bool(collation.definition.isDeterministic), .int4(isICU ? -1 : 6)]
+    let locales: Row = isICU ? [.null, .null, locale] : [locale, locale, .null]
+    return front + locales + [version.isEmpty ? .null : .text(version)]
+  }
+
+  // MARK: - Extensions
+
+  private static let extensions = VirtualTable(
+    "pg_extension", ["oid", "extname", "extowner", "extnamespace", "extrelocatable", "extversion"]
+  ) { input in
+    let language: Row = [
+      .oid(ProgramCatalog.languageExtension), .text(Extension.language.name), .owner, .oid(11), .bool(false),
+      .text(Extension.language.version),
+    ]
+    return [language]
+      + input.catalog.installedExtensions.map { object, known -> Row in
+        [
+          .oid(object.id.rawValue), .text(known.name), object.ownerOID,
+          .oid(RelationCatalog.schemaOID(object.schema, in: input.catalog)), .bool(known.schema == nil),
+          .text(known.version),
+        ]
+      }
+  }
+
+  private static let availableExtensions = VirtualTable(
+    "pg_available_extensions", ["name", "default_version", "installed_version", "comment"]
+  ) { input in
+    Extension.all.map {
+      [.text($0.name), .text($0.version), input.catalog.has($0) ? .text($0.version) : .null, .text($0.comment)]
+    }
+  }
+
+  private static let availableVersions = VirtualTable(
+    "pg_available_extension_versions",
+    ["name", "version", "installed", "superuser", "trusted", "relocatable", "schema", "comment"]
+  ) { input in
+    Extension.all.map { known -> Row in
+      [
+        .text(known.name), .text(known.version), .bool(input.catalog.has(known)), .bool(true), .bool(true),
+        .bool(known.schema == nil), known.schema.map { .text($0) } ?? .null, .text(known.comment),
+      ]
+    }
+  }
+
+  /// The rows of `pg_proc` of the extensions that a database has, in the order of `ProgramCatalog.functions`.
+  static func functionRows(in catalog: CatalogSnapshot) -> [Row] {
+    catalog.installedExtensions.flatMap { object, known in
+      known.functions.map { function -> Row in
+        let volatility = function.volatility == .immutable ? "i" : function.volatility == .stable ? "s" : "v"
+        let arguments = function.argumentTypes.map { Datum.oid($0.oid) }
+        let front: Row = [
+          .oid(function.id.rawValue), .text(function.name), .oid(13), .text(function.kind == .aggregate ? "a" : "f"),
+          .bool(function.returnsSet), .bool(function.isStrict), .text(volatility), .text("s"), .oid(0),
+          .oid(function.returnType.oid),
+        ]
+        let rest: Row = [
+          .array(ArrayValue(arguments, of: .oid, lowerBound: 0)), .int2(Int16(arguments.count)), .null, .null, .null,
+          .int2(0),
+          .text(function.name), .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .owner, .float4(1),
+        ]
+        return front + rest
+      }
+    }
+  }
+
+  // MARK: - Dependencies
+
+  /// Rows of `pg_depend`. pg_dump leaves out the members of an extension, and orders composite types by the rest.
+  static func dependencies(in catalog: CatalogSnapshot) -> [Row] {
+    func row(
+      _ relation: UInt32, _ object: UInt32, column: Int = 0, on other: UInt32, _ referenced: UInt32, _ type: String
+    ) -> Row {
+      [.oid(relation), .oid(object), .int4(Int32(column)), .oid(other), .oid(referenced), .int4(0), .text(type)]
+    }
+    var rows: [Row] = []
+    for (object, known) in catalog.installedExtensions {
+      let id = object.id.rawValue
+      rows.append(row(extensionClass, id, on: 2615, RelationCatalog.schemaOID(object.schema, in: catalog), "n"))
+      rows += known.functions.map { row(functions, $0.id.rawValue, on: extensionClass, id, "e") }
+      rows += TypeCatalog.all.filter { known.oids.contains($0.oid) }.map {
+        row(types, $0.oid, on: extensionClass, id, "e")
+      }
+    }
+    for object in catalog.sortedObjects {
+      let id = object.id.rawValue
+      if object.isComposite {
+        let type = SQLType(composite: id).oid
+        rows.append(row(classes, id, on: types, type, "i"))
+        rows.append(row(types, SQLType(composite: id, isArray: true).oid, on: types, type, "i"))
+        for (place, column) in object.columns.enumerated() where !column.isHidden {
+          let own = column.domain.map { catalog.oid(of: $0.type) } ?? column.type.oid
+          if own >= 15_000 { rows.append(row(classes, id, column: place + 1, on: types, own, "n")) }
+        }
+      }
+      for (place, column) in object.columns.enumerated() {
+        guard let collation = column.collation, catalog.tables[TableID(collation)] != nil else { continue }
+        rows.append(row(classes, id, column: place + 1, on: collationClass, collation, "n"))
+      }
+    }
+    return rows
+  }
+}
+
+extension PredefinedCollation {
+  package var descriptor: CollationDescriptor {
+    guard name.hasSuffix("-x-icu") else {
+      return CollationDescriptor(definition, provider: .libc, localeName: name == "ucs_basic" ? "C" : name)
+    }
+    return CollationDescriptor(definition, provider: .icu, localeName: locale ?? "")
+  }
+}
+
+extension Extension {
+  fileprivate var functions: [BuiltinFunction] { FunctionCatalog.functions.filter { oids.contains($0.id.rawValue) } }
+}
+
+extension CatalogSnapshot {
+  /// By id, without `plpgsql`.
+  fileprivate var installedExtensions: [(object: TableDescriptor, known: Extension)] {
+    sortedObjects.compactMap { object in object.extensionName.flatMap(Extension.named).map { (object, $0) } }
+  }
+
+  fileprivate func has(_ known: Extension) -> Bool {
+    known.name == Extension.language.name || installed(extension: known.name) != nil
+  }
+
+  /// The schema of a built-in type, function or operator; nil for one of an extension that the database has not created.
+  func schema(ofBuiltIn oid: UInt32) -> String? {
+    guard let owner = Extension.owning(oid) else { return "pg_catalog" }
+    return installed(extension: owner.name)?.schema
+  }
+
+  /// Nil for an id that no collation has.
+  func collationName(_ oid: UInt32) -> (schema: String, name: String)? {
+    if let predefined = PredefinedCollation.with(oid: oid) { return ("pg_catalog", predefined.name) }
+    return tables[TableID(oid)].flatMap { $0.collation == nil ? nil : ($0.schema, $0.plainName) }
+  }
+
+  /// With their schemas.
+  var collationNames: [(schema: String, name: String)] {
+    (PredefinedCollation.byteOrders + PredefinedCollation.ofLanguages).map { ("pg_catalog", $0.name) }
+      + sortedObjects.filter { $0.collation != nil }.map { ($0.schema, $0.plainName) }
+  }
+}
+
+extension ColumnDescriptor {
+  /// Nil for the collation of its type's entry.
+  var collationOID: UInt32? { collation ?? type.kind.order?.oid }
+}

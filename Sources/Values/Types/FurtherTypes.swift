@@ -1,0 +1,102 @@
+extension TypeKind {
+  /// Cents.
+  @inlinable public static var money: Self { Self(790, .int8) }
+  @inlinable public static var bit: Self { Self(1560, .bytes) }
+  @inlinable public static var varbit: Self { Self(1562, .bytes) }
+  /// These two are unsigned numbers of 64 bits, held big-endian.
+  @inlinable public static var lsn: Self { Self(3220, .bytes) }
+  @inlinable public static var xid8: Self { Self(5069, .bytes) }
+
+  @inlinable public static var citext: Self { Self(15_500, .text) }
+  @inlinable public static var hstore: Self { Self(15_600, .bytes) }
+  /// These three are held as the bytes of their texts.
+  @inlinable public static var ltree: Self { Self(15_700, .bytes) }
+  @inlinable public static var lquery: Self { Self(15_702, .bytes) }
+  @inlinable public static var ltxtquery: Self { Self(15_704, .bytes) }
+
+  /// Those that a cluster before version 11 cannot hold.
+  package static let further: [TypeKind] = [
+    .money, .bit, .varbit, .lsn, .xid8, .citext, .hstore, .ltree, .lquery, .ltxtquery,
+  ]
+
+  /// Whether it exists only in a database that has its extension. Stored SQL names such a type by its id.
+  package var isOfExtension: Bool { (15_000..<16_384).contains(oid) }
+
+  package var isBitString: Bool { self == .bit || self == .varbit }
+}
+
+/// The text and binary formats of the further types that are held as bytes. Each function gives nil for any other type.
+enum HeldBytes {
+  static func parse(_ text: String, as kind: TypeKind) throws(SQLError) -> [UInt8]? {
+    switch kind {
+    case .bit, .varbit: try BitString.parse(text).held
+    case .hstore: try KeyValueStore.parse(text).held
+    case .ltree: try LabelPath.parse(text).held
+    case .lquery: Array(try PathPattern.parse(text).text.utf8)
+    case .ltxtquery: Array(try LabelQuery.parse(text).text.utf8)
+    case .lsn: try parseLogPosition(text).held
+    case .xid8: try parseTransaction(text).held
+    default: nil
+    }
+  }
+
+  static func text(_ held: [UInt8], as kind: TypeKind) -> [UInt8]? {
+    switch kind {
+    case .bit, .varbit: return BitString(held: held).text
+    case .hstore: return KeyValueStore(held: held)?.text ?? []
+    case .ltree, .lquery, .ltxtquery: return held
+    case .lsn:
+      let halves = [UInt64(held: held) >> 32, UInt64(held: held) & 0xffff_ffff]
+      return Array(halves.map { String($0, radix: 16, uppercase: true) }.joined(separator: "/").utf8)
+    case .xid8: return Array(String(UInt64(held: held)).utf8)
+    default: return nil
+    }
+  }
+
+  static func parse(binary bytes: [UInt8], as kind: TypeKind) throws(SQLError) -> [UInt8]? {
+    let malformed = SQLError(.invalidBinaryRepresentation, "incorrect binary data format")
+    switch kind {
+    case .bit, .varbit:
+      guard let bits = BitString(binary: bytes) else { throw malformed }
+      return bits.held
+    case .hstore: return try KeyValueStore.parse(binary: bytes).held
+    case .ltree, .lquery, .ltxtquery:
+      guard bytes.first == 1 else { throw malformed }
+      return try parse(try TextFormat.utf8Text(bytes.dropFirst()), as: kind)
+    case .lsn, .xid8:
+      guard bytes.count == 8 else { throw malformed }
+      return bytes
+    default: return nil
+    }
+  }
+
+  /// Nil also for a type that is sent as it is held.
+  static func binary(_ held: [UInt8], as kind: TypeKind) -> [UInt8]? {
+    switch kind {
+    case .bit, .varbit: BitString(held: held).binary
+    // The version of the format comes first.
+    case .ltree, .lquery, .ltxtquery: [1] + held
+    default: nil
+    }
+  }
+
+  private static func parseLogPosition(_ text: String) throws(SQLError) -> UInt64 {
+    let parts = text.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+    guard parts.count == 2, parts.allSatisfy({ (1...8).contains($0.count) && $0.allSatisfy { $0.hexValue != nil } })
+    else { throw .invalidSyntax("pg_lsn", text) }
+    return parts.reduce(0) { whole, part in whole << 32 | part.reduce(0) { $0 << 4 | UInt64($1.hexValue ?? 0) } }
+  }
+
+  private static func parseTransaction(_ text: String) throws(SQLError) -> UInt64 {
+    guard let value = UInt64(String(decoding: text.utf8.trimmingSpaces(), as: UTF8.self)) else {
+      throw .invalidSyntax("xid8", text)
+    }
+    return value
+  }
+}
+
+extension UInt64 {
+  package init(held: [UInt8]) { self = held.reduce(0) { $0 << 8 | UInt64($1) } }
+
+  package var held: [UInt8] { Swift.withUnsafeBytes(of: bigEndian) { Array($0) } }
+}
