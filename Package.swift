@@ -53,6 +53,8 @@ let package = Package(
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CLibSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CCrypt", pkgConfig: "libxcrypt", providers: [.apt(["libcrypt-dev"])]),
+    .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
+    .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
     .target(name: "CRocksDBFiles", linkerSettings: [.linkedLibrary("rocksdb")]),
     .target(name: "CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
     .target(name: "CCatalogData", exclude: ["tables"]),
@@ -72,6 +74,7 @@ let package = Package(
     // Floor 2
     .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
     .target(name: "Security", dependencies: ["CLibSSL", "Passwords", "Runtime", nio, logging], swiftSettings: strict),
+    .target(name: "S3Client", dependencies: ["CCurl", "Passwords"], swiftSettings: strict),
     .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
     .target(name: "Raft", dependencies: ["Mutants", "Coding", deque], swiftSettings: strict),
     .target(
@@ -108,6 +111,12 @@ let package = Package(
       swiftSettings: strict),
 
     // Floor 6
+    .target(
+      name: "BackupFiles",
+      dependencies: [
+        "COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values",
+      ],
+      swiftSettings: strict),
     .target(
       name: "SessionState",
       dependencies: ["Coding", "Encodings", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values"],
@@ -175,6 +184,14 @@ let package = Package(
 
     // Floor 10
     .target(
+      name: "Backups",
+      dependencies: [
+        "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema",
+        "SessionState", "Storage",
+        "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+      ],
+      swiftSettings: strict),
+    .target(
       name: "Definitions",
       dependencies: [
         "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "Plan", "Planner",
@@ -206,7 +223,7 @@ let package = Package(
       dependencies: [
         "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
         "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "Executor", "SQL", "PostgresWire",
-        "Histograms", "Passwords", "Security", nio, nioPosix, nioHTTP,
+        "Histograms", "Passwords", "Security", "BackupFiles", "Backups", nio, nioPosix, nioHTTP,
         logging, .product(name: "Yams", package: "Yams"),
       ],
       swiftSettings: strict),
@@ -214,7 +231,8 @@ let package = Package(
       name: "Simulation",
       dependencies: [
         "Checkers", "Coding", "Values", "Keys", "Runtime", "Raft", "Schema", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "SQL", deque, heap, logging,
+        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "SQL", "BackupFiles", "Backups",
+        deque, heap, logging,
       ],
       swiftSettings: strict),
 
@@ -228,7 +246,7 @@ let package = Package(
       name: "apus",
       dependencies: [
         "Mutants", "Schema", "Security", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads",
-        logging,
+        "BackupFiles", "Backups", "S3Client", logging,
         .product(name: "ArgumentParser", package: "swift-argument-parser"),
       ],
       swiftSettings: strict,
@@ -269,6 +287,9 @@ let package = Package(
       ],
       swiftSettings: strict),
     .testTarget(
+      name: "BackupFilesTests", dependencies: ["BackupFiles", "Keys", "MVCC", "Schema", "TestSupport", "Values"],
+      swiftSettings: tests),
+    .testTarget(
       name: "TabletTests",
       dependencies: [
         "Tablet", "Coding", "MVCC", "Raft", "Schema", "Storage", "Keys", "Values", "Runtime",
@@ -305,7 +326,7 @@ let package = Package(
       dependencies: [
         "Node", "Transactions", "Catalog", "Tablet", "MVCC", "Schema", "Expressions", "Transport", "WriteAheadLog",
         "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", "Histograms", "SessionState", "Server",
-        "Plan", nio,
+        "Plan", "BackupFiles", "Backups", nio,
       ],
       exclude: ["Samples"], swiftSettings: tests),
     .testTarget(

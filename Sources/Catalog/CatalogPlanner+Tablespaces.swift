@@ -24,6 +24,7 @@ extension CatalogPlanner {
       return plan
     }
     if new == known { return plan }
+    if new.backupDestination != nil, catalog.clusterVersion < ClusterVersion.backups { throw .backupsNeedUpgrade }
     if known == nil, new.id != TablespaceDescriptor.clusterID { counters.table += 1 }
     if let obstacle = VoterChoice(rule: new.rule, nodes: catalog.placementNodes).impossibility {
       throw .impossible(name, obstacle)

@@ -84,6 +84,8 @@ package struct CatalogPlanner: Sendable {
     case .restartSequence(let id, let position): plan = try restart(id, at: position)
     case .describe(let id, let statistics): plan = describe(id, statistics)
     case .setAccess(let objects): plan = try setAccess(objects)
+    case .adopt(let adoption): plan = try adopt(adoption, counters: &counters)
+    case .note(let note, let bytes): return bytes.map { Plan(puts: [.note(note, $0)]) } ?? Plan(removals: [.note(note)])
     case .made(let change, _): return try self.plan(change)
     case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])
     case .upgrade(let version): plan = upgrade(to: version)
@@ -217,7 +219,7 @@ package struct CatalogPlanner: Sendable {
 
   /// Tablets of its own for a relation that is spread.
   /// - Parameter table: the relation's, which is itself unless it is that of an index.
-  private func addTablets(
+  func addTablets(
     for relation: TableDescriptor, of table: TableDescriptor, _ sharding: NewTable.Sharding, to plan: inout Plan,
     counters: inout CatalogCounters
   ) throws(SQLError) {
@@ -406,7 +408,7 @@ extension CatalogCounters {
   /// - Parameters:
   ///   - tablespace: whose shared tablets are to have the relation; nil where it gets tablets of its own, or has partitions.
   ///   - table: of an index, where its table's rows lie.
-  fileprivate mutating func drawStorage(sharing tablespace: TableID?, behind table: StorageID? = nil) -> StorageID {
+  mutating func drawStorage(sharing tablespace: TableID?, behind table: StorageID? = nil) -> StorageID {
     storage += 1
     if let tablespace, tablespace != TablespaceDescriptor.clusterID { return StorageID(storage, in: tablespace) }
     guard let table, table.home == TablespaceDescriptor.clusterID else { return StorageID(table: storage) }

@@ -22,6 +22,7 @@ package enum CatalogRecord: Sendable {
   case balance(isOn: Bool)
   case clusterVersion(UInt32)
   case spentToken(UInt64, by: [UInt8])
+  case note(BackupNote, [UInt8])
 
   package enum Key: Hashable, Sendable {
     case version
@@ -38,6 +39,7 @@ package enum CatalogRecord: Sendable {
     case balance
     case clusterVersion
     case spentToken(UInt64)
+    case note(BackupNote)
   }
 
   private static let prefix: [UInt8] = [0, 0, 0, 1]
@@ -58,6 +60,7 @@ package enum CatalogRecord: Sendable {
     case .balance: .balance
     case .clusterVersion: .clusterVersion
     case .spentToken(let id, _): .spentToken(id)
+    case .note(let note, _): .note(note)
     }
   }
 
@@ -82,6 +85,7 @@ package enum CatalogRecord: Sendable {
     case .balance(let isOn): writer.write(isOn)
     case .clusterVersion(let version): writer.writeFixed(version)
     case .spentToken(_, let request): writer.write(request)
+    case .note(_, let bytes): writer.write(bytes)
     }
     return writer.bytes
   }
@@ -107,6 +111,7 @@ package enum CatalogRecord: Sendable {
     case .balance: return .balance(isOn: try reader.readBool())
     case .clusterVersion: return .clusterVersion(try reader.readFixed())
     case .spentToken(let id): return .spentToken(id, by: try reader.readBytes())
+    case .note(let note): return .note(note, try reader.readBytes())
     }
   }
 }
@@ -129,6 +134,7 @@ extension CatalogRecord.Key {
       case .balance: (12, 0)
       case .clusterVersion: (20, 0)
       case .spentToken(let id): (21, id)
+      case .note(let note): (22, UInt64(note.rawValue))
       }
     return CatalogRecord.keyBytes(kind: kind, id: id)
   }
@@ -154,6 +160,9 @@ extension CatalogRecord.Key {
     case 12: self = .balance
     case 20: self = .clusterVersion
     case 21: self = .spentToken(id)
+    case 22:
+      guard let note = BackupNote(rawValue: UInt8(truncatingIfNeeded: id)) else { return nil }
+      self = .note(note)
     default: return nil
     }
   }
@@ -170,6 +179,8 @@ extension CatalogRecord {
   /// The key range of all catalog documents.
   package static let lower: [UInt8] = prefix
   package static let upper: [UInt8] = [0, 0, 0, 2]
+  /// Those that describe objects and tablets. The others are about nodes, or hold secrets.
+  package static let definitions = KeyRange(lower: prefix + [4], upper: prefix + [11])
 }
 
 package struct CatalogCounters: Hashable, Sendable {

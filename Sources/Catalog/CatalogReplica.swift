@@ -21,6 +21,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var nodeNumbers: [NodeID: NodeNumber] = [:]
     var statistics: [TableID: TableStatistics] = [:]
     var spentTokens: [UInt64: [UInt8]] = [:]
+    var notes: [BackupNote: [UInt8]] = [:]
     var isBalancing = true
     var clusterVersion = ClusterVersion.initial
     var revisions = Revisions()
@@ -47,6 +48,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
 
   package var counters: CatalogCounters { state.withLock { $0.counters } }
   package func position(of sequence: TableID) -> SequencePosition? { state.withLock { $0.sequences[sequence] } }
+  package func note(_ note: BackupNote) -> [UInt8]? { state.withLock { $0.notes[note] } }
 
   package func applied(_ batches: [[DocumentWrite]]) {
     let before = state.withLock { $0.version }
@@ -107,6 +109,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         case .retired(let storage): state.retired[storage] = nil
         case .nodeNumber(let id): state.nodeNumbers[id] = nil
         case .statistics(let id): state.statistics[id] = nil
+        case .note(let note): state.notes[note] = nil
         }
         return
       }
@@ -125,6 +128,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .balance(let isOn): state.isBalancing = isOn
       case .clusterVersion(let version): state.clusterVersion = version
       case .spentToken(let id, let request): state.spentTokens[id] = request
+      case .note(let note, let bytes): state.notes[note] = bytes
       }
     } catch {
       // Going on would deny tables that exist. Other bytes than this program writes mean another version's data.

@@ -135,8 +135,9 @@ package actor CatalogService {
     if plan.isEmpty {
       return .done(CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version))
     }
+    let version = catalog.version + (plan.puts.contains { $0.key == .version } ? 1 : 0)
     return await write(plan.documents, id: request.id, floor: request.floor).map { _ in
-      CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version + 1)
+      CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: version)
     }
   }
 

@@ -57,7 +57,7 @@ extension CatalogSnapshot {
   }
 
   /// All nodes, as if each were live, with what they hold.
-  var placementNodes: [PlacementNode] {
+  package var placementNodes: [PlacementNode] {
     var replicas: [NodeID: Int] = [:]
     var leaders: [NodeID: Int] = [:]
     for tablet in tablets.values {

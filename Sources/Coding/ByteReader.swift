@@ -5,6 +5,8 @@ public struct ByteReader: Sendable {
   public var position: Int
   /// Offset behind the last byte that belongs to this reader.
   public let end: Int
+  /// Set while objects are decoded for a copy.
+  public var renumbering: Renumbering?
 
   @inlinable public init(_ bytes: [UInt8]) {
     self.bytes = bytes
@@ -85,7 +87,10 @@ public struct ByteReader: Sendable {
     let count = try readCount()
     defer { position += count }
     // Several times as fast as `String(validating:)`, which is generic.
-    do { return String(copying: try UTF8Span(validating: bytes.span.extracting(position..<position + count))) } catch {
+    do {
+      let text = String(copying: try UTF8Span(validating: bytes.span.extracting(position..<position + count)))
+      return renumbering?.applied(to: text) ?? text
+    } catch {
       throw .malformed(what: "UTF-8 text")
     }
   }

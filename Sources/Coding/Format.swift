@@ -26,6 +26,8 @@ public enum Format: String, CaseIterable, Sendable {
   case descriptor
   /// Reads, mutations, catalog changes and their results. The results of mutations are stored, in logs and retry tables.
   case operation
+  /// The files of a backup. They hold keys, rows and descriptors in the formats above.
+  case backup
 
   // MARK: Sent only
 
@@ -53,6 +55,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .row: 1
     case .descriptor: 8
     case .operation: 1
+    case .backup: 1
     case .nodeProtocol: 3
     case .raftFrame: 2
     case .pipeline: 1
@@ -65,7 +68,7 @@ public enum Format: String, CaseIterable, Sendable {
   public var isStored: Bool {
     switch self {
     case .directory, .folderRecord, .reachedTime, .logSegment, .raftRecord, .logCommand, .tabletMeta, .key, .row,
-      .descriptor, .operation:
+      .descriptor, .operation, .backup:
       true
     case .nodeProtocol, .raftFrame, .pipeline, .aggregateState, .resumeToken: false
     }

@@ -11,10 +11,12 @@ extension Definer {
     try session.requireNoBlock("CREATE DATABASE")
     var record = TableDescriptor(.database(DatabaseDescriptor()), name: name)
     var owner = try role(.current)
+    var template: String?
     for option in options {
       switch (option.name, option.value) {
       case ("owner", .text(let name)): owner = try role(.named(name))
       case ("connection_limit", _): record.database?.connectionLimit = try option.connectionLimit
+      case ("template", .text(let name)) where !["template0", "template1", "default"].contains(name): template = name
       default: try check(option)
       }
     }
@@ -24,6 +26,7 @@ extension Definer {
     guard name.utf8.count <= 63, !name.contains(DatabaseName.mark) else {
       throw SQLError("42602", "invalid database name \"\(name)\"")
     }
+    if let template { return try await copy(template, as: record) }
     let database = DatabaseName(name: name)
     // The second one says that it is there.
     for schema in [database.prefix + "public", database.prefix] {
@@ -31,6 +34,18 @@ extension Definer {
         .createObject(TableDescriptor(.schema, schema: "", name: schema)), deadline: executor.deadline)
     }
     _ = try await dataPlane.cluster.change(.createObject(record), deadline: executor.deadline)
+  }
+
+  /// Unlike PostgreSQL's, the template may be in use.
+  private func copy(_ template: String, as record: TableDescriptor) async throws(SQLError) {
+    guard databaseNames.contains(template) else {
+      throw SQLError(.invalidCatalogName, "template database \"\(template)\" does not exist")
+    }
+    do throws(SQLError) { try rights.requireOwnership(of: shown(try database(named: template))) } catch {
+      throw SQLError(.insufficientPrivilege, "permission denied to copy database \"\(template)\"")
+    }
+    let isOwn = facts.clusterDatabases.contains(template)
+    try await session.backups().copy(isOwn ? nil : DatabaseName(name: template), as: record)
   }
 
   /// The record of a database after `ALTER DATABASE`.
@@ -52,7 +67,7 @@ extension Definer {
     if case .number(let value) = option.value { text = String(value) }
     let isKnown: Bool
     switch option.name {
-    case "template": isKnown = ["template0", "template1", "default", nil].contains(text)
+    case "template": isKnown = true
     case "encoding": isKnown = ["utf8", "utf-8", "unicode", "6", nil].contains(text)
     case "lc_collate", "lc_ctype", "locale":
       isKnown = ["c", "posix", "c.utf-8", "c.utf8", nil].contains(text)
@@ -63,7 +78,7 @@ extension Definer {
     guard isKnown else {
       throw .unsupported(
         "\(option.name.uppercased().replacing("_", with: " ")) \(text ?? "") of a database",
-        hint: "Databases are in UTF-8, sorted by bytes, and begin empty.")
+        hint: "Databases are in UTF-8, and sorted by bytes.")
     }
   }
 

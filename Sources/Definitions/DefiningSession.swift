@@ -35,6 +35,7 @@ package protocol DefiningSession {
   func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError)
   /// Notes what `ON COMMIT` says of a new table.
   func note(_ action: CommitActionSyntax?, of name: TableName)
+  func backups() throws(SQLError) -> any BackupPlane
   /// Has the rest of the statement run with the privileges of a role.
   func goOn(as role: RoleID)
   /// Executes the system's own SQL as a part of the statement, without checks of privileges. Its transaction stays open.

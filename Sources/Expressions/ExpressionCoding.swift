@@ -106,12 +106,23 @@ extension ByteReader {
     guard depth < Expression.depthMax else { throw .malformed(what: "expression depth") }
     let depth = depth + 1
     switch try readByte() {
-    case 1: return .constant(try readDatum(), try readType())
+    case 1:
+      let (value, type) = (try readDatum(), try readType())
+      let namesObject = renumbering != nil && type.kind.isObjectName && type.kind.enumeration == nil
+      return .constant(namesObject ? renumbered(value) : value, type)
     case 2: return .column(try readPosition(), try readType())
     case 3: return .parameter(try readPosition(), try readType())
     case 4:
       guard let id = UInt32(exactly: try readVarint()) else { throw .malformed(what: "function id") }
-      return .call(FunctionID(id), try readExpressions(depth: depth), try readType())
+      var operands = try readExpressions(depth: depth)
+      if FunctionID(id) == .withFunctions {
+        for place in operands.indices.dropFirst() {
+          if case .constant(let value, let type) = operands[place] {
+            operands[place] = .constant(renumbered(value), type)
+          }
+        }
+      }
+      return .call(FunctionID(id), operands, try readType())
     case 5:
       return .cast(try readExpression(depth: depth), to: try readType(), isExplicit: try readBool())
     case 6: return .and(try readExpressions(depth: depth))
@@ -138,6 +149,11 @@ extension ByteReader {
     case 18: return .inSession(try readSessionContext(), try readExpression(depth: depth))
     default: throw .malformed(what: "expression tag")
     }
+  }
+
+  private func renumbered(_ value: Datum) -> Datum {
+    guard let renumbering, case .oid(let id) = value else { return value }
+    return .oid(renumbering.id(id))
   }
 
   /// A type whose modifier is one that the type can have.

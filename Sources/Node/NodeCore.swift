@@ -431,6 +431,9 @@ package final class NodeCore: Sendable {
     if newest > catalog.current.clusterVersion { _ = try? await gateway.change(.upgrade(to: newest), deadline: nil) }
   }
 
+  /// Tells this cluster from every other one, also from one with the same id. Equal on all its nodes.
+  package var lineage: UInt64 { folder.founders?.values.reduce(0, ^) ?? 0 }
+
   package var upgradeStatus: UpgradeStatus {
     UpgradeStatus(clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)
   }

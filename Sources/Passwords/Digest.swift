@@ -28,6 +28,10 @@ package enum Digest {
     return key
   }
 
+  package static func hex(_ bytes: [UInt8]) -> String {
+    bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+  }
+
   /// Takes the same time wherever the two differ.
   package static func areEqual(_ first: [UInt8], _ second: [UInt8]) -> Bool {
     first.count == second.count && CRYPTO_memcmp(first, second, first.count) == 0

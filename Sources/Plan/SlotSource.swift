@@ -199,4 +199,6 @@ package enum NodeFunction: Sendable {
   case upgrade
   /// Compares a table with its indexes, and its replicas with each other. It changes nothing.
   case check
+  /// A request of the commands for backups and branches.
+  case backup
 }

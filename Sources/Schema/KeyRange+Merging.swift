@@ -13,4 +13,18 @@ extension [KeyRange] {
     }
     return merged
   }
+
+  /// The keys of these ranges that are in none of the others. Both lists are sorted, and their ranges do not overlap.
+  package func subtracting(_ others: [KeyRange]) -> [KeyRange] {
+    var (left, others): ([KeyRange], ArraySlice<KeyRange>) = ([], others[...])
+    for var range in self {
+      while let other = others.first, !range.isEmpty, KeyRange.isLess(other.lower, range.upper) {
+        if KeyRange.isLess(range.lower, other.lower) { left.append(KeyRange(lower: range.lower, upper: other.lower)) }
+        if KeyRange.isLess(range.lower, other.upper) { range.lower = other.upper }
+        if !KeyRange.isLess(range.upper, other.upper) { others.removeFirst() }
+      }
+      if !range.isEmpty { left.append(range) }
+    }
+    return left
+  }
 }

@@ -39,7 +39,7 @@ extension StorageID {
   package var keyPrefix: [UInt8] { Self.bigEndian(number) }
 
   /// That of the relation which a document key belongs to.
-  init(startOf key: [UInt8]) {
+  package init(startOf key: [UInt8]) {
     let number = (0..<PrimaryKey.storageIDSize).reduce(UInt64(0)) { $0 << 8 | UInt64($1 < key.count ? key[$1] : 0) }
     self.init(table: UInt32(truncatingIfNeeded: number >> 32), index: UInt32(truncatingIfNeeded: number))
   }

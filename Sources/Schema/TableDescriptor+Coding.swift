@@ -156,7 +156,10 @@ extension ByteReader {
     return table
   }
 
-  package mutating func readTableID() throws(CodingError) -> TableID { TableID(try readNarrow()) }
+  package mutating func readTableID() throws(CodingError) -> TableID {
+    let id: UInt32 = try readNarrow()
+    return TableID(renumbering?.id(id) ?? id)
+  }
 
   /// One whose keys lie in the key space (`KeyRange.everything`).
   package mutating func readStorageID() throws(CodingError) -> StorageID {

@@ -19,7 +19,14 @@ package struct TablespaceDescriptor: Sendable, Hashable {
     self.name = name
     self.options = options
     rule = try PlacementRule(options)
+    if let place = backupDestination, !place.hasPrefix("/"), !place.hasPrefix("s3://") {
+      throw SQLError(.invalidParameterValue, "\(Self.backupOption) is an absolute directory, or s3://bucket/path")
+    }
   }
+
+  /// Where backups put its rows, if not with all others.
+  package var backupDestination: String? { options.first { $0.name == Self.backupOption }?.value }
+  package static let backupOption = "backup_destination"
 
   /// What tables lie in where nothing else is said, as PostgreSQL names and numbers it. Its rule is the cluster's.
   package static let clusterID = TableID(1663)
@@ -38,13 +45,17 @@ package struct TablespaceOption: Sendable, Hashable {
 
 extension PlacementRule {
   fileprivate init(_ options: [TablespaceOption]) throws(SQLError) {
-    let known = ["replica_placement", "read_replica_placement", "survive", "regions"]
+    let known = [
+      "replica_placement", "read_replica_placement", "survive", "regions", TablespaceDescriptor.backupOption,
+    ]
     var values: [String: String] = [:]
     for option in options {
       guard known.contains(option.name) else {
         throw SQLError(
           .invalidParameterValue, "unrecognized parameter \"\(option.name)\"",
-          hint: "A tablespace has replica_placement, or survive and regions; and read_replica_placement.")
+          hint:
+            "A tablespace has replica_placement, or survive and regions; read_replica_placement; and backup_destination."
+        )
       }
       guard values.updateValue(option.value, forKey: option.name) == nil else {
         throw SQLError(.invalidParameterValue, "parameter \"\(option.name)\" specified more than once")

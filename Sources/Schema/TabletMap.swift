@@ -8,6 +8,10 @@ package struct TabletMap: Sendable {
   package struct Part: Hashable, Sendable {
     package var range: KeyRange
     package var tablet: TabletID
+    package init(range: KeyRange, tablet: TabletID) {
+      self.range = range
+      self.tablet = tablet
+    }
   }
 
   /// Each begins where the one before it ends.

@@ -1,3 +1,5 @@
+import BackupFiles
+import Backups
 import Executor
 import Keys
 import Logging
@@ -24,10 +26,13 @@ package final class ApusNode: Sendable {
 
   private let httpGuard: HTTPGuard
   private let files: SecurityFiles?
+  private let backups: BackupService
 
   private init(
-    core: NodeCore, sql: PostgresServer, http: HTTPServer, httpGuard: HTTPGuard, files: SecurityFiles?, runtime: Runtime
+    core: NodeCore, sql: PostgresServer, http: HTTPServer, httpGuard: HTTPGuard, files: SecurityFiles?,
+    backups: BackupService, runtime: Runtime
   ) {
+    self.backups = backups
     self.httpGuard = httpGuard
     self.files = files
     self.core = core
@@ -129,6 +134,12 @@ package final class ApusNode: Sendable {
     limits.logSlowStatement = { $0.write(to: logger) }
     limits.execution.spillSpace = SpillSpace(
       absoluteDataDirectory + "/spill", files: runtime.files, blocking: runtime.blocking, loop: runtime.loops[0])
+    var backupSettings = BackupService.Settings()
+    backupSettings.ownDatabases = limits.databases
+    let backups = BackupService(
+      on: node, settings: backupSettings, logger: logger, open: BackupAccess.opener(files: runtime.files))
+    backups.start()
+    limits.backups = backups
     let sessions = SQLSessionFactory(dataPlane: node.gateway, runtime: runtime, limits: limits)
     let factory = GatedSessions(core: node, inner: sessions)
     let sql = try await listening(for: "SQL clients", setting: "sql_port", on: sqlAddress) {
@@ -142,7 +153,7 @@ package final class ApusNode: Sendable {
     let status = StatusPages(
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
-      log: log, recent: RecentActivity(of: node, sessions.registry.statements),
+      backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
       started: runtime.clock.wallMicroseconds())
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, roles: roles, runtime: runtime)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
@@ -156,7 +167,8 @@ package final class ApusNode: Sendable {
         "sql": "\(sqlAddress)", "rpc": "\(rpc)", "http": "\(httpAddress)", "data": "\(absoluteDataDirectory)",
         "secure": "\(files != nil)", "loops": "\(loops)", "open_files_max": "\(FileDescriptors.limit)",
       ])
-    return ApusNode(core: node, sql: sql, http: http, httpGuard: httpGuard, files: files, runtime: runtime)
+    return ApusNode(
+      core: node, sql: sql, http: http, httpGuard: httpGuard, files: files, backups: backups, runtime: runtime)
   }
 
   /// Says which address could not be had, where the system only says that one could not.
@@ -179,6 +191,7 @@ package final class ApusNode: Sendable {
 
   /// Ends clients' sessions, flushes, closes.
   package func stop() async {
+    backups.stop()
     await sql.stop(gracefully: true)
     await http.stop()
     httpGuard.stop()

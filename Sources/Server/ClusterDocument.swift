@@ -85,6 +85,8 @@ package struct ClusterDocument: Codable, Sendable {
   package var tablespaces: [Tablespace]
   package var moves: [Move]
   package var alarms: [Alarm]
+  /// A line about the newest backup.
+  package var backup: String?
 
   static let replicasShownMax = 256
 }
@@ -110,7 +112,15 @@ extension ClusterDocument {
           secondsLeft: replica?.secondsLeft)
       }
     }
+    backup = status.backups.map { backups in
+      let newest = backups.ageSeconds.map { "newest backup \(Self.age($0)) old" } ?? "no backup"
+      return backups.schedule == nil ? "\(newest), no schedule" : newest
+    }
     alarms = Self.alarms(status, tablespaces, obstacles: plan?.obstacles ?? [:])
+  }
+
+  private static func age(_ seconds: Double) -> String {
+    seconds < 120 ? "\(Int(seconds)) s" : seconds < 7_200 ? "\(Int(seconds / 60)) min" : "\(Int(seconds / 3_600)) h"
   }
 
   private static func regions(_ status: StatusDocument) -> [Region] {
@@ -203,6 +213,10 @@ extension ClusterDocument {
     }
     for (tablespace, reason) in obstacles.sorted(by: { $0.key < $1.key }) {
       alarms.append(Alarm(level: .warning, text: "the rule of tablespace \(tablespace) cannot be kept: \(reason)"))
+    }
+    if let backups = status.backups, backups.isLate {
+      let reason = backups.record.failure.map { ": \($0)" } ?? ""
+      alarms.append(Alarm(level: .warning, text: "scheduled backups are late\(reason)"))
     }
     return alarms
   }

@@ -123,7 +123,7 @@ enum ClusterPage {
     function show(cluster) {
       const nodes = cluster.regions.flatMap(region => region.zones).flatMap(zone => zone.nodes);
       fill("summary", [[count(nodes.length, "node"), count(cluster.tables, "table"), count(cluster.tablets, "tablet"),
-        size(cluster.bytes)].join(" · ")]);
+        size(cluster.bytes), cluster.backup].filter(Boolean).join(" · ")]);
       fill("alarms", cluster.alarms.length
         ? cluster.alarms.map(alarm => make("div", "alarm " + alarm.level, alarm.text))
         : [make("div", "alarm none", "No alarms")]);

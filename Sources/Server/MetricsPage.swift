@@ -1,3 +1,4 @@
+import Backups
 import Histograms
 import Keys
 import Node
@@ -14,6 +15,7 @@ struct MetricsPage {
   var droppedLogLines: Int
   var standstills: (count: Int, nanoseconds: UInt64)
   var security: SecurityStatus
+  var backups: BackupStatus
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
@@ -63,6 +65,14 @@ struct MetricsPage {
       page.counter(
         "apus_logins_refused_total", "Logins, handshakes and joins that were refused.",
         Double(gatekeeper.audit.refusalCount))
+    }
+    page.gauge(
+      "apus_backup_interval_seconds", "Between two scheduled backups; 0 without a schedule.",
+      Double(backups.schedule?.intervalSeconds ?? 0))
+    page.gauge(
+      "apus_backup_failing", "Whether the schedule's last attempt has failed.", backups.record.failure == nil ? 0 : 1)
+    if let age = backups.ageSeconds {
+      page.gauge("apus_backup_age_seconds", "Since the time of the newest backup; with a schedule, of its newest.", age)
     }
 
     let wire = sql.counters

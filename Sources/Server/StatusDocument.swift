@@ -1,3 +1,4 @@
+import Backups
 import Keys
 import Schema
 
@@ -116,6 +117,8 @@ package struct StatusDocument: Codable, Sendable {
   package var faultSwitches: [String]?
   /// What the operator has to mend on this node, though it serves. Earlier releases leave it out.
   package var alarms: [String]?
+  /// Earlier releases leave it out.
+  package var backups: BackupStatus?
   /// How many replicas a tablet has where no rule says another number.
   package var replicationFactor: Int
   /// Whether replicas and leaders move for balance.

@@ -1,3 +1,4 @@
+import Backups
 import Executor
 import Foundation
 import Keys
@@ -17,6 +18,7 @@ struct StatusPages: Sendable {
   var spillSpace: SpillSpace?
   var faultSwitches: [String]
   var security: SecurityStatus
+  var backups: BackupService
   var log: NodeLog
   var recent: RecentActivity
   /// Microseconds since the Unix epoch.
@@ -35,7 +37,7 @@ struct StatusPages: Sendable {
         status: 200, contentType: "text/plain; version=0.0.4; charset=utf-8",
         body: await MetricsPage(
           node: node, sql: sql, sessions: sessions, droppedLogLines: log.droppedCount, standstills: standstills.counts,
-          security: security,
+          security: security, backups: backups.status,
           started: started
         ).text(tabletLimit: perTablet ? max(0, limit) : 0)
       )
@@ -113,6 +115,7 @@ struct StatusPages: Sendable {
       cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
       replicationFactor: node.configuration.replicationFactor)
     document.alarms = security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
+    document.backups = backups.status
     document.faultSwitches = faultSwitches.isEmpty ? nil : faultSwitches
     let (isReady, reason) = node.readiness
     if !isReady {

@@ -6,6 +6,7 @@ package struct Campaign: Sendable {
   package var workloads: [WorkloadKind]
   package var nodes: Int
   package var scale: Int
+  package var backsUp = false
   package var logLevel = Logger.Level.critical
   /// Nil for those that each seed draws.
   package var families: [FaultPlan.Family]?
@@ -50,6 +51,7 @@ package struct Campaign: Sendable {
     settings.nodes = nodes
     settings.scale = scale
     settings.logLevel = logLevel
+    settings.backsUp = backsUp
     settings.families = families
     return try SimulationRun.run(seed: seed, settings: settings)
   }

@@ -21,6 +21,8 @@ package struct SimulationRun {
     package var faults: FaultPlan?
     /// The families that faults are drawn from; nil for those that the seed draws.
     package var families: [FaultPlan.Family]?
+    /// Whether backups and branches are made beside the workload, and compared with it.
+    package var backsUp = false
     /// What nodes log, to standard error; nothing at `critical`.
     package var logLevel = Logger.Level.critical
 
@@ -124,6 +126,11 @@ package struct SimulationRun {
         done.add()
       }
     }
+    let backups = settings.backsUp ? BackupWatch(cluster) : nil
+    if let backups {
+      let client = SimulatedClient(workload.clientCount, of: cluster)
+      client.loop.spawn { await backups.run(client) { done.count >= workload.clientCount } }
+    }
     var nemesis = Nemesis(plan: faults, seed: cluster.seed, now: cluster.world.nowNanoseconds)
     let end = cluster.world.nowNanoseconds + clientsMax
     while done.count < workload.clientCount {
@@ -140,6 +147,7 @@ package struct SimulationRun {
     for node in cluster.members { cluster.crash(node, .powerCut) }
     for node in cluster.members { cluster.launch(node) }
     try check(cluster, watch, workload)
+    try backups?.check(cluster)
 
     var report = Report(seed: cluster.seed, workload: settings.workload)
     (report.operations, report.unknown) = workload.tally

@@ -85,6 +85,9 @@ package protocol Store: AnyObject, Sendable {
     _ family: ColumnFamily, lower: [UInt8], upper: [UInt8]?, pointPrefix: [UInt8]?
   ) throws(StorageError) -> Cursor
 
+  /// A cursor for one pass over many versions. It meets all that are later than `time`, and perhaps others.
+  func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor
+
   /// A cursor for `seek(toVersionOf:notAfter:)` only, over the contents as of now: one for many documents costs much less
   /// than one for each. As with a `pointPrefix`, the bloom filters spare it the files that have none of a document.
   func documentCursor(_ family: ColumnFamily) throws(StorageError) -> Cursor
@@ -131,6 +134,9 @@ package protocol Store: AnyObject, Sendable {
 extension Store {
   package func giveBack(_ cursor: consuming Cursor) {}
   package func dropSpareCursor() {}
+  package func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
+    try cursor(.regular, lower: lower, upper: upper, pointPrefix: nil)
+  }
   package func compactIntents() throws(StorageError) { try compact() }
 
   /// Reads everything once. Blocks, for long.

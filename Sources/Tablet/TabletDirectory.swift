@@ -74,6 +74,10 @@ package struct TabletDirectory: Sendable {
       let request = try ReadRequest(decoding: bytes)
       return await self.host(of: request.tablet).readPast(request).encoded { $1.write(to: &$0) }
     }
+    transport.handle(NodeService.export.rawValue, on: loop) { _, bytes, _ in
+      let request = try ExportRequest(decoding: bytes)
+      return await self.host(of: request.tablet).export(request).encoded { $1.write(to: &$0) }
+    }
     transport.handle(NodeService.closedTime.rawValue, on: loop) { _, bytes, _ in
       var reader = ByteReader(bytes)
       let tablet = TabletID(try reader.readVarint())

@@ -93,7 +93,7 @@ extension TabletHost {
     observer: (any ApplyObserver)?
   ) async throws -> TabletReplica {
     let directory = directory(of: descriptor.id)
-    let name = try currentStoreName(in: directory)
+    let name = try Self.currentStoreName(in: directory, files: environment.runtime.files)
     let store = try await openStore(at: directory, name: name)
     do {
       try await removeCheckpoints(in: directory)
@@ -229,11 +229,10 @@ extension TabletHost {
     return (state, goesOn)
   }
 
-  func currentStoreName(in directory: String) throws -> String {
-    let path = "\(directory)/\(Self.currentFile)"
-    guard environment.runtime.files.exists(path) else { return Self.firstStoreName }
-    guard let name = String(validating: try environment.runtime.files.read(path), as: UTF8.self),
-      name.hasPrefix("store-")
+  static func currentStoreName(in directory: String, files: any FileSystem) throws -> String {
+    let path = "\(directory)/\(currentFile)"
+    guard files.exists(path) else { return firstStoreName }
+    guard let name = String(validating: try files.read(path), as: UTF8.self), name.hasPrefix("store-")
     else { throw StoreDamage(description: "\(path) is not readable") }
     return name
   }

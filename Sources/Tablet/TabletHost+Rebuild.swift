@@ -217,7 +217,7 @@ extension TabletHost {
   private func beginAgain(_ rebuild: Rebuild, from offer: CheckpointOffer, terms: RebuildTerms) async throws {
     let tablet = offer.tablet
     let directory = directory(of: tablet)
-    let old = (try? currentStoreName(in: directory)) ?? Self.firstStoreName
+    let old = (try? Self.currentStoreName(in: directory, files: environment.runtime.files)) ?? Self.firstStoreName
     let name = Self.storeName(after: old)
     let (files, parent) = (environment.runtime.files, environment.directory)
     try await work(on: flusher) {
@@ -296,7 +296,7 @@ extension TabletHost {
   private func destroyFiles(of tablet: TabletID) async {
     let directory = directory(of: tablet)
     let (engine, files) = (environment.engine, environment.runtime.files)
-    let current = (try? currentStoreName(in: directory)) ?? Self.firstStoreName
+    let current = (try? Self.currentStoreName(in: directory, files: environment.runtime.files)) ?? Self.firstStoreName
     do {
       try await work(on: flusher) {
         try Self.destroyStores(through: Self.storeName(after: current), in: directory, engine)

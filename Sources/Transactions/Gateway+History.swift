@@ -64,7 +64,7 @@ extension Gateway {
         hold(transaction.hasFixedSnapshot ? .snapshot : .statement, $0, transaction.options.processID, transaction.id)
       }
     }
-    return ofTransactions + history.scans.map { hold(.scan, $0.time, $0.processID, $0.transaction) }
+    return ofTransactions + history.scans.map { hold($0.kind, $0.time, $0.processID, $0.transaction) }
   }
 }
 

@@ -8,6 +8,36 @@ extension Gateway: IngestingPlane {
   package func ingester(for transaction: TransactionID) -> (any Ingester)? {
     catalog.clusterVersion >= ClusterVersion.sortedRuns ? transactions[transaction] : nil
   }
+
+  /// Sends the tablet of the first key its part of a run, and takes that part off. The run stays as it is where the tablet was
+  /// split meanwhile, or the relation has a new version.
+  /// - Returns: the entries that the tablet has skipped.
+  package func ingestFirstPart(
+    of run: inout SortedRun, into relation: TableDescriptor, in catalog: CatalogSnapshot, snapshot: HybridTime?,
+    deadline: Deadline?
+  ) async throws(SQLError) -> [SortedRun] {
+    guard let part = catalog.parts(of: relation).first(where: { [run] in $0.range.contains(run.firstKey) }) else {
+      throw Self.changed(relation.name)
+    }
+    let isWhole = part.range.contains(run.lastKey)
+    let ingestion = Ingestion(
+      relation: relation.id, version: relation.version, snapshot: snapshot,
+      run: isWhole ? run : run.filter { part.range.contains($1) })
+    switch try await router.mutate(part.tablet, .run(ingestion), deadline: deadline) {
+    case .done(let answer):
+      run = isWhole ? SortedRun() : run.filter { !part.range.contains($1) }
+      return [ingestion.skipped(in: answer.result)].filter { !$0.isEmpty }
+    case .failed(let error): throw error
+    case .moved, .unknownTablet:
+      router.runtime.faults.probe("a run follows its keys to another tablet")
+      await awaitMove(from: part.tablet)
+    case .schemaMismatch: _ = await changed(relation)
+    case .notLeader, .notReady, .noRoom, .outcomeUnknown:
+      throw SQLError(.internalError, "the router passed on an answer that it must handle")
+    }
+    guard self.catalog.version > catalog.version else { throw Self.changed(relation.name) }
+    return []
+  }
 }
 
 /// Brings sorted runs to their tablets ("Bulk writes" on the module's page).
@@ -19,44 +49,20 @@ extension GatewayTransaction: Ingester {
     do throws(SQLError) {
       try await router.pass(.ingest)
       var (rest, skipped) = (run, [SortedRun]())
-      while !rest.isEmpty { skipped += try await ingestFirstPart(of: &rest, into: relation, deadline: deadline) }
+      while !rest.isEmpty {
+        if hasLostChanges { throw .transactionLost }
+        let catalog = catalog
+        guard let relation = catalog.tables[relation] else { throw Gateway.dropped }
+        skipped += try await gateway.ingestFirstPart(
+          of: &rest, into: relation, in: catalog, snapshot: hasSnapshot ? state.withLock { $0.snapshot } : nil,
+          deadline: deadline)
+      }
       return skipped
     } catch  where error.state == .statementCompletionUnknown {
       // No reader sees the run, whether it is there or not.
       throw SQLError(
         .serializationFailure, "could not write rows in bulk", detail: error.message, hint: "Run the statement again.")
     }
-  }
-
-  /// Sends the tablet of the first key its part of a run, and takes that part off. The run stays as it is where the tablet was
-  /// split meanwhile, or the relation has a new version.
-  private func ingestFirstPart(
-    of run: inout SortedRun, into id: TableID, deadline: Deadline?
-  ) async throws(SQLError) -> [SortedRun] {
-    if hasLostChanges { throw .transactionLost }
-    let catalog = catalog
-    guard let relation = catalog.tables[id] else { throw Gateway.dropped }
-    guard let part = catalog.parts(of: relation).first(where: { [run] in $0.range.contains(run.firstKey) }) else {
-      throw Gateway.changed(relation.name)
-    }
-    let isWhole = part.range.contains(run.lastKey)
-    let ingestion = Ingestion(
-      relation: id, version: relation.version, snapshot: hasSnapshot ? state.withLock { $0.snapshot } : nil,
-      run: isWhole ? run : run.filter { part.range.contains($1) })
-    switch try await router.mutate(part.tablet, .run(ingestion), deadline: deadline) {
-    case .done(let answer):
-      run = isWhole ? SortedRun() : run.filter { !part.range.contains($1) }
-      return [ingestion.skipped(in: answer.result)].filter { !$0.isEmpty }
-    case .failed(let error): throw error
-    case .moved, .unknownTablet:
-      router.runtime.faults.probe("a run follows its keys to another tablet")
-      await gateway.awaitMove(from: part.tablet)
-    case .schemaMismatch: _ = await gateway.changed(relation)
-    case .notLeader, .notReady, .noRoom, .outcomeUnknown:
-      throw SQLError(.internalError, "the router passed on an answer that it must handle")
-    }
-    guard gateway.catalog.version > catalog.version else { throw Gateway.changed(relation.name) }
-    return []
   }
 
   package func willLoad(_ table: TableID, deadline: Deadline?) async throws(SQLError) {

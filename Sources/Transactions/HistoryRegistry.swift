@@ -9,6 +9,7 @@ final class HistoryRegistry: Sendable {
     var time: HybridTime
     var processID: Int32?
     var transaction: TransactionID?
+    var kind = HistoryHold.Kind.scan
   }
 
   /// Keeps a scan registered for as long as it lives.

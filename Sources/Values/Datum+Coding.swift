@@ -224,7 +224,7 @@ extension ByteReader {
     guard let oid = UInt32(exactly: number), let kind = TypeCatalog.kind(oid: oid) else {
       throw .malformed(what: "type")
     }
-    return kind.collated(by: collation)
+    return (renumbering.map(kind.renumbered) ?? kind).collated(by: collation)
   }
 
   private mutating func readOID() throws(CodingError) -> UInt32 {

@@ -1,3 +1,5 @@
+package import Coding
+
 /// Types that a user made of a list of labels (`CREATE TYPE … AS ENUM`).
 ///
 /// A value is the number of its label, and labels are in the order of their numbers: tablets and keys hold and compare values
@@ -17,6 +19,12 @@ extension TypeKind {
 
   /// The same of the type or, where it is one of arrays, of their elements.
   package var ownEnumeration: UInt32? { oid >= Self.enumerationBase ? (oid - Self.enumerationBase) / 2 : nil }
+
+  /// The type of the copy of its object.
+  package func renumbered(by renumbering: Renumbering) -> TypeKind {
+    guard let object = ownEnumeration else { return self }
+    return TypeKind(oid &- 2 &* object &+ 2 &* renumbering.id(object), representation)
+  }
 
   /// The type with an object id, if that is one of those.
   static func made(oid: UInt32) -> TypeKind? {

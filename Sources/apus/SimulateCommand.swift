@@ -39,6 +39,9 @@ struct SimulateCommand: ParsableCommand {
   @Option(name: .long, help: "What the nodes of one seed log to standard error: trace, debug, info, … or critical.")
   var log = "critical"
 
+  @Flag(name: .long, help: "Make backups and branches beside the workload, and compare each copy with what was read.")
+  var backups = false
+
   @Flag(name: .long, help: "Go on after a seed that fails.")
   var keepGoing = false
 
@@ -70,7 +73,7 @@ struct SimulateCommand: ParsableCommand {
   func run() throws {
     let workloads = WorkloadKind(rawValue: workload).map { [$0] } ?? WorkloadKind.allCases
     var campaign = Campaign(workloads: workloads, nodes: nodes, scale: scale)
-    campaign.families = try families()
+    (campaign.families, campaign.backsUp) = (try families(), backups)
     campaign.logLevel = Logger.Level(rawValue: log) ?? .critical
     let first = seed ?? (minutes == nil ? 1 : UInt64.random(in: 1...1_000_000_000))
     let count = minutes != nil ? 1 << 60 : seeds ?? (seed == nil ? 100 : 1)
@@ -117,7 +120,7 @@ struct SimulateCommand: ParsableCommand {
     say("seeds from \(seeds.lowerBound) on")
     let options =
       ["--workload", workload, "--nodes", "\(nodes)", "--scale", "\(scale)", "--log", log]
-      + (faults.map { ["--faults", $0] } ?? [])
+      + (faults.map { ["--faults", $0] } ?? []) + (backups ? ["--backups"] : [])
     let run = SeedRun(seeds, jobs: jobs, end: minutes.map { began + $0 * 60 }, goesOn: keepGoing, options)
     run.wait { outcomes, totals, failures in
       for outcome in outcomes {
@@ -136,7 +139,7 @@ struct SimulateCommand: ParsableCommand {
     """
     FAILED \(campaign.workload(of: seed).rawValue) \(failure)
     replay with: apus simulate --seed \(seed) --workload \(workload) --nodes \(nodes) --scale \(scale)\
-    \(faults.map { " --faults \($0)" } ?? "")
+    \(faults.map { " --faults \($0)" } ?? "")\(backups ? " --backups" : "")
     """
   }
 

@@ -146,7 +146,7 @@ extension Sample {
         .statistics(plain.id, TableStatistics(storage: plain.storage, rowCount: 100, columns: [1: column]))
       ),
       ("balance", .balance(isOn: false)), ("cluster version", .clusterVersion(11)),
-      ("spent token", .spentToken(7, by: [1, 2])),
+      ("spent token", .spentToken(7, by: [1, 2])), ("backup note", .note(.status, [1, 2])),
     ]
   }
 }

@@ -43,6 +43,7 @@ struct Sample {
     case .row: try rows()
     case .descriptor: try catalogRecords()
     case .operation: try mutationResults()
+    case .backup: try backupFiles()
     case .nodeProtocol: try frames() + tabletMessages() + catalogMessages() + monitoringMessages()
     case .raftFrame: try raftFrames()
     case .pipeline: try pipelines()

@@ -76,7 +76,7 @@ struct RepositoryTests {
   /// Shells at the rim, which no simulation runs: the executable, the client programs that talk to real clusters, and the
   /// real half of `Runtime`.
   static func isRim(_ path: String) -> Bool {
-    ["apus", "PostgresClient", "SQLShell", "LiveWorkloads", "Runtime/Real"].contains {
+    ["apus", "PostgresClient", "SQLShell", "LiveWorkloads", "S3Client", "Runtime/Real"].contains {
       path.hasPrefix("Sources/\($0)/")
     }
   }

@@ -138,3 +138,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} listens beyond loopback without certificates"
           description: Give the node certificates.
+      - alert: ApusBackupLate
+        expr: >-
+          apus_backup_interval_seconds > 0
+          and (apus_backup_failing == 1 or apus_backup_age_seconds > 2 * apus_backup_interval_seconds + 60)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Scheduled backups are late, as {{ $labels.instance }} sees them"
+          description: apus backup schedule shows the newest backup, and why the last attempt has failed.

@@ -5,6 +5,13 @@ extern "C" {
 #endif
 
 struct rocksdb_options_t;
+struct rocksdb_readoptions_t;
+
+/// Has each new table file record the hybrid time of its newest version.
+void apus_rocksdb_options_record_times(struct rocksdb_options_t *options);
+
+/// Has an iterator leave out the table files that have recorded a time at or before this one.
+void apus_rocksdb_readoptions_skip_files_through(struct rocksdb_readoptions_t *options, unsigned long long time);
 
 /// Has a database with these options treat a full quota and a lack of file descriptors as it treats a full disk, and write no log
 /// file of its own.

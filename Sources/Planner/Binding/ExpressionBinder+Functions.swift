@@ -318,6 +318,7 @@ extension ExpressionBinder {
       return try slot(.node(.mergeTablets, [try argument(call, 0, .oid)]), .int8, call)
     case ("apus_check", 1):
       return try slot(.node(.check, [try argument(call, 0, SQLType(.regclass))]), .textArray, call)
+    case ("apus_backup", 1): return try slot(.node(.backup, [try argument(call, 0, .bytea)]), .bytea, call)
     case ("apus_finalize_upgrade", 1): return try slot(.node(.upgrade, [try argument(call, 0, .int4)]), .int4, call)
     case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
     case ("apus_join_node", 2):

@@ -101,6 +101,9 @@ private struct SessionOfDefinition: DefiningSession {
 
   func note(_ action: CommitActionSyntax?, of name: TableName) { session.assumeIsolated { $0.note(action, of: name) } }
 
+  func backups() throws(SQLError) -> any BackupPlane {
+    try session.assumeIsolated { session in Result { () throws(SQLError) in try session.backups() } }.get()
+  }
   func goOn(as role: RoleID) { session.assumeIsolated { $0.settings.function.role = role } }
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
 

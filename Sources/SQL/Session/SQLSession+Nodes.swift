@@ -3,6 +3,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Values
 
 extension SQLSession {
@@ -14,6 +15,9 @@ extension SQLSession {
     case (.splitTablet, .int8(let tablet)?):
       try requireNoBlock("apus_split_tablet")
       return try await TabletSplits(dataPlane: dataPlane, loop: loop, deadline: statementDeadline()).splitTablet(tablet)
+    case (.backup, .bytes(let request)?):
+      try requireNoBlock("apus_backup")
+      return .bytes(try await backups().answer(request))
     case (.mergeTablet, .int8(let tablet)?): return try await mergeTablet(tablet)
     case (.mergeTablets, .oid(let table)?): return try await mergeTablets(of: TableID(table))
     case (.balance, .bool(let isOn)?):
@@ -22,7 +26,8 @@ extension SQLSession {
     case (.upgrade, .int4(let version)?):
       try await make(.upgrade(to: UInt32(clamping: version)))
       return .int4(version)
-    case (.splitTablet, _), (.balance, _), (.upgrade, _), (.mergeTablet, _), (.mergeTablets, _): return .null
+    case (.splitTablet, _), (.balance, _), (.upgrade, _), (.mergeTablet, _), (.mergeTablets, _), (.backup, _):
+      return .null
     default: break
     }
     var number: NodeID?
@@ -38,7 +43,7 @@ extension SQLSession {
     }
     guard let number else { return .null }
     switch function {
-    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check: break
+    case .join, .splitTablet, .mergeTablet, .mergeTablets, .balance, .upgrade, .check, .backup: break
     case .drain: try await make(.node(number, isLeaving: true))
     case .recommission: try await make(.node(number, isLeaving: false))
     case .decommission:
@@ -51,6 +56,11 @@ extension SQLSession {
       try await make(.removeNode(number))
     }
     return .bool(true)
+  }
+
+  func backups() throws(SQLError) -> any BackupPlane {
+    guard let backups = limits.backups else { throw .unsupported("a backup or a branch without a cluster") }
+    return backups
   }
 
   private func check(_ relation: Datum) async throws(SQLError) -> Datum {

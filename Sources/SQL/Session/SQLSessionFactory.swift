@@ -27,6 +27,8 @@ package struct SessionLimits: Sendable {
   /// The node's `log_min_duration_statement`, with which sessions begin.
   package var logMinDurationMilliseconds = -1
   package var logSlowStatement: (@Sendable (SlowStatement) -> Void)?
+  /// Nil without a cluster.
+  package var backups: (any BackupPlane)?
   package enum Lifting: Sendable { case never, whenRepeated, always }
 
   package init() {}

@@ -32,7 +32,11 @@ extension ByteWriter {
       }
       write(role.settings)
     case .database(let database):
-      write(UInt8(2))
+      write(UInt8(database.origin == nil ? 2 : 200))
+      if let origin = database.origin {
+        write(origin.database)
+        writeFixed(origin.time.rawValue)
+      }
       writeSigned(Int64(database.connectionLimit))
       write(database.settings)
       writeArray(database.defaults) { writer, defaults in
@@ -94,8 +98,9 @@ extension ByteReader {
       }
       role.settings = try readSettings()
       return .role(role)
-    case 2:
+    case let tag where tag == 2 || tag == 200:
       var database = DatabaseDescriptor()
+      if tag == 200 { database.origin = (try readString(), HybridTime(rawValue: try readFixed())) }
       database.connectionLimit = try readLimit()
       database.settings = try readSettings()
       database.defaults = try readArray { reader throws(CodingError) in

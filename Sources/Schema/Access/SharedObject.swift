@@ -112,6 +112,8 @@ package struct DatabaseDescriptor: Sendable {
   package var connectionLimit: Int32 = -1
   package var settings: [StoredSetting] = []
   package var defaults: [DefaultGrants] = []
+  /// Of a branch: the database that it is a copy of, and as of when.
+  package var origin: (database: String, time: HybridTime)?
 
   package init() {}
 

@@ -114,6 +114,13 @@ extension ByteWriter {
     case .mergeTablets(.giveUp(let new)):
       write(UInt8(25))
       writeVarint(new.rawValue)
+    case .adopt(let adoption):
+      write(UInt8(200))
+      write(adoption)
+    case .note(let note, let bytes):
+      write(UInt8(201))
+      write(note.rawValue)
+      writeOptional(bytes) { $0.write($1) }
     case .spendToken(let id, let request):
       write(UInt8(42))
       writeFixed(id)
@@ -234,6 +241,10 @@ extension ByteReader {
     case 23: return .mergeTablets(.plan(TabletID(try readVarint()), TabletID(try readVarint())))
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
+    case 200: return .adopt(try readAdoption())
+    case 201:
+      guard let note = BackupNote(rawValue: try readByte()) else { throw .malformed(what: "kind of a note") }
+      return .note(note, try readOptional { reader throws(CodingError) in try reader.readBytes() })
     case 42: return .spendToken(try readFixed(), by: try readBytes())
     case 41: return .upgrade(to: try readFixed())
     case 26: return .balance(isOn: try readBool())

@@ -55,6 +55,10 @@ package enum CatalogChange: Sendable {
   case describe(TableID, TableStatistics)
   /// Gives objects other owners and grants. They keep their versions, so no transaction that uses them is disturbed.
   case setAccess([TableID: ObjectAccess])
+  /// Takes in objects from elsewhere, all of them or none. They keep their ids unless one of these was drawn here.
+  case adopt(Adoption)
+  /// Sets a note, or with nil removes it.
+  case note(BackupNote, [UInt8]?)
   /// A change that a statement made from a version of the catalog. Refused (`SQLError.staleChange`) where an object that it
   /// depends on has changed since.
   indirect case made(CatalogChange, from: UInt64)
@@ -72,7 +76,7 @@ package enum CatalogChange: Sendable {
     case .made(let change, _): change.changedTable
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken:
+      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .note:
       nil
     }
   }

@@ -9,6 +9,8 @@ package struct HistoryHold: Hashable, Sendable {
     case statement
     /// A scan that has more rows to deliver, as that of a cursor.
     case scan
+    /// A backup or a branch that is being made, or the next increment of a schedule.
+    case backup
   }
 
   package var kind: Kind

@@ -161,6 +161,7 @@ import CRocksDB
       throw error
     }
     unsafe apus_rocksdb_options_survive_shortages(native)
+    unsafe apus_rocksdb_options_record_times(native)
     return unsafe native
   }
 }

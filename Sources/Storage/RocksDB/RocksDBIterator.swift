@@ -1,4 +1,5 @@
 import CRocksDB
+import CRocksDBFiles
 
 /// A cursor's position in a RocksDB store, and all that must be freed with it.
 @safe final class RocksDBIterator: @unchecked Sendable {
@@ -17,8 +18,10 @@ import CRocksDB
 
   /// - Parameter seeksDocuments: every seek is for the versions of one document, so the bloom filters may answer it. The
   ///   iterator then stands nowhere yet, and ends behind the document's versions.
+  /// - Parameter skipsThrough: a hybrid time. Files without a later version are not read, and no block enters the cache.
   init(
-    _ database: RocksDBHandle, range: KeyRange, seeksDocuments: Bool = false, writeCount: UInt64 = 0
+    _ database: RocksDBHandle, range: KeyRange, seeksDocuments: Bool = false, writeCount: UInt64 = 0,
+    skipsThrough: UInt64? = nil
   ) throws(StorageError) {
     RocksDBHandle.stopCounting()
     self.writeCount = writeCount
@@ -37,6 +40,7 @@ import CRocksDB
     // Behind the versions of the document there may be any number of deleted keys, and RocksDB would step over all of them.
     unsafe rocksdb_readoptions_set_prefix_same_as_start(readOptions, seeksDocuments ? 1 : 0)
     unsafe rocksdb_readoptions_set_background_purge_on_iterator_cleanup(readOptions, 1)
+    if let skipsThrough { unsafe apus_rocksdb_readoptions_skip_files_through(readOptions, skipsThrough) }
     unsafe iterator = rocksdb_create_iterator(database.pointer, readOptions)
     if !seeksDocuments { _ = try seek(to: []) }
   }

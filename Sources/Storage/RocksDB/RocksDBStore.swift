@@ -118,6 +118,11 @@ final class RocksDBStore: Store {
     return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), range: range)))
   }
 
+  func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
+    let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
+    return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), range: range, skipsThrough: time.rawValue)))
+  }
+
   func documentCursor(_ family: ColumnFamily) throws(StorageError) -> Cursor {
     // The count first: what is written between the two makes the cursor too new for its count, never too old.
     let (spare, writeCount) = state.withLock { ($0.takeSpare(for: family), $0.writeCount) }

@@ -56,10 +56,14 @@ tests:
       - {series: 'apus_logins_refused_total{job="apus", instance="good"}', values: '0+1x20'}
       - {series: 'apus_insecure_listeners{job="apus", instance="bad"}', values: '1x20'}
       - {series: 'apus_insecure_listeners{job="apus", instance="good"}', values: '0x20'}
+      - {series: 'apus_backup_interval_seconds{job="apus", instance="bad"}', values: '30x20'}
+      - {series: 'apus_backup_interval_seconds{job="apus", instance="good"}', values: '30x20'}
+      - {series: 'apus_backup_age_seconds{job="apus", instance="bad"}', values: '0+60x20'}
+      - {series: 'apus_backup_age_seconds{job="apus", instance="good"}', values: '20x20'}
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 20m
-        exp_samples: [{value: 20}]
+        exp_samples: [{value: 21}]
       - expr: ALERTS{instance="good"}
         eval_time: 20m
         exp_samples: []

@@ -1,0 +1,96 @@
+import Keys
+import Values
+
+/// The backups of one destination. They are of one cluster or one of its databases, and have one key.
+///
+/// Every call blocks.
+package final class Repository: @unchecked Sendable {
+  // `@unchecked`: one thread at a time uses it.
+  package let access: BackupAccess
+  private let open: BackupAccess.Opener
+  private var destinations: [String: any Destination] = [:]
+
+  package init(_ access: BackupAccess, open: @escaping BackupAccess.Opener) {
+    (self.access, self.open) = (access, open)
+  }
+
+  /// - Parameter location: nil for the repository's own.
+  func destination(_ location: String?) throws -> any Destination {
+    let location = location ?? access.location
+    if let known = destinations[location] { return known }
+    let opened = try open(location, access.store)
+    destinations[location] = opened
+    return opened
+  }
+
+  package func requireWritable() throws {
+    try destination(nil).put("data/probe", [0])
+    try destination(nil).delete("data/probe")
+  }
+
+  // MARK: Manifests
+
+  package func names() throws -> BackupChains {
+    BackupChains(try destination(nil).list("manifests").compactMap { BackupName($0) })
+  }
+
+  package func manifest(_ name: BackupName) throws -> Manifest {
+    let (content, shown) = try read("manifests/\(name)", at: nil, checksum: nil)
+    guard let manifest = try? Manifest(decoding: content), manifest.name == name else {
+      throw SQLError(.dataCorrupted, "\(shown) is damaged")
+    }
+    return manifest
+  }
+
+  package func put(_ manifest: Manifest) throws {
+    _ = try write(manifest.encoded(), as: "manifests/\(manifest.name)", at: nil)
+  }
+
+  // MARK: Data files
+
+  /// - Parameter part: tells it from the backup's other files.
+  package func put(
+    _ content: [UInt8], of backup: BackupName, part: String, at location: String?, ranges: [KeyRange], isWhole: Bool
+  ) throws -> DataFile {
+    let name = "\(backup).\(part)"
+    let sealed = try write(content, as: "data/\(name)", at: location)
+    return DataFile(
+      name: name, location: location, isWhole: isWhole, ranges: ranges, contentBytes: content.count,
+      storedBytes: sealed.count, checksum: Envelope.checksum(of: sealed))
+  }
+
+  package func content(of file: DataFile) throws -> [UInt8] {
+    try read("data/\(file.name)", at: file.location, checksum: file.checksum).content
+  }
+
+  /// The data files of a place, by their backups.
+  package func dataFiles(at location: String?) throws -> [BackupName: [String]] {
+    var files: [BackupName: [String]] = [:]
+    for name in try destination(location).list("data") {
+      if let backup = BackupName(name.prefix { $0 != "." }) { files[backup, default: []].append(name) }
+    }
+    return files
+  }
+
+  package func delete(dataFile name: String, at location: String?) throws {
+    try destination(location).delete("data/\(name)")
+  }
+
+  private func write(_ content: [UInt8], as name: String, at location: String?) throws -> [UInt8] {
+    let sealed = try Envelope.seal(content, as: name, key: access.key)
+    try destination(location).put(name, sealed)
+    return sealed
+  }
+
+  private func read(_ name: String, at location: String?, checksum: [UInt8]?) throws -> (
+    content: [UInt8], shown: String
+  ) {
+    let shown = "\((location ?? access.location).prefix { $0 != "?" })/\(name)"
+    guard let sealed = try destination(location).get(name) else { throw SQLError("58P01", "\(shown) is missing") }
+    let content = try Envelope.open(sealed, as: name, shown: shown, key: access.key)
+    guard checksum == nil || checksum == Envelope.checksum(of: sealed) else {
+      throw SQLError(.dataCorrupted, "\(shown) is foreign: it is not the file that its manifest lists")
+    }
+    return (content, shown)
+  }
+}

@@ -1,0 +1,212 @@
+import BackupFiles
+import Catalog
+import Coding
+import Keys
+import Logging
+import MVCC
+import Schema
+import SessionState
+import Transactions
+import Values
+
+/// Writes the data files of some ranges.
+struct ExportTask: Sendable {
+  var order: BackupOrder
+  var name: BackupName
+  /// Among the tasks of its backup.
+  var number: Int
+  /// Nil for the order's.
+  var location: String?
+  var ranges: [KeyRange]
+  /// Those of them that the backup before has not.
+  var newRanges: [KeyRange]
+}
+
+extension BackupService {
+  /// Makes an increment where the destination has a chain to go on with, and otherwise a full backup.
+  /// - Parameter cleansUp: whether to delete what interrupted backups have left.
+  package func create(_ order: BackupOrder, cleansUp: Bool = true) async throws -> BackupOutcome {
+    try await withJob { job in
+      var order = order
+      let database = order.database.flatMap(database(named:))
+      if order.database != nil { order.database = database?.name ?? DatabaseDescriptor.ownName }
+      if let database, gateway.catalog.schema(named: database.prefix) == nil {
+        throw SQLError(.invalidCatalogName, "database \"\(database.name)\" does not exist")
+      }
+      let repository = repository(order.access)
+      let parent = try await parent(for: order, in: repository, job)
+      if cleansUp { try await removeLeftovers(in: repository, job) }
+      let time = try await gateway.timeForBackup()
+      let hold = gateway.holdHistory(from: parent?.name.time ?? time)
+      defer { extendLifetime(hold) }
+      let name = BackupName(time: time, since: parent?.name.time, node: node.configuration.node)
+      job.progress.withLock { $0.backup = name.description }
+      job.begin("writing")
+      let manifest = try await write(name, after: parent, order, job) { order.database == nil || $0.isIn(database) }
+      try await note { $0.attempted = max($0.attempted ?? 0, time.rawValue) }
+      try await job.perform { try repository.put(manifest) }
+      try? await note { $0.newest = max($0.newest ?? 0, time.rawValue) }
+      return BackupOutcome(
+        name: name.description, time: time.rawValue, isFull: parent == nil,
+        contentBytes: manifest.files.reduce(0) { $0 + $1.contentBytes }, storedBytes: manifest.storedBytes,
+        warnings: status.tablespaces.filter { $0.value == nil }.keys.sorted().map {
+          "tablespace \"\($0)\" names places and no backup_destination, so its rows go with all others"
+        })
+    }
+  }
+
+  /// - Throws: where the destination has backups of another cluster or database, or with another key.
+  func parent(for order: BackupOrder, in repository: Repository, _ job: Job) async throws -> Manifest? {
+    let chains = try await job.perform { try repository.names() }
+    guard let name = chains.tip ?? chains.all.last else { return nil }
+    let newest = try await job.perform { try repository.manifest(name) }
+    func refusal(_ what: String) -> SQLError {
+      SQLError(
+        .objectNotInPrerequisiteState, "\(order.access.location) has backups of \(what)", hint: "Choose another path.")
+    }
+    guard newest.lineage == node.lineage else { throw refusal("another cluster") }
+    guard newest.database == order.database else {
+      throw refusal(newest.database.map { "database \"\($0)\"" } ?? "the whole cluster")
+    }
+    // A cluster whose disks were all set back has another history than this backup.
+    let isOwnHistory = name.time.rawValue <= record.attempted ?? 0
+    return order.isFull || chains.tip == nil || !isOwnHistory ? nil : newest
+  }
+
+  private func write(
+    _ name: BackupName, after parent: Manifest?, _ order: BackupOrder, _ job: Job,
+    where isWanted: (TableDescriptor) -> Bool
+  ) async throws -> Manifest {
+    var manifest = Manifest(
+      name: name, lineage: node.lineage, clusterVersion: gateway.catalog.clusterVersion, database: order.database)
+    (manifest.catalog, manifest.isCatalogWhole) = try await gateway.exportCatalog(since: name.since, at: name.time)
+    let catalog = try await node.catalog(asNewAs: name.time)
+    if order.database != nil { manifest.catalog = try catalog.records(manifest.catalog, where: isWanted) }
+    let keys = BackedUpKeys(in: catalog, from: name.since ?? name.time, where: isWanted)
+    for (number, (id, ranges)) in keys.byTablespace.sorted(by: { $0.key < $1.key }).enumerated() {
+      let tablespace = catalog.tablespaces[id]
+      let task = ExportTask(
+        order: order, name: name, number: number, location: tablespace?.backupDestination, ranges: ranges,
+        newRanges: parent.map { ranges.subtracting($0.ranges) } ?? [])
+      var reader = ByteReader(try await run(.export(task), for: tablespace, in: job))
+      manifest.files += try reader.readArray { reader throws(CodingError) in try reader.readDataFile() }
+    }
+    // Rows that the catalog has let go of meanwhile may have been missed.
+    let after = try await node.catalog(asNewAs: try await gateway.timeForBackup())
+    let lost = keys.all.subtracting(BackedUpKeys(in: after, from: .zero, where: isWanted).all)
+    manifest.ranges = keys.all.subtracting(lost)
+    if !lost.isEmpty || after.revisions.latest > name.time {
+      try await requireWhole(manifest, where: isWanted)
+    }
+    manifest.chainBytes =
+      parent.map { ($0.chainBytes.full, $0.chainBytes.increments + manifest.storedBytes) } ?? (manifest.storedBytes, 0)
+    return manifest
+  }
+
+  /// - Throws: 40001 unless the backup has all rows of its own time.
+  private func requireWhole(_ manifest: Manifest, where isWanted: (TableDescriptor) -> Bool) async throws {
+    let time = manifest.name.time
+    let run = manifest.isCatalogWhole ? manifest.catalog : try await gateway.exportCatalog(since: nil, at: time).run
+    let needed = BackedUpKeys(in: try CatalogImage(at: time, from: [run]).catalog, from: time, where: isWanted)
+    guard needed.all.subtracting(manifest.ranges).isEmpty else {
+      throw SQLError(
+        .serializationFailure, "a partition or a tablespace was dropped while the backup was made", hint: "Try again.")
+    }
+  }
+
+  func export(_ task: ExportTask, in job: Job) async throws -> [DataFile] {
+    let whole = try await unrecorded(of: task)
+    let (repository, start) = (repository(task.order.access), runtime.clock.monotonicNanoseconds())
+    var (files, byteCount): ([DataFile], Int) = ([], 0)
+    var open: Gateway.Exported?
+    func close() async throws {
+      guard let file = open.take(), let first = file.ranges.first, let last = file.ranges.last else { return }
+      let ranges = file.isWhole ? file.ranges.merged : [KeyRange(lower: first.lower, upper: last.upper)]
+      let part = "\(task.number).\(files.count)"
+      files.append(
+        try await job.perform {
+          try repository.put(
+            file.bytes, of: task.name, part: part, at: task.location, ranges: ranges, isWhole: file.isWhole)
+        })
+    }
+    for (since, var ranges) in [(task.name.since, task.ranges.subtracting(whole)), (nil, whole)] {
+      while !ranges.isEmpty {
+        let batch = try await gateway.export(firstOf: &ranges, since: since, at: task.name.time)
+        if batch.bytes.isEmpty, !batch.isWhole { continue }
+        if open?.isWhole != batch.isWhole || open?.bytes.count ?? 0 >= settings.fileBytes { try await close() }
+        if open == nil {
+          open = batch
+        } else {
+          open?.ranges += batch.ranges
+          open?.bytes += batch.bytes
+        }
+        byteCount += batch.bytes.count
+        job.did(batch.bytes.count)
+        await job.pace(byteCount, since: start, bytesPerSecond: task.order.bytesPerSecond)
+      }
+      try await close()
+    }
+    return files
+  }
+
+  /// The new ranges, unless they were empty at the time of the backup before. Then their changes say all.
+  private func unrecorded(of task: ExportTask) async throws -> [KeyRange] {
+    guard let since = task.name.since else { return [] }
+    var ranges = task.newRanges
+    do {
+      while !ranges.isEmpty {
+        guard try await gateway.export(firstOf: &ranges, since: nil, at: since).bytes.isEmpty else {
+          return task.newRanges
+        }
+      }
+      return []
+    } catch {
+      guard error.state == SQLError.snapshotTooOld.state else { throw error }
+      return task.newRanges
+    }
+  }
+
+  /// Deletes the data files of backups that have no manifest, and that their node has given up. A tablespace's own destination
+  /// keeps them, since it may also serve other repositories.
+  func removeLeftovers(in repository: Repository, _ job: Job) async throws {
+    let files = try await job.perform { try repository.dataFiles(at: nil) }
+    var left = Set(files.keys).subtracting(try await job.perform { try repository.names().all })
+    for writer in Set(left.map(\.node)).sorted() where gateway.catalog.nodes[writer] != nil {
+      let running = await runningBackups(on: writer)
+      left = left.filter { $0.node != writer || running?.contains($0.description) == false }
+    }
+    // One of them may have been finished before its node was asked.
+    left.subtract(try await job.perform { try repository.names().all })
+    for file in left.sorted().flatMap({ files[$0] ?? [] }) {
+      try await job.perform { try repository.delete(dataFile: file, at: nil) }
+    }
+  }
+
+  /// - Returns: nil where the node does not answer.
+  private func runningBackups(on writer: NodeID) async -> [String]? {
+    if writer == node.configuration.node { return progress.compactMap(\.backup) }
+    guard var reader = try? ByteReader(await send(.running, to: writer, timeoutSeconds: 2)) else { return nil }
+    return try? reader.readArray { reader throws(CodingError) in try reader.readString() }
+  }
+}
+
+extension CatalogSnapshot {
+  /// A run of records, without those of objects that are not wanted.
+  fileprivate func records(_ run: [UInt8], where isWanted: (TableDescriptor) -> Bool) throws -> [UInt8] {
+    var (kept, entries) = (VersionRun(), VersionRun.Entries(of: run))
+    while try entries.next() {
+      guard let key = CatalogRecord.Key(decoding: entries.key) else { continue }
+      let object: TableDescriptor? =
+        switch entries.row.isEmpty ? nil : try CatalogRecord.decode(key: key, value: entries.row) {
+        case .table(let object)?: object
+        case .retired(let retired)?: retired.relation
+        case .statistics(let id, _)?, .sequence(let id, _)?, .pending(let id, _)?: anyTable(id)
+        default: nil
+        }
+      if object.map({ $0.isShared || isWanted($0) }) ?? true {
+        kept.append(entries.key, time: entries.time, row: entries.row)
+      }
+    }
+    return kept.bytes
+  }
+}

@@ -1,0 +1,138 @@
+import BackupFiles
+import Keys
+import PlacementRules
+import Schema
+import SessionState
+import Transactions
+import Values
+
+extension BackupService {
+  /// - Parameter time: nil for that of the newest backup.
+  package func restore(
+    _ scope: RestoreScope, from access: BackupAccess, at time: HybridTime?, defersPlacement: Bool = false
+  ) async throws -> RestoreOutcome {
+    try await withJob { job in
+      job.begin("reading the manifests")
+      let repository = repository(access)
+      let point = try await job.perform { try RestorePoint(at: time, in: repository) }
+      let (newest, live) = (point.manifests[0], gateway.catalog)
+      guard newest.clusterVersion <= live.clusterVersion else {
+        throw SQLError(
+          .objectNotInPrerequisiteState,
+          "the backup is of cluster version \(newest.clusterVersion), and this one is older")
+      }
+      let image = try await job.perform { try CatalogImage(at: point.time, from: point.catalogRuns) }
+      var selection = try select(scope, of: image, only: newest.database, into: live)
+      selection.adoption.defersPlacement = defersPlacement
+      try selection.requireRules(in: live)
+      let parts = selection.ranges
+      if let range = parts.flatMap(\.ranges).first(where: { !point.covers($0) }) {
+        throw SQLError(
+          .invalidParameterValue,
+          "no backup covers \(point.time.utc) for \"\(image.catalog.relation(of: range.lower)?.name ?? "")\"",
+          detail: "It was dropped or emptied, and its rows were gone before the next backup.",
+          hint: newest.name.since.map { "Nearest: \($0.utc)." })
+      }
+      let files = parts.map { point.files(for: $0.ranges) }
+      let total = files.flatMap(\.parts).reduce(0) { $0 + $1.file.contentBytes }
+      job.begin("checking the files", totalBytes: total)
+      for (part, files) in zip(parts, files) {
+        _ = try await run(.check(access, files), for: selection.tablespace(for: part.tablespace, in: live), in: job)
+      }
+      job.begin("restoring", totalBytes: total)
+      return try await adopt(selection) { task, tablespace in
+        var task = task
+        task.source = .files(access, point.files(for: task.ranges))
+        return try await load(task, for: tablespace, in: job)
+      }
+    }
+  }
+
+  /// - Parameter only: the one database that the backup has, if it has not all.
+  private func select(
+    _ scope: RestoreScope, of image: CatalogImage, only: String?, into live: CatalogSnapshot
+  ) throws -> Selection {
+    func source(_ name: String) throws -> DatabaseName? {
+      guard let only, database(named: only) != database(named: name) else { return database(named: name) }
+      throw SQLError(.invalidCatalogName, "these are backups of database \"\(only)\" alone")
+    }
+    switch scope {
+    case .all:
+      guard let only else { return try Selection(cluster: image, into: live) }
+      return try select(.database(only, as: only), of: image, only: only, into: live)
+    case .database(let name, let new):
+      return try Selection(database: try source(name), of: image, as: database(named: new), record: nil, into: live)
+    case .table(let name, let schema, let table, let into, let newSchema, let newName):
+      return try Selection(
+        table: TableName(schema: schema, name: table), in: try source(name), of: image,
+        as: TableName(schema: newSchema, name: newName), in: database(named: into), into: live)
+    }
+  }
+
+  // MARK: Branches
+
+  /// - Parameters:
+  ///   - origin: nil for the cluster's own database.
+  ///   - past: nil for now.
+  ///   - record: that of the new database; nil for a copy of the origin's.
+  package func branch(
+    _ name: String, from origin: DatabaseName?, at past: HybridTime?, record: TableDescriptor?
+  ) async throws -> RestoreOutcome {
+    try await withJob { job in
+      guard let target = database(named: name) else { throw SQLError("42P04", "database \"\(name)\" already exists") }
+      let now = try await gateway.timeForBackup()
+      let time = past ?? now
+      guard time.microseconds <= now.microseconds else {
+        throw SQLError(.invalidParameterValue, "\(time.utc) is in the future")
+      }
+      let hold = gateway.holdHistory(from: time)
+      defer { extendLifetime(hold) }
+      let image = try CatalogImage(at: time, from: [try await gateway.exportCatalog(since: nil, at: time).run])
+      let originName = origin?.name ?? DatabaseDescriptor.ownName
+      var record = record ?? image.catalog.databaseObject(named: originName)
+      record.database?.origin = (originName, time)
+      let selection = try Selection(database: origin, of: image, as: target, record: record, into: gateway.catalog)
+      try await requireRows(of: selection)
+      job.begin("copying")
+      return try await adopt(selection) { task, tablespace in
+        let byteCount = try await load(task, for: tablespace, in: job)
+        try await requireRows(of: selection)
+        return byteCount
+      }
+    }
+  }
+
+  /// - Throws: 72000 where the cluster has let go of a relation that was dropped or emptied since the selection's time.
+  private func requireRows(of selection: Selection) async throws {
+    let catalog = try await node.catalog(asNewAs: try await gateway.timeForBackup())
+    let kept = BackedUpKeys(in: catalog, from: .zero) { _ in true }.all
+    guard let lost = selection.ranges.flatMap(\.ranges).merged.subtracting(kept).first else { return }
+    throw SQLError(
+      SQLError.snapshotTooOld.state,
+      "the rows that \"\(selection.image.catalog.relation(of: lost.lower)?.name ?? "")\" had at that time are gone",
+      hint: "Restore a backup.")
+  }
+
+  var branches: [Branch] {
+    gateway.catalog.tables.values.sorted { $0.id < $1.id }.compactMap { record in
+      record.database?.origin.map { Branch(name: record.name, origin: $0.database, time: $0.time.rawValue) }
+    }
+  }
+}
+
+extension Selection {
+  /// - Throws: all rules that the cluster's nodes cannot keep.
+  fileprivate func requireRules(in live: CatalogSnapshot) throws {
+    let obstacles = adoption.tablespaces.compactMap { tablespace in
+      VoterChoice(rule: tablespace.rule, nodes: live.placementNodes).impossibility.map {
+        "\"\(tablespace.name)\": \($0)"
+      }
+    }
+    guard !obstacles.isEmpty, !adoption.defersPlacement else { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState,
+      "this cluster cannot keep the rule of tablespace \(obstacles.joined(separator: "; "))",
+      detail: "Nothing was changed.",
+      hint: "Add nodes, create a tablespace of that name with another rule first, or give --defer-placement.")
+  }
+}

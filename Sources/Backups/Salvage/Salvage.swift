@@ -1,0 +1,191 @@
+import BackupFiles
+import Catalog
+import Keys
+import MVCC
+import Node
+import Runtime
+import Schema
+import Storage
+import Tablet
+import Values
+import WriteAheadLog
+
+/// What the data directories of stopped nodes have of a cluster whose majority is lost ("Salvage" on the module's page).
+package final class Salvage: @unchecked Sendable {
+  // `@unchecked`: one thread at a time uses it.
+
+  package struct Report: Sendable {
+    /// The nodes whose directories were read, as the catalog has them.
+    package var survivors: [NodeDescriptor] = []
+    package var lostNodes: [NodeID] = []
+    /// The time of the state that comes back.
+    package var time = HybridTime.zero
+    /// Of the newest record that has survived. What lies between the two is left out, as some transaction there is incomplete.
+    package var newest = HybridTime.zero
+    package var tableCount = 0
+    /// What is lost or left out for want of any replica.
+    package var losses: [String] = []
+  }
+
+  package private(set) var report = Report()
+  private(set) var image: CatalogImage
+  /// The replica that has the rows of each tablet.
+  private var holders: [TabletID: SalvagedReplica] = [:]
+  private var map = TabletMap([])
+  private var locks: [any FileLock] = []
+  private var scratches: [String] = []
+  private let files: any FileSystem
+  private let engine: any StorageEngine
+
+  package init(directories: [String], runtime: Runtime, engine: any StorageEngine) async throws {
+    (files, self.engine) = (runtime.files, engine)
+    image = try CatalogImage(at: .zero, from: [])
+    var replicas: [TabletID: SalvagedReplica] = [:]
+    var identities: [NodeIdentityFile] = []
+    for directory in directories {
+      guard let identity = try NodeIdentityFile.read(from: directory, versions: ClusterVersion.known, files: files),
+        identity.founders != nil
+      else { throw NodeStartError("\(directory) is not the data directory of a node that has run") }
+      guard identities.allSatisfy({ $0.founders == identity.founders && $0.identity.node != identity.identity.node })
+      else {
+        throw NodeStartError("\(directory) is not another node of the cluster of \(directories[0])")
+      }
+      identities.append(identity)
+      for (id, replica) in try await read(directory, runtime)
+      where replicas[id].map({ $0.position < replica.position }) ?? true {
+        replicas[id] = replica
+      }
+    }
+    guard let catalog = replicas[.catalog], catalog.time > .zero else {
+      throw NodeStartError("no directory has a readable copy of the catalog", hint: "Restore a backup.")
+    }
+    let newest = try Self.image(in: catalog, at: .max).catalog
+    let survivors = identities.map(\.identity.node)
+    report.survivors = survivors.compactMap { newest.nodes[$0] }
+    report.lostNodes = newest.nodes.keys.filter { !survivors.contains($0) }.sorted()
+    for tablet in newest.tablets.values where !tablet.isMerged {
+      holders[tablet.id] = Self.holder(of: tablet, among: replicas)
+    }
+    report.newest = replicas.values.map(\.time).max() ?? .zero
+    let end = try ConsistentCut(replicas, newestTablet: newest.tablets.keys.max() ?? .catalog).settle()
+    report.time = min(report.newest, end)
+    if let cutoff = ([catalog] + holders.values).map(\.historyCutoff).max(), cutoff > report.time {
+      report.losses.append(
+        "some replica is far behind the others: transactions after \(report.time.utc) may be incomplete")
+      report.time = cutoff
+    }
+    image = try Self.image(in: catalog, at: report.time)
+    map = newest.map
+    leaveOutLosses()
+    report.tableCount = image.catalog.tables.values.count(where: \.isTable)
+  }
+
+  /// Removes the copies.
+  package func close() {
+    holders = [:]
+    for scratch in scratches { try? files.removeTree(scratch) }
+    locks = []
+  }
+
+  private func read(_ directory: String, _ runtime: Runtime) async throws -> [(TabletID, SalvagedReplica)] {
+    guard let lock = try files.lock("\(directory)/lock") else {
+      throw NodeStartError("a node runs in \(directory)", hint: "Stop it first.")
+    }
+    locks.append(lock)
+    let (log, recovered) = try await WriteAheadLog.open(
+      directory: "\(directory)/wal", runtime: runtime, loop: runtime.loops[0]
+    ) { _ in }
+    await withCheckedContinuation { done in log.close { done.resume() } }
+    let scratch = "\(directory)/salvage"
+    if files.exists(scratch) { try files.removeTree(scratch) }
+    try files.createDirectory(scratch)
+    scratches.append(scratch)
+    return try files.list("\(directory)/tablets").compactMap { name in
+      guard let id = UInt64(name.dropFirst()).map(TabletID.init), name == id.description else { return nil }
+      do {
+        return try SalvagedReplica(
+          directory: "\(directory)/tablets/\(name)", log: recovered.groups[id.rawValue], scratch: "\(scratch)/\(name)",
+          engine: engine, files: files
+        ).map { (id, $0) }
+      } catch StorageError.corrupt(let reason) {
+        report.losses.append("the replica of \(id) in \(directory) is damaged: \(reason)")
+        return nil
+      }
+    }
+  }
+
+  private static func image(in catalog: SalvagedReplica, at time: HybridTime) throws -> CatalogImage {
+    let all = KeyRange(lower: CatalogRecord.lower, upper: CatalogRecord.upper)
+    return try CatalogImage(
+      at: time, from: [try catalog.store.export([all], since: nil, at: time, bytesMax: .max).run.bytes])
+  }
+
+  private static func holder(of tablet: TabletDescriptor, among replicas: [TabletID: SalvagedReplica])
+    -> SalvagedReplica?
+  {
+    let own = replicas[tablet.id]
+    if let parent = tablet.parent, own?.flushedTime ?? .zero == .zero {
+      // The node has not made it yet out of the tablet that it was split from.
+      return replicas[parent].flatMap { $0.children.contains(tablet.id) ? nil : $0 }
+    }
+    // A replica that has never heard of its log knows nothing, not even that the tablet is empty.
+    return own.flatMap { $0.position.index.raw == 0 || $0.isTakingOver ? nil : $0 }
+  }
+
+  /// A table that has lost rows keeps the others. Its indexes go, and so do foreign keys to it and indexes that have lost entries.
+  private func leaveOutLosses() {
+    let catalog = image.catalog
+    let placed = catalog.tables.values.flatMap(catalog.placedRanges)
+    let lost = Set(placed.filter { map.parts(of: $0.range).contains { holders[$0.tablet] == nil } }.map(\.relation))
+    var losses: [String] = []
+    image.edit { tables in
+      for var table in catalog.tables.values.sorted(by: { $0.id < $1.id }) where table.isTable {
+        let name = "\(table.schema.replacing("\u{1f}", with: ".")).\(table.name)"
+        if lost.contains(table.id) { losses.append("table \(name) has lost rows, or all of them") }
+        for index in table.indexes where lost.contains(table.id) || lost.contains(index.relation) {
+          losses.append("index \(index.name) of \(name) is left out")
+          tables[index.relation] = nil
+          table.indexes.removeAll { $0.relation == index.relation }
+        }
+        for key in table.foreignKeys
+        where lost.contains(key.referencedTable) || key.referencedIndex.map(lost.contains) == true {
+          losses.append("foreign key \(key.name) of \(name) is left out")
+          table.foreignKeys.removeAll { $0.name == key.name }
+        }
+        tables[table.id] = table
+      }
+    }
+    report.losses += losses
+  }
+
+  /// Reads the first rows of sorted ranges, and takes what these cover off them.
+  func rows(firstOf ranges: inout [KeyRange]) throws -> [UInt8]? {
+    guard let first = ranges.first, let part = map.part(with: first.lower) else { return nil }
+    let batch = try holders[part.tablet]?.store.export(
+      ranges.intersection(part.range), since: nil, at: report.time, bytesMax: 1 << 20)
+    ranges = ranges.intersection(KeyRange(lower: batch?.resume ?? part.range.upper, upper: KeyRange.everything.upper))
+    return batch?.run.bytes ?? []
+  }
+}
+
+extension BackupService {
+  /// Takes all that has survived into this cluster, which has to be new. Tablespaces keep their rules, and wait for nodes.
+  package func restore(_ salvage: Salvage) async throws -> RestoreOutcome {
+    try await withJob { job in
+      var selection = try Selection(cluster: salvage.image, into: gateway.catalog)
+      selection.adoption.defersPlacement = true
+      return try await adopt(selection) { task, _ in
+        var ranges = task.ranges
+        let feed: RowFeed = {
+          let (bytes, left) = try await job.perform { [ranges] in
+            var left = ranges
+            return (try salvage.rows(firstOf: &left), left)
+          }
+          ranges = left
+          return bytes
+        }
+        return try await load(task, from: feed, in: job)
+      }
+    }
+  }
+}

@@ -1,0 +1,211 @@
+import Coding
+import Keys
+import Schema
+import SessionState
+import Synchronization
+import Values
+
+/// Chooses the objects of an image that a restore takes, gives them their new names, and finds what they need in the cluster.
+struct Selection {
+  private(set) var image: CatalogImage
+  private let live: CatalogSnapshot
+  var adoption = Adoption()
+  var warnings: [String] = []
+  /// Above every id of the image.
+  private var lastID: UInt32
+
+  private init(_ image: CatalogImage, _ live: CatalogSnapshot) {
+    (self.image, self.live) = (image, live)
+    let ids = image.catalog.tables.values.flatMap { [$0.id.rawValue] + $0.partIDs.values }
+    lastID = (ids + image.catalog.tablespaces.keys.map(\.rawValue) + [16_383]).max() ?? 0
+  }
+
+  /// Everything, for a cluster that has nothing.
+  init(cluster image: CatalogImage, into live: CatalogSnapshot) throws {
+    self.init(image, live)
+    try requireEmpty("the cluster") { !$0.isShared }
+    if let rule = image.catalog.tablespaces[TablespaceDescriptor.clusterID], live.tablespaces[rule.id] == nil {
+      adoption.tablespaces.append(rule)
+    }
+    for id in image.catalog.tablespaces.keys.sorted() where id != TablespaceDescriptor.clusterID { try need(id) }
+    for object in objects {
+      if case .shared(.tablespace(let id)) = object.kind,
+        adoption.known[id] != nil
+          || live.tables[live.tablespaceObject(id).id] != nil && id == TablespaceDescriptor.clusterID
+      {
+        continue
+      }
+      if object.role != nil || object.database != nil, let own = live.relation(schema: object.schema, name: object.name)
+      {
+        adoption.known[object.id] = own.id
+      } else {
+        adoption.objects.append(object)
+      }
+    }
+    try complete()
+  }
+
+  /// - Parameters:
+  ///   - source: nil for the cluster's own database, as is `target`.
+  ///   - record: the new database's; nil for a copy of the old one's.
+  init(
+    database source: DatabaseName?, of image: CatalogImage, as target: DatabaseName?, record: TableDescriptor?,
+    into live: CatalogSnapshot
+  ) throws {
+    self.init(image, live)
+    try requireDatabase(source)
+    if let target {
+      guard live.schema(named: target.prefix) == nil else {
+        throw SQLError("42P04", "database \"\(target.name)\" already exists")
+      }
+      guard (1...63).contains(target.name.utf8.count), !target.name.contains(DatabaseName.mark) else {
+        throw SQLError("42602", "invalid database name \"\(target.name)\"")
+      }
+      if source == nil { try renumberPublicSchema() }
+      adoption.objects.append(TableDescriptor(.schema, id: drawID(), schema: "", name: target.prefix))
+    } else {
+      try requireEmpty("the cluster's own database") { $0.isIn(nil) }
+    }
+    for var object in objects where object.isIn(source) {
+      let plain = Self.plain(object.space, in: source)
+      if plain.isEmpty { continue }
+      object.space = target?.outer(plain) ?? plain
+      if object.isSchema, object.name == "public" { adoption.known[object.id] = TableDescriptor.publicSchema.id }
+      adoption.objects.append(object)
+    }
+    let old = self.image.catalog.databaseObject(named: source?.name ?? DatabaseDescriptor.ownName)
+    var new = record ?? old
+    (new.id, new.name) = (drawID(), target?.name ?? DatabaseDescriptor.ownName)
+    new.database?.defaults = old.database?.defaults ?? []
+    if live.relation(schema: new.schema, name: new.name) == nil { adoption.objects.append(new) }
+    try complete()
+  }
+
+  /// A table with its indexes, partitions and sequences.
+  init(
+    table name: TableName, in source: DatabaseName?, of image: CatalogImage, as newName: TableName,
+    in target: DatabaseName?, into live: CatalogSnapshot
+  ) throws {
+    self.init(image, live)
+    try requireDatabase(source)
+    guard let table = image.catalog.table(schema: source?.outer(name.schema) ?? name.schema, name: name.name) else {
+      throw SQLError(.undefinedTable, "there is no table \"\(name.schema).\(name.name)\" as of \(image.time.utc)")
+    }
+    let schema = target?.outer(newName.schema) ?? newName.schema
+    guard live.schema(named: schema) != nil else {
+      throw SQLError("3F000", "schema \"\(newName.schema)\" does not exist in that database")
+    }
+    guard (1...63).contains(newName.name.utf8.count) else { throw SQLError("42602", "a name has 1 to 63 bytes") }
+    var parts = TableParts(of: table, in: image.catalog)
+    warnings += parts.dropForeignKeys().map { "foreign key \"\($0)\" is left out" }
+    adoption.objects = parts.renamed(TableName(schema: schema, name: newName.name), among: live)
+    try complete(moving: (source, target))
+  }
+
+  private var objects: [TableDescriptor] { image.catalog.tables.values.sorted { $0.id < $1.id } }
+
+  private mutating func drawID() -> TableID {
+    lastID += 1
+    return TableID(lastID)
+  }
+
+  private static func plain(_ space: String, in database: DatabaseName?) -> String {
+    String(decoding: space.utf8.dropFirst(database?.prefix.utf8.count ?? 0), as: UTF8.self)
+  }
+
+  private func requireDatabase(_ database: DatabaseName?) throws {
+    guard let database, image.catalog.schema(named: database.prefix) == nil else { return }
+    throw SQLError(.invalidCatalogName, "there is no database \"\(database.name)\" as of \(image.time.utc)")
+  }
+
+  private func requireEmpty(_ what: String, where counts: (TableDescriptor) -> Bool) throws {
+    let found = live.tables.values.filter { $0.isLasting && $0.id != TableDescriptor.publicSchema.id && counts($0) }
+    guard let first = found.min(by: { $0.id < $1.id }) else { return }
+    throw SQLError(
+      .objectNotInPrerequisiteState, "\(what) is not empty: it has \(first.shownKind.replacing("\u{1f}", with: " "))",
+      hint: "Restore into a new cluster, or one database or table under a new name.")
+  }
+
+  /// The own database's schema `public` has a fixed id, which its copy cannot have.
+  private mutating func renumberPublicSchema() throws {
+    let (old, new) = (TableDescriptor.publicSchema.id, drawID())
+    let renumbering = Renumbering { $0 == old.rawValue ? new.rawValue : $0 }
+    try image.edit { tables in
+      for object in tables.values where object.id == old || object.database != nil {
+        let copy = try object.renumbered(by: renumbering)
+        tables[copy.id] = copy
+      }
+      tables[old]?.name = ""
+    }
+  }
+
+  // MARK: What the objects need
+
+  /// Finds what the objects refer to in the cluster, by its name, or takes it along.
+  private mutating func complete(moving: (from: DatabaseName?, to: DatabaseName?)? = nil) throws {
+    var taken = Set(adoption.objects.map(\.id) + adoption.tablespaces.map(\.id))
+    var place = 0
+    while place < adoption.objects.count {
+      let object = adoption.objects[place]
+      for id in try NamedIDs(in: object).all where adoption.known[id] == nil && taken.insert(id).inserted {
+        try need(id, moving: moving)
+      }
+      adoption.positions[object.id] = object.sequence == nil ? nil : image.positions[object.id]
+      if object.isStored, let old = image.catalog.tables[object.id] {
+        adoption.splits[object.id] = image.splits(of: old)
+      }
+      place += 1
+    }
+  }
+
+  private mutating func need(_ id: TableID, moving: (from: DatabaseName?, to: DatabaseName?)? = nil) throws {
+    if let tablespace = image.catalog.tablespaces[id], id != TablespaceDescriptor.clusterID {
+      if let own = live.tablespace(named: tablespace.name) {
+        adoption.known[id] = own.id
+        if own.rule != tablespace.rule {
+          warnings.append("tablespace \"\(own.name)\" exists, and keeps its other rule")
+        }
+      } else {
+        adoption.tablespaces.append(tablespace)
+      }
+      return
+    }
+    guard var object = image.catalog.tables[id], id.rawValue >= 16_384 else { return }
+    if object.role == nil {
+      guard let (source, target) = moving, object.isIn(source) else { return }
+      let plain = Self.plain(object.space, in: source)
+      object.space = target?.outer(plain) ?? plain
+    }
+    if let own = live.relation(schema: object.schema, name: object.name) {
+      // Rows hold the numbers of labels.
+      guard Set((object.labels ?? []).map(\.number)).isSubset(of: (own.labels ?? []).map(\.number)),
+        (object.labels == nil) == (own.labels == nil)
+      else { throw needsDatabase(object, "it is another one now") }
+      adoption.known[id] = own.id
+    } else if object.isStored || object.sequenceOwner != nil
+      || !object.isShared && live.schema(named: object.schema) == nil
+    {
+      throw needsDatabase(object, "it does not exist now")
+    } else {
+      adoption.objects.append(object)
+      if object.role != nil { warnings.append("role \"\(object.name)\" is restored, too") }
+    }
+  }
+
+  private func needsDatabase(_ object: TableDescriptor, _ reason: String) -> SQLError {
+    SQLError(
+      .objectNotInPrerequisiteState, "the table needs \"\(object.name)\", and \(reason)",
+      hint: "Restore the whole database under a new name.")
+  }
+}
+
+/// Every id that a descriptor has, found by decoding it.
+private final class NamedIDs: Sendable {
+  private let found = Mutex<Set<UInt32>>([])
+
+  init(in object: TableDescriptor) throws {
+    _ = try object.renumbered(by: Renumbering { id in self.found.withLock { $0.insert(id).memberAfterInsert } })
+  }
+
+  var all: [TableID] { found.withLock { $0.sorted() }.map { TableID($0) } }
+}

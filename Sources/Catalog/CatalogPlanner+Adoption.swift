@@ -1,0 +1,76 @@
+import Coding
+import Keys
+import PlacementRules
+import Schema
+import Values
+
+/// Takes in the objects of a restore or a branch, with new, empty storage.
+extension CatalogPlanner {
+  func adopt(_ adoption: Adoption, counters: inout CatalogCounters) throws(SQLError) -> Plan {
+    guard catalog.clusterVersion >= ClusterVersion.backups else { throw .backupsNeedUpgrade }
+    let (ids, keepsIDs) = drawIDs(for: adoption, counters: &counters)
+    let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
+    var plan = Plan()
+    for old in adoption.tablespaces {
+      if !adoption.defersPlacement,
+        let obstacle = VoterChoice(rule: old.rule, nodes: catalog.placementNodes).impossibility
+      {
+        throw .impossible(old.name, obstacle)
+      }
+      guard catalog.tablespace(named: old.name) == nil else { throw .staleChange }
+      plan.puts.append(
+        .tablespace(try TablespaceDescriptor(id: ids[old.id] ?? old.id, name: old.name, options: old.options)))
+    }
+    var objects: [TableDescriptor] = []
+    for old in adoption.objects {
+      guard var object = try? old.renumbered(by: renumbering) else {
+        throw SQLError(.dataCorrupted, "the definition of \"\(old.name)\" cannot be read")
+      }
+      if !keepsIDs { object.partIDs = [:] }
+      if case .shared(.tablespace(let id)) = object.kind { object.name = String(id.rawValue) }
+      if let taken = catalog.relation(schema: object.schema, name: object.name), taken.id != object.id {
+        throw Self.duplicate(object.name)
+      }
+      if let position = adoption.positions[old.id] { plan.puts.append(.sequence(object.id, position)) }
+      objects.append(object)
+    }
+    // Tablets are placed by the new rules, and by the new partitions.
+    var planner = self
+    if !adoption.defersPlacement {
+      planner.catalog = catalog.applying(Plan(putting: plan.puts + objects.map { .table($0) }))
+    }
+    let splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
+    var storages: [TableID: StorageID] = [:]
+    for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
+      if object.isStored {
+        let table = object.indexedTable.flatMap { planner.catalog.tables[$0] } ?? object
+        let own = adoption.defersPlacement ? nil : splits[object.id]
+        let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
+        object.storage = counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: storages[table.id])
+        storages[object.id] = object.storage
+        try planner.addTablets(
+          for: object, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)
+      }
+      plan.puts.append(.table(object))
+    }
+    return plan
+  }
+
+  /// The new id of each old one. Built-in objects have the same id in every cluster.
+  private func drawIDs(for adoption: Adoption, counters: inout CatalogCounters) -> ([TableID: TableID], areKept: Bool) {
+    let own = (adoption.objects.map(\.id) + adoption.tablespaces.map(\.id)).filter {
+      $0.rawValue > CatalogCounters.initial.table && adoption.known[$0] == nil
+    }.sorted()
+    let all = own.map(\.rawValue) + adoption.objects.flatMap(\.partIDs.values)
+    var ids = adoption.known
+    if all.allSatisfy({ $0 > counters.table }) {
+      counters.table = all.max() ?? counters.table
+      return (ids, true)
+    }
+    for id in own {
+      counters.table += 1
+      ids[id] = TableID(counters.table)
+    }
+    return (ids, false)
+  }
+}

@@ -1,0 +1,87 @@
+import Coding
+import Keys
+import Values
+
+/// Objects of a backup or of another database, for the catalog to take in as new ones. Their relations are empty.
+package struct Adoption: Sendable {
+  /// With their new names and their old ids.
+  package var objects: [TableDescriptor] = []
+  /// Those to be made, with their old ids.
+  package var tablespaces: [TablespaceDescriptor] = []
+  /// What the objects refer to and the cluster has already, by old id.
+  package var known: [TableID: TableID] = [:]
+  package var positions: [TableID: SequencePosition] = [:]
+  /// Where the tablets of a relation's own begin, without the storage id.
+  package var splits: [TableID: [[UInt8]]] = [:]
+  /// Whether all relations begin in the cluster's shared tablets, and follow their rules once there are nodes for these.
+  package var defersPlacement = false
+
+  package init() {}
+}
+
+/// What the catalog keeps for backups, as bytes that only their service reads. A change of one is no new version of the catalog.
+package enum BackupNote: UInt8, Sendable {
+  case schedule = 1
+  case status = 2
+}
+
+extension TableDescriptor {
+  /// The same object with other ids, its own and those that it refers to.
+  package func renumbered(by renumbering: Renumbering) throws(CodingError) -> TableDescriptor {
+    var writer = ByteWriter()
+    writer.write(self)
+    var reader = ByteReader(writer.bytes)
+    reader.renumbering = renumbering
+    var copy = try reader.readTableDescriptor()
+    (copy.schema, copy.name, copy.comments) = (schema, name, comments)
+    return copy
+  }
+}
+
+extension ByteWriter {
+  package mutating func write<Value>(_ values: [TableID: Value], _ body: (inout ByteWriter, Value) -> Void) {
+    writeArray(values.sorted { $0.key < $1.key }) { writer, entry in
+      writer.writeVarint(UInt64(entry.key.rawValue))
+      body(&writer, entry.value)
+    }
+  }
+
+  mutating func write(_ adoption: Adoption) {
+    writeArray(adoption.objects) { $0.write($1) }
+    writeArray(adoption.tablespaces) { $0.write($1) }
+    write(adoption.known) { $0.writeVarint(UInt64($1.rawValue)) }
+    write(adoption.positions) { $0.write($1) }
+    write(adoption.splits) { $0.writeArray($1) { $0.write($1) } }
+    write(adoption.defersPlacement)
+  }
+}
+
+extension ByteReader {
+  package mutating func readByTable<Value>(
+    _ body: (inout ByteReader) throws(CodingError) -> Value
+  ) throws(CodingError) -> [TableID: Value] {
+    let entries = try readArray { reader throws(CodingError) in (try reader.readTableID(), try body(&reader)) }
+    return Dictionary(entries) { _, last in last }
+  }
+
+  mutating func readAdoption() throws(CodingError) -> Adoption {
+    var adoption = Adoption()
+    adoption.objects = try readArray { reader throws(CodingError) in try reader.readTableDescriptor() }
+    adoption.tablespaces = try readArray { reader throws(CodingError) in try reader.readTablespaceDescriptor() }
+    adoption.known = try readByTable { reader throws(CodingError) in try reader.readTableID() }
+    adoption.positions = try readByTable { reader throws(CodingError) in try reader.readSequencePosition() }
+    adoption.splits = try readByTable { reader throws(CodingError) in
+      try reader.readArray { reader throws(CodingError) in try reader.readBytes() }
+    }
+    adoption.defersPlacement = try readBool()
+    return adoption
+  }
+}
+
+extension SQLError {
+  package static var backupsNeedUpgrade: SQLError {
+    SQLError(
+      .objectNotInPrerequisiteState, "backups and branches need cluster version \(ClusterVersion.backups)",
+      hint: "Upgrade all nodes, then run apus upgrade finalize.")
+  }
+}

@@ -1,0 +1,203 @@
+import BackupFiles
+import Backups
+import Expressions
+import Keys
+import Logging
+import Node
+import Runtime
+import Schema
+import SessionState
+import Synchronization
+import Transactions
+import Values
+
+/// Makes backups and branches beside a workload and its faults. Each restore and each branch has to have the rows that an ordinary
+/// read saw at its time.
+final class BackupWatch: Sendable {
+  /// The rows of all tables, by their names.
+  private struct Sample: Sendable {
+    var time: HybridTime
+    var tables: [String: [String]]
+  }
+
+  private struct State {
+    var samples: [Sample] = []
+    var services: [ObjectIdentifier: BackupService] = [:]
+    var copyCount = 0
+    var problem: String?
+  }
+
+  private let state = Mutex(State())
+  private let destination = MemoryDestination()
+  private let registry: NodeRegistry
+  private let access = BackupAccess(location: "/backups", key: BackupKey(text: String(repeating: "a5", count: 32)))
+
+  init(_ cluster: SimulatedCluster) { registry = cluster.registry }
+
+  func run(_ client: SimulatedClient, until isDone: @Sendable () -> Bool) async {
+    while !isDone() {
+      let (branches, isFull) = (client.oneIn(4), client.oneIn(6))
+      _ = await client.ask { core throws(SQLError) in try await self.backUp(at: core, isFull: isFull) }
+      await client.think(maxNanoseconds: 1_000_000_000)
+      _ = await client.ask(patienceNanoseconds: 20_000_000_000) { core throws(SQLError) in
+        guard let sample = try await Self.sample(of: nil, at: core) else { return }
+        self.state.withLock { $0.samples.append(sample) }
+        guard branches else { return }
+        try await self.compare(sample, at: core) { service, name in
+          _ = try await service.branch(name, from: nil, at: sample.time, record: nil)
+        }
+      }
+      await client.think(maxNanoseconds: 1_000_000_000)
+    }
+  }
+
+  /// Restores some of the sampled times, once the cluster is whole again.
+  func check(_ cluster: SimulatedCluster) throws {
+    func patiently(_ work: @escaping @Sendable (NodeCore) async throws -> Void) throws {
+      for _ in 0..<5 {
+        do { return try cluster.run(on: cluster.members[0], work) } catch let error as SQLError where error.mayPass {
+          cluster.world.advance(nanoseconds: 2_000_000_000)
+        }
+      }
+      try cluster.run(on: cluster.members[0], work)
+    }
+    try patiently { try await self.backUp(at: $0, isFull: false) }
+    let repository = Repository(access) { [destination] _, _ in destination }
+    if let problem = try repository.verify().problems.first { throw cluster.failed(problem) }
+    let samples = state.withLock { $0.samples }
+    for sample in stride(from: samples.count - 1, through: 0, by: -max(1, samples.count / 4)).map({ samples[$0] }) {
+      try patiently { core in
+        do throws(SQLError) {
+          try await self.compare(sample, at: core) { service, name in
+            _ = try await service.restore(
+              .database("apus", as: name), from: self.access, at: sample.time, defersPlacement: true)
+          }
+          core.runtime.faults.probe("a restore is compared")
+        } catch {
+          guard error.message.hasPrefix("no backup covers") else { throw error }
+          core.runtime.faults.probe("no backup covers a sampled time")
+        }
+      }
+    }
+    if let problem = state.withLock({ $0.problem }) { throw cluster.failed(problem) }
+  }
+
+  private func backUp(at core: NodeCore, isFull: Bool) async throws(SQLError) {
+    var order = BackupOrder(access: access)
+    order.isFull = isFull
+    try await noting { _ = try await service(on: core).create(order) }
+  }
+
+  private func compare(
+    _ sample: Sample, at core: NodeCore, copy: (BackupService, _ name: String) async throws -> Void
+  ) async throws(SQLError) {
+    let database = DatabaseName(
+      name: state.withLock { state in
+        state.copyCount += 1
+        return "copy\(state.copyCount)"
+      })
+    try await noting { try await copy(service(on: core), database.name) }
+    guard let found = try await Self.sample(of: database, at: core) else {
+      throw SQLError(.serializationFailure, "the catalog has changed")
+    }
+    for name in Set(sample.tables.keys).union(found.tables.keys).sorted()
+    where sample.tables[name] != found.tables[name] {
+      let (expected, copied) = (Set(sample.tables[name] ?? ["no table"]), Set(found.tables[name] ?? ["no table"]))
+      note(
+        "\(database.name) as of \(sample.time): \(name) lacks \(expected.subtracting(copied).sorted().prefix(3)), "
+          + "and has \(copied.subtracting(expected).sorted().prefix(3))")
+    }
+    for table in Self.tables(of: database, in: core.catalog.current) {
+      for finding in try await core.gateway.inconsistencies(of: table.id, deadline: nil)
+      where !finding.contains("did not answer") {
+        note("\(database.name): \(finding)")
+      }
+    }
+    core.runtime.faults.probe("a copy is compared")
+  }
+
+  /// Faults may end a job, but never with an error that blames the data.
+  private func noting(_ work: () async throws -> Void) async throws(SQLError) {
+    do { try await work() } catch {
+      let error = SQLError(wrapping: error)
+      if [.dataCorrupted, .internalError, .ioError, "58P01"].contains(error.state) {
+        note("\(error.state): \(error.message)")
+      }
+      throw error
+    }
+  }
+
+  private func note(_ problem: String) { state.withLock { $0.problem = $0.problem ?? problem } }
+
+  /// Every running node gets one, since any of them may be given a task.
+  private func service(on core: NodeCore) -> BackupService {
+    var settings = BackupService.Settings()
+    (settings.fileBytes, settings.runBytes, settings.changeBytes) = (500, 700, 2_000)
+    func own(_ core: NodeCore) -> BackupService {
+      state.withLock { state in
+        let service =
+          state.services[ObjectIdentifier(core)]
+          ?? BackupService(on: core, settings: settings, logger: Logger(label: "backups")) { [destination] _, _ in
+            destination
+          }
+        state.services[ObjectIdentifier(core)] = service
+        return service
+      }
+    }
+    for other in registry.running.compactMap(registry.core) { _ = own(other) }
+    return own(core)
+  }
+
+  private static func tables(of database: DatabaseName?, in catalog: CatalogSnapshot) -> [TableDescriptor] {
+    catalog.objects(in: database?.outer("public") ?? "public").filter(\.isTable)
+  }
+
+  /// - Returns: nil where a table has changed meanwhile, so that the rows may not be of its definition at that time.
+  private static func sample(of database: DatabaseName?, at core: NodeCore) async throws(SQLError) -> Sample? {
+    func versions() async throws(SQLError) -> [TableID: UInt32] {
+      let catalog = try await core.catalog(asNewAs: try await core.gateway.timeForBackup())
+      return Dictionary(uniqueKeysWithValues: tables(of: database, in: catalog).map { ($0.id, $0.version) })
+    }
+    let before = try await versions()
+    let now = try await core.gateway.timeForBackup()
+    var sample = Sample(time: HybridTime(microseconds: now.microseconds, logical: 0xfff), tables: [:])
+    await core.runtime.sleep(nanoseconds: 1_000_000)
+    let transaction = core.gateway.begin(
+      TransactionOptions(isolation: .repeatableRead, isReadOnly: true, readTime: sample.time))
+    do throws(SQLError) {
+      for table in tables(of: database, in: core.catalog.current) {
+        let columns = table.columns.enumerated().filter { !$1.isHidden }.map { Expression.column($0, $1.type) }
+        let read = TableRead(
+          table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
+          pipeline: RowPipeline(filter: nil, output: .rows(projection: columns, limit: nil)), isOrdered: true)
+        let batches = try await transaction.read(read, locking: nil, deadline: nil)
+        var rows: [String] = []
+        while let batch = try await batches.next() { rows += batch.map { "\($0)" } }
+        sample.tables[table.name] = rows
+      }
+    } catch {
+      await transaction.rollback()
+      throw error
+    }
+    await transaction.rollback()
+    return try await versions() == before ? sample : nil
+  }
+}
+
+extension SQLError {
+  fileprivate var mayPass: Bool { state == .serializationFailure || state == .objectNotInPrerequisiteState }
+}
+
+/// A store that no fault reaches.
+private final class MemoryDestination: Destination, Sendable {
+  private let files = Mutex<[String: [UInt8]]>([:])
+
+  func put(_ name: String, _ bytes: [UInt8]) { files.withLock { $0[name] = bytes } }
+  func get(_ name: String) -> [UInt8]? { files.withLock { $0[name] } }
+  func delete(_ name: String) { files.withLock { $0[name] = nil } }
+  func list(_ directory: String) -> [String] {
+    files.withLock {
+      $0.keys.filter { $0.hasPrefix(directory + "/") }.map { String($0.dropFirst(directory.count + 1)) }
+    }.sorted()
+  }
+}

@@ -1,0 +1,104 @@
+import Coding
+import Keys
+import MVCC
+import Schema
+import Storage
+import Values
+
+/// Asks a leader for the stored versions of some keys, whatever relations they are of.
+package struct ExportRequest: Sendable {
+  package var tablet: TabletID
+  /// Sorted, and all within the tablet.
+  package var ranges: [KeyRange]
+  /// Nil for the rows as of `time`.
+  package var since: HybridTime?
+  package var time: HybridTime
+
+  package init(tablet: TabletID, ranges: [KeyRange], since: HybridTime?, time: HybridTime) {
+    (self.tablet, self.ranges, self.since, self.time) = (tablet, ranges, since, time)
+  }
+
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.writeVarint(tablet.rawValue)
+    writer.writeArray(ranges) { $0.write($1) }
+    writer.writeOptional(since) { $0.writeFixed($1.rawValue) }
+    writer.writeFixed(time.rawValue)
+    return writer.bytes
+  }
+
+  init(decoding bytes: [UInt8]) throws(CodingError) {
+    var reader = ByteReader(bytes)
+    self.init(
+      tablet: TabletID(try reader.readVarint()),
+      ranges: try reader.readArray { reader throws(CodingError) in try reader.readKeyRange() },
+      since: try reader.readOptionalTime(), time: try reader.readTime())
+  }
+}
+
+package struct ExportAnswer: Sendable {
+  /// Of a `VersionRun`.
+  package var bytes: [UInt8]
+  /// The first key that is not in it; nil where it has all ranges.
+  package var resume: [UInt8]?
+  /// Whether it has the rows as of the time. That is so also where changes were asked for, and their history is gone.
+  package var isWhole: Bool
+
+  func write(to writer: inout ByteWriter) {
+    writer.write(bytes)
+    writer.writeOptional(resume) { $0.write($1) }
+    writer.write(isWhole)
+  }
+}
+
+extension ExportAnswer {
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    self.init(
+      bytes: try reader.readBytes(),
+      resume: try reader.readOptional { reader throws(CodingError) in try reader.readBytes() },
+      isWhole: try reader.readBool())
+  }
+}
+
+extension TabletHost {
+  /// Serves one batch at a safe time, as for a read.
+  package func export(_ request: ExportRequest) async -> TabletAnswer<ExportAnswer> {
+    guard let replica = replicas[request.tablet] else { return absent(request.tablet) }
+    let (selection, time) = (KeySelection.ranges(request.ranges), request.time)
+    let begun = await readTime { replica.beginRead(at: time, of: selection, for: nil, token: $0) }
+    guard case .done = begun else { return begun.map { _ in ExportAnswer(bytes: [], isWhole: false) } }
+    if let refusal = refusal(toExport: request, from: replica) { return refusal }
+    // A large transaction that has committed is exported once its intents are versions.
+    guard let store = replica.store, replica.committedIntents(in: selection, at: time, except: nil)?.isEmpty == true
+    else { return .notReady }
+    if let since = request.since, replica.appliedTime <= since, replica.historyCutoff <= since {
+      return .done(ExportAnswer(bytes: [], isWhole: false))
+    }
+    let cutoff = max(replica.historyCutoff, store.historyCutoff)
+    guard cutoff <= time else { return .failed(.snapshotTooOld) }
+    let (since, bytesMax) = (request.since.flatMap { $0 < cutoff ? nil : $0 }, environment.settings.chunkBytes)
+    do {
+      let (run, resume) = try await workOnReader {
+        try store.export(request.ranges, since: since, at: time, bytesMax: bytesMax)
+      }
+      // History may have been collected meanwhile, or the rows given away.
+      if store.historyCutoff > since ?? time { return .notReady }
+      return refusal(toExport: request, from: replica)
+        ?? .done(ExportAnswer(bytes: run.bytes, resume: resume, isWhole: since == nil))
+    } catch let error as StorageError {
+      return replica.answer(for: .storage(error))
+    } catch {
+      return .notReady
+    }
+  }
+
+  private func refusal(toExport request: ExportRequest, from replica: TabletReplica) -> TabletAnswer<ExportAnswer>? {
+    if replica.hasGivenAway(.ranges(request.ranges)) { return replica.answerToGivenAway() }
+    if replica.id == .catalog { return nil }
+    let catalog = environment.catalog.current
+    let isHeld = request.ranges.allSatisfy {
+      catalog.map.parts(of: $0) == [TabletMap.Part(range: $0, tablet: replica.id)]
+    }
+    return isHeld ? nil : .moved
+  }
+}

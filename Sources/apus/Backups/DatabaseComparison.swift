@@ -1,0 +1,134 @@
+import PostgresClient
+
+/// Prints how two databases differ, each as of one snapshot.
+struct DatabaseComparison {
+  private let old: PostgresConnection
+  private let new: PostgresConnection
+  private let shownRowsMax: Int
+
+  init(_ old: String, _ new: String, at target: PostgresConnection.Target, shownRowsMax: Int) throws(PostgresError) {
+    func open(_ database: String) throws(PostgresError) -> PostgresConnection {
+      var target = target
+      target.database = database
+      let connection = try PostgresConnection(target)
+      _ = try connection.execute(
+        """
+        SET statement_timeout = 0; SET search_path = ''; SET TimeZone = UTC; SET DateStyle = ISO; SET row_security = off;
+        SET IntervalStyle = postgres; SET extra_float_digits = 3; SET bytea_output = hex
+        """)
+      _ = try connection.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY")
+      return connection
+    }
+    (self.old, self.new, self.shownRowsMax) = (try open(old), try open(new), shownRowsMax)
+  }
+
+  private static let isOwn =
+    "n.nspname NOT IN ('pg_catalog', 'information_schema', 'sys') AND n.nspname NOT LIKE 'pg\\_t%'"
+  private static let relations = "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
+
+  /// Each yields a line for each definition of its kind.
+  private static let definitions = [
+    "SELECT 'schema ' || quote_ident(nspname) FROM pg_namespace n WHERE \(isOwn)",
+    """
+    SELECT CASE relkind WHEN 'S' THEN 'sequence ' WHEN 'r' THEN 'table ' WHEN 'p' THEN 'table ' ELSE 'view ' END || c.oid::regclass::text
+      || coalesce(' ' || pg_get_expr(relpartbound, c.oid), '') || CASE WHEN relkind IN ('v', 'm') THEN ' AS' || pg_get_viewdef(c.oid) ELSE '' END
+    FROM \(relations) WHERE \(isOwn) AND relkind IN ('r', 'p', 'v', 'm', 'S')
+    """,
+    """
+    SELECT 'column ' || c.oid::regclass::text || '.' || quote_ident(attname) || ' ' || format_type(atttypid, atttypmod)
+      || CASE WHEN attnotnull THEN ' NOT NULL' ELSE '' END || coalesce(' DEFAULT ' || pg_get_expr(adbin, adrelid), '')
+    FROM \(relations) JOIN pg_attribute a ON attrelid = c.oid LEFT JOIN pg_attrdef d ON adrelid = c.oid AND adnum = attnum
+    WHERE \(isOwn) AND relkind IN ('r', 'p', 'c') AND attnum > 0 AND NOT attisdropped
+    """,
+    """
+    SELECT 'constraint ' || quote_ident(conname) || ' of ' || CASE WHEN conrelid = 0 THEN contypid::regtype::text ELSE conrelid::regclass::text END
+      || ' ' || pg_get_constraintdef(k.oid) FROM pg_constraint k JOIN pg_namespace n ON n.oid = connamespace WHERE \(isOwn)
+    """,
+    "SELECT pg_get_indexdef(c.oid) FROM \(relations) WHERE \(isOwn) AND relkind IN ('i', 'I')",
+    """
+    SELECT pg_get_functiondef(p.oid) FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE \(isOwn) AND prokind <> 'a'
+    """,
+    "SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE NOT tgisinternal",
+    "SELECT 'policy ' || p::text FROM pg_policies p",
+    """
+    SELECT 'type ' || t.oid::regtype::text || ' ' || CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod)
+      ELSE (SELECT coalesce(array_agg(enumlabel ORDER BY enumsortorder)::text, '{}') FROM pg_enum WHERE enumtypid = t.oid) END
+    FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE \(isOwn) AND typtype IN ('d', 'e')
+    """,
+  ]
+
+  /// A row for each column of each table with rows: table, column, and whether that is of the primary key.
+  private static let columns = """
+    SELECT c.oid::regclass::text, quote_ident(attname),
+      EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p' AND attnum = ANY (conkey))
+    FROM \(relations) JOIN pg_attribute a ON attrelid = c.oid
+    WHERE \(isOwn) AND (relkind = 'r' OR relkind = 'm' AND relispopulated) AND attnum > 0 AND NOT attisdropped ORDER BY 1, attnum
+    """
+
+  /// - Returns: whether they differ.
+  func run() throws(PostgresError) -> Bool {
+    var differs = false
+    for query in Self.definitions {
+      let (before, after) = (try old.execute(query).rows, try new.execute(query).rows)
+      for (mark, lines) in [("-", Set(before).subtracting(after)), ("+", Set(after).subtracting(before))] {
+        for line in lines.compactMap({ $0[0] }).sorted() { print(mark, line.replacing("\n", with: "\n\(mark) ")) }
+        differs = differs || !lines.isEmpty
+      }
+    }
+    let before = Dictionary(grouping: try old.execute(Self.columns).rows) { $0[0] ?? "" }
+    let after = Dictionary(grouping: try new.execute(Self.columns).rows) { $0[0] ?? "" }
+    for (table, own) in before.sorted(by: { $0.key < $1.key }) {
+      let shared = own.filter { column in after[table]?.contains { $0[1] == column[1] } ?? false }
+      if shared.isEmpty { continue }
+      let key = shared.filter { $0[2] == "t" }
+      let (all, keyed) = (shared.compactMap { $0[1] }, (key.isEmpty ? shared : key).compactMap { $0[1] })
+      let query = """
+        SELECT ROW(\(keyed.joined(separator: ", ")))::text COLLATE "C", ROW(\(all.joined(separator: ", ")))::text FROM \(table) ORDER BY 1
+        """
+      if try compareRows(of: table, query) { differs = true }
+    }
+    return differs
+  }
+
+  /// - Parameter query: yields keys and rows as text, by the keys' bytes.
+  private func compareRows(of table: String, _ query: String) throws(PostgresError) -> Bool {
+    var (before, after) = (try Rows(query, on: old), try Rows(query, on: new))
+    var (removed, added, changed, shown) = (0, 0, 0, [String]())
+    while true {
+      let (left, right) = (try before.first(), try after.first())
+      guard let key = [left, right].compactMap({ $0?.key }).min(by: { $0.lexicographicallyPrecedes($1) }) else { break }
+      let (old, new) = (left?.key == key ? before.take() : nil, right?.key == key ? after.take() : nil)
+      if old.map({ Array($0.utf8) }) == new.map({ Array($0.utf8) }) { continue }
+      if removed + added + changed < shownRowsMax {
+        shown += [old.map { "- \($0)" }, new.map { "+ \($0)" }].compactMap { $0 }
+      }
+      if old == nil { added += 1 } else if new == nil { removed += 1 } else { changed += 1 }
+    }
+    for connection in [old, new] { _ = try connection.execute("CLOSE compared") }
+    guard removed + added + changed > 0 else { return false }
+    print(
+      (["rows of \(table): \(added) added, \(removed) removed, \(changed) changed"] + shown).joined(separator: "\n  "))
+    return true
+  }
+
+  private struct Rows {
+    private let connection: PostgresConnection
+    private var fetched: ArraySlice<[String?]> = []
+    private var isAtEnd = false
+
+    init(_ query: String, on connection: PostgresConnection) throws(PostgresError) {
+      self.connection = connection
+      _ = try connection.execute("DECLARE compared NO SCROLL CURSOR FOR \(query)")
+    }
+
+    mutating func first() throws(PostgresError) -> (key: [UInt8], row: String)? {
+      if fetched.isEmpty, !isAtEnd {
+        fetched = try connection.execute("FETCH 5000 FROM compared").rows[...]
+        isAtEnd = fetched.isEmpty
+      }
+      return fetched.first.map { (Array(($0[0] ?? "").utf8), $0[1] ?? "") }
+    }
+
+    mutating func take() -> String? { fetched.popFirst().flatMap { $0[1] } }
+  }
+}

@@ -1,0 +1,132 @@
+import ArgumentParser
+import BackupFiles
+import Backups
+import Foundation
+import Keys
+import Logging
+import Node
+import Runtime
+import Schema
+import Storage
+import Transport
+import Values
+
+/// `apus recover`: a new cluster from the data directories that are left of one whose majority is lost.
+struct RecoverCommand: AsyncParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "recover",
+    abstract: "Make a working cluster from the nodes that are left after a majority is lost for good.",
+    discussion: """
+      Stop the nodes that are left, and bring their data directories to one machine. The command says what survives, and asks. Then \
+      it writes the first node of a new cluster, which refuses all nodes of the old one. The old directories keep their data.
+      """)
+
+  @Argument(help: "The data directories of the nodes that are left.") var directories: [String]
+  @Option(help: "The data directory of the new node. It must not exist.") var into: String?
+  @Flag(help: "Do not ask.") var yes = false
+
+  func run() async throws {
+    let target = into.map { URL(fileURLWithPath: $0).standardized.path }
+    if let target, FileManager.default.fileExists(atPath: target) {
+      throw ValidationError("\(target) exists; --into names a new directory")
+    }
+    FileDescriptors.raiseLimit()
+    let (runtime, engine) = (RealRuntime.make(loops: 1), RocksDBEngine())
+    do {
+      let salvage = try await Salvage(
+        directories: directories.map { URL(fileURLWithPath: $0).standardized.path }, runtime: runtime, engine: engine)
+      defer { salvage.close() }
+      show(salvage.report)
+      guard let target else { return print("\nNothing is changed. Give --into DIRECTORY to make the new cluster.") }
+      if !yes {
+        print("\nMake a new cluster of this in \(target)? Type yes:")
+        guard readLine()?.trimmingCharacters(in: .whitespacesAndNewlines) == "yes" else {
+          throw CleanExit.failure("Nothing is changed.")
+        }
+      }
+      try await write(salvage, to: target, runtime, engine)
+    } catch let exit as ExitCode {
+      throw exit
+    } catch {
+      let error = SQLError(wrapping: error)
+      throw CleanExit.failure(error.message, detail: error.detail, hint: error.hint)
+    }
+  }
+
+  private func show(_ report: Salvage.Report) {
+    func list(_ nodes: [NodeID]) -> String {
+      nodes.isEmpty ? "none" : nodes.map { "\($0.rawValue)" }.joined(separator: ", ")
+    }
+    print("Nodes that are left: \(list(report.survivors.map(\.id))). Lost: \(list(report.lostNodes)).")
+    print("What survives: \(report.tableCount) table\(report.tableCount == 1 ? "" : "s"), as of \(report.time.utc).")
+    if report.time < report.newest {
+      print("Left out: what was written up to \(report.newest.utc), since a transaction of that time is incomplete.")
+    }
+    if !report.lostNodes.isEmpty {
+      print("May be lost: what the lost nodes acknowledged after that time, or just before it without these nodes.")
+    }
+    for loss in report.losses { print("Lost: \(loss).") }
+  }
+
+  /// The directory gets its name when it is complete.
+  private func write(_ salvage: Salvage, to target: String, _ runtime: Runtime, _ engine: RocksDBEngine) async throws {
+    guard let old = salvage.report.survivors.first else {
+      throw NodeStartError("the catalog knows none of these nodes")
+    }
+    let (partial, files) = (target + ".partial", runtime.files)
+    if files.exists(partial) {
+      guard files.exists("\(partial)/apus.yaml") else { throw NodeStartError("\(partial) is in the way") }
+      try files.removeTree(partial)
+    }
+    let cluster = ClusterID(high: runtime.random.next(), low: runtime.random.next())
+    try files.createDirectory(partial)
+    try files.replace("\(partial)/apus.yaml", with: Array(settings(of: old, in: cluster, at: target).utf8))
+    let nowhere = Address(host: "127.0.0.1", port: 0)
+    let configuration = NodeCoreConfiguration(
+      node: old.id, cluster: cluster, cloud: old.cloud, region: old.region, zone: old.zone, dataDirectory: partial,
+      listen: nowhere, advertise: Address(old.rpcAddress) ?? nowhere, sqlAddress: Address(old.sqlAddress) ?? nowhere,
+      httpAddress: Address(old.httpAddress) ?? nowhere, members: [old.id: Address(old.rpcAddress) ?? nowhere])
+    var logger = Logger(label: "apus")
+    logger.logLevel = .critical
+    let node = try await NodeCore.start(configuration, runtime: runtime, engine: engine, logger: logger) { reason in
+      _ = CleanExit.failure("error: \(reason)")
+      _exit(1)
+    }
+    while !node.readiness.isReady || node.catalog.current.clusterVersion < ClusterVersion.known.upperBound {
+      await runtime.sleep(nanoseconds: 20_000_000)
+    }
+    let service = BackupService(
+      on: node, settings: BackupService.Settings(), logger: logger, open: BackupAccess.opener(files: files))
+    let outcome: RestoreOutcome
+    do {
+      outcome = try await service.restore(salvage)
+    } catch {
+      await node.stop()
+      throw error
+    }
+    await node.stop()
+    try files.rename(partial, to: target)
+    try files.syncDirectory(URL(fileURLWithPath: target).deletingLastPathComponent().path)
+    outcome.show("recovered")
+    print(
+      """
+
+      The new cluster \(cluster) has one node, which listens on this machine only, and has no certificates.
+        1. Start it:        apus start --config \(target)/apus.yaml
+        2. Check it:        apus check
+        3. Add empty nodes: apus start --join HOST:RPC_PORT
+        4. Set a backup schedule, with a new destination.
+      """)
+  }
+
+  private func settings(of old: NodeDescriptor, in cluster: ClusterID, at directory: String) -> String {
+    let ports = [("sql_port", old.sqlAddress), ("rpc_port", old.rpcAddress), ("http_port", old.httpAddress)]
+    let texts = [
+      ("cluster", "\(cluster)"), ("cloud", old.cloud), ("region", old.region), ("zone", old.zone),
+      ("data_directory", directory),
+    ]
+    return "# Written by apus recover; apus help start explains every setting.\nnode: \(old.id.rawValue)\n"
+      + texts.map { "\($0): \(SQLText.literal($1))\n" }.joined()
+      + ports.compactMap { name, address in Address(address).map { "\(name): \($0.port)\n" } }.joined()
+  }
+}
