@@ -95,6 +95,6 @@ extension CatalogSnapshot {
     }
     return CatalogSnapshot(
       version: version + 1, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, revisions: revisions)
+      retired: retired, drawn: drawn, clusterVersion: clusterVersion, revisions: revisions)
   }
 }
