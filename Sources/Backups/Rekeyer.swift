@@ -26,7 +26,9 @@ struct Rekeyer: Sendable {
         throw .transactionLost
       }
       let retyped = old.columns.indices.filter {
-        old.columns[$0].type.kind != new.columns[$0].type.kind && old.columns[$0].type.representation != .oid
+        let (before, after) = (old.columns[$0].type, new.columns[$0].type)
+        let isRenumbered = before != after || before.kind.collation?.oid != after.kind.collation?.oid
+        return isRenumbered && [.array, .record].contains(before.representation)
       }
       var target = Target(relation: new, codecs: (RowCodec(table: old), RowCodec(table: new)), retyped: retyped)
       if let table = new.indexedTable.flatMap(catalog.anyTable),

@@ -177,8 +177,9 @@ struct Selection {
       object.space = target?.outer(plain) ?? plain
     }
     if let own = live.relation(schema: object.schema, name: object.name) {
-      // Rows hold the numbers of labels.
-      guard Set((object.labels ?? []).map(\.number)).isSubset(of: (own.labels ?? []).map(\.number)),
+      // Rows hold the numbers of labels, and the fields of composite values.
+      guard !object.isComposite || object.visibleColumns.map(\.name) == own.visibleColumns.map(\.name),
+        Set((object.labels ?? []).map(\.number)).isSubset(of: (own.labels ?? []).map(\.number)),
         (object.labels == nil) == (own.labels == nil)
       else { throw needsDatabase(object, "it is another one now") }
       adoption.known[id] = own.id

@@ -184,7 +184,7 @@ extension ByteReader {
     if marks & ColumnDescriptor.filledMark != 0 { column.readableFrom = HybridTime(rawValue: try readFixed()) }
     column.missingValue = try readOptional { reader throws(CodingError) in try reader.readDatum() }
     column.domain = try readOptional { reader throws(CodingError) in try reader.readColumnDomain() }
-    column.collation = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
+    column.collation = try readOptional { reader throws(CodingError) in try reader.readTableID().rawValue }
     return column
   }
 

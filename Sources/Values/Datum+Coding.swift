@@ -264,7 +264,9 @@ extension ByteReader {
     case 2:
       return SQLType(kind, .precisionScale(try readInteger(in: 1...1000), try readInteger(in: -1000...1000)))
     case 3: return SQLType(kind, .fraction(try readInteger(in: 0...6)))
-    case 140: return SQLType(kind, .composite(try readOID()))
+    case 140:
+      let object = try readOID()
+      return SQLType(kind, .composite(renumbering?.id(object) ?? object))
     case 141:
       return SQLType(kind, .fields(try readInteger(in: 1...IntervalMask.all), fraction: try readInteger(in: -1...6)))
     default: throw .malformed(what: "type modifier")
