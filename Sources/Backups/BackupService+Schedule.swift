@@ -114,7 +114,11 @@ extension BackupService {
     if isDue {
       var order = schedule.order
       order.isFull = true
+      // The first increment of the new chain begins where the full backup has begun.
+      let hold = gateway.holdHistory(from: now)
+      defer { extendLifetime(hold) }
       _ = try await create(order, cleansUp: false)
+      try await increment(schedule)
     }
     try await withJob { job in
       // This also refuses the backups of another cluster.

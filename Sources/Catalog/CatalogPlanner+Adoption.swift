@@ -27,6 +27,8 @@ extension CatalogPlanner {
         throw SQLError(.dataCorrupted, "the definition of \"\(old.name)\" cannot be read")
       }
       if !keepsIDs { object.partIDs = [:] }
+      // Also that of a sequence, which names its counter.
+      object.storage = StorageID(table: 0)
       if case .shared(.tablespace(let id)) = object.kind { object.name = String(id.rawValue) }
       if let taken = catalog.relation(schema: object.schema, name: object.name), taken.id != object.id {
         throw Self.duplicate(object.name)
@@ -46,7 +48,8 @@ extension CatalogPlanner {
         let table = object.indexedTable.flatMap { planner.catalog.tables[$0] } ?? object
         let own = adoption.defersPlacement ? nil : splits[object.id]
         let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
-        object.storage = counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: storages[table.id])
+        object.storage = counters.drawStorage(
+          sharing: shares ? object.tablespace : nil, behind: object.indexedTable.flatMap { storages[$0] })
         storages[object.id] = object.storage
         try planner.addTablets(
           for: object, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)

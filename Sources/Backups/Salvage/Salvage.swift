@@ -80,6 +80,8 @@ package final class Salvage: @unchecked Sendable {
     report.tableCount = image.catalog.tables.values.count(where: \.isTable)
   }
 
+  deinit { close() }
+
   /// Removes the copies.
   package func close() {
     holders = [:]
