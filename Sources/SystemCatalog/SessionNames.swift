@@ -13,6 +13,11 @@ package final class SessionNames: ObjectNames.Source {
 
   package func name(of oid: UInt32, as type: TypeKind) -> String? { names.name(of: oid, as: type) }
   package func labels(of type: TypeKind) -> [EnumerationLabel] { names.labels(of: type) }
+  package func fields(of composite: UInt32) -> [RecordValue.Field]? { names.fields(of: composite) }
+
+  package func requireRules(of composite: UInt32, in values: [Datum]) throws(SQLError) {
+    try names.requireRules(of: composite, in: values)
+  }
 
   package func objectID(of name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
     try names.objectID(of: name, as: type)

@@ -49,10 +49,9 @@ extension FunctionCatalog {
     let name = name == "!=" ? "<>" : name
     let operands = (left.map { [$0] } ?? []) + [right]
     let isExtended = operands.map(\.kind).includeExtension
-    let named = (tables.operatorsByName[name] ?? []).filter {
-      ($0.left != nil) == (left != nil)
-        && (isExtended || $0.left == nil || ![$0.left ?? $0.right, $0.right].includeExtension)
-    }
+    let all = (tables.operatorsByName[name] ?? []).filter { ($0.left != nil) == (left != nil) }
+    let fitting = all.filter { isExtended || $0.left == nil || ![$0.left ?? $0.right, $0.right].includeExtension }
+    let named = fitting.isEmpty ? all : fitting
     func described() -> String {
       (left.map { "\($0.kind.sqlName) " } ?? "") + name + " \(right.kind.sqlName)"
     }

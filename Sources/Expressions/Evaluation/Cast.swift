@@ -121,7 +121,7 @@ struct Cast: Sendable {
   }
 
   private func parse(_ text: String, _ context: EvaluationContext) throws(SQLError) -> Datum {
-    try TextFormat.parse(text, as: to.forInput, settings: context.settings, now: context.transactionTime)
+    try TextFormat.parse(text, as: to.unmodified, settings: context.settings, now: context.transactionTime)
   }
 
   private func toText(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {

@@ -24,7 +24,7 @@ enum IntegerWidth: UInt8, Sendable {
     switch type.representation {
     case .int2: self = .two
     case .int4: self = .four
-    case .int8: self = .eight
+    case .int8 where type != .money: self = .eight
     default: return nil
     }
   }

@@ -146,7 +146,9 @@ package struct ExpressionBinder {
     }
     do {
       let given = expression
-      let plain = given.type.kind == type.kind ? SQLType(type.kind) : type.forInput
+      var plain = given.type.kind == type.kind ? SQLType(type.kind) : type.forInput
+      // The length says how many of an integer's bits are taken.
+      if type.kind == .bit, given.type.kind == .int4 || given.type.kind == .int8 { plain = type }
       expression = try FunctionCatalog.coerce(
         expression, to: plain, context: castContext, settings: context.format, now: context.now)
       context.names?.note(literal: given, as: expression, at: location)

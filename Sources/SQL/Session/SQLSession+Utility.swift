@@ -260,7 +260,7 @@ extension SQLSession {
     let text = execution.statement.text
     do throws(SQLError) {
       var given: [SQLType] = []
-      for type in types { given.append(SQLType(try bindingContext().type(type).kind)) }
+      for type in types { given.append(try bindingContext().type(type).unmodified) }
       let statement = ParsedScript.Statement(
         syntax: inner, text: execution.statement.statement.text,
         parameterCount: execution.statement.statement.parameterCount)

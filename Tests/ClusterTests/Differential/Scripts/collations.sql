@@ -73,7 +73,7 @@ ALTER COLLATION swedish RENAME TO svenska
 COMMENT ON COLLATION svenska IS 'ä after z'
 ALTER COLLATION svenska REFRESH VERSION
 SELECT s FROM sorted ORDER BY s -- ordered
-SELECT collname, collprovider, collisdeterministic, colliculocale, collcollate, collversion = pg_collation_actual_version(oid), obj_description(oid, 'pg_collation') FROM pg_collation WHERE collnamespace = current_schema::regnamespace OR collname IN ('und-x-icu', 'C')
+SELECT collname, collprovider, collisdeterministic, colliculocale, collcollate, collversion = pg_collation_actual_version(oid), CASE WHEN collnamespace = current_schema::regnamespace THEN obj_description(oid, 'pg_collation') END FROM pg_collation WHERE collnamespace = current_schema::regnamespace OR collname IN ('und-x-icu', 'C')
 SELECT attname, attcollation::regcollation FROM pg_attribute WHERE attrelid IN ('words'::regclass, 'sorted'::regclass) AND attnum > 0
 SELECT column_name, collation_name FROM information_schema.columns WHERE table_name = 'words' AND table_schema = current_schema
 DROP COLLATION caseless -- fails
