@@ -108,7 +108,7 @@ extension ExpressionBinder {
   /// A default keeps the digits of a constant that its column rounds away: a wider type shows them again.
   mutating func unrounded(_ given: Expression, assignedAs assigned: Expression) throws(SQLError) -> Expression {
     guard case .constant(let rounded, let type) = assigned, type.modifier != .none, type.representation != .text,
-      !rounded.isNull,
+      !rounded.isNull, !type.holdsRows,
       case .constant(let exact, let plain) = try coerce(given, to: SQLType(type.kind), .assignment, at: nil),
       !TextFormat.text(exact, as: plain).utf8.elementsEqual(TextFormat.text(rounded, as: plain).utf8)
     else { return assigned }

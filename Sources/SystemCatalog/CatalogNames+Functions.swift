@@ -19,6 +19,7 @@ extension CatalogNames {
     case "to_regoperator": return found(arguments, as: .regoperator)
     case "to_regcollation": return found(arguments, as: .regcollation)
     case "format_type": return formatType(arguments)
+    case "field_types": return fieldTypes(of: oid)
     case "pg_get_expr": return expression(arguments)
     case "pg_get_indexdef": return indexDefinition(oid, arguments)
     case "pg_get_constraintdef":

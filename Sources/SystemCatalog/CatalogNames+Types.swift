@@ -12,8 +12,24 @@ extension CatalogNames {
 
   package func requireRules(of composite: UInt32, in values: [Datum]) throws(SQLError) {
     for (column, value) in zip(catalog.tables[TableID(composite)]?.visibleColumns ?? [], values) {
-      try column.domain?.check(value, EvaluationContext(statementTime: 0, transactionTime: 0))
+      guard let domain = column.domain else { continue }
+      do throws(SQLError) {
+        try domain.check(value, EvaluationContext(statementTime: 0, transactionTime: 0))
+      } catch var error {
+        // A parameter is read before its statement runs, where nobody else puts names in the place of marks.
+        let name = catalog.tables[domain.id]?.name ?? ""
+        error.message = error.message.replacing("\"#\(domain.id.rawValue)\"", with: SQLText.identifier(name))
+        throw error
+      }
     }
+  }
+
+  /// Of a composite type's fields: a domain has its own.
+  func fieldTypes(of composite: UInt32) -> Datum {
+    let oids = (catalog.tables[TableID(composite)]?.visibleColumns ?? []).map { column in
+      Datum.oid(column.domain.map { catalog.oid(of: $0.type) } ?? column.type.oid)
+    }
+    return .array(ArrayValue(oids, of: .oid))
   }
 
   func isOnPath(_ schema: String) -> Bool { schema == "pg_catalog" || searchPath.contains(schema) }

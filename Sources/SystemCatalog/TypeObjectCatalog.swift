@@ -129,9 +129,10 @@ enum TypeObjectCatalog {
     }
     for object in catalog.sortedObjects {
       let id = object.id.rawValue
-      if object.isComposite {
+      if object.isComposite || object.isTable || object.view != nil {
         let type = SQLType(composite: id).oid
-        rows.append(row(classes, id, on: types, type, "i"))
+        rows.append(
+          object.isComposite ? row(classes, id, on: types, type, "i") : row(types, type, on: classes, id, "i"))
         rows.append(row(types, SQLType(composite: id, isArray: true).oid, on: types, type, "i"))
         for (place, column) in object.columns.enumerated() where !column.isHidden {
           let own = column.domain.map { catalog.oid(of: $0.type) } ?? column.type.oid

@@ -233,8 +233,18 @@ package enum BinaryFormat {
     case .range(let value): write(value, settings, into: &bytes)
     case .record(let value):
       bytes.appendBigEndian(Int32(value.values.count))
-      for (value, field) in zip(value.values, value.fields) {
-        bytes.appendBigEndian(field.type.oid)
+      // Drivers compare these with the catalog's, where a field may be of a domain.
+      var declared: [Datum] = []
+      if let composite = type.composite,
+        case .array(let oids)? = try? settings.names?.value(of: "field_types", [.oid(composite)]),
+        oids.elements.count == value.values.count
+      {
+        declared = oids.elements
+      }
+      for (place, (value, field)) in zip(value.values, value.fields).enumerated() {
+        var oid = field.type.oid
+        if !declared.isEmpty, case .oid(let own) = declared[place] { oid = own }
+        bytes.appendBigEndian(oid)
         if value.isNull {
           bytes.appendBigEndian(-1 as Int32)
         } else {

@@ -52,6 +52,11 @@ extension RecordValue {
     }
     return try replacing(as: type, context) { (field) throws(SQLError) in
       guard let member = members.last(where: { equalBytes($0.name, field.name) }) else { return nil }
+      if member.value.utf8.first == UInt8(ascii: "{"),
+        case .record(let inner)? = fields.firstIndex(of: field).map({ values[$0] })
+      {
+        return try inner.populated(from: member.value, as: field.type, context)
+      }
       return try fieldValue(of: member.value, as: field.type, name: field.name, context)
     }
   }

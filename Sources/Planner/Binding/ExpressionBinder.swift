@@ -501,7 +501,7 @@ package struct ExpressionBinder {
     }
     try FunctionCatalog.requireCollation(of: type.kind)
     if type.holdsRows { try context.shapes.requireComparable([bound.type] + values.map(\.type)) }
-    let plain = SQLType(type.kind)
+    let plain = type.unmodified
     for index in values.indices {
       values[index] = try coerce(values[index], to: plain, .implicit, at: elements[index].location)
     }

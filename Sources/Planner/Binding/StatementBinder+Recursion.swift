@@ -14,7 +14,7 @@ extension StatementBinder {
     let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: first)
     let working = CommonTable(name: syntax.name, columns: scope.columns, rows: .working, isMaterialized: true)
     context.commonTables[syntax.name] = working
-    let types = first.columns.map { SQLType($0.type.kind) }
+    let types = first.columns.map(\.type.unmodified)
     var next = try bindSelect(step, literals: types)
     guard working.references <= 1 else { throw syntax.invalid("must not read itself more than once") }
     if case .grouped(_, let aggregates, _, _) = next.shape, !aggregates.isEmpty,
@@ -24,7 +24,7 @@ extension StatementBinder {
     }
     guard next.visibleCount == first.visibleCount else { throw Self.differentWidths("UNION") }
     for (index, (type, column)) in zip(types, next.columns).enumerated() {
-      let overall = try FunctionCatalog.commonType(of: [type, SQLType(column.type.kind)], context: "UNION")
+      let overall = try FunctionCatalog.commonType(of: [type, column.type.unmodified], context: "UNION")
       if overall.kind == type.kind { continue }
       throw SQLError(
         .datatypeMismatch,

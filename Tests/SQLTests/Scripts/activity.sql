@@ -62,9 +62,12 @@ SELECT 1
 SELECT name, installed_version IS NOT NULL AS is_installed FROM pg_available_extensions ORDER BY name;
 ----
 name:name|is_installed:boolean
-pg_stat_statements|t
-pgcrypto|t
+citext|f
+hstore|f
+ltree|f
+pg_stat_statements|f
+pgcrypto|f
 plpgsql|t
-uuid-ossp|t
-SELECT 4
+uuid-ossp|f
+SELECT 7
 

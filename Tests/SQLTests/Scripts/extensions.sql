@@ -10,6 +10,7 @@ CREATE EXTENSION
 
 create extension if not exists "uuid-ossp" with schema public;
 ----
+NOTICE: 42710: extension "uuid-ossp" already exists, skipping
 CREATE EXTENSION
 
 select digest('abc', 'sha256'), digest('abc', 'md5'), digest('abc'::bytea, 'sha1');

@@ -91,7 +91,7 @@ POSITION: 15
 CHECKPOINT; COMMENT ON EXTENSION plpgsql IS 'PL/pgSQL procedural language';
 ----
 CHECKPOINT
-NOTICE: 00000: comments on extensions are not kept
+NOTICE: 00000: the comment on extension "plpgsql" stays as it is
 COMMENT
 
 # How PostgreSQL is to use its pages, as dumps say it.

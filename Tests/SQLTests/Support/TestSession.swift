@@ -106,7 +106,9 @@ final class TranscriptSink: ResultSink {
   }
 
   func columns(_ columns: [ResultColumn]) async throws(SQLError) {
-    add(columns.map { "\($0.name):\(TypeCatalog.format($0.type))" }.joined(separator: "|"))
+    // Only the catalog knows the name of a composite type.
+    let types = columns.map { TypeCatalog.format($0.type.composite == nil ? $0.type : SQLType($0.type.kind)) }
+    add(zip(columns, types).map { "\($0.name):\($1)" }.joined(separator: "|"))
   }
   func rows(_ rows: [Row], columns: [ResultColumn], settings: FormatSettings) async throws(SQLError) {
     rowCount.withLock { $0 += rows.count }
