@@ -122,7 +122,12 @@ extension ByteReader {
           }
         }
       }
-      return .call(FunctionID(id), operands, try readType())
+      let type = try readType()
+      // The last operand repeats the field's type.
+      if renumbering != nil, FunctionID(id) == .field, operands.count == 3 {
+        operands[2] = .constant(.oid(type.kind.oid), .oid)
+      }
+      return .call(FunctionID(id), operands, type)
     case 5:
       return .cast(try readExpression(depth: depth), to: try readType(), isExplicit: try readBool())
     case 6: return .and(try readExpressions(depth: depth))
