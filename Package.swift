@@ -48,6 +48,7 @@ let package = Package(
     .systemLibrary(name: "CPGQuery", providers: [.apt(["libpg-query-dev"])]),
     .systemLibrary(name: "CEditLine", pkgConfig: "libedit", providers: [.apt(["libedit-dev"])]),
     .systemLibrary(name: "CXXHash", pkgConfig: "libxxhash", providers: [.apt(["libxxhash-dev"])]),
+    .systemLibrary(name: "CStemmer", providers: [.apt(["libstemmer-dev"])]),
     .systemLibrary(name: "CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
     .systemLibrary(name: "CLibPQ", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
@@ -92,7 +93,7 @@ let package = Package(
       name: "Transport", dependencies: ["Mutants", "Runtime", "Coding", "Keys", "CISAL", nio, deque, logging],
       swiftSettings: strict),
     .target(
-      name: "Expressions", dependencies: ["Mutants", "Values", "Coding", "Batches", "CCrypt", "COpenSSL"],
+      name: "Expressions", dependencies: ["Mutants", "Values", "Coding", "Batches", "CCrypt", "COpenSSL", "CStemmer"],
       swiftSettings: strict),
 
     // Floor 4

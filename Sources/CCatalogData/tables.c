@@ -48,3 +48,13 @@ static const unsigned char keywords[] = {
 #embed "tables/keywords.tsv"
 };
 struct catalog_table catalog_keywords(void) { return (struct catalog_table){keywords, sizeof keywords}; }
+
+static const unsigned char stop_words[] = {
+#embed "tables/stop_words.tsv"
+};
+struct catalog_table catalog_stop_words(void) { return (struct catalog_table){stop_words, sizeof stop_words}; }
+
+static const unsigned char accents[] = {
+#embed "tables/accents.tsv"
+};
+struct catalog_table catalog_accents(void) { return (struct catalog_table){accents, sizeof accents}; }

@@ -52,22 +52,39 @@ struct ConstraintBuilder {
         }
         hashCount += 1
       }
-      var made = try self.key(key, at: at)
+      var made = try self.key(key, at: at, isOrdered: syntax.method == .btree)
       made.nullsFirst = key.nullsFirst ?? key.isDescending
       keys.append(made)
       names.append(made.column.map { table.columns[$0].name } ?? key.expression.columnName ?? "expr")
     }
     let includes = try self.includes(syntax.includes, at: at)
     try checkCount(keys.count + includes.count)
+    let method = try IndexMethod(syntax, keys: keys)
+    let isExclusion = method?.isExclusion ?? false
     let name =
       syntax.name
-      ?? freeName(names + includes.map { table.columns[$0].name }, "idx") { isRelation($0) }
-    return try made(
-      NewIndex(
-        name: name, isUnique: syntax.isUnique, nullsAreEqual: syntax.nullsAreEqual, keys: keys, includes: includes,
-        predicate: try predicate(syntax.filter), hashColumnCount: hashCount, sharding: .range(splits: []),
-        tablespace: try tablespace(named: syntax.tablespace)),
-      syntax.split, syntax.splitRows)
+      ?? freeName(names + includes.map { table.columns[$0].name }, isExclusion ? "excl" : "idx") { isRelation($0) }
+    var new = NewIndex(
+      name: name, isUnique: syntax.isUnique, nullsAreEqual: syntax.nullsAreEqual, isConstraint: isExclusion, keys: keys,
+      includes: includes, predicate: try predicate(syntax.filter), hashColumnCount: hashCount,
+      sharding: .range(splits: []),
+      tablespace: try tablespace(named: syntax.tablespace))
+    new.method = method
+    if method != nil { try context.catalog.requireUpgrade(for: "index methods and exclusion constraints") }
+    return try made(new, syntax.split, syntax.splitRows)
+  }
+
+  /// An exclusion constraint's index.
+  func exclusion(_ constraint: ConstraintSyntax, _ syntax: CreateIndexSyntax, _ deferral: ConstraintDeferral)
+    throws(SQLError) -> NewIndex
+  {
+    guard table.partitioning == nil else {
+      throw SQLError(.featureNotSupported, "exclusion constraints are not supported on partitioned tables")
+    }
+    if let name = constraint.name { try requireFree(name, at: constraint.location) }
+    var new = try index(syntax)
+    new.deferral = deferral
+    return new
   }
 
   /// A UNIQUE constraint's index.
@@ -147,9 +164,9 @@ struct ConstraintBuilder {
     }
   }
 
-  private func key(_ syntax: IndexKeySyntax, at location: Int?) throws(SQLError) -> IndexKey {
+  private func key(_ syntax: IndexKeySyntax, at location: Int?, isOrdered: Bool) throws(SQLError) -> IndexKey {
     if case .column(let names, _) = syntax.expression, names.count == 1 {
-      var key = try columnKey(try position(of: names[0], at: location), at: location)
+      var key = try columnKey(try position(of: names[0], at: location), at: location, isOrdered: isOrdered)
       key.isDescending = syntax.isDescending
       return key
     }
@@ -165,16 +182,16 @@ struct ConstraintBuilder {
     try FunctionCatalog.requireCollation(of: bound.type.kind)
     try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)
     do {
-      try KeyEncoder.requireOrder(of: bound.type)
+      if isOrdered { try KeyEncoder.requireOrder(of: bound.type) }
     } catch { throw error.at(syntax.expression.location) }
     let sql = binder.storedText(of: syntax.expression, boundAs: bound, by: deparser)
     return IndexKey(expression: binder.stored(bound), sql: sql, isDescending: syntax.isDescending)
   }
 
-  private func columnKey(_ position: Int, at location: Int?) throws(SQLError) -> IndexKey {
+  private func columnKey(_ position: Int, at location: Int?, isOrdered: Bool = true) throws(SQLError) -> IndexKey {
     let column = table.columns[position]
     do {
-      try KeyEncoder.requireOrder(of: column.type)
+      if isOrdered { try KeyEncoder.requireOrder(of: column.type) }
     } catch { throw error.at(location) }
     return IndexKey(
       expression: .column(position, column.type), sql: Deparser.quoted(column.name), isDescending: false)

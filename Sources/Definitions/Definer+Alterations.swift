@@ -114,6 +114,8 @@ extension Definer {
         let new = try builder.unique(
           constraint, columns: names, includes: includes, nullsAreEqual: nullsAreEqual, deferral: deferral)
         _ = try await build.run(new, on: table, ifNotExists: false)
+      case .exclusion(let syntax, let deferral):
+        _ = try await build.run(try builder.exclusion(constraint, syntax, deferral), on: table, ifNotExists: false)
       case .check(let condition):
         var check = try builder.check(constraint, condition, column: column)
         // A statement on its own may end with its node before it has seen all rows.

@@ -99,10 +99,12 @@ extension TableDescriptor {
   func emptyCopy(in tablespace: TableID, _ sharding: NewTable.Sharding, _ catalog: CatalogSnapshot) -> NewTable {
     let indexes = self.indexes.compactMap { index -> NewIndex? in
       guard let relation = catalog.tables[index.relation], relation.tablespace == self.tablespace else { return nil }
-      return NewIndex(
+      var copy = NewIndex(
         name: "apus_rewrite_\(index.relation.rawValue)", isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         keys: index.keys, includes: index.includes, predicate: index.predicate,
         hashColumnCount: relation.primaryKey.hashColumnCount, sharding: .range(splits: []))
+      copy.method = index.method
+      return copy
     }
     return NewTable(
       name: TableName(schema: schema, name: "apus_rewrite_\(id.rawValue)"), columns: columns, primaryKey: primaryKey,

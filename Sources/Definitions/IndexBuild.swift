@@ -59,11 +59,13 @@ struct IndexBuild {
       // Everybody else can read it from the commit on.
       if made.state != .ready { try await setState(.ready, relation, of: table.id, readableFrom: .max) }
       try await fill(relation, of: table.id)
+      if made.isExclusion { try await changes.validateExclusion(relation, of: table.id) }
       return true
     }
     do throws(SQLError) {
       try await setState(.writeOnly, relation, of: table.id, readableFrom: .zero)
       try await fill(relation, of: table.id)
+      if made.isExclusion { try await changes.validateExclusion(relation, of: table.id) }
       activity.advance { $0.phase = .finishing }
       // A transaction that would begin now: every entry was committed before it.
       let next = changes.dataPlane.begin(TransactionOptions(isReadOnly: true))
@@ -156,7 +158,7 @@ struct IndexBuild {
   ) async throws(SQLError) {
     let maker = IndexEntries(of: index, on: table)
     var entries: [Row] = []
-    for row in rows { if let entry = try maker.entry(for: row) { entries.append(entry) } }
+    for row in rows { entries += try maker.entries(for: row) }
     if entries.isEmpty { return }
     let inserted = try await transaction.fill(
       TableMutation(
@@ -238,10 +240,12 @@ struct IndexBuild {
       let batches = try await changes.read(read)
       while let rows = try await batches.next() {
         for row in rows {
-          guard let entry = try maker.entry(for: row) else { continue }
+          let entries = try maker.entries(for: row)
+          if entries.isEmpty { continue }
+          let entry = entries[keys.count % entries.count]
           var key = relation.storage.keyPrefix
           try relation.primaryKey.append(
-            Array(entry.prefix(new.keys.count)), columns: relation.columns, to: &key)
+            Array(entry.prefix(maker.index.isInverted ? 1 : new.keys.count)), columns: relation.columns, to: &key)
           keys.append(key)
         }
       }

@@ -37,6 +37,7 @@ struct RebuiltIndex {
       predicate: descriptor.predicate, hashColumnCount: hashColumnCount,
       sharding: hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: relation?.tablespace)
     (new.deferral, new.isPrimaryKey) = (descriptor.deferral, descriptor.isPrimaryKey)
+    new.method = descriptor.method
     return new
   }
 }

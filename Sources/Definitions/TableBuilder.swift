@@ -176,12 +176,14 @@ struct TableBuilder {
       var copied = NewIndex(
         name: context.freeRelationName(
           index.isPrimaryKey ? tableName : "\(tableName)_\(names)",
-          index.isPrimaryKey ? "pkey" : index.isConstraint ? "key" : "idx", schema: builder.table.schema
+          index.isPrimaryKey ? "pkey" : index.isExclusion ? "excl" : index.isConstraint ? "key" : "idx",
+          schema: builder.table.schema
         ) { name in builder.takenNames.contains(name) }, isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         isConstraint: index.isConstraint, keys: keys, includes: index.includes.map { places[$0] },
         predicate: index.predicate.map { IndexPredicate(expression: moved($0.expression), sql: $0.sql) },
         hashColumnCount: hashCount, sharding: hashCount > 0 ? .hash(tabletCount: nil) : .range(splits: []))
       (copied.deferral, copied.isPrimaryKey) = (index.deferral, index.isPrimaryKey)
+      copied.method = index.method
       try builder.ledByPartition(&copied)
       builder.takenNames.insert(copied.name)
       builder.table.indexes.append(copied.descriptor(relation: TableID(0), state: .ready))
@@ -220,6 +222,11 @@ struct TableBuilder {
           deferral: deferral)
         builder.takenNames.insert(index.name)
         // Of foreign keys to it, only the name is kept until the index has a relation.
+        builder.table.indexes.append(index.descriptor(relation: TableID(0), state: .ready))
+        indexes.append(index)
+      case .exclusion(let syntax, let deferral):
+        let index = try builder.exclusion(constraint, syntax, deferral)
+        builder.takenNames.insert(index.name)
         builder.table.indexes.append(index.descriptor(relation: TableID(0), state: .ready))
         indexes.append(index)
       case .deferrablePrimaryKey(let names, let deferral):
@@ -329,7 +336,7 @@ struct TableBuilder {
 
   private mutating func add(_ constraint: ConstraintSyntax, of column: Int?) throws(SQLError) {
     switch constraint.kind {
-    case .null, .timing, .check, .unique, .foreignKey: break
+    case .null, .timing, .check, .unique, .foreignKey, .exclusion: break
     case .usingIndex:
       throw SQLError(.featureNotSupported, "cannot use an existing index in CREATE TABLE", at: constraint.location)
     case .generated:

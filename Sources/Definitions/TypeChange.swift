@@ -118,12 +118,12 @@ struct TypeChange {
     for var index in table.indexes where !reaching.isDisjoint(with: index.columnsUsed(of: table)) {
       for (place, key) in index.keys.enumerated() where isReached(key.expression) {
         if let column = key.column {
-          try KeyEncoder.requireOrder(of: columns[column].type)
+          if index.method == nil { try KeyEncoder.requireOrder(of: columns[column].type) }
           continue
         }
         let (value, sql) = try rebound(key.sql, over: table, isCondition: false, context)
         try ConstraintBuilder.requireImmutable(value, "index expression", at: nil)
-        try KeyEncoder.requireOrder(of: value.type)
+        if index.method == nil { try KeyEncoder.requireOrder(of: value.type) }
         index.keys[place].expression = value.recording(key.expression.recordedFunctions)
         index.keys[place].sql = sql
       }
@@ -133,6 +133,8 @@ struct TypeChange {
         index.predicate = IndexPredicate(
           expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
       }
+      let types = index.keys.map { key in key.column.map { columns[$0].type } ?? key.expression.type }
+      index.method = try index.method?.rebound(to: types)
       indexes.append(RebuiltIndex(index, in: context.catalog))
     }
   }

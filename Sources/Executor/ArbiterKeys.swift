@@ -20,7 +20,7 @@ struct ArbiterKeys {
     self.table = table
     hasPrimaryKey = arbiter.hasPrimaryKey
     var indexes: [Unique] = []
-    for index in arbiter.indexes {
+    for index in arbiter.indexes where !index.isExclusion {
       guard let relation = catalog.tables[index.relation], let tie = index.layout(of: table).tiePosition else {
         throw SQLError(.serializationFailure, "index \"\(index.name)\" was dropped by another statement")
       }

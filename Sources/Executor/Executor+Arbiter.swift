@@ -17,13 +17,37 @@ extension Executor {
     let isOwner = self.transaction == nil
     if isOwner { transaction.beginStatement() }
     do throws(SQLError) {
-      let outcome = try await executor.insert(rows, plan, onConflict, in: transaction)
+      let outcome = try await executor.insert(skippingExcluded: rows[...], plan, onConflict, in: transaction)
       if isOwner { try await transaction.commit(deadline: deadline) }
       return outcome
     } catch {
       if isOwner { await transaction.rollback() }
       throw error
     }
+  }
+
+  /// DO NOTHING leaves out the rows that an exclusion constraint refuses: a part that fails is rolled back, and tried in halves.
+  private func insert(
+    skippingExcluded rows: ArraySlice<Row>, _ plan: InsertPlan, _ onConflict: ConflictAction,
+    in transaction: any Transaction
+  ) async throws(SQLError) -> WriteOutcome {
+    let names = plan.arbiter.indexes.filter(\.isExclusion).map(\.name)
+    if names.isEmpty { return try await insert(Array(rows), plan, onConflict, in: transaction) }
+    var (outcome, parts) = (WriteOutcome(affectedCount: 0, returned: []), [rows])
+    while let part = parts.popLast() {
+      let mark = transaction.mark()
+      transaction.beginStatement()
+      do throws(SQLError) {
+        let written = try await insert(Array(part), plan, onConflict, in: transaction)
+        outcome.affectedCount += written.affectedCount
+        outcome.returned += written.returned
+      } catch {
+        guard error.state == .exclusionViolation, let name = error.constraint, names.contains(name) else { throw error }
+        try await transaction.rollback(to: mark)
+        if part.count > 1 { parts += [part.dropFirst(part.count / 2), part.prefix(part.count / 2)] }
+      }
+    }
+    return outcome
   }
 
   private static let arbiterAttemptsMax = 20

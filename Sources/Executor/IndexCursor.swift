@@ -140,15 +140,15 @@ extension Executor {
     _ path: IndexPath, _ pipeline: RowPipeline, direction: ScanDirection?, locking: RowLocking? = nil
   ) async throws(SQLError) -> (any RowCursor)? {
     try requireReadable(path.index)
-    let selection = try path.keys.selection(in: path.relation, evaluation)
-    if selection == nil, path.others.isEmpty { return nil }
+    let selection = try path.isOneRead ? path.keys.selection(in: path.relation, evaluation) : entriesOfOneTerm(path)
+    if selection == nil, path.isOneRead { return nil }
     let transaction =
       self.transaction
       ?? dataPlane.begin(TransactionOptions(isolation: .repeatableRead, isReadOnly: true))
     let isOwner = self.transaction == nil
     if isOwner { transaction.beginStatement() }
     var (keys, entries): ([[UInt8]], (any RowBatches)?) = ([], nil)
-    if let selection, path.others.isEmpty {
+    if let selection {
       // Where every entry's row passes, no more entries are wanted than rows.
       var limit: Int?
       if case .rows(_, let rows?) = pipeline.output, path.isWholeCondition { limit = rows }
@@ -162,7 +162,11 @@ extension Executor {
     } else {
       var reader = self
       reader.transaction = transaction
-      keys = try await reader.documentKeys(of: path)
+      if let found = try await reader.documentKeys(of: path) {
+        keys = found
+      } else if let read = try keyRead(.keys(.whole), of: path.table, where: pipeline.filter) {
+        entries = try await reader.read(read)
+      }
     }
     return IndexCursor(
       keys, then: entries, of: path.table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
@@ -172,17 +176,35 @@ extension Executor {
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are
   /// written, and are tested again then.
   package func keys(of path: IndexPath) async throws(SQLError) -> KeySelection? {
-    let keys = try await documentKeys(of: path)
+    guard let keys = try await documentKeys(of: path) else { return try selection(of: .whole, in: path.table) }
     return keys.isEmpty ? nil : .points(keys)
   }
 
-  /// Sorted, and each once: a row may satisfy several branches of an OR.
-  private func documentKeys(of path: IndexPath) async throws(SQLError) -> [[UInt8]] {
+  /// Of an inverted index that looks for a single term: its entries, which have each row once.
+  private func entriesOfOneTerm(_ path: IndexPath) throws(SQLError) -> KeySelection? {
+    guard path.others.isEmpty, let condition = path.termCondition,
+      case .any(let ranges) = TermSearch(in: path.index, evaluation).query(for: condition), ranges.count == 1,
+      ranges[0].isSingle
+    else { return nil }
+    return try path.relation.entries(withTermsIn: ranges, behind: try path.termPrefixes(evaluation))
+  }
+
+  /// Sorted, and each once: a row may satisfy several branches of an OR. Nil where an inverted index leaves all rows to be tested.
+  private func documentKeys(of path: IndexPath) async throws(SQLError) -> [[UInt8]]? {
     // A concurrent update may take a row from one branch to another.
-    if !path.others.isEmpty { try await transaction?.takeSnapshot() }
+    if !path.isOneRead { try await transaction?.takeSnapshot() }
     let memory = MemoryShare(of: limits.memory)
     var (keys, size): ([[UInt8]], Int) = ([], 0)
     for way in [.index(path)] + path.others {
+      if case .index(let inverted) = way, let condition = inverted.termCondition {
+        try requireReadable(inverted.index)
+        let query = TermSearch(in: inverted.index, evaluation).query(for: condition)
+        guard let found = try await TermLookup(path: inverted, executor: self).documentKeys(query) else { return nil }
+        keys += found
+        size += found.reduce(0) { $0 + $1.count }
+        guard memory.holds(size) else { return nil }
+        continue
+      }
       guard let read = try keyRead(way, of: path.table) else { continue }
       let entries: any RowCursor =
         if let found = readAtOnce(read) { ListCursor(found) } else { TabletCursor(try await self.read(read)) }
@@ -198,7 +220,9 @@ extension Executor {
   }
 
   /// The read that yields the primary keys of some rows; nil where no row can match.
-  private func keyRead(_ way: RowChoice, of table: TableDescriptor) throws(SQLError) -> TableRead? {
+  private func keyRead(_ way: RowChoice, of table: TableDescriptor, where filter: Expression? = nil) throws(SQLError)
+    -> TableRead?
+  {
     switch way {
     case .index(let path):
       try requireReadable(path.index)
@@ -208,7 +232,7 @@ extension Executor {
     case .keys(let keys):
       let projection = table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
       return try tableRead(
-        table, keys, RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), direction: nil)
+        table, keys, RowPipeline(filter: filter, output: .rows(projection: projection, limit: nil)), direction: nil)
     }
   }
 

@@ -20,7 +20,7 @@ extension Executor {
     let direction = plan.direction ?? .forward
     var rows: any RowCursor
     switch plan.source {
-    case .index(let path) where isSorted && path.others.isEmpty:
+    case .index(let path) where isSorted && path.isOneRead:
       try requireReadable(path.index)
       guard let selection = try path.keys.selection(in: path.relation, evaluation) else { return nil }
       let entries = pages(

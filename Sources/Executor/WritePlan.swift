@@ -120,7 +120,7 @@ package final class WritePlan: Sendable {
     var (selection, lookup): (KeySelection, IndexLookup?) = (found ?? .points([]), nil)
     var isOneRow = false
     if found == nil {
-      guard index?.others.isEmpty ?? true else { return .waits }
+      guard index?.isOneRead ?? true else { return .waits }
       guard
         let own = try keys.selection(in: index?.relation ?? table, evaluation, isSearch: index == nil && tag != .select)
       else { return .nothing }

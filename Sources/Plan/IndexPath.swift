@@ -16,6 +16,19 @@ package struct IndexPath: Sendable {
   package var isWholeCondition: Bool
   /// Where this path serves one branch of an OR: the ways to the rows of the other branches.
   package var others: [RowChoice] = []
+  /// Of an inverted index: the part of the condition that chooses the terms, over the table's row.
+  package var termCondition: Expression?
+
+  /// Of an inverted index: the values of the keys in front of the term.
+  package func termPrefixes(_ context: EvaluationContext) throws(SQLError) -> [Row] {
+    guard case .values(let partitions)? = keys.candidates.first else { return [[]] }
+    return try partitions.map { partition throws(SQLError) in [try partition.evaluate(row: [], context)] }.filter {
+      !$0[0].isNull
+    }
+  }
+
+  /// Whether one read by `keys` yields each row's entry, once.
+  package var isOneRead: Bool { others.isEmpty && termCondition == nil }
 
   package init(
     table: TableDescriptor, index: IndexDescriptor, relation: TableDescriptor, keys: KeyPlan,

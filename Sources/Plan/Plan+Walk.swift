@@ -68,6 +68,7 @@ extension RowSource {
 extension IndexPath {
   fileprivate func contains(where test: (Expression) -> Bool) -> Bool {
     keys.expressions.contains { $0.contains(where: test) } || entryFilter?.contains(where: test) ?? false
+      || termCondition?.contains(where: test) ?? false
   }
 }
 

@@ -542,7 +542,7 @@ extension RowChoice {
   var access: StatementPlan.RowAccess {
     switch self {
     case .keys(let keys): keys.isPoints && !keys.hasSpan ? .single : .search
-    case .index(let path): path.others.isEmpty ? .search : .several
+    case .index(let path): path.isOneRead ? .search : .several
     }
   }
 }

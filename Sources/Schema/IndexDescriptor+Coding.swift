@@ -23,7 +23,9 @@ extension ByteWriter {
     }
     write(index.state.rawValue)
     writeFixed(index.readableFrom.rawValue)
-    write(index.deferral.rawValue | (index.isPrimaryKey ? ByteReader.primaryKeyBit : 0))
+    let methodBit = index.method == nil ? 0 : ByteReader.methodBit
+    write(index.deferral.rawValue | (index.isPrimaryKey ? ByteReader.primaryKeyBit : 0) | methodBit)
+    if let method = index.method { write(method) }
   }
 
   package mutating func write(_ key: ForeignKey) {
@@ -63,14 +65,19 @@ extension ByteReader {
       state: try readCase("index state"), readableFrom: HybridTime(rawValue: try readFixed()))
     let bits = try readByte()
     index.isPrimaryKey = bits & Self.primaryKeyBit != 0
-    guard let deferral = ConstraintDeferral(rawValue: bits & ~Self.primaryKeyBit) else {
+    guard let deferral = ConstraintDeferral(rawValue: bits & ~(Self.primaryKeyBit | Self.methodBit)) else {
       throw .malformed(what: "deferral")
     }
     index.deferral = deferral
+    if bits & Self.methodBit != 0 { index.method = try readIndexMethod() }
+    guard (0...1).contains(index.leadingKeyCount) else {
+      throw .malformed(what: "index method")
+    }
     return index
   }
 
   fileprivate static let primaryKeyBit: UInt8 = 1 << 7
+  fileprivate static let methodBit: UInt8 = 1 << 4
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {

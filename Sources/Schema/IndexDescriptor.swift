@@ -10,7 +10,7 @@ package struct IndexDescriptor: Sendable {
   package var isUnique: Bool
   /// `NULLS NOT DISTINCT`: two rows whose keys hold NULL in the same places are duplicates, too.
   package var nullsAreEqual: Bool
-  /// Whether a UNIQUE constraint made it, and goes with it.
+  /// Whether a UNIQUE or exclusion constraint made it, and goes with it.
   package var isConstraint: Bool
   package var keys: [IndexKey]
   /// Positions of the columns that are kept beside the key (`INCLUDE`).
@@ -24,6 +24,8 @@ package struct IndexDescriptor: Sendable {
   package var deferral = ConstraintDeferral.never
   /// Whether it keeps a primary key that can be deferred. The rows of such a table lie in the order of their arrival.
   package var isPrimaryKey = false
+  /// Nil for a btree.
+  package var method: IndexMethod?
 
   package init(
     relation: TableID, name: String, isUnique: Bool, nullsAreEqual: Bool = false, isConstraint: Bool = false,

@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Keys
 import Values
@@ -11,8 +12,10 @@ import Values
 /// The document key of a plain index is its keys and the table's primary key. That of a unique one is its keys and the
 /// tie, which is empty, so that a second row with the same keys meets the first; where a key is NULL, the tie is the
 /// row's own document key, and it meets nobody. So is the tie of a new entry of a deferred constraint, until duplicates are looked for.
+///
+/// An inverted index has one key, the term, which begins with the number of the user's key.
 package struct IndexLayout: Sendable {
-  package let columns: [ColumnDescriptor]
+  package fileprivate(set) var columns: [ColumnDescriptor]
   package let keyColumns: [KeyColumn]
   /// Positions in the relation, in the order of the table's primary key.
   package let primaryKeyPositions: Range<Int>
@@ -63,7 +66,13 @@ package struct IndexLayout: Sendable {
 
 extension IndexDescriptor {
   package func layout(of table: TableDescriptor) -> IndexLayout {
-    IndexLayout(keys: keys, includes: includes, isUnique: isUnique, of: table)
+    guard isInverted else { return IndexLayout(keys: keys, includes: includes, isUnique: isUnique, of: table) }
+    let term = IndexKey(expression: .constant(.null, .bytea), sql: "term", isDescending: false)
+    var layout = IndexLayout(
+      keys: Array(keys.prefix(leadingKeyCount)) + [term], includes: [], isUnique: false, of: table)
+    // The lock of an `Exclusion` belongs to no row.
+    for position in layout.primaryKeyPositions { layout.columns[position].isNotNull = false }
+    return layout
   }
 
   /// Positions of the table's columns that its entries depend on.
@@ -84,7 +93,7 @@ package struct IndexEntries: Sendable {
   /// Of the columns that follow the keys in an entry.
   private let copied: [Int]
   /// Keys and predicates are immutable: no time, chance or setting can show.
-  private static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
+  static let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { Task.isCancelled })
 
   package init(of index: IndexDescriptor, on table: TableDescriptor) {
     self.table = table
@@ -94,7 +103,44 @@ package struct IndexEntries: Sendable {
     predicate = index.predicate.map { CompiledExpression($0.expression) }
   }
 
-  /// A row of the index's relation; nil where the predicate leaves the row out.
+  /// The values of the keys; nil where the predicate leaves the row out.
+  func keys(of row: Row) throws(SQLError) -> Row? {
+    if let predicate, try !predicate.isTrue(row, Self.context) { return nil }
+    return try keys.map { key throws(SQLError) in try key.evaluate(row, Self.context) }
+  }
+
+  /// All entries of a row, in key order.
+  package func entries(for row: Row) throws(SQLError) -> [Row] {
+    guard let method = index.method, method.isInverted else { return try entry(for: row).map { [$0] } ?? [] }
+    guard let values = try keys(of: row) else { return [] }
+    let leading = Array(values.prefix(index.leadingKeyCount))
+    var terms: Set<IndexTerm> = []
+    for (number, value) in values.dropFirst(leading.count).enumerated() where !value.isNull {
+      let type = index.keys[leading.count + number].expression.type
+      for term in try method.keys[number].terms.terms(of: value, as: type) {
+        terms.insert(term.stored(behind: [UInt8(truncatingIfNeeded: number)]))
+      }
+    }
+    if method.isExclusion, let term = try index.conflictTerm(of: values) { terms.insert(term) }
+    let owner = table.keyPositions.map { row[$0] }
+    return terms.sorted(by: KeyRange.isLess).map { leading + [.bytes($0)] + owner }
+  }
+
+  /// The entries of an inverted index that a change takes away, and those that it brings.
+  package func difference(of change: RowChange) throws(SQLError) -> (gone: [Row], new: [Row]) {
+    let old = try change.old.map { row throws(SQLError) in try entries(for: row) } ?? []
+    let new = try change.new.map { row throws(SQLError) in try entries(for: row) } ?? []
+    if old.isEmpty || new.isEmpty { return (old, new) }
+    func bytes(_ entry: Row) -> [UInt8] {
+      var writer = ByteWriter(reservingCapacity: 64)
+      for value in entry { writer.write(value) }
+      return writer.bytes
+    }
+    let kept = Set(old.map(bytes)).intersection(new.map(bytes))
+    return (old.filter { !kept.contains(bytes($0)) }, new.filter { !kept.contains(bytes($0)) })
+  }
+
+  /// Of an ordered index: a row of its relation; nil where the predicate leaves the row out.
   /// - Throws: what the index's expressions throw.
   /// - Parameter isProvisional: whether duplicates are looked for later.
   package func entry(for row: Row, isProvisional: Bool = false) throws(SQLError) -> Row? {

@@ -94,7 +94,6 @@ enum PostgresSettings {
     add(choices: "base64 hex", "xmlbinary=base64")
     add(.string, "backtrace_functions= dynamic_library_path=$libdir wal_consistency_checking=")
     add(0...0, nil, "debug_discard_caches=0")
-    add(.string, "default_text_search_config=pg_catalog.english")
     return all
   }()
 

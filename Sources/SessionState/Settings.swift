@@ -296,6 +296,11 @@ package struct Settings: Sendable {
       var format = self.format
       guard format.setDateStyle(trimmed) else { throw Self.invalid("DateStyle", value) }
       return format.dateStyleName
+    case "default_text_search_config":
+      guard let language = try? SearchLanguage.named(value, as: .regconfig) else {
+        throw Self.invalid(definition.name, value)
+      }
+      return "pg_catalog." + language.name
     case "intervalstyle":
       var format = self.format
       guard format.setIntervalStyle(trimmed) else {
@@ -424,6 +429,7 @@ package struct Settings: Sendable {
     if current("client_encoding") != clientEncoding.name {
       clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
     }
+    format.search = SearchSettings(current)
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
     let oldRoles = (sessionRole, chosenRole)

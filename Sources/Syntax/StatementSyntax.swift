@@ -476,6 +476,8 @@ package struct ConstraintSyntax: Sendable {
     /// Columns are empty for a column's own constraint.
     case unique([String], includes: [String], nullsAreEqual: Bool, ConstraintDeferral)
     case foreignKey(ForeignKeySyntax)
+    /// `EXCLUDE`: an index whose keys have operators. Its relation has no name.
+    case exclusion(CreateIndexSyntax, ConstraintDeferral)
     case unsupported(String)
   }
   package var name: String?
@@ -516,6 +518,9 @@ package struct CreateIndexSyntax: Sendable {
   package var split: ShardingSyntax.Split?
   /// Rows of SPLIT AT VALUES.
   package var splitRows: [[ExpressionSyntax]] = []
+  package var method = IndexMethod.Name.btree
+  /// `WITH (…)`.
+  package var options: [OptionSyntax] = []
 }
 
 package struct IndexKeySyntax: Sendable {
@@ -524,6 +529,10 @@ package struct IndexKeySyntax: Sendable {
   package var isHashed: Bool
   /// Nil where it is not said.
   package var nullsFirst: Bool?
+  /// For a btree, the reader has checked that it means the type's own order.
+  package var operatorClass: String?
+  package var classOptions: [OptionSyntax] = []
+  package var exclusionOperator: String?
 }
 
 package enum AlterationSyntax: Sendable {

@@ -110,7 +110,9 @@ extension TreeReader {
     }
     // No table inherits from another.
     body["is_no_inherit"]?.skip()
-    if body.string("contype") != "CONSTR_IDENTITY" { skipStorageOptions(body.list("options")) }
+    if !["CONSTR_IDENTITY", "CONSTR_EXCLUSION"].contains(body.string("contype") ?? "") {
+      skipStorageOptions(body.list("options"))
+    }
     switch body.string("contype") {
     case "CONSTR_NULL", nil: return made(.null)
     case "CONSTR_NOTNULL": return made(.notNull)
@@ -153,7 +155,7 @@ extension TreeReader {
             deferral: deferral(of: body))))
     case "CONSTR_ATTR_NOT_DEFERRABLE", "CONSTR_ATTR_IMMEDIATE": return made(.timing)
     case "CONSTR_ATTR_DEFERRABLE", "CONSTR_ATTR_DEFERRED": return made(.unsupported("a deferrable constraint"))
-    case "CONSTR_EXCLUSION": return made(.unsupported("EXCLUDE"))
+    case "CONSTR_EXCLUSION": return made(.exclusion(try exclusion(body), deferral(of: body)))
     case "CONSTR_GENERATED":
       body["generated_when"]?.skip()
       guard let value = try optional(body["raw_expr"]) else { return made(.null) }
@@ -187,44 +189,29 @@ extension TreeReader {
   // MARK: - Indexes
 
   package mutating func createIndex(_ body: ParseNode) throws(SQLError) -> CreateIndexSyntax {
-    if let method = body.string("accessMethod"), method != "btree", method != "lsm" {
-      throw .unsupported("the index method \"\(method)\"", hint: "Leave it out: an index is ordered, like a btree.")
-    }
-    // How full a page is to be made, and the like: there are no pages to fill here.
-    for option in options(body.list("options")) where option.name != "fillfactor" && option.name != "deduplicate_items"
-    {
-      throw .unsupported("the index option \(option.name)", at: option.location)
-    }
     var index = CreateIndexSyntax(
       name: body.string("idxname"), relation: relation(body["relation"]), keys: [],
       includes: body.list("indexIncludingParams").compactMap { $0["IndexElem"]?.string("name") },
       filter: try optional(body["whereClause"]), isUnique: body.bool("unique"),
       nullsAreEqual: body.bool("nulls_not_distinct"), ifNotExists: body.bool("if_not_exists"),
       isConcurrent: body.bool("concurrent"), tablespace: body.string("tableSpace"))
+    (index.method, index.options) = (try indexMethod(body.string("accessMethod")), options(body.list("options")))
     let range = statementStart...statementEnd
     let isHashed = sharding.indexKeys.first { range.contains($0.offset) }?.isHashed ?? []
     for (position, node) in body.list("indexParams").enumerated() {
-      guard let element = node["IndexElem"] else { continue }
-      let expression = try indexKey(node, at: index.relation.location)
-      let nullsFirst: Bool? =
-        switch element.string("nulls_ordering") {
-        case "SORTBY_NULLS_FIRST": true
-        case "SORTBY_NULLS_LAST": false
-        default: nil
-        }
-      index.keys.append(
-        IndexKeySyntax(
-          expression: expression, isDescending: element.string("ordering") == "SORTBY_DESC",
-          isHashed: position < isHashed.count && isHashed[position], nullsFirst: nullsFirst))
+      index.keys.append(try key(node, of: index))
+      index.keys[position].isHashed = position < isHashed.count && isHashed[position]
     }
     index.split = sharding.split(in: range)
     return index
   }
 
   /// A column or expression that an index is over, or that ON CONFLICT names.
-  mutating func indexKey(_ node: ParseNode, at location: Int?) throws(SQLError) -> ExpressionSyntax {
+  mutating func indexKey(_ node: ParseNode, at location: Int?, method: IndexMethod.Name = .btree) throws(SQLError)
+    -> ExpressionSyntax
+  {
     guard let element = node["IndexElem"] else { throw .unsupported("this kind of index key", at: location) }
-    if let operatorClass = element.names("opclass").last, !Self.isStandard(operatorClass) {
+    if method == .btree, let operatorClass = element.names("opclass").last, !Self.isStandard(operatorClass) {
       throw .unsupported(
         "the operator class \"\(operatorClass)\"", hint: "Leave it out: values are kept in their type's own order.",
         at: location)

@@ -19,7 +19,7 @@ enum ConstraintCatalog {
     [
       "indexrelid", "indrelid", "indnatts", "indnkeyatts", "indisunique", "indnullsnotdistinct", "indisprimary",
       "indimmediate", "indisvalid", "indisready", "indislive", "indkey", "indcollation", "indclass", "indoption",
-      "indexprs", "indpred", "indisreplident",
+      "indexprs", "indpred", "indisreplident", "indisexclusion",
     ]
   ) { input in
     input.tables.flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
@@ -39,12 +39,14 @@ enum ConstraintCatalog {
             key.column.flatMap { listed.table.columns[$0].collation } ?? key.type.kind.order?.oid
               ?? TypeCatalog.entry(key.type.kind).collation
           }),
-        oids(keys.map { OperatorClass.standard(for: $0.type.kind) }),
+        oids(
+          listed.index?.method?.keys.map(\.operatorClass)
+            ?? keys.map { OperatorClass.standard(for: $0.type.kind)?.oid ?? 0 }),
         // DESC and NULLS FIRST.
         vector(keys.map(\.option)),
         expressions.isEmpty ? .null : .text(expressions.joined(separator: ", ")),
         listed.index?.predicate.map { .text($0.sql) } ?? .null,
-        .bool(listed.table.traits.replicaIdentity == .index(listed.oid)),
+        .bool(listed.table.traits.replicaIdentity == .index(listed.oid)), .bool(listed.index?.isExclusion ?? false),
       ]
     }
   }
@@ -123,7 +125,7 @@ enum ConstraintCatalog {
           rows.append(row(constraints, constraint.oid, on: classes, oid, column: column + 1, "a"))
         }
         switch constraint.kind {
-        case .primaryKey, .unique:
+        case .primaryKey, .unique, .exclusion:
           rows.append(row(classes, constraint.index, on: constraints, constraint.oid, "i"))
         case .foreignKey: rows.append(row(constraints, constraint.oid, on: classes, constraint.index, "n"))
         case .check: break
@@ -131,36 +133,5 @@ enum ConstraintCatalog {
       }
     }
     return rows
-  }
-}
-
-/// A row of `pg_opclass`.
-struct OperatorClass: Sendable {
-  var oid: UInt32
-  var name: String
-  var family: UInt32
-  var familyName: String
-  var type: UInt32
-  var isStandard: Bool
-
-  static let all = CatalogTable.operatorClasses.rows { row in
-    let oid = row.number()
-    row.skip()
-    return OperatorClass(
-      oid: oid, name: row.text(), family: row.number(), familyName: row.text(), type: row.number(),
-      isStandard: row.flag())
-  }
-
-  /// The class that an index on a type has where none is named.
-  static func standard(for kind: TypeKind) -> UInt32 {
-    let type: UInt32 =
-      switch kind {
-      case .varchar: TypeKind.text.oid
-      case .cidr: TypeKind.inet.oid
-      case _ where kind.element != nil && !kind.isVector: TypeKind.anyArray.oid
-      case _ where kind.isObjectName: TypeKind.oid.oid
-      default: kind.oid
-      }
-    return all.first { $0.type == type && $0.isStandard }?.oid ?? 0
   }
 }

@@ -41,6 +41,7 @@ enum InformationSchemaConstraints {
       for listed in input.catalog.listedConstraints(of: table) {
         switch listed.kind {
         case .check: add(listed.name, "CHECK")
+        case .exclusion: break
         case .primaryKey: add(listed.name, "PRIMARY KEY")
         case .unique:
           add(
@@ -61,7 +62,7 @@ enum InformationSchemaConstraints {
       "column_name", "ordinal_position", "position_in_unique_constraint",
     ]
   ) { input in
-    input.visibleConstraints.filter { $0.kind != .check }.flatMap { listed -> [Row] in
+    input.visibleConstraints.filter { $0.kind != .check && $0.kind != .exclusion }.flatMap { listed -> [Row] in
       let (table, key) = (listed.table, listed.foreignKey)
       let target = key.flatMap { input.catalog.tables[$0.referencedTable] }
       let order =

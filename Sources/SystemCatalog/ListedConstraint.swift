@@ -5,7 +5,7 @@ import Values
 
 /// A row of `pg_constraint`.
 package struct ListedConstraint {
-  package enum Kind: String { case check = "c", primaryKey = "p", unique = "u", foreignKey = "f" }
+  package enum Kind: String { case check = "c", primaryKey = "p", unique = "u", foreignKey = "f", exclusion = "x" }
 
   package var table: TableDescriptor
   package var name: String
@@ -39,6 +39,10 @@ package struct ListedConstraint {
       var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(names(columns, of: table)))"
       if let index, !index.includes.isEmpty { text += " INCLUDE (\(names(index.includes, of: table)))" }
       return text + (index?.deferral.shown ?? "")
+    case .exclusion:
+      guard let listed = catalog.listedIndexes(of: table).first(where: { $0.name == name }) else { return "" }
+      let predicate = listed.index?.predicate.map { " WHERE (\(isPretty ? $0.sql.pretty : $0.sql))" } ?? ""
+      return "EXCLUDE \(listed.shape(isPretty: isPretty, withOperators: true))\(predicate)\(deferral.shown)"
     case .foreignKey:
       guard let key = foreignKey, let referenced = catalog.tables[key.referencedTable] else { return "" }
       var text = "FOREIGN KEY (\(names(key.columns, of: table))) REFERENCES "
@@ -64,7 +68,8 @@ extension CatalogSnapshot {
     for listed in listedIndexes(of: table) where listed.index?.isConstraint ?? true {
       constraints.append(
         ListedConstraint(
-          table: table, name: listed.name, kind: listed.isPrimaryKey ? .primaryKey : .unique,
+          table: table, name: listed.name,
+          kind: listed.isPrimaryKey ? .primaryKey : listed.isUnique ? .unique : .exclusion,
           columns: listed.keys.compactMap(\.column), index: listed.oid))
     }
     for key in table.foreignKeys {

@@ -52,19 +52,41 @@ package struct ListedIndex {
   /// As `pg_get_indexdef`. PostgreSQL has no word for the columns that are hashed: they have YugabyteDB's.
   /// - Parameter tableName: nil for the full one.
   package func definition(isPretty: Bool = false, tableName: String? = nil) -> String {
-    let keys = keys.enumerated().map { place, key in
-      key.shown(isPretty: isPretty) + (place < hashColumnCount ? " HASH" : key.order)
-    }
     var text = "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(Deparser.quoted(name)) ON "
     text += tableName ?? "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
-    text += " USING btree (\(keys.joined(separator: ", ")))"
+    text += " " + shape(isPretty: isPretty)
+    if let predicate = index?.predicate {
+      text += " WHERE \(isPretty ? predicate.sql.pretty : predicate.sql)"
+    }
+    return text
+  }
+
+  /// From `USING` to the storage parameters.
+  func shape(isPretty: Bool, withOperators: Bool = false) -> String {
+    func shown(_ options: [String]) -> String {
+      let pairs = options.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }
+      return
+        "(\(pairs.map { "\($0[0])=\(Deparser.quoted($0[$0.count - 1]).replacingBytes("\"", with: "'"))" }.joined(separator: ", ")))"
+    }
+    let method = index?.method
+    let keys = keys.enumerated().map { place, key in
+      var text = key.shown(isPretty: isPretty)
+      let usage = method?.keys.dropFirst(place).first
+      if let usage, let named = OperatorClass.with(oid: usage.operatorClass),
+        !named.isStandard || !usage.options.isEmpty
+      {
+        text += " " + named.name + (usage.options.isEmpty ? "" : " " + shown(usage.options))
+      }
+      text += place < hashColumnCount ? " HASH" : key.order
+      if withOperators, let name = usage?.exclusionOperator { text += " WITH " + name }
+      return text
+    }
+    var text = "USING \(method?.name ?? .btree) (\(keys.joined(separator: ", ")))"
     if !includes.isEmpty {
       text += " INCLUDE (\(includes.map { Deparser.quoted(table.columns[$0].name) }.joined(separator: ", ")))"
     }
     if index?.nullsAreEqual ?? false { text += " NULLS NOT DISTINCT" }
-    if let predicate = index?.predicate {
-      text += " WHERE \(isPretty ? predicate.sql.pretty : predicate.sql)"
-    }
+    if let options = method?.options, !options.isEmpty { text += " WITH " + shown(options) }
     return text
   }
 }

@@ -210,10 +210,11 @@ enum ProgramCatalog {
   }
 
   static let methods = VirtualTable("pg_am", from: .program, ["oid", "amname", "amhandler", "amtype"]) { _ in
-    [
-      [.oid(2), .text("heap"), function("heap_tableam_handler"), .text("t")],
-      [.oid(403), .text("btree"), function("bthandler"), .text("i")],
-    ]
+    let heap: Row = [.oid(2), .text("heap"), function("heap_tableam_handler"), .text("t")]
+    return [heap]
+      + IndexMethod.Name.allCases.map {
+        [.oid($0.listed.oid), .text($0.rawValue), function($0.listed.handler), .text("i")]
+      }
   }
 
   static let languages = VirtualTable(
@@ -231,7 +232,8 @@ enum ProgramCatalog {
   ) { _ in
     OperatorClass.all.map {
       [
-        .oid($0.oid), .text($0.name), .oid($0.family), .oid($0.type), .bool($0.isStandard), .oid(403), schema, .owner,
+        .oid($0.oid), .text($0.name), .oid($0.family), .oid($0.type), .bool($0.isStandard), .oid($0.method.listed.oid),
+        schema, .owner,
       ]
     }
   }
@@ -240,8 +242,10 @@ enum ProgramCatalog {
     "pg_opfamily", from: .program, ["oid", "opfname", "opfmethod", "opfnamespace", "opfowner"]
   ) { _ in
     let names = Dictionary(
-      OperatorClass.all.map { ($0.family, $0.familyName) }, uniquingKeysWith: { first, _ in first })
-    return names.sorted { $0.key < $1.key }.map { [.oid($0.key), .text($0.value), .oid(403), schema, .owner] }
+      OperatorClass.all.map { ($0.family, $0) }, uniquingKeysWith: { first, _ in first })
+    return names.sorted { $0.key < $1.key }.map {
+      [.oid($0.key), .text($0.value.familyName), .oid($0.value.method.listed.oid), schema, .owner]
+    }
   }
 
   /// The id of `plpgsql`.

@@ -85,7 +85,9 @@ enum RelationCatalog {
         for index in catalog.listedIndexes(of: object) {
           rows.append(
             row(index.oid, index.name, object.schema, "i", index.keys.count + index.includes.count)
-              + rest(method: 403, file: index.oid, tablespace: index.tablespace))
+              + rest(
+                method: (index.index?.method?.name ?? .btree).listed.oid, file: index.oid, tablespace: index.tablespace)
+          )
         }
       case .view:
         rows.append(

@@ -148,7 +148,7 @@ enum EmptyCatalog {
     "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",
     "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels", "pg_shdepend",
     "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_subscription", "pg_subscription_rel",
-    "pg_transform", "pg_trigger", "pg_ts_config", "pg_ts_config_map", "pg_ts_dict", "pg_ts_parser", "pg_ts_template",
+    "pg_transform", "pg_trigger",
     "pg_user_mapping", "pg_user_mappings",
   ].map { VirtualTable($0, from: .program) }
 }

@@ -11,7 +11,8 @@ extension VirtualTables {
       StatisticsView.columns, StatementsView.statements, ProgressViews.indexes, ProgressViews.copies,
     ]
     return VirtualTables(
-      relations + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all + ClusterViews.all
+      relations + SearchCatalog.all + EmptyCatalog.all + ActivityStatistics.all + activity + InformationSchema.all
+        + ClusterViews.all
         + TablespaceViews.all)
   }()
 }

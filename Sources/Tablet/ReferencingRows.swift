@@ -121,7 +121,7 @@ package struct ReferencingRows {
   package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
     let own = covered(child.userKeyPositions.map { Optional($0) })
     var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
-    for index in child.indexes where index.state.isReadable && index.predicate == nil {
+    for index in child.indexes where index.state.isReadable && index.predicate == nil && !index.isInverted {
       guard let relation = catalog.tables[index.relation] else { continue }
       let columns = covered(index.userKeys(of: child).map(\.column))
       guard columns.count >= max(1, relation.primaryKey.hashColumnCount) else { continue }

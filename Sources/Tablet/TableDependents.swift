@@ -68,7 +68,7 @@ package final class TableDependents: Sendable {
       guard let relation = catalog.tables[index.relation] else { return nil }
       var budget = CostBudget()
       budget.charge([index])
-      let isPlain = index.state == .ready && !index.deferral.isDeferrable && budget.holds
+      let isPlain = index.state == .ready && !index.deferral.isDeferrable && !index.isExclusion && budget.holds
       let related = Relation(.index, relation, columns: index.columnsUsed(of: table), isPlain: isPlain, in: catalog)
       indexes.append(Link(related, IndexEntries(of: index, on: table)))
     }

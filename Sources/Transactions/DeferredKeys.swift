@@ -209,6 +209,10 @@ extension DependentWrites {
 extension DependentWrites {
   /// Writes the entries that are still there as those of a unique index, so that each meets its duplicates.
   private func settle(_ entries: DeferredKeys.Entries, of index: TableID) async throws(SQLError) {
+    if let table = catalog.tables[entries.table], let descriptor = table.index(relation: index), descriptor.isExclusion
+    {
+      return try await check(descriptor, of: table, at: entries.keys)
+    }
     // What was dropped or emptied meanwhile asks for nothing.
     guard let relation = catalog.tables[index], let table = catalog.tables[entries.table],
       let descriptor = table.index(relation: index), let tie = descriptor.layout(of: table).tiePosition

@@ -198,7 +198,9 @@ package struct DependentWrites: Sendable {
     -> [ReferenceAction]
   {
     if changes.isEmpty { return [] }
+    let exclusions = try await lockExclusions(for: changes, of: table)
     try await followInIndexes(changes, of: table)
+    for (exclusion, rows) in exclusions { try await exclusion.check(rows, reading: newestRows) }
     if table.skipsForeignKeys { return [] }
     try await requireReferenced(changes, of: table)
     var actions: [ReferenceAction] = []
@@ -219,7 +221,7 @@ package struct DependentWrites: Sendable {
 
   private func followInIndexes(_ changes: [RowChange], of table: TableDescriptor) async throws(SQLError) {
     let deferred = Set(
-      table.indexes.filter { carrier.defersDuplicates(in: $0, of: table.id) }.map(\.relation))
+      table.indexes.filter { $0.isUnique && carrier.defersDuplicates(in: $0, of: table.id) }.map(\.relation))
     let mutations = try IndexMaintenance.mutations(
       following: changes, of: table, in: catalog, deferred: deferred)
     if mutations.isEmpty { return }

@@ -59,6 +59,13 @@ private struct EntryChanges {
   }
 
   mutating func add(_ change: RowChange) throws(SQLError) {
+    if index.isInverted {
+      let (gone, new) = try maker.difference(of: change)
+      for entry in gone { removed.append(try relation.documentKey(for: entry)) }
+      if index.state == .writeOnly { unfilled += gone }
+      for entry in new where index.state.addsEntries { added.append((try relation.documentKey(for: entry), entry)) }
+      return
+    }
     let old = try change.old.flatMap { row throws(SQLError) in try maker.entry(for: row) }
     let new = try change.new.flatMap { row throws(SQLError) in
       try maker.entry(for: row, isProvisional: isDeferred)
@@ -119,7 +126,7 @@ private struct EntryChanges {
   /// already while the index is built: then it takes the new values.
   private var onConflict: ConflictAction {
     if index.isUnique { return .fail }
-    if index.includes.isEmpty { return .doNothing }
+    if index.includes.isEmpty || index.isInverted { return .doNothing }
     let assignments = maker.table.map(includesOf: index) { position, type in
       Assignment(column: position, value: .column(relation.columns.count + position, type))
     }

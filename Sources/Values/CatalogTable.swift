@@ -14,10 +14,14 @@ package struct CatalogTable: Sendable {
   package static let aggregates = CatalogTable(catalog_aggregates())
   /// The columns of all relations in `pg_catalog` and `information_schema`.
   package static let relations = CatalogTable(catalog_relations())
-  /// `pg_opclass`, as far as it is about btrees.
+  /// `pg_opclass`.
   package static let operatorClasses = CatalogTable(catalog_operator_classes())
   /// `pg_get_keywords()`.
   package static let keywords = CatalogTable(catalog_keywords())
+  /// The words that the dictionary of each language leaves out.
+  package static let stopWords = CatalogTable(catalog_stop_words())
+  /// What `unaccent` puts in the place of which characters.
+  package static let accents = CatalogTable(catalog_accents())
 
   private let start: UInt
   private let count: Int

@@ -39,6 +39,9 @@ package enum TextFormat {
       case .macaddr: return .bytes(try HardwareAddress.parse(text, count: 6, typeName: "macaddr"))
       case .macaddr8: return .bytes(try HardwareAddress.parse(text, count: 8, typeName: "macaddr8"))
       case .timeTZ: return .bytes(try DateTimeParser(text, as: .timeTZ, settings: settings, now: now).zonedTime().held)
+      case .tsvector: return .bytes(try TextVector(parsing: text).held)
+      case .tsquery: return .bytes(try TextQuery(parsing: text).held)
+      case .jsonpath: return .bytes(try JSONPath(parsing: Array(text.utf8)[...]).held)
       default:
         if let held = try HeldBytes.parse(text, as: type.kind) { return .bytes(held) }
         return .bytes(try ByteaText.parse(text))
@@ -89,6 +92,7 @@ package enum TextFormat {
     if type.enumeration != nil, let names = settings.names { return try names.objectID(of: text, as: type) }
     if text == "-" { return 0 }
     if text.utf8.first?.isASCIIDigit == true, text.utf8.allSatisfy(\.isASCIIDigit) { return try parseOID(text) }
+    if type.isSearchName { return try SearchLanguage.named(text, as: type).oid(as: type) }
     guard let names = settings.names else {
       throw SQLError(.featureNotSupported, "names of type \(TypeCatalog.format(SQLType(type))) are not known here")
     }
@@ -118,6 +122,9 @@ package enum TextFormat {
     case .oid(let value):
       if type.kind.isObjectName {
         var name = value == 0 ? "-" : settings.names?.name(of: value, as: type.kind)
+        if type.kind.isSearchName, let language = SearchLanguage.with(oid: value, as: type.kind) {
+          name = language.name(as: type.kind)
+        }
         // Types are known without the catalog.
         if name == nil, type.kind == .regtype {
           name = TypeCatalog.kind(oid: value).map { TypeCatalog.format(SQLType($0)) }
@@ -148,6 +155,9 @@ package enum TextFormat {
         bytes.append(contentsOf: (address?.text(isNetwork: type.kind == .cidr) ?? "").utf8)
       case .macaddr, .macaddr8: bytes.append(contentsOf: HardwareAddress.text(value).utf8)
       case .timeTZ: ZonedTime(held: value)?.write(into: &bytes)
+      case .tsvector: (try? TextVector(held: value))?.write(into: &bytes)
+      case .tsquery: (try? TextQuery(held: value))?.write(into: &bytes)
+      case .jsonpath: bytes += value.dropFirst()
       default:
         if let text = HeldBytes.text(value, as: type.kind) { return bytes.append(contentsOf: text) }
         ByteaText.write(value, as: settings.byteaOutput, into: &bytes)

@@ -81,8 +81,9 @@ package enum TypeCatalog {
       .regcollation, .inet, .cidr, .macaddr, .macaddr8, .timeTZ, .int4Range, .numRange, .tsRange, .tstzRange,
       .dateRange,
       .int8Range, .record,
-      // cid, refcursor, cstring, regconfig, regdictionary
-      TypeKind(29, .oid), TypeKind(1790, .text), TypeKind(2275, .text), TypeKind(3734, .oid), TypeKind(3769, .oid),
+      // cid, refcursor, cstring
+      TypeKind(29, .oid), TypeKind(1790, .text), TypeKind(2275, .text),
+      .tsvector, .tsquery, .jsonpath, .regconfig, .regdictionary,
     ]
     return Dictionary(uniqueKeysWithValues: (kinds + TypeKind.further).map { ($0.oid, $0.representation) })
   }()
@@ -283,7 +284,7 @@ extension TypeKind {
     switch self {
     case .regproc, .regprocedure, .regoper, .regoperator, .regclass, .regtype, .regnamespace, .regrole, .regcollation:
       true
-    default: enumeration != nil
+    default: enumeration != nil || isSearchName
     }
   }
 }

@@ -14,3 +14,5 @@ struct catalog_table catalog_aggregates(void);
 struct catalog_table catalog_relations(void);
 struct catalog_table catalog_operator_classes(void);
 struct catalog_table catalog_keywords(void);
+struct catalog_table catalog_stop_words(void);
+struct catalog_table catalog_accents(void);

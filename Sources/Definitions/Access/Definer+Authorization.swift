@@ -118,7 +118,7 @@ extension Definer {
     }
     for constraint in constraints {
       switch constraint.kind {
-      case .unique, .primaryKey, .deferrablePrimaryKey: try requireCreation(in: table.schema)
+      case .unique, .primaryKey, .deferrablePrimaryKey, .exclusion: try requireCreation(in: table.schema)
       default: break
       }
       try authorize(constraint)

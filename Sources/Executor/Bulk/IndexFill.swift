@@ -42,7 +42,7 @@ package struct IndexFill: Sendable {
     let maker = IndexEntries(of: index, on: table)
     var scan = WholeScan(of: table, positions: index.columnsUsed(of: table), in: transaction, deadline: deadline)
     while let count = try await scan.next({ row throws(SQLError) in
-      if let entry = try maker.entry(for: row) { try writer.add(entry) }
+      for entry in try maker.entries(for: row) { try writer.add(entry) }
     }) {
       scanned(count)
       if try await !writer.makeRoom() { try await ingest() }

@@ -56,6 +56,8 @@ package final class TableLoad: Sendable {
     guard catalog.tables[table.id]?.version == table.version, table.indexes.allSatisfy({ $0.state == .ready }) else {
       return nil
     }
+    // Each row has to be compared with the others.
+    if table.indexes.contains(where: \.isExclusion) { return nil }
     let isDeferrable =
       table.indexes.contains(where: \.deferral.isDeferrable)
       || table.foreignKeys.contains(where: \.deferral.isDeferrable)

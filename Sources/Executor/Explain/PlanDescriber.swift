@@ -288,7 +288,7 @@ package struct PlanDescriber {
     var rows = node("Bitmap Heap Scan", on: shownName(table), width: width(of: table))
     rows.members += [("Relation Name", table.name), ("Alias", table.name)]
     rows.addFilter("Storage Filter", filter, besides: [], deparser(table.columns.map(\.name)))
-    rows.children = [union]
+    rows.children = ways.count == 1 ? union.children : [union]
     return rows
   }
 
@@ -310,7 +310,7 @@ package struct PlanDescriber {
 
   /// A read of entries, and of the rows that they lead to.
   private func scan(_ path: IndexPath, filter: Expression?, isIndexOnly: Bool) -> ExplainNode {
-    if path.others.isEmpty { return scan(alone: path, filter: filter, isIndexOnly: isIndexOnly) }
+    if path.isOneRead { return scan(alone: path, filter: filter, isIndexOnly: isIndexOnly) }
     return scan(path.table, anyOf: [.index(path)] + path.others, filter: filter)
   }
 
@@ -325,7 +325,8 @@ package struct PlanDescriber {
         ("Relation Name", path.table.name), ("Alias", path.table.name),
       ],
       rows: 0, width: width(of: path.table))
-    let conditions = path.keys.isWhole ? [] : conditions(of: path.keys, path.relation, entries)
+    let terms = path.termCondition?.conjuncts.map { deparser(path.table.columns.map(\.name)).text($0) }
+    let conditions = terms ?? (path.keys.isWhole ? [] : conditions(of: path.keys, path.relation, entries))
     if !conditions.isEmpty { node.details.append(.init(name: "Index Cond", value: .text(conditions.shown))) }
     if isIndexOnly {
       node.addFilter("Storage Filter", filter, besides: conditions, entries)

@@ -40,6 +40,9 @@ package enum FunctionCatalog {
     return (try? resolveOperator(name, left: type, right: type))?.function
   }
 
+  /// The name of the operator that a function stands behind.
+  package static func operatorName(of function: FunctionID) -> String? { tables.operatorsByFunction[function]?.name }
+
   /// The operator that holds exactly when `function` does not, and the one with its operands swapped.
   package static func negator(of function: FunctionID) -> FunctionID? { related(to: function, by: \.negator) }
   package static func commutator(of function: FunctionID) -> FunctionID? { related(to: function, by: \.commutator) }
@@ -66,7 +69,7 @@ package enum FunctionCatalog {
     private var routines: [Routine: BuiltinFunction.Implementation] = [:]
 
     init() {
-      operators = BuiltinOperator.readAll() + BuiltinOperator.collated
+      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + SearchExtensions.operators
       for definition in operators {
         if definition.right != .any { operatorsByName[definition.name, default: []].append(definition) }
         operatorsByID[definition.oid] = definition
@@ -101,6 +104,7 @@ package enum FunctionCatalog {
       defineCollatedFunctions()
       defineArrayFunctions()
       defineSetFunctions()
+      defineSearchFunctions()
       defineSystemFunctions()
       readFunctions()
     }

@@ -132,7 +132,7 @@ struct Cast: Sendable {
     // And it always has the bits of an address.
     case .bytes where from.kind == .inet: return .text(try datum.network().text(isNetwork: true))
     default:
-      if from.kind.isObjectName, context.settings.names == nil {
+      if from.kind.isObjectName, !from.kind.isSearchName, context.settings.names == nil {
         throw SQLError(
           .featureNotSupported, "names of type \(from.kind.sqlName) are not known where the table's rows are",
           hint: "Read the rows in a subquery with OFFSET 0, and convert its result.")

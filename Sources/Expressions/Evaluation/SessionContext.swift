@@ -27,7 +27,14 @@ extension ByteWriter {
     write(session.settings.intervalStyleName)
     write(session.settings.timeZone.name)
     writeSigned(Int64(session.settings.extraFloatDigits))
-    write(session.settings.byteaOutput == .escape)
+    let search = session.settings.search
+    write(UInt8((session.settings.byteaOutput == .escape ? 1 : 0) | (search == SearchSettings() ? 0 : 16)))
+    if search != SearchSettings() {
+      writeFixed(search.configurationOID)
+      for limit in [search.similarity, search.wordSimilarity, search.strictWordSimilarity] {
+        writeFixed(limit.bitPattern)
+      }
+    }
     let names = session.settings.names
     var (left, described): ([SQLType], [UInt32: SQLType]) = (Array(types), [:])
     while let type = left.popLast() {
@@ -61,7 +68,15 @@ extension ByteReader {
     else { throw .malformed(what: "session settings") }
     settings.timeZone = zone
     settings.extraFloatDigits = Int(digits)
-    settings.byteaOutput = try readBool() ? .escape : .hex
+    let flags = try readByte()
+    guard flags & ~17 == 0 else { throw .malformed(what: "session settings") }
+    settings.byteaOutput = flags & 1 != 0 ? .escape : .hex
+    if flags & 16 != 0 {
+      settings.search.configurationOID = try readFixed()
+      settings.search.similarity = Double(bitPattern: try readFixed())
+      settings.search.wordSimilarity = Double(bitPattern: try readFixed())
+      settings.search.strictWordSimilarity = Double(bitPattern: try readFixed())
+    }
     var labels: [TypeKind: [EnumerationLabel]] = [:]
     var composites: [UInt32: [RecordValue.Field]] = [:]
     for _ in 0..<(try readCount(minimumSize: 2)) {

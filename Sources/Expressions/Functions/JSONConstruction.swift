@@ -144,7 +144,7 @@ private func jsonText(_ array: ArrayValue, _ context: EvaluationContext, separat
 }
 
 /// The text inside the quotes.
-private func jsonPlainText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext) -> String {
+func jsonPlainText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext) -> String {
   switch value {
   case .bool(let flag): return flag ? "true" : "false"
   case .date, .timestamp, .timestampTZ:

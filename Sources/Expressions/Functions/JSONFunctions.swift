@@ -208,7 +208,7 @@ extension JSONValue {
 }
 
 /// Without blanks, as `json_strip_nulls` writes it.
-private func compactJSON(_ value: JSONValue) -> String {
+func compactJSON(_ value: JSONValue) -> String {
   switch value {
   case .object(let members):
     "{" + members.map { quotedJSON($0.name) + ":" + compactJSON($0.value) }.joined(separator: ",") + "}"

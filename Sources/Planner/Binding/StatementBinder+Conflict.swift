@@ -60,7 +60,7 @@ extension StatementBinder {
   private mutating func arbiter(
     of syntax: OnConflictSyntax, _ table: TableDescriptor, _ scope: Scope
   ) throws(SQLError) -> ConflictArbiter {
-    let indexes = table.indexes.filter { $0.isUnique && $0.state.isReadable }
+    let indexes = table.indexes.filter { ($0.isUnique || $0.isExclusion) && $0.state.isReadable }
     if let name = syntax.constraint {
       if table.hasUserKey, name == table.primaryKey.constraintName {
         for position in table.userKeyPositions { context.authorize(reading: scope.columns[position]) }
@@ -71,6 +71,9 @@ extension StatementBinder {
           .undefinedObject, "constraint \"\(name)\" for table \"\(table.name)\" does not exist", at: nil)
       }
       try requireImmediate([index])
+      guard syntax.assignments == nil || index.isUnique else {
+        throw SQLError(.wrongObjectType, "ON CONFLICT DO UPDATE not supported with exclusion constraints")
+      }
       for position in index.userKeys(of: table).compactMap(\.column) {
         context.authorize(reading: scope.columns[position])
       }
@@ -100,7 +103,8 @@ extension StatementBinder {
     let arbiter = ConflictArbiter(
       hasPrimaryKey: table.hasUserKey && isMeant(table.userKeyPositions.map { .column($0, table.columns[$0].type) }),
       indexes: indexes.filter {
-        isMeant($0.userKeys(of: table).map(\.expression.withoutRecord)) && planner.impliesPredicate(of: $0, condition)
+        $0.isUnique && isMeant($0.userKeys(of: table).map(\.expression.withoutRecord))
+          && planner.impliesPredicate(of: $0, condition)
       },
       isNamed: true)
     try requireImmediate(arbiter.indexes)

@@ -111,7 +111,7 @@ struct AccessPlanner {
       of: own.keys, isOneRow: own.keys.isPoints && !own.keys.hasSpan, isSorted: isSorted(table, own.keys, nil),
       needsNoLookup: true,
       isUnique: false)
-    for index in table.indexes where index.state.isReadable {
+    for index in table.indexes where index.state.isReadable && !index.isInverted {
       guard let relation = catalog.tables[index.relation], impliesPredicate(of: index, condition) else { continue }
       let translation = IndexTranslation(index, of: table)
       let path = self.path(index, relation, condition, translation)
@@ -126,6 +126,12 @@ struct AccessPlanner {
       guard merit.isWorthALookup, bestMerit < merit else { continue }
       best = .index(path)
       bestMerit = merit
+    }
+    if !bestMerit.isOneRow, let path = invertedPath(for: condition),
+      !(bestMerit.equalityCount > 0 || bestMerit.isBounded)
+        || !leadsToFew(best, condition, hasEquality: bestMerit.equalityCount > 0)
+    {
+      return (.index(path), Merit(equalityCount: max(1, bestMerit.equalityCount), isBounded: true))
     }
     return (best, bestMerit)
   }

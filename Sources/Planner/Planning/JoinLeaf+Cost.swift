@@ -25,7 +25,7 @@ extension RowEstimator {
     let isByIndex: Bool
     switch AccessPlanner(table: table, catalog: catalog).access(for: probe) {
     case .table(let keys, _) where !keys.isWhole(of: table): isByIndex = false
-    case .index(let path) where !path.keys.isWhole(of: table): isByIndex = true
+    case .index(let path) where path.termCondition != nil || !path.keys.isWhole(of: table): isByIndex = true
     case .table, .index: return nil
     }
     let count = rowCount(of: table)
@@ -42,7 +42,7 @@ extension RowEstimator {
       let isWhole =
         switch AccessPlanner(table: table, catalog: catalog).access(for: query.filter) {
         case .table(let keys, _): keys.isWhole(of: table)
-        case .index(let path): path.keys.isWhole(of: table)
+        case .index(let path): path.termCondition == nil && path.keys.isWhole(of: table)
         }
       // By a key, a few more than those that pass the other conditions.
       return isWhole ? rows : min(rows, inputRows(of: query) * 3)

@@ -52,7 +52,8 @@ package struct JoinPlanner {
       switch join.kind {
       case .inner:
         let (own, rest) = split(
-          (conditions + join.conditions).strengthened(for: join.left.leaves + join.right.leaves),
+          (conditions + join.conditions).map(tree.inliningScalars).strengthened(
+            for: join.left.leaves + join.right.leaves),
           within: leftPlaces.union(rightPlaces))
         let left = push(own, into: join.left)
         let right = push(left.rest, into: join.right)

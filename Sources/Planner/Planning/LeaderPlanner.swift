@@ -153,7 +153,7 @@ package struct LeaderPlanner {
 
   /// The output rows of a query of one table, whose way to them is chosen.
   mutating func scan(of plan: SelectPlan, alias: String?) -> PlanNode? {
-    guard let access = TableScan.Access(plan.source) else { return nil }
+    guard let access = TableScan.Access(plan.source), !access.searchesTerms else { return nil }
     return PlanNode.shaping(plan) { scan(access, $0, of: plan, alias: alias) }
   }
 

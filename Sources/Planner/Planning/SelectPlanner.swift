@@ -46,7 +46,7 @@ package enum SelectPlanner {
       // Of rows that are to be locked, the entries are not enough: others wait for the rows.
       covers: { query.locking == nil && translated(query, $0) != nil })
     switch access {
-    case .index(let path) where !path.others.isEmpty:
+    case .index(let path) where !path.isOneRead:
       (plan.source, plan.direction) = (.index(path), nil)
     case .table(let keys, let filter):
       plan.direction = direction(plan, table, keys, nil)

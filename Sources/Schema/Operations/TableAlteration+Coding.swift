@@ -63,6 +63,7 @@ extension ByteReader {
       hashColumnCount: try readNarrow(), sharding: try readSharding(),
       tablespace: try readOptional { reader throws(CodingError) in try reader.readTableID() })
     (new.deferral, new.isPrimaryKey) = (index.deferral, index.isPrimaryKey)
+    new.method = index.method
     new.emptyTable = try readOptional { reader throws(CodingError) in
       NewIndex.EmptyTable(catalogVersion: try reader.readVarint(), time: HybridTime(rawValue: try reader.readVarint()))
     }

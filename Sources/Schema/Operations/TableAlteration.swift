@@ -18,6 +18,7 @@ package struct NewIndex: Sendable {
   package var tablespace: TableID?
   package var deferral = ConstraintDeferral.never
   package var isPrimaryKey = false
+  package var method: IndexMethod?
   /// Set where the index needs no entries.
   package var emptyTable: EmptyTable?
 
@@ -55,12 +56,13 @@ package struct NewIndex: Sendable {
       relation: relation, name: name, isUnique: isUnique, nullsAreEqual: nullsAreEqual, isConstraint: isConstraint,
       keys: keys, includes: includes, predicate: predicate, state: state)
     (index.deferral, index.isPrimaryKey) = (deferral, isPrimaryKey)
+    index.method = method
     return index
   }
 
   /// The relation of the index, in the schema of its table.
   package func relation(_ id: TableID, of table: TableDescriptor, storage: StorageID) -> TableDescriptor {
-    let layout = IndexLayout(keys: keys, includes: includes, isUnique: isUnique, of: table)
+    let layout = descriptor(relation: id, state: .ready).layout(of: table)
     var relation = TableDescriptor(
       id: id, schema: table.schema, name: name, version: 1, columns: layout.columns,
       primaryKey: PrimaryKey(

@@ -17,6 +17,8 @@ extension TabletLeader {
   }
 
   private static let followingBytesMax = 1 << 20
+  private static let invertedRowBytesMax = 32 << 10
+  private static let invertedEntriesMax = 10_000
 
   /// Changes nothing.
   /// - Throws: where the gateway has to do it.
@@ -71,12 +73,24 @@ extension TabletLeader {
     let codec = index.relation.codec
     func entry(of row: Row?) throws(SQLError) -> DocumentWrite? {
       guard let row, let entry = try index.rule.entry(for: row) else { return nil }
+      return try write(entry)
+    }
+    func write(_ entry: Row) throws(SQLError) -> DocumentWrite {
       var packed: [UInt8] = []
       try codec.encode(entry, into: &packed)
       return DocumentWrite(documentKey: try codec.table.documentKey(for: entry), packedRow: packed)
     }
     var (gone, writes) = (Set<[UInt8]>(), [DocumentWrite]())
     for change in changes {
+      if index.rule.index.isInverted {
+        // Taking large values apart would hold up the loop.
+        try require([change.old, change.new].allSatisfy { $0?.sizeEstimate ?? 0 <= Self.invertedRowBytesMax })
+        let difference = try index.rule.difference(of: change)
+        for entry in difference.gone { gone.insert(try codec.table.documentKey(for: entry)) }
+        for entry in difference.new { writes.append(try write(entry)) }
+        try require(gone.count + writes.count <= Self.invertedEntriesMax)
+        continue
+      }
       let (old, new) = (try entry(of: change.old), try entry(of: change.new))
       if old?.documentKey == new?.documentKey, old?.packedRow == new?.packedRow { continue }
       if let old { gone.insert(old.documentKey) }

@@ -24,13 +24,14 @@ struct IndexComparison {
 
   mutating func expect(entriesOf rows: [Row]) throws(SQLError) {
     for row in rows {
-      guard let entry = try maker.entry(for: row) else { continue }
-      let (bytes, hash, bucket) = try digest(entry)
-      if focus == nil {
-        sums[bucket] &+= hash
-        expectedCount += 1
-      } else if bucket == focus {
-        missing[bytes] = entry
+      for entry in try maker.entries(for: row) {
+        let (bytes, hash, bucket) = try digest(entry)
+        if focus == nil {
+          sums[bucket] &+= hash
+          expectedCount += 1
+        } else if bucket == focus {
+          missing[bytes] = entry
+        }
       }
     }
   }

@@ -459,8 +459,7 @@ CREATE INDEX
 
 CREATE INDEX ON t USING gin (k);
 ----
-ERROR: 0A000: the index method "gin" is not supported
-HINT: Leave it out: an index is ordered, like a btree.
+CREATE INDEX
 
 CREATE INDEX ON t (k text_ops);
 ----
@@ -506,11 +505,12 @@ t_k_idx
 t_k_idx1
 t_k_idx2
 t_k_idx3
+t_k_idx4
 t_lower
 t_n
 t_pkey
 t_some
-SELECT 8
+SELECT 9
 
 TRUNCATE t;
 ----

@@ -1201,9 +1201,14 @@ FROM pg_catalog.pg_am
 ORDER BY 1;
 ----
 Name:name|Type:text
+brin|Index
 btree|Index
+gin|Index
+gist|Index
+hash|Index
 heap|Table
-SELECT 2
+spgist|Index
+SELECT 7
 
 # \dO
 SELECT n.nspname AS "Schema",

@@ -21,7 +21,7 @@ extension MemoryDataPlane {
           continue
         }
         let maker = IndexEntries(of: index, on: table)
-        let expected = (rows[table.storage] ?? [:]).values.compactMap { (try? maker.entry(for: $0)) ?? nil }.map(shown)
+        let expected = (rows[table.storage] ?? [:]).values.flatMap { (try? maker.entries(for: $0)) ?? [] }.map(shown)
           .sorted()
         let entries = (rows[relation.storage] ?? [:]).values.map(shown).sorted()
         if expected != entries {

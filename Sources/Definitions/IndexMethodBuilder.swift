@@ -1,0 +1,112 @@
+import Expressions
+import Keys
+import Schema
+import Syntax
+import SystemCatalog
+import Values
+
+extension IndexMethod {
+  /// Finds the operator classes of an index's keys. Nil for a plain btree.
+  init?(_ syntax: CreateIndexSyntax, keys: [IndexKey]) throws(SQLError) {
+    let options = try Self.options(syntax.options, known: syntax.method.parameters)
+    let isExclusion = syntax.keys.first?.exclusionOperator != nil
+    guard syntax.method != .btree || isExclusion else { return nil }
+    let lacks: [(Bool, String)] = [
+      (syntax.isUnique, "unique indexes"),
+      (keys.count > 1 && [.hash, .spgist].contains(syntax.method), "multicolumn indexes"),
+      (!syntax.includes.isEmpty && [.hash, .gin, .brin].contains(syntax.method), "included columns"),
+      (isExclusion && [.gin, .brin].contains(syntax.method), "exclusion constraints"),
+      (syntax.keys.contains(where: \.isHashed) || syntax.split != nil, "HASH or SPLIT"),
+    ]
+    if let (_, feature) = lacks.first(where: \.0) {
+      throw SQLError(.featureNotSupported, "access method \"\(syntax.method)\" does not support \(feature)")
+    }
+    self.init(name: syntax.method, keys: [], options: options)
+    for (given, key) in zip(syntax.keys, keys) {
+      let parameters = try Self.options(
+        given.classOptions, known: ["siglen", "values_per_range", "n_distinct_per_range", "false_positive_rate"])
+      self.keys.append(try self.key(given.operatorClass, parameters, given.exclusionOperator, for: key.expression.type))
+    }
+  }
+
+  /// The same for keys of other types. A standard class gives way to that of the new type.
+  func rebound(to types: [SQLType]) throws(SQLError) -> IndexMethod {
+    var method = self
+    method.keys = try zip(keys, types.suffix(keys.count)).map { old, type throws(SQLError) in
+      let named = OperatorClass.with(oid: old.operatorClass).flatMap { $0.isStandard ? nil : $0.name }
+      return try key(named, old.options, old.exclusionOperator, for: type)
+    }
+    return method
+  }
+
+  private func key(_ className: String?, _ options: [String], _ exclusion: String?, for type: SQLType) throws(SQLError)
+    -> Key
+  {
+    let typeName = TypeCatalog.format(SQLType(type.kind))
+    let named = className.flatMap { wanted in OperatorClass.all.first { $0.method == name && $0.name == wanted } }
+    if let className, named == nil {
+      throw SQLError(.undefinedObject, "operator class \"\(className)\" does not exist for access method \"\(name)\"")
+    }
+    guard let chosen = named ?? OperatorClass.standard(for: type.kind, name) else {
+      throw SQLError(
+        .undefinedObject, "data type \(typeName) has no default operator class for access method \"\(name)\"",
+        hint: "You must specify an operator class for the index or define a default operator class for the data type.")
+    }
+    guard chosen.accepts(type.kind) else {
+      throw SQLError(.datatypeMismatch, "operator class \"\(chosen.name)\" does not accept data type \(typeName)")
+    }
+    guard let terms = chosen.terms else { throw .unsupported("the operator class \"\(chosen.name)\"") }
+    if terms == .value || terms == .elements { try KeyEncoder.requireOrder(of: type) }
+    if let exclusion { try require(exclusion, of: type, chosen, terms) }
+    return Key(operatorClass: chosen.oid, options: options, terms: terms, exclusionOperator: exclusion)
+  }
+
+  private func require(_ exclusion: String, of type: SQLType, _ chosen: OperatorClass, _ terms: TermKind)
+    throws(SQLError)
+  {
+    let test = try FunctionCatalog.bindOperator(exclusion, left: .column(0, type), right: .column(1, type))
+    let shown =
+      "operator \(exclusion)(\(TypeCatalog.format(SQLType(type.kind))),\(TypeCatalog.format(SQLType(type.kind))))"
+    guard case .call(let function, _, _) = test, FunctionCatalog.commutator(of: function) == function else {
+      throw SQLError(
+        .wrongObjectType, "\(shown) is not commutative",
+        detail: "Only commutative operators can be used in exclusion constraints.")
+    }
+    guard terms.operators.contains(exclusion) || exclusion == "<>" && name == .gist && terms == .value else {
+      throw SQLError(.wrongObjectType, "\(shown) is not a member of operator family \"\(chosen.name)\"")
+    }
+    guard test.volatility == .immutable else { throw .unsupported("\(shown) in an exclusion constraint") }
+  }
+
+  private static func options(_ given: [OptionSyntax], known: [String]) throws(SQLError) -> [String] {
+    try given.map { option throws(SQLError) -> String in
+      guard known.contains(option.name) else {
+        throw SQLError(.invalidParameterValue, "unrecognized parameter \"\(option.name)\"")
+      }
+      let value =
+        switch option.value {
+        case .text(let text): text
+        case .number(let number): String(number)
+        case .none, .list, .star: "true"
+        }
+      guard Double(value) != nil || value == "auto" || (try? TextFormat.parse(value, as: .boolean, now: 0)) != nil
+      else {
+        throw SQLError(.invalidParameterValue, "invalid value for option \"\(option.name)\": \(value)")
+      }
+      return "\(option.name)=\(value)"
+    }
+  }
+}
+
+extension IndexMethod.Name {
+  /// Its storage parameters. They say how PostgreSQL fills pages, and there are none here.
+  fileprivate var parameters: [String] {
+    switch self {
+    case .btree: ["fillfactor", "deduplicate_items"]
+    case .hash, .spgist: ["fillfactor"]
+    case .gist: ["fillfactor", "buffering"]
+    case .gin: ["fastupdate", "gin_pending_list_limit"]
+    case .brin: ["pages_per_range", "autosummarize"]
+    }
+  }
+}

@@ -1,0 +1,113 @@
+import Expressions
+import Keys
+import Values
+
+/// How an inverted index takes the values of one key apart, and which operators that serves. The raw values and the terms are stored.
+package enum TermKind: UInt8, Sendable {
+  /// The value itself, in its order.
+  case value = 1
+  /// The elements of an array; the empty term if it has none.
+  case elements = 2
+  /// `jsonb_ops`: as `jsonPaths`, and the keys at the top.
+  case json = 3
+  /// `jsonb_path_ops`: each scalar with the keys that lead to it.
+  case jsonPaths = 4
+  case lexemes = 5
+  case trigrams = 6
+  /// A range or a network: its size and its start.
+  case interval = 7
+
+  /// The operators that it serves, with the key on their left.
+  package var operators: [String] {
+    switch self {
+    case .value: ["=", "<", "<=", ">", ">="]
+    case .elements: ["@>", "<@", "&&", "="]
+    case .json: ["@>", "@?", "@@", "?", "?|", "?&"]
+    case .jsonPaths: ["@>", "@?", "@@"]
+    case .lexemes: ["@@", "@@@"]
+    case .trigrams: ["~~", "~~*", "~", "~*", "=", "%", "%>", "%>>"]
+    case .interval: ["&&", "@>", "<@", "-|-", "=", ">>=", "<<="]
+    }
+  }
+
+  /// The terms of a value that is not NULL.
+  func terms(of value: Datum, as type: SQLType) throws(SQLError) -> [IndexTerm] {
+    switch (self, value) {
+    case (.value, _): return [try Self.ordered(value, as: type)]
+    case (.elements, .array(let array)):
+      let terms = try Self.elements(of: array)
+      return terms.isEmpty ? [[]] : terms
+    case (.json, .jsonb(let text)), (.jsonPaths, .jsonb(let text)):
+      return JSONTerms.all(of: try JSONValue.parse(text), withKeys: self == .json)
+    case (.lexemes, .bytes(let held)): return try TextVector(held: held).lexemes.map { Array($0.word) }
+    case (.trigrams, .text(let text)): return Trigram.all(of: text).map(\.bytes)
+    case (.interval, _): return [IntervalTerms(value)?.term ?? []]
+    default: throw SQLError(.internalError, "a key of an index is not held as its operator class says")
+    }
+  }
+
+  /// The rows for which `key operator value` can be true.
+  package func query(_ name: String, _ value: Datum, as type: SQLType, _ settings: SearchSettings) throws(SQLError)
+    -> TermQuery
+  {
+    switch (self, value) {
+    case (_, .null): return .nothing
+    case (.value, _):
+      let term = try Self.ordered(value, as: type)
+      return .any([TermRange(first: name.hasPrefix("<") ? [] : term, last: name.hasPrefix(">") ? [0xff] : term)])
+    case (.elements, .array(let array)):
+      let terms = TermQuery.terms(try Self.elements(of: array))
+      if name == "<@" || name == "=" && terms.isEmpty { return .or(terms + [.term([])]) }
+      return name == "&&" ? .or(terms) : .and(terms)
+    case (.json, _), (.jsonPaths, _): return try JSONTerms.query(name, value, withKeys: self == .json)
+    case (.lexemes, .bytes(let held)): return Self.query(try TextQuery(held: held))
+    case (.trigrams, .text(let text)): return Self.query(name, text, settings)
+    case (.interval, _): return IntervalTerms.query(name, IntervalTerms(value))
+    default: return .all
+    }
+  }
+
+  /// Integers of all widths have the same terms.
+  static func ordered(_ value: Datum, as type: SQLType) throws(SQLError) -> IndexTerm {
+    var term: IndexTerm = []
+    switch value {
+    case .int2(let number): return try ordered(.int8(Int64(number)), as: .int8)
+    case .int4(let number): return try ordered(.int8(Int64(number)), as: .int8)
+    default: try KeyEncoder.append(value, type: type, descending: false, into: &term)
+    }
+    return term
+  }
+
+  private static func elements(of array: ArrayValue) throws(SQLError) -> [IndexTerm] {
+    var terms: [IndexTerm] = []
+    for element in array.elements where !element.isNull {
+      terms.append(try ordered(element, as: SQLType(array.elementType)))
+    }
+    return terms
+  }
+
+  private static func query(_ query: TextQuery) -> TermQuery {
+    let found: TermQuery? = query.fold(
+      operand: { .any([TermRange(first: Array($0.word), last: Array($0.word) + ($0.isPrefix ? [0xff] : []))]) },
+      not: { _ in .all },
+      binary: { item, left, right in left = item == .or ? .or([left, right]) : .and([left, right]) })
+    return found ?? .nothing
+  }
+
+  private static func query(_ name: String, _ text: String, _ settings: SearchSettings) -> TermQuery {
+    let trigrams =
+      switch name {
+      case "~~", "~~*": Trigram.needed(byLike: text)
+      case "~", "~*": Trigram.needed(byRegularExpression: text)
+      default: Trigram.all(of: text)
+      }
+    let terms = TermQuery.terms(trigrams.map(\.bytes))
+    guard name.hasPrefix("%") else { return .and(terms) }
+    // No similarity exceeds the share of the text's trigrams that a row has.
+    let threshold =
+      name == "%" ? settings.similarity : name == "%>" ? settings.wordSimilarity : settings.strictWordSimilarity
+    guard threshold > 0, threshold <= 1 else { return .all }
+    return terms.isEmpty
+      ? .nothing : .atLeast(max(1, Int((threshold * Double(terms.count) * 0.999_999).rounded(.up))), terms)
+  }
+}

@@ -1,0 +1,98 @@
+import Schema
+import Values
+
+/// A row of `pg_opclass`.
+package struct OperatorClass: Sendable {
+  package var oid: UInt32
+  package var method: IndexMethod.Name
+  package var name: String
+  var family: UInt32
+  var familyName: String
+  var type: UInt32
+  package var isStandard: Bool
+  /// The extension that brings it.
+  package var origin: String?
+
+  package static let all: [OperatorClass] =
+    CatalogTable.operatorClasses.rows { row in
+      OperatorClass(
+        oid: row.number(), method: IndexMethod.Name(rawValue: row.text()) ?? .btree, name: row.text(),
+        family: row.number(),
+        familyName: row.text(), type: row.number(), isStandard: row.flag())
+    } + ofExtensions
+
+  /// Descriptors have these object ids: a new type goes at the end of the list.
+  private static let ofExtensions: [OperatorClass] = {
+    func made(_ oid: Int, _ method: IndexMethod.Name, _ name: String, _ type: TypeKind, _ origin: String)
+      -> OperatorClass
+    {
+      OperatorClass(
+        oid: UInt32(oid), method: method, name: name, family: UInt32(oid), familyName: name, type: type.oid,
+        isStandard: origin != "pg_trgm", origin: origin)
+    }
+    let scalars: [TypeKind] = [
+      .int2, .int4, .int8, .float4, .float8, .numeric, .oid, .timestamp, .timestampTZ, .time, .timeTZ, .date, .interval,
+      .text,
+      .char, .bytea, .uuid, .boolean, .macaddr, .macaddr8, .inet, .anyEnum,
+    ]
+    var all = [
+      made(15_200, .gin, "gin_trgm_ops", .text, "pg_trgm"), made(15_201, .gist, "gist_trgm_ops", .text, "pg_trgm"),
+    ]
+    for (place, type) in scalars.enumerated() {
+      let name = type == .anyEnum ? "enum" : TypeCatalog.entry(type).internalName
+      all.append(made(15_210 + place, .gin, "\(name)_ops", type, "btree_gin"))
+      all.append(made(15_260 + place, .gist, "gist_\(name)_ops", type, "btree_gist"))
+    }
+    return all
+  }()
+
+  package static func with(oid: UInt32) -> OperatorClass? { all.first { $0.oid == oid } }
+
+  /// The class that an index on a type has where none is named.
+  package static func standard(for kind: TypeKind, _ method: IndexMethod.Name = .btree) -> OperatorClass? {
+    all.first { $0.method == method && $0.isStandard && $0.accepts(kind) }
+  }
+
+  package func accepts(_ kind: TypeKind) -> Bool {
+    let general: TypeKind =
+      switch kind {
+      case .varchar: .text
+      case .cidr: .inet
+      case _ where kind.element != nil && !kind.isVector: .anyArray
+      case _ where kind.enumeration != nil: .anyEnum
+      case _ where kind.rangeSubtype != nil: .anyRange
+      case _ where kind.isObjectName: .oid
+      default: kind
+      }
+    return type == general.oid
+  }
+
+  /// How an index of ours serves its operators; nil where none does.
+  package var terms: TermKind? {
+    switch (method, name) {
+    case (.gin, "array_ops"): .elements
+    case (.gin, "jsonb_ops"): .json
+    case (.gin, "jsonb_path_ops"): .jsonPaths
+    case (.gin, "tsvector_ops"), (.gist, "tsvector_ops"): .lexemes
+    case (_, "gin_trgm_ops"), (_, "gist_trgm_ops"): .trigrams
+    case (.gist, "range_ops"), (.spgist, "range_ops"), (.gist, "inet_ops"), (.spgist, "inet_ops"): .interval
+    case (_, "range_inclusion_ops"), (_, "inet_inclusion_ops"): .interval
+    case (.gist, "tsquery_ops"): nil
+    default: .value
+    }
+  }
+}
+
+extension IndexMethod.Name {
+  /// Its row of `pg_am`.
+  var listed: (oid: UInt32, handler: String) {
+    switch self {
+    case .btree: (403, "bthandler")
+    case .hash: (405, "hashhandler")
+    case .gist: (783, "gisthandler")
+    case .gin: (2742, "ginhandler")
+    case .spgist: (4000, "spghandler")
+    case .brin: (3580, "brinhandler")
+    }
+  }
+}
