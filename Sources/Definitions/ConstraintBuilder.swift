@@ -59,7 +59,7 @@ struct ConstraintBuilder {
     }
     let includes = try self.includes(syntax.includes, at: at)
     try checkCount(keys.count + includes.count)
-    let method = try IndexMethod(syntax, keys: keys)
+    let method = try IndexMethod(syntax, keys: keys, in: context.catalog)
     let isExclusion = method?.isExclusion ?? false
     let name =
       syntax.name
@@ -177,7 +177,7 @@ struct ConstraintBuilder {
     if case .collate(let operand, _, _) = syntax.expression, case .column = bound {
       var plain = syntax
       plain.expression = operand
-      return try key(plain, at: location)
+      return try key(plain, at: location, isOrdered: isOrdered)
     }
     try FunctionCatalog.requireCollation(of: bound.type.kind)
     try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)

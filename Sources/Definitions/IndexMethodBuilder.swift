@@ -7,7 +7,7 @@ import Values
 
 extension IndexMethod {
   /// Finds the operator classes of an index's keys. Nil for a plain btree.
-  init?(_ syntax: CreateIndexSyntax, keys: [IndexKey]) throws(SQLError) {
+  init?(_ syntax: CreateIndexSyntax, keys: [IndexKey], in catalog: CatalogSnapshot) throws(SQLError) {
     let options = try Self.options(syntax.options, known: syntax.method.parameters)
     let isExclusion = syntax.keys.first?.exclusionOperator != nil
     guard syntax.method != .btree || isExclusion else { return nil }
@@ -25,29 +25,36 @@ extension IndexMethod {
     for (given, key) in zip(syntax.keys, keys) {
       let parameters = try Self.options(
         given.classOptions, known: ["siglen", "values_per_range", "n_distinct_per_range", "false_positive_rate"])
-      self.keys.append(try self.key(given.operatorClass, parameters, given.exclusionOperator, for: key.expression.type))
+      self.keys.append(
+        try self.key(given.operatorClass, parameters, given.exclusionOperator, for: key.expression.type, catalog))
     }
   }
 
   /// The same for keys of other types. A standard class gives way to that of the new type.
-  func rebound(to types: [SQLType]) throws(SQLError) -> IndexMethod {
+  func rebound(to types: [SQLType], in catalog: CatalogSnapshot) throws(SQLError) -> IndexMethod {
     var method = self
     method.keys = try zip(keys, types.suffix(keys.count)).map { old, type throws(SQLError) in
       let named = OperatorClass.with(oid: old.operatorClass).flatMap { $0.isStandard ? nil : $0.name }
-      return try key(named, old.options, old.exclusionOperator, for: type)
+      return try key(named, old.options, old.exclusionOperator, for: type, catalog)
     }
     return method
   }
 
-  private func key(_ className: String?, _ options: [String], _ exclusion: String?, for type: SQLType) throws(SQLError)
+  private func key(
+    _ className: String?, _ options: [String], _ exclusion: String?, for type: SQLType, _ catalog: CatalogSnapshot
+  ) throws(SQLError)
     -> Key
   {
     let typeName = TypeCatalog.format(SQLType(type.kind))
-    let named = className.flatMap { wanted in OperatorClass.all.first { $0.method == name && $0.name == wanted } }
+    let available = OperatorClass.all.filter { candidate in
+      candidate.method == name
+        && Extension.owning(candidate.oid).map { catalog.installed(extension: $0.name) != nil } ?? true
+    }
+    let named = available.first { $0.name == className }
     if let className, named == nil {
       throw SQLError(.undefinedObject, "operator class \"\(className)\" does not exist for access method \"\(name)\"")
     }
-    guard let chosen = named ?? OperatorClass.standard(for: type.kind, name) else {
+    guard let chosen = named ?? available.first(where: { $0.isStandard && $0.accepts(type.kind) }) else {
       throw SQLError(
         .undefinedObject, "data type \(typeName) has no default operator class for access method \"\(name)\"",
         hint: "You must specify an operator class for the index or define a default operator class for the data type.")

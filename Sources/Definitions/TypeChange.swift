@@ -134,7 +134,7 @@ struct TypeChange {
           expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
       }
       let types = index.keys.map { key in key.column.map { columns[$0].type } ?? key.expression.type }
-      index.method = try index.method?.rebound(to: types)
+      index.method = try index.method?.rebound(to: types, in: context.catalog)
       indexes.append(RebuiltIndex(index, in: context.catalog))
     }
   }

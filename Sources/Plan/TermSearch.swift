@@ -85,6 +85,9 @@ package struct TermSearch {
 extension TermKind {
   /// Whether a value of one type has terms that compare with those of a key of the other.
   fileprivate func compares(_ key: TypeKind, with value: TypeKind) -> Bool {
+    if key.equatesOtherBytes && key != .citext || value.equatesOtherBytes && value != .citext { return false }
+    if self == .labels { return value == .ltree }
+    if self == .value, key.order != nil || value.order != nil { return false }
     let families: [[TypeKind]] = [[.int2, .int4, .int8], [.text, .varchar]]
     return self != .value || key == value || families.contains { $0.contains(key) && $0.contains(value) }
   }
@@ -94,6 +97,7 @@ extension Expression {
   /// Operators take a `varchar` as `text`, and a `cidr` as `inet`.
   fileprivate var withoutRelabeling: Expression {
     guard case .cast(let operand, let type, _) = self,
+      operand.type.kind.order == nil,
       operand.type.kind == .varchar && type == .text || operand.type.kind == .cidr && type.kind == .inet
     else { return self }
     return operand

@@ -15,6 +15,9 @@ extension CatalogNames {
       let text = bytes[tokens[index].start..<tokens[index].end]
       if let name = name(ofMark: text) ?? qualifiedFunction(at: index, tokens, bytes) { return name }
       if let object = object(markedBy: text) { return name(of: object) }
+      if let named = OperatorClass.named(in: text), index > 0, tokens[index - 1].kind != .mark(UInt8(ascii: ".")) {
+        return qualifier(ofBuiltIn: named.oid) + named.name
+      }
       guard text.first == UInt8(ascii: "'"), let type = type(ofCastAt: index + 1, tokens, bytes) else { return nil }
       let format = bindingContext.format
       guard let value = try? TextFormat.parse(SQLText.unquoted(text), as: type, settings: format, now: 0) else {

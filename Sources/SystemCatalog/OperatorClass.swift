@@ -10,8 +10,6 @@ package struct OperatorClass: Sendable {
   var familyName: String
   var type: UInt32
   package var isStandard: Bool
-  /// The extension that brings it.
-  package var origin: String?
 
   package static let all: [OperatorClass] =
     CatalogTable.operatorClasses.rows { row in
@@ -21,14 +19,12 @@ package struct OperatorClass: Sendable {
         familyName: row.text(), type: row.number(), isStandard: row.flag())
     } + ofExtensions
 
-  /// Descriptors have these object ids: a new type goes at the end of the list.
+  /// Each has an id in the range of its extension. Descriptors have these ids: a new type goes at the end of the list.
   private static let ofExtensions: [OperatorClass] = {
-    func made(_ oid: Int, _ method: IndexMethod.Name, _ name: String, _ type: TypeKind, _ origin: String)
-      -> OperatorClass
-    {
+    func made(_ oid: Int, _ method: IndexMethod.Name, _ name: String, _ type: TypeKind) -> OperatorClass {
       OperatorClass(
         oid: UInt32(oid), method: method, name: name, family: UInt32(oid), familyName: name, type: type.oid,
-        isStandard: origin != "pg_trgm", origin: origin)
+        isStandard: !name.hasSuffix("_trgm_ops"))
     }
     let scalars: [TypeKind] = [
       .int2, .int4, .int8, .float4, .float8, .numeric, .oid, .timestamp, .timestampTZ, .time, .timeTZ, .date, .interval,
@@ -36,27 +32,35 @@ package struct OperatorClass: Sendable {
       .char, .bytea, .uuid, .boolean, .macaddr, .macaddr8, .inet, .anyEnum,
     ]
     var all = [
-      made(15_200, .gin, "gin_trgm_ops", .text, "pg_trgm"), made(15_201, .gist, "gist_trgm_ops", .text, "pg_trgm"),
+      made(15_200, .gin, "gin_trgm_ops", .text), made(15_201, .gist, "gist_trgm_ops", .text),
+      made(15_599, .hash, "citext_ops", .citext), made(15_698, .gin, "gin_hstore_ops", .hstore),
+      made(15_699, .gist, "gist_hstore_ops", .hstore), made(15_899, .gist, "gist_ltree_ops", .ltree),
     ]
     for (place, type) in scalars.enumerated() {
       let name = type == .anyEnum ? "enum" : TypeCatalog.entry(type).internalName
-      all.append(made(15_210 + place, .gin, "\(name)_ops", type, "btree_gin"))
-      all.append(made(15_260 + place, .gist, "gist_\(name)_ops", type, "btree_gist"))
+      all.append(made(15_210 + place, .gin, "\(name)_ops", type))
+      all.append(made(15_260 + place, .gist, "gist_\(name)_ops", type))
     }
     return all
   }()
 
   package static func with(oid: UInt32) -> OperatorClass? { all.first { $0.oid == oid } }
 
-  /// The class that an index on a type has where none is named.
-  package static func standard(for kind: TypeKind, _ method: IndexMethod.Name = .btree) -> OperatorClass? {
-    all.first { $0.method == method && $0.isStandard && $0.accepts(kind) }
+  /// The class that a btree on a type has where none is named.
+  static func standard(for kind: TypeKind) -> OperatorClass? {
+    all.first { $0.method == .btree && $0.isStandard && $0.accepts(kind) }
+  }
+
+  /// The class of an extension that a definition has to name, by that name.
+  static func named(in token: ArraySlice<UInt8>) -> OperatorClass? {
+    token.starts(with: "gi".utf8) ? ofExtensions.first { token.elementsEqual($0.name.utf8) } : nil
   }
 
   package func accepts(_ kind: TypeKind) -> Bool {
     let general: TypeKind =
       switch kind {
       case .varchar: .text
+      case .citext where terms == .trigrams: .text
       case .cidr: .inet
       case _ where kind.element != nil && !kind.isVector: .anyArray
       case _ where kind.enumeration != nil: .anyEnum
@@ -77,6 +81,8 @@ package struct OperatorClass: Sendable {
     case (_, "gin_trgm_ops"), (_, "gist_trgm_ops"): .trigrams
     case (.gist, "range_ops"), (.spgist, "range_ops"), (.gist, "inet_ops"), (.spgist, "inet_ops"): .interval
     case (_, "range_inclusion_ops"), (_, "inet_inclusion_ops"): .interval
+    case (_, "gin_hstore_ops"), (_, "gist_hstore_ops"): .pairs
+    case (_, "gist_ltree_ops"): .labels
     case (.gist, "tsquery_ops"): nil
     default: .value
     }

@@ -20,6 +20,16 @@ package struct Extension: Sendable {
   package static let all: [Extension] = [
     language,
     Extension(
+      name: "btree_gin", version: "1.3", comment: "support for indexing common datatypes in GIN", oids: 15_210..<15_260),
+    Extension(
+      name: "btree_gist", version: "1.7", comment: "support for indexing common datatypes in GiST",
+      oids: 15_260..<15_310),
+    Extension(
+      name: "pg_trgm", version: "1.6", comment: "text similarity measurement and index searching based on trigrams",
+      oids: 15_000..<15_210),
+    Extension(
+      name: "unaccent", version: "1.1", comment: "text search dictionary that removes accents", oids: 15_440..<15_450),
+    Extension(
       name: "citext", version: "1.6", comment: "data type for case-insensitive character strings", oids: 15_500..<15_600
     ),
     Extension(

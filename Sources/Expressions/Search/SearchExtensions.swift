@@ -44,8 +44,8 @@ enum SearchExtensions {
     var all = [
       signature(15_030, "show_trgm", [.text], .textArray), signature(15_031, "show_limit", [], .float4, .stable),
       signature(15_032, "set_limit", [.float4], .float4, .volatile),
-      signature(15_040, "unaccent", [.text], .text, .stable),
-      signature(15_041, "unaccent", [.regdictionary, .text], .text, .stable),
+      signature(15_440, "unaccent", [.text], .text, .stable),
+      signature(15_441, "unaccent", [.regdictionary, .text], .text, .stable),
     ]
     for measure in measures {
       all.append(signature(measure.firstID, measure.name, [.text, .text], .float4))
@@ -92,7 +92,7 @@ extension FunctionCatalog.Tables {
       return .array(ArrayValue(trigrams.map { Datum(utf8: $0[...]) }, of: .text))
     }
     general(15_031) { _, context in .float4(Float(context.settings.search.similarity)) }
-    general(15_040, 15_041) { (arguments, _) throws(SQLError) in
+    general(15_440, 15_441) { (arguments, _) throws(SQLError) in
       if arguments.count > 1, try arguments[0].integer() != SearchLanguage.unaccent.dictionaryOID {
         throw SQLError(.featureNotSupported, "unaccent with another dictionary than \"unaccent\" is not supported")
       }

@@ -8,7 +8,7 @@ enum JSONTerms {
     IndexTerm.fnv([0xff], from: IndexTerm.fnv(key.utf8, from: path))
   }
 
-  private static func term(ofKey key: String) -> IndexTerm { [2] + Array(key.utf8) }
+  static func term(ofKey key: String) -> IndexTerm { [2] + Array(key.utf8) }
 
   private static func collect(_ value: JSONValue, at path: UInt64, into terms: inout [IndexTerm]) {
     func add(_ kind: UInt8, _ text: String) {

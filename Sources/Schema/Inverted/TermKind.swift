@@ -16,6 +16,10 @@ package enum TermKind: UInt8, Sendable {
   case trigrams = 6
   /// A range or a network: its size and its start.
   case interval = 7
+  /// The keys of an `hstore`, and a hash of each pair.
+  case pairs = 8
+  /// An `ltree`, and each of its ancestors.
+  case labels = 9
 
   /// The operators that it serves, with the key on their left.
   package var operators: [String] {
@@ -24,6 +28,8 @@ package enum TermKind: UInt8, Sendable {
     case .elements: ["@>", "<@", "&&", "="]
     case .json: ["@>", "@?", "@@", "?", "?|", "?&"]
     case .jsonPaths: ["@>", "@?", "@@"]
+    case .pairs: ["@>", "?", "?|", "?&"]
+    case .labels: ["@>", "<@", "="]
     case .lexemes: ["@@", "@@@"]
     case .trigrams: ["~~", "~~*", "~", "~*", "=", "%", "%>", "%>>"]
     case .interval: ["&&", "@>", "<@", "-|-", "=", ">>=", "<<="]
@@ -42,6 +48,11 @@ package enum TermKind: UInt8, Sendable {
     case (.lexemes, .bytes(let held)): return try TextVector(held: held).lexemes.map { Array($0.word) }
     case (.trigrams, .text(let text)): return Trigram.all(of: text).map(\.bytes)
     case (.interval, _): return [IntervalTerms(value)?.term ?? []]
+    case (.pairs, .bytes(let held)):
+      return (KeyValueStore(held: held)?.pairs ?? []).flatMap { [JSONTerms.term(ofKey: $0.key), Self.term(of: $0)] }
+    case (.labels, _):
+      let paths = Self.ancestors(of: value)
+      return paths.map { [0] + $0 } + paths.suffix(1).map { [1] + $0 }
     default: throw SQLError(.internalError, "a key of an index is not held as its operator class says")
     }
   }
@@ -59,7 +70,12 @@ package enum TermKind: UInt8, Sendable {
       let terms = TermQuery.terms(try Self.elements(of: array))
       if name == "<@" || name == "=" && terms.isEmpty { return .or(terms + [.term([])]) }
       return name == "&&" ? .or(terms) : .and(terms)
-    case (.json, _), (.jsonPaths, _): return try JSONTerms.query(name, value, withKeys: self == .json)
+    case (.pairs, .bytes(let held)):
+      return .and(TermQuery.terms((KeyValueStore(held: held)?.pairs ?? []).map(Self.term)))
+    case (.labels, .bytes):
+      let paths = Self.ancestors(of: value)
+      return .or((name == "@>" ? paths : Array(paths.suffix(1))).map { .term([name == "<@" ? 0 : 1] + $0) })
+    case (.json, _), (.jsonPaths, _), (.pairs, _): return try JSONTerms.query(name, value, withKeys: self == .json)
     case (.lexemes, .bytes(let held)): return Self.query(try TextQuery(held: held))
     case (.trigrams, .text(let text)): return Self.query(name, text, settings)
     case (.interval, _): return IntervalTerms.query(name, IntervalTerms(value))
@@ -78,10 +94,25 @@ package enum TermKind: UInt8, Sendable {
     return term
   }
 
+  private static func term(of pair: KeyValueStore.Pair) -> IndexTerm {
+    [1] + IndexTerm(bigEndian: IndexTerm.fnv(KeyValueStore([pair]).held))
+  }
+
+  /// A hash for each, from the empty path to the whole one.
+  private static func ancestors(of path: Datum) -> [IndexTerm] {
+    var hashes = [IndexTerm.fnv([])]
+    for label in TextFormat.text(path, as: SQLType(.ltree)).utf8.split(separator: UInt8(ascii: ".")) {
+      hashes.append(IndexTerm.fnv(Array(label) + [0xff], from: hashes[hashes.count - 1]))
+    }
+    return hashes.map { IndexTerm(bigEndian: $0) }
+  }
+
   private static func elements(of array: ArrayValue) throws(SQLError) -> [IndexTerm] {
+    // Without its collation, which a stored array and a new one may differ in.
+    let type = SQLType(TypeCatalog.kind(oid: array.elementType.oid) ?? array.elementType)
     var terms: [IndexTerm] = []
     for element in array.elements where !element.isNull {
-      terms.append(try ordered(element, as: SQLType(array.elementType)))
+      terms.append(try ordered(element, as: type))
     }
     return terms
   }

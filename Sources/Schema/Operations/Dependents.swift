@@ -142,6 +142,11 @@ package struct Dependents {
           guard let relation = catalog.tables[index.relation] else { continue }
           let user = User(part: .object(relation), order: (relation.id.rawValue, 0))
           let parts = index.keys.map(\.expression) + (index.predicate.map { [$0.expression] } ?? [])
+          for key in index.method?.keys ?? [] {
+            if let owner = needs.installed(owning: key.operatorClass, for: object) {
+              users[owner, default: []].append(user)
+            }
+          }
           for function in index.recordedFunctions + Set(parts.flatMap { needs.of($0, in: object) }).sorted() {
             users[function, default: []].append(user)
           }

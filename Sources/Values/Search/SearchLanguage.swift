@@ -10,7 +10,7 @@ package struct SearchLanguage: Hashable, Sendable {
   package static let simple = SearchLanguage(name: "simple", configurationOID: 3748, dictionaryOID: 3765)
   package static let english = SearchLanguage(name: "english", configurationOID: 13_164, dictionaryOID: 13_163)
   /// The dictionary of the extension of this name. It has no configuration.
-  package static let unaccent = SearchLanguage(name: "unaccent", configurationOID: 0, dictionaryOID: 15_042)
+  package static let unaccent = SearchLanguage(name: "unaccent", configurationOID: 0, dictionaryOID: 15_442)
 
   /// Stored expressions have these object ids: a new language goes at the end.
   package static let all: [SearchLanguage] =
