@@ -459,7 +459,8 @@ CREATE INDEX
 
 CREATE INDEX ON t USING gin (k);
 ----
-CREATE INDEX
+ERROR: 42704: data type text has no default operator class for access method "gin"
+HINT: You must specify an operator class for the index or define a default operator class for the data type.
 
 CREATE INDEX ON t (k text_ops);
 ----
@@ -505,12 +506,11 @@ t_k_idx
 t_k_idx1
 t_k_idx2
 t_k_idx3
-t_k_idx4
 t_lower
 t_n
 t_pkey
 t_some
-SELECT 9
+SELECT 8
 
 TRUNCATE t;
 ----
