@@ -459,7 +459,7 @@ CREATE INDEX
 
 CREATE INDEX ON t USING gin (k);
 ----
-ERROR: 42704: data type text has no default operator class for access method "gin"
+ERROR: 42704: data type integer has no default operator class for access method "gin"
 HINT: You must specify an operator class for the index or define a default operator class for the data type.
 
 CREATE INDEX ON t (k text_ops);
