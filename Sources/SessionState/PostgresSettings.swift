@@ -93,6 +93,8 @@ enum PostgresSettings {
     // Of types that are refused where they are used.
     add(choices: "base64 hex", "xmlbinary=base64")
     add(.string, "backtrace_functions= dynamic_library_path=$libdir wal_consistency_checking=")
+    add(.string, "extension_destdir= output_plugin_libraries=")
+    add(choices: "error warn disabled", "composite_type_mismatch=error")
     add(0...0, nil, "debug_discard_caches=0")
     return all
   }()
