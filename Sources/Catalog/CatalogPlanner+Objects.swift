@@ -207,6 +207,12 @@ extension CatalogPlanner {
       user.version += 1
       plan.put(user)
     }
+    for (user, name) in dependents.triggers {
+      var user = try table(user.id, after: plan)
+      user.removeTrigger(named: name)
+      user.version += 1
+      plan.put(user)
+    }
     for index in dependents.indexes {
       guard let id = index.indexedTable else { continue }
       plan.put(try TableAlteration.dropIndex(relation: index.id).applied(to: try table(id, after: plan), in: catalog))

@@ -390,6 +390,7 @@ package struct CatalogPlanner: Sendable {
     rewritten.partIDs = table.partIDs
     rewritten.traits = table.traits
     rewritten.comments = table.comments
+    rewritten.triggers = table.triggers
     rewritten.access = table.access
     rewritten.skipsForeignKeys = table.skipsForeignKeys
     // Its rows are all newer than earlier snapshots.

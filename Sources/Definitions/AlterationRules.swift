@@ -26,7 +26,7 @@ extension AlterationSyntax {
       default: .addIndex
       }
     case .addIdentity: .addOther
-    case .setTrait: .rest
+    case .setTrait, .enableTrigger: .rest
     case .validateConstraint, .skipForeignKeys, .setIdentity, .alterConstraint, .changeOwner, .setTablespace, .tune,
       .split, .attachPartition, .detachPartition:
       .rest

@@ -354,6 +354,7 @@ struct ConstraintBuilder {
     _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, column: String?
   ) throws(SQLError) -> CheckConstraint {
     var binder = try ExpressionBinder(over: table, clause: "check constraints", context)
+    binder.storesRoutines = true
     // The binder knows `tableoid` only of a table that exists.
     if table.id == TableID(0) { try SystemColumns.requireNone(in: condition, over: table) }
     if constraint.isUninherited, table.partitioning != nil {
@@ -379,7 +380,7 @@ struct ConstraintBuilder {
       constraint.name
       ?? (middle.map { freeName([$0], "check", isTaken: isTaken) } ?? freeNameOfTable("check", isTaken: isTaken))
     let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
-    return CheckConstraint(name: name, expression: binder.stored(bound), sql: "CHECK (\(sql))")
+    return CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
   }
 
   private func freeNameOfTable(_ suffix: String, isTaken: (String) -> Bool) -> String {

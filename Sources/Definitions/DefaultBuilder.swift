@@ -25,6 +25,7 @@ struct DefaultBuilder {
     context.isInDefault = context.catalog.clusterVersion >= ClusterVersion.applications
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "DEFAULT expressions"
+    binder.storesRoutines = true
     if let names = syntax.firstColumn {
       throw SQLError(.featureNotSupported, "cannot use column reference in DEFAULT expression", at: names)
     }

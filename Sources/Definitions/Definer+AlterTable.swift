@@ -157,7 +157,12 @@ extension Definer {
         try await notice(SQLError(SQLState(code: "00000"), "\(missing), skipping"), .notice)
         return
       }
-    case .skipForeignKeys(let skips): try await changes.redefine(table.id) { $0.skipsForeignKeys = skips }
+    case .skipForeignKeys(let skips):
+      try await changes.redefine(table.id) { table in
+        table.skipsForeignKeys = skips
+        table.enableTriggers(named: nil, skips ? .disabled : .origin)
+      }
+    case .enableTrigger(let name, let enabling): try await enableTrigger(name, enabling, of: table, changes)
     case .setTrait(let trait): try await set(trait, of: table, changes)
     case .validateConstraint(let name): try await validateConstraint(name, of: table, changes)
     case .addColumn(let column, let ifNotExists):

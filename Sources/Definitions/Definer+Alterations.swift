@@ -180,18 +180,25 @@ extension Definer {
   private func requireAll(
     of table: TableDescriptor, keep check: CheckConstraint, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    var error = SQLError(
+      .checkViolation, "check constraint \"\(check.name)\" of relation \"\(table.name)\" is violated by some row")
+    (error.schema, error.table, error.constraint) = (table.schema, table.name, check.name)
+    if let condition = check.expression.conditionForSession {
+      var executor = executor
+      executor.transaction = changes.transaction
+      let rows = try await changes.read(table.wholeRead)
+      while let batch = try await rows.next() {
+        for row in batch { if case .bool(false) = try await executor.value(ofStored: condition, row) { throw error } }
+      }
+      return
+    }
     let rows = try await changes.read(
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
         pipeline: RowPipeline(
           filter: .isBool(try await folded(check.expression), expected: false),
           output: .rows(projection: [], limit: 1)), isOrdered: false))
-    guard try await rows.next() == nil else {
-      var error = SQLError(
-        .checkViolation, "check constraint \"\(check.name)\" of relation \"\(table.name)\" is violated by some row")
-      (error.schema, error.table, error.constraint) = (table.schema, table.name, check.name)
-      throw error
-    }
+    guard try await rows.next() == nil else { throw error }
   }
 
   func validateConstraint(

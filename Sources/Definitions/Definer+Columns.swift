@@ -136,11 +136,13 @@ extension Definer {
       $0.column.id != column.id || $0.table.partition?.table ?? $0.table.id != table.id
     }
     let policies = catalog.policies { $0.reads(table.id, column: column.id) }
+    let triggers = table.triggers.filter { $0.reads(column: column.id) }.map(\.name)
     var dependents =
       defaults.map { "default value for column \($0.column.name) of table \($0.table.name)" }
       + views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
       + generated.map { "column \($0.name) of table \(table.name)" }
     dependents += policies.map { $0.policy.shown(on: $0.table) }
+    dependents += triggers.map { "trigger \($0) on table \(table.name)" }
     // It may be a key, or have dependents of its own.
     if cascade, let other = generated.first {
       try await notice(SQLError("00000", "drop cascades to column \(other.name) of table \(table.name)"), .notice)
@@ -158,6 +160,7 @@ extension Definer {
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
     for user in users { try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name))) }
     try await changes.redefine(table.id) { table throws(SQLError) in
+      for name in triggers { table.removeTrigger(named: name) }
       if let position = table.position(ofColumn: column.id) { table.dropColumn(at: position) }
     }
   }
@@ -362,7 +365,7 @@ extension AlterationSyntax {
       }
     case .setTrait: false
     case .dropConstraint(_, _, let cascade): !cascade
-    case .validateConstraint, .skipForeignKeys, .changeOwner, .setTablespace, .tune, .split: true
+    case .validateConstraint, .skipForeignKeys, .enableTrigger, .changeOwner, .setTablespace, .tune, .split: true
     // A serial column comes with a sequence, and rows that are there get values of it.
     case .addColumn(let column, _):
       !column.isSerial && column.constraints.allSatisfy { if case .null = $0.kind { true } else { false } }

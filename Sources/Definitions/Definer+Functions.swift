@@ -1,11 +1,12 @@
 import Expressions
 import Keys
 import Schema
+import SessionState
 import Syntax
 import SystemCatalog
 import Values
 
-/// `CREATE FUNCTION … LANGUAGE sql` and `DROP FUNCTION`.
+/// `CREATE`, `ALTER` and `DROP` of functions and procedures.
 extension Definer {
   package func createFunction(_ given: CreateFunctionSyntax) async throws(SQLError) {
     var syntax = given
@@ -13,15 +14,16 @@ extension Definer {
     let changes = try schemaChanges("CREATE FUNCTION")
     let context = bindingContext()
     do throws(SQLError) {
-      guard syntax.language == "sql" else {
+      guard ["sql", "plpgsql"].contains(syntax.language) else {
         if syntax.language.isEmpty { throw SQLError("42P13", "no language specified") }
-        throw .unsupported("the language \(syntax.language)", hint: "Functions can be written in SQL: LANGUAGE sql.")
+        throw .unsupported("the language \(syntax.language)", hint: "Functions can be written in SQL and in PL/pgSQL.")
       }
-      try Self.requireOwnName(syntax.name.name)
       let schema = try TableBuilder.targetSchema(syntax.name, context)
       let function = try FunctionBuilder(
-        context: context, mayNameMissing: try settings.value("check_function_bodies") == "off"
-      ).build(syntax)
+        context: context, skipsBody: try settings.value("check_function_bodies") == "off"
+      ).build(syntax) { [properties = syntax.properties] function throws(SQLError) in
+        try apply(properties, to: &function)
+      }
       guard let known = context.catalog.relation(schema: schema, name: function.objectName) else {
         try await changes.change(
           .createObject(TableDescriptor(.function(function), schema: schema, name: function.objectName)))
@@ -29,6 +31,7 @@ extension Definer {
       }
       guard syntax.replaces else { throw Self.existing(function) }
       try rights.requireOwnership(of: known)
+      try known.function?.requireReplaceable(by: function, named: known.name)
       guard let old = known.function, old.shownResult == function.shownResult,
         old.columns.map(\.typeName) == function.columns.map(\.typeName) || old.result.kind != .record
       else {
@@ -47,11 +50,7 @@ extension Definer {
     guard let found = try function(name), var function = found.function else { return }
     if change.isStrict == !function.isStrict { try requireNotInlined(found) }
     function.name = change.name ?? function.name
-    function.isStrict = change.isStrict ?? function.isStrict
-    function.volatility = change.volatility ?? function.volatility
-    function.isSecurityDefiner = change.isSecurityDefiner ?? function.isSecurityDefiner
-    function.searchPath = change.searchPath ?? function.searchPath
-    try Self.requireOwnName(function.name)
+    try apply(change, to: &function)
     let schema = try TableBuilder.targetSchema(
       RelationSyntax(schema: change.schema ?? found.schema, name: function.name), bindingContext())
     if let other = catalog.relation(schema: schema, name: function.objectName), other.id != found.id {
@@ -65,18 +64,67 @@ extension Definer {
   /// Defaults, checks and indexes hold a copy of the function's body, which a change would not reach.
   private func requireNotInlined(_ function: TableDescriptor) throws(SQLError) {
     let users = Dependents(of: [function.id], in: catalog)
-    let tables =
-      users.defaults.map(\.table) + users.columns.map(\.table) + users.checks.map(\.table)
-      + users.indexes.compactMap { $0.indexedTable.flatMap { catalog.tables[$0] } }
+    func isCopied(_ stored: Expression) -> Bool {
+      !stored.contains { node in
+        guard case .call(.routine, let operands, _) = node, case .constant(.oid(let id), _)? = operands.first else {
+          return false
+        }
+        return id == function.id.rawValue
+      }
+    }
+    var tables = users.columns.map(\.table) + users.checks.filter { isCopied($0.check.expression) }.map(\.table)
+    tables += users.indexes.compactMap { $0.indexedTable.flatMap { catalog.tables[$0] } }
+    for (table, column) in users.defaults {
+      if case .expression(let value, _)? = column.defaultValue, isCopied(value) { tables.append(table) }
+    }
     guard let table = tables.first else { return }
     throw .unsupported(
       "another body for a function that the definition of \(table.shownKind) calls",
       hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
   }
 
-  private static func requireOwnName(_ name: String) throws(SQLError) {
-    if FunctionCatalog.functions(named: name).isEmpty { return }
-    throw .unsupported("a function with the name of a built-in one", hint: "Give it another name.")
+  private func apply(_ change: FunctionChangeSyntax, to function: inout FunctionDescriptor) throws(SQLError) {
+    if function.traits.isProcedure, change.isStrict != nil || change.volatility != nil || !change.hints.isEmpty {
+      throw SQLError("42P13", "invalid attribute in procedure definition")
+    }
+    function.isStrict = change.isStrict ?? function.isStrict
+    function.volatility = change.volatility ?? function.volatility
+    function.isSecurityDefiner = change.isSecurityDefiner ?? function.isSecurityDefiner
+    for hint in change.hints { function.traits.hints = function.traits.hints.filter { $0.name != hint.name } + [hint] }
+    for (written, set) in change.settings {
+      let name = written.lowercased()
+      let value: String?
+      switch set?.change {
+      case nil: value = try settings.value(name)
+      case .value(let values): value = try set?.text(of: values)
+      case .toDefault: value = nil
+      case .resetAll:
+        (function.searchPath, function.traits.settings) = (nil, [])
+        continue
+      case .transaction: throw .unsupported("SET TRANSACTION for a function")
+      }
+      if name == "search_path" {
+        function.searchPath = value.map { (SQLText.names(in: $0, separator: ",") ?? []).filter { !$0.isEmpty } }
+        continue
+      }
+      guard name != "role", name != "session_authorization", TransactionCharacteristics.Name(rawValue: name) == nil
+      else {
+        throw .unsupported(
+          "SET \(name) for a function", hint: "SECURITY DEFINER gives a function its owner's privileges.")
+      }
+      function.traits.settings.removeAll { $0.name == name }
+      guard let value else { continue }
+      try rights.requireMaySet(name)
+      var probe = settings
+      _ = try probe.exchange(name, for: value)
+      function.traits.settings.append(.init(name: name, value: value))
+    }
+    guard catalog.clusterVersion < ClusterVersion.applications else { return }
+    // Earlier releases run a function in SQL without these.
+    (function.traits.hints, function.traits.modes) = ([], [])
+    if function.traits != RoutineTraits() {
+      try requireUpgradedCluster(for: "PL/pgSQL, procedures and settings of functions")
+    }
   }
 
   private static func existing(_ function: FunctionDescriptor) -> SQLError {
@@ -86,26 +134,40 @@ extension Definer {
   /// The function that a statement names.
   /// - Throws: 42883 where there is none, 42725 where the name alone does not say which.
   package func function(_ syntax: FunctionNameSyntax) throws(SQLError) -> TableDescriptor? {
+    let found = try routine(syntax)
+    guard let function = found.function, syntax.kind == (function.traits.isProcedure ? .function : .procedure) else {
+      return found
+    }
+    throw SQLError(.wrongObjectType, "\(found.name) is not a \(syntax.kind.rawValue)")
+  }
+
+  private func routine(_ syntax: FunctionNameSyntax) throws(SQLError) -> TableDescriptor {
+    let kind = syntax.kind == .procedure ? "procedure" : "function"
     let context = bindingContext()
     let names = (syntax.name.schema.map { [$0] } ?? []) + [syntax.name.name]
     var found = context.ownFunctions(named: names)
     guard let arguments = syntax.arguments else {
+      found.removeAll { syntax.kind == ($0.function?.traits.isProcedure == true ? .function : .procedure) }
       guard found.count <= 1 else {
         throw SQLError(
           .ambiguousFunction, "function name \"\(syntax.name.name)\" is not unique",
           hint: "Specify the argument list to select the function unambiguously.")
       }
       guard let only = found.first else {
-        throw SQLError(.undefinedFunction, "could not find a function named \"\(syntax.name.name)\"")
+        throw SQLError(.undefinedFunction, "could not find a \(kind) named \"\(syntax.name.name)\"")
       }
       return only
     }
     var types: [String] = []
     for argument in arguments { types.append(try context.parameter("", argument).typeName) }
-    found = found.filter { $0.function?.parameters.map(\.typeName) == types }
+    found = found.filter { object in
+      // The outputs of a procedure may be left out.
+      object.function?.parameters.map(\.typeName) == types
+        || object.function?.declaredParameters.filter(\.mode.isInput).map(\.parameter.typeName) == types
+    }
     guard let match = found.first else {
       let shown = types.joined(separator: ", ")
-      throw SQLError(.undefinedFunction, "function \(names.joined(separator: "."))(\(shown)) does not exist")
+      throw SQLError(.undefinedFunction, "\(kind) \(names.joined(separator: "."))(\(shown)) does not exist")
     }
     return match
   }
@@ -119,14 +181,38 @@ extension Definer {
       do throws(SQLError) {
         if let found = try function(name), !ids.contains(found.id) { ids.append(found.id) }
       } catch {
-        guard ifExists, error.state == .undefinedFunction else { throw error }
+        guard ifExists, error.state == .undefinedFunction || error.state == .undefinedObject else { throw error }
+        if error.state == .undefinedObject {
+          try await skip(error.message)
+          continue
+        }
         var types: [String] = []
         for argument in name.arguments ?? [] {
           types.append(try bindingContext().parameter("", argument).typeName)
         }
-        try await skip("function \(name.name.name)(\(types.joined(separator: ", "))) does not exist")
+        try await skip("\(name.kind.rawValue) \(name.name.name)(\(types.joined(separator: ", "))) does not exist")
       }
     }
     if !ids.isEmpty { try await drop(ids, cascade: cascade, by: "DROP FUNCTION") }
+  }
+}
+
+extension FunctionDescriptor {
+  /// - Throws: where calls that work with this function would not work with the other one.
+  fileprivate func requireReplaceable(by other: FunctionDescriptor, named shown: String) throws(SQLError) {
+    guard traits.isProcedure == other.traits.isProcedure else {
+      throw SQLError(
+        .wrongObjectType, "cannot change routine kind",
+        detail: "\"\(name)\" is a \(traits.isProcedure ? "procedure" : "function").")
+    }
+    let hint = "Use DROP \(traits.isProcedure ? "PROCEDURE" : "FUNCTION") \(shown) first."
+    for (old, new) in zip(parameters, other.parameters) {
+      if !old.name.isEmpty, old.name != new.name {
+        throw SQLError("42P13", "cannot change name of input parameter \"\(old.name)\"", hint: hint)
+      }
+      if old.defaultValue != nil, new.defaultValue == nil {
+        throw SQLError("42P13", "cannot remove parameter defaults from existing function", hint: hint)
+      }
+    }
   }
 }

@@ -21,7 +21,8 @@ extension Definer {
         tables.append(object.id)
       }
     }
-    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && partitions.isEmpty)
+    let mayFire = catalog.tables.values.contains { $0.triggers.contains { $0.operations.contains(.truncate) } }
+    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && partitions.isEmpty && !mayFire)
     let divided = Set(partitions.compactMap(\.partition?.table)).sorted()
     for id in divided { try await changes.lock(id) }
     let catalog = changes.catalog
@@ -34,6 +35,8 @@ extension Definer {
       }
     }
     try await requireNoPendingChecks(of: tables + divided, for: "TRUNCATE", changes)
+    let triggers = session.triggerQueue()
+    for table in tables.compactMap({ catalog.tables[$0] }) { try await triggers.begin(.truncate, on: table) }
     for object in partitions {
       guard let table = object.partition?.table, !tables.contains(table) else { continue }
       if let user = catalog.referencing(table).first(where: { !tables.contains($0.id) }) {
@@ -43,10 +46,11 @@ extension Definer {
       try await requireNoNewerRows(in: object, changes)
     }
     if !tables.isEmpty { try await changes.change(.truncate(tables)) }
-    guard restartsIdentity, Rule.restartsIdentity.holds else { return }
-    for sequence in tables.flatMap({ catalog.sequences(of: $0) }) {
+    for sequence in restartsIdentity && Rule.restartsIdentity.holds ? tables.flatMap({ catalog.sequences(of: $0) }) : []
+    {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
     }
+    try await session.finish(triggers)
   }
 
   /// The table or partition that `TRUNCATE` names.

@@ -124,13 +124,18 @@ package struct Definer {
       return "ALTER DOMAIN"
     case .createFunction(let create):
       try await createFunction(create)
-      return "CREATE FUNCTION"
+      return create.isProcedure ? "CREATE PROCEDURE" : "CREATE FUNCTION"
     case .alterFunction(let name, let change):
       try await alterFunction(name, change)
-      return "ALTER FUNCTION"
+      return "ALTER \(name.kind.rawValue.uppercased())"
     case .dropFunctions(let names, let ifExists, let cascade):
       try await dropFunctions(names, ifExists: ifExists, cascade: cascade)
-      return "DROP FUNCTION"
+      return "DROP \((names.first?.kind ?? .function).rawValue.uppercased())"
+    case .trigger(let relation, let name, let change):
+      do throws(SQLError) { try await changeTrigger(name, on: relation, change) } catch {
+        throw error.located(in: sourceText)
+      }
+      return change.command
     case .dropObjects(let type, let relations, let ifExists, let cascade):
       try await dropObjects(type, relations, ifExists: ifExists, cascade: cascade)
       return "DROP \(type.rawValue.uppercased())"

@@ -1,3 +1,4 @@
+import Executor
 import Planner
 import Runtime
 import Schema
@@ -44,4 +45,9 @@ package protocol DefiningSession {
   /// - Parameter stored: what it depends on, if it has the query of a view.
   /// - Returns: its command tag; nil if it yields rows.
   func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String?
+
+  /// For the triggers of the statement.
+  func triggerQueue() -> TriggerQueue
+  /// Fires the `AFTER` triggers.
+  func finish(_ triggers: TriggerQueue) async throws(SQLError)
 }

@@ -8,13 +8,15 @@ import Values
 
 /// Turns CREATE FUNCTION into a function, whose body it binds once to see that it holds.
 struct FunctionBuilder {
-  private static let missing: Set<SQLState> = [.undefinedTable, .undefinedFunction, .undefinedObject]
 
   let context: BindingContext
   /// `check_function_bodies = off`, as pg_dump has it: what the body names may come later.
-  let mayNameMissing: Bool
+  let skipsBody: Bool
 
-  func build(_ syntax: CreateFunctionSyntax) throws(SQLError) -> FunctionDescriptor {
+  /// - Parameter complete: gives the function its properties.
+  func build(_ syntax: CreateFunctionSyntax, complete: (inout FunctionDescriptor) throws(SQLError) -> Void)
+    throws(SQLError) -> FunctionDescriptor
+  {
     var inputs: [FunctionDescriptor.Parameter] = []
     var columns: [FunctionDescriptor.Parameter] = []
     var isVariadic = false
@@ -22,9 +24,12 @@ struct FunctionBuilder {
       var made = try context.parameter(parameter.name, parameter.type)
       let type = made.type
       if parameter.mode != .input, parameter.mode != .variadic { columns.append(made) }
-      if parameter.mode == .output || parameter.mode == .column {
-        if parameter.defaultValue == nil { continue }
-        throw SQLError("42P13", "only input parameters can have default values")
+      if !parameter.mode.isInput {
+        guard parameter.defaultValue == nil else {
+          throw SQLError("42P13", "only input parameters can have default values")
+        }
+        // CALL has arguments for the outputs, too.
+        if !syntax.isProcedure { continue }
       }
       if isVariadic { throw SQLError("42P13", "VARIADIC parameter must be the last input parameter") }
       isVariadic = parameter.mode == .variadic
@@ -33,7 +38,7 @@ struct FunctionBuilder {
       }
       if let value = parameter.defaultValue {
         var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-        binder.clause = "DEFAULT expressions"
+        (binder.clause, binder.storesRoutines) = ("DEFAULT expressions", true)
         var bound = try binder.bindUnsettled(value)
         if !type.kind.isPolymorphic { bound = try binder.coerce(bound, to: type, .assignment, at: value.location) }
         let deparser = Deparser(columns: [])
@@ -44,38 +49,67 @@ struct FunctionBuilder {
       }
       inputs.append(made)
     }
-    let result = try result(syntax.result, columns)
+    let isVoid = syntax.isProcedure && columns.isEmpty
+    let result = isVoid ? .init(name: "", type: SQLType(.void)) : try result(syntax.result, columns)
     for place in columns.indices where columns[place].name.isEmpty {
       columns[place].name = columns.count == 1 ? syntax.name.name : "column\(place + 1)"
     }
     var function = FunctionDescriptor(
       name: syntax.name.name, parameters: inputs, result: result.type, returnsSet: syntax.returnsSet, columns: columns,
-      body: syntax.body, isStrict: syntax.isStrict, volatility: syntax.volatility)
-    (function.isSecurityDefiner, function.searchPath) = (syntax.isSecurityDefiner, syntax.searchPath)
+      body: syntax.body, isStrict: false, volatility: .volatile)
+    function.traits.language = syntax.language == "sql" ? .sql : .plpgsql
+    function.traits.isProcedure = syntax.isProcedure
+    if syntax.parameters.contains(where: { $0.mode == .output || $0.mode == .both }) {
+      function.traits.modes = syntax.parameters.map(\.mode)
+    }
+    try complete(&function)
     (function.isVariadic, function.declaredResult) = (isVariadic, result.declared)
     if isVariadic, function.variadicType == nil { throw SQLError("42P13", "VARIADIC parameter must be an array") }
     try requireDecided(columns + [result], by: inputs)
     if syntax.isStandardBody, inputs.contains(where: \.type.kind.isPolymorphic) {
       throw SQLError("42P13", "SQL function with unquoted function body cannot have polymorphic arguments")
     }
+    try requireRunnable(function)
+    if skipsBody, !syntax.isStandardBody { return function }
+    var inner = context
+    if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: function.searchPath)) }
+    guard function.traits.language == .sql else {
+      for variable in try Program(function).variables {
+        if case .named(let type) = variable.type { _ = try inner.variableType(type) }
+      }
+      return function
+    }
     do throws(SQLError) {
       let names = syntax.isStandardBody ? NameLog() : nil
-      var inner = context
-      if !syntax.isStandardBody { inner.enter(FunctionContext(searchPath: syntax.searchPath)) }
-      let statements = try FunctionBuilder(context: inner, mayNameMissing: mayNameMissing)
-        .check(context.shaped(function), noting: names)
+      let statements = try FunctionBuilder(context: inner, skipsBody: false).check(
+        context.shaped(function), noting: names)
       if let names {
         (function.body, function.dependencies) = (
           StoredQuery.text(of: statements, names), names.dependencies(in: context.catalog)
         )
       }
     } catch {
-      if error.state == .undefinedFunction, error.message.hasPrefix("function \(function.name)(") {
-        throw .recursiveFunction
-      }
-      guard mayNameMissing, FunctionBuilder.missing.contains(error.state) else { throw error }
+      // It calls itself, and so it can only be bound once it is there.
+      let isItself =
+        error.message.hasPrefix("function \(function.name)(") || error.message.contains(".\(function.name)(")
+      guard error.state == .undefinedFunction, isItself, !syntax.isStandardBody else { throw error }
     }
     return function
+  }
+
+  /// - Throws: where the language cannot take or return the function's types.
+  private func requireRunnable(_ function: FunctionDescriptor) throws(SQLError) {
+    let isSQL = function.traits.language == .sql
+    if function.isTrigger {
+      if isSQL { throw SQLError("42P13", "SQL functions cannot return type trigger") }
+      if function.parameters.isEmpty { return }
+      throw SQLError(
+        "42P13", "trigger functions cannot have declared arguments",
+        hint: "The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead.")
+    }
+    let types = function.parameters.map(\.type) + [function.result]
+    guard let type = types.first(where: { $0.representation == .none && !$0.kind.isPolymorphic }) else { return }
+    throw .unsupported("a function with the type \(TypeCatalog.format(type))")
   }
 
   private func result(_ name: TypeNameSyntax?, _ columns: [FunctionDescriptor.Parameter]) throws(SQLError)
@@ -87,9 +121,6 @@ struct FunctionBuilder {
     }
     if let written, written.typeName != result.typeName {
       throw SQLError("42P13", "function result type must be \(result.typeName) because of OUT parameters")
-    }
-    if result.type.kind == .record, result.declared == nil, columns.isEmpty {
-      throw .unsupported("a function that returns rows without named columns", hint: "Write RETURNS TABLE (…).")
     }
     return result
   }
@@ -113,7 +144,7 @@ struct FunctionBuilder {
     (inner.names, inner.isForDefinition) = (names, true)
     let (statements, columns): ([StatementSyntax], [SQLType]?)
     do throws(SQLError) {
-      _ = try FunctionBody.statements(of: function)
+      _ = try Program(function)
       // Only a call gives such a body its types.
       if function.parameters.contains(where: \.type.kind.isPolymorphic) { return [] }
       (statements, columns) = try FunctionBody.bind(function, in: inner)
@@ -123,6 +154,7 @@ struct FunctionBuilder {
           function, "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.")
       }
     } catch { throw error.inside(function) }
+    if function.result == .record { return statements }
     var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     _ = try binder.result(of: function, from: (columns ?? []).enumerated().map { .column($0, $1) })
     return statements
@@ -132,7 +164,7 @@ struct FunctionBuilder {
 extension BindingContext {
   /// A parameter as the catalog keeps it: its type has no modifier.
   func parameter(_ name: String, _ syntax: TypeNameSyntax) throws(SQLError) -> FunctionDescriptor.Parameter {
-    let (type, declared) = try valueType(syntax)
+    let (type, declared) = try variableType(syntax)
     let shown = TypeCatalog.name(type.kind)
     if type.kind == .any || type.kind == .anyCompatibleRange || shown.hasSuffix("multirange") {
       throw .unsupported("a parameter of type \(shown)", at: syntax.location)

@@ -208,7 +208,7 @@ package struct SchemaChanges: Sendable {
 
 extension TableDescriptor {
   /// All columns of all rows.
-  fileprivate var wholeRead: TableRead {
+  var wholeRead: TableRead {
     let projection = columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
     return TableRead(
       table: id, schemaVersion: version, selection: .ranges([wholeRange]),

@@ -17,6 +17,8 @@ struct ConflictResolution {
   /// New rows, and the new values of stored ones, with the positions of the rows that they follow from.
   private(set) var inserted: [(position: Int, row: Row)] = []
   private(set) var updated: [(position: Int, row: Row)] = []
+  /// The stored rows of `updated`, by those positions.
+  private(set) var replaced: [Int: Row] = [:]
   /// Whether an update gave a row another key of the arbiter, which may be that of a row that was not asked for.
   private(set) var movesKeys = false
 
@@ -75,6 +77,7 @@ struct ConflictResolution {
     if let filter = update.filter, try !filter.isTrue(both, context) { return }
     let new = try update.assignments.apply(to: old, seeing: both, context)
     updated.append((position, new))
+    replaced[position] = old
     stored[met] = nil
     let (before, after) = (try keys(old), try keys(new))
     if before == after { return }

@@ -84,7 +84,7 @@ extension Executor {
         try resolution.propose(row, at: position, with: values)
       }
       if !plan.checks.isEmpty {
-        try await require(plan.checks, .updated, of: resolution.updated.map(\.row))
+        if triggers == nil { try await require(plan.checks, .updated, of: resolution.updated.map(\.row)) }
         try await require(plan.checks, .inserted, of: resolution.inserted.map(\.row))
       }
       do throws(SQLError) {
@@ -110,6 +110,7 @@ extension Executor {
   private func write(
     _ resolution: ConflictResolution, _ plan: InsertPlan, in transaction: any Transaction
   ) async throws(SQLError) -> WriteOutcome {
+    if let triggeredWriter { return try await triggeredWriter.write(resolution, plan) }
     let table = plan.table
     func returning(after action: ConflictAction) -> [Expression]? {
       var parameters = evaluation.parameters

@@ -72,6 +72,10 @@ extension Executor {
         needed.formUnion(subquery.columnsUsed)
       }
       let kinds = types.map(\.kind)
+      if plan.readsTable, plan.subqueries.contains(where: { $0.routineCall != nil && $0.isVolatile }) {
+        stages = RelationStage(
+          ReadAheadCursor(WholeRows(stages, kinds), limits), at: Array(kinds.indices), types: kinds)
+      }
       // Outer joins compute those of their conditions for each pair.
       let joined = planned.conditions.reduce(into: Set<Int>()) { $0.formUnion($1.columnsUsed) }
       let first = applied.filter { needed.contains($0.place) }.antiJoinsFirst(among: late, over: relations)

@@ -55,6 +55,7 @@ extension Executor {
   /// A query that reads the very table must not meet the new rows; and no row may be changed twice by one statement.
   private func canWriteWhileReading(_ query: SelectPlan, _ plan: InsertPlan) -> Bool {
     if case .update = plan.onConflict { return false }
+    if firesBeforeInsert(into: plan.table), query.readsTable { return false }
     return !query.reads(plan.table.id)
   }
 }

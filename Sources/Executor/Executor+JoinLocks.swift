@@ -26,6 +26,8 @@ extension Executor {
     // Rows that are skipped make room for others, so all are candidates then.
     let skips = bound.joinLocks.contains { $0.locking.policy == .skipLocked }
     if skips { (plan.limit, plan.offset) = (nil, nil) }
+    // The query runs its functions again with each attempt.
+    let mark = plan.subqueries.contains { $0.routineCall != nil } ? transaction.mark() : nil
     for _ in 0..<Self.attemptsMax {
       let rows = try await all(of: try await open(plan), "A query that locks rows")
       let wanted =
@@ -35,6 +37,7 @@ extension Executor {
         return slicing(
           cursor, offset: skips ? offset : 0, limit: skips ? limit : nil, visibleCount: bound.visibleCount)
       }
+      if let mark { try await transaction.rollback(to: mark) }
       transaction.beginStatement()
     }
     throw SQLError(
@@ -101,6 +104,9 @@ extension Executor {
 
   package func write(_ plan: JoinedWritePlan) async throws(SQLError) -> WriteOutcome {
     let found = try await find(plan)
+    if let triggeredWriter, triggeredWriter.takesPart(in: plan.table), !plan.isShared {
+      return try await triggeredWriter.write(found)
+    }
     if plan.isShared {
       let own = commonRows.outermost.sharedWrites.withLock { $0.take(found) }
       let outcome = try outcome(of: own)
@@ -120,6 +126,11 @@ extension Executor {
     let cursor = try await open(plan.query)
     while let batch = try await cursor.next() {
       for row in batch {
+        // The rows of a view have no keys.
+        guard plan.table.isStored else {
+          found.rows.append(row)
+          continue
+        }
         let key = try plan.table.documentKey(for: Array(row.prefix(count)))
         // Of several partners one counts, as in PostgreSQL any.
         guard known.insert(key).inserted else { continue }
@@ -129,6 +140,8 @@ extension Executor {
     }
     if plan.checks.isEmpty { return found }
     try await require(plan.checks, .stored, of: found.rows)
+    // Triggers may still change the rows. Their writer tests them.
+    if triggeredWriter?.takesPart(in: plan.table) == true { return found }
     try await require(plan.checks, .updated, of: found.rows.map(plan.updated))
     return found
   }
@@ -149,6 +162,17 @@ extension Executor {
   }
 
   private func make(_ found: FoundWrites) async throws(SQLError) {
+    if let triggeredWriter, triggeredWriter.takesPart(in: found.plan.table) {
+      guard
+        found.plan.returning == nil || found.plan.table.triggers.allSatisfy({ $0.timing == .after || !$0.isForEachRow })
+      else {
+        throw .unsupported(
+          "RETURNING where several parts of a statement change a table with BEFORE triggers",
+          hint: "Use two statements.")
+      }
+      _ = try await triggeredWriter.write(found)
+      return
+    }
     if found.rows.isEmpty { return }
     let table = found.plan.table
     let count = table.columns.count

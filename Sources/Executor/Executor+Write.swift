@@ -17,7 +17,8 @@ extension WriteOutcome {
 extension Executor {
   /// Carries out an INSERT, UPDATE or DELETE.
   package func change(_ body: StatementPlan.Body, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
-    switch body {
+    try await triggeredWriter?.begin(body)
+    return switch body {
     case .insert(let plan): try await insert(plan, random: random)
     case .update(let plan): try await update(plan)
     case .delete(let plan): try await delete(plan)
@@ -85,7 +86,7 @@ extension Executor {
 
   /// - Returns: nil where the statement takes several steps. So it does for EXPLAIN ANALYZE, which counts the rows of each.
   package func runAtLeader(_ write: LeaderWrite, of plan: WritePlan) async throws(SQLError) -> MutationResult? {
-    guard counters == nil else { return nil }
+    guard counters == nil, triggers == nil else { return nil }
     limits.spillSpace?.sources?.add(.ranges([plan.table.wholeRange]), in: catalog)
     if let transaction { return try await transaction.run(write, deadline: deadline) }
     return try await dataPlane.run(write, deadline: deadline)
@@ -114,6 +115,9 @@ extension Executor {
   }
 
   package func insert(_ rows: [Row], _ plan: InsertPlan) async throws(SQLError) -> WriteOutcome {
+    if let triggeredWriter, triggeredWriter.takesPart(in: plan.table) {
+      return try await triggeredWriter.insert(rows, plan)
+    }
     if !plan.checks.isEmpty { try await require(plan.checks, .proposed, of: rows) }
     let onConflict = plan.onConflict.mapped { $0.foldConstants(evaluation) }
     if plan.updateMark != nil || plan.checks.contains(where: { $0.subject != .proposed }) {

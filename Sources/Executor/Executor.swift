@@ -66,6 +66,8 @@ package struct Executor: Sendable {
   var budget: RowBudget?
   /// What the session gives for a function of its own that a query calls for each row.
   package var sessionValue: (@Sendable (SlotSource, EvaluationContext) async throws(SQLError) -> Datum)?
+  /// Set for a statement that may fire triggers: all of its writes go through a `TriggeredWriter`.
+  package var triggers: TriggerQueue?
   /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.
   package private(set) var part = ""
   /// Rows of WITH that several places read.
@@ -137,6 +139,11 @@ package struct Executor: Sendable {
   }
 
   package func mutate(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
+    if let triggeredWriter { return try await triggeredWriter.mutate(mutation) }
+    return try await mutateWithoutTriggers(mutation)
+  }
+
+  func mutateWithoutTriggers(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
     counters?.countWrite()
     if mutation.returning != nil { limits.spillSpace?.sources?.add(mutation.keys(in: catalog), in: catalog) }
     if let transaction { return try await transaction.mutate(mutation, deadline: deadline) }

@@ -13,6 +13,10 @@ package struct RowMaker {
   /// Where values of sequences come from, and where the session notes them.
   private var sequences: (source: any DataPlane, user: SequenceUser, taken: SequenceValues)?
   private let rowIDs = RowIDs()
+  /// Set where defaults call functions that the session runs.
+  private var routineExecutor: Executor?
+  /// Whether triggers may still change the rows. The writer checks them afterwards.
+  private var leavesChecks = false
 
   package init(table: TableDescriptor, executor: Executor) {
     self.init(table: table, evaluation: executor.evaluation)
@@ -20,6 +24,9 @@ package struct RowMaker {
       transaction: executor.transaction?.id,
       lockTimeoutMilliseconds: UInt64(executor.settings.lockTimeoutMilliseconds), deadline: executor.deadline)
     sequences = (executor.dataPlane, user, executor.sequenceValues)
+    guard executor.triggers != nil else { return }
+    routineExecutor = table.hasRoutineDefaults ? executor : nil
+    leavesChecks = executor.firesBeforeInsert(into: table)
   }
 
   /// For rows that take nothing of a sequence.
@@ -56,7 +63,9 @@ package struct RowMaker {
   package func rows(_ sources: [[ColumnSource]], random: () -> UInt64) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
     rows.reserveCapacity(sources.count)
-    for row in sources { rows.append(try values(row, over: [], random: random)) }
+    for row in sources {
+      rows.append(try values(routineExecutor == nil ? row : await called(row), over: [], random: random))
+    }
     for column in table.columns.indices {
       for (sequence, missing) in Self.sequences(asked: sources, column) {
         try await fill(&rows, column, missing, from: sequence)
@@ -105,7 +114,9 @@ package struct RowMaker {
   ) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
     rows.reserveCapacity(input.count)
-    for row in input { rows.append(try values(sources, over: row, random: random)) }
+    for row in input {
+      rows.append(try values(routineExecutor == nil ? sources : await called(sources), over: row, random: random))
+    }
     for column in table.columns.indices {
       if case .sequence(let sequence) = sources[column] {
         try await fill(&rows, column, Array(rows.indices), from: sequence)
@@ -114,6 +125,16 @@ package struct RowMaker {
     }
     for index in rows.indices { try generate(sources, in: &rows[index]) }
     return rows
+  }
+
+  /// The sources of one row, with the values of the defaults that call functions of the session.
+  private func called(_ sources: [ColumnSource]) async throws(SQLError) -> [ColumnSource] {
+    var sources = sources
+    for (position, source) in sources.enumerated() {
+      guard case .value(let value) = source, value.callsRoutine, let routineExecutor else { continue }
+      sources[position] = .value(.constant(try await routineExecutor.value(ofStored: value, []), value.type))
+    }
+    return sources
   }
 
   private func values(
@@ -148,7 +169,11 @@ package struct RowMaker {
     var drawn: [[Int64]] = []
     for sequence in sequences { drawn.append(try await draw(missing.count, from: sequence)) }
     for (place, index) in missing.enumerated() {
-      rows[index][column] = try value.evaluate(row: drawn.map { .int8($0[place]) }, evaluation)
+      let numbers: Row = drawn.map { .int8($0[place]) }
+      rows[index][column] =
+        if let routineExecutor { try await routineExecutor.value(ofStored: value, numbers) } else {
+          try value.evaluate(row: numbers, evaluation)
+        }
     }
   }
 
@@ -172,6 +197,7 @@ package struct RowMaker {
 
   /// NOT NULL and CHECK.
   package func check(_ row: Row) throws(SQLError) {
+    if leavesChecks { return }
     if let position = table.partitionPosition, row[position].isNull { throw table.missingPartition(for: row) }
     let columns = table.columns
     for position in row.indices { try columns[position].domain?.check(row[position], evaluation) }
@@ -187,12 +213,16 @@ package struct RowMaker {
     for constraint in table.checks {
       guard case .bool(false) = try constraint.expression.evaluate(row: row, evaluation) else { continue }
       if constraint.name.isEmpty { throw SQLError(.checkViolation, constraint.sql, detail: failing(row)) }
-      var error = SQLError(
-        .checkViolation, "new row for relation \"\(table.name)\" violates check constraint \"\(constraint.name)\"",
-        detail: failing(row))
-      (error.schema, error.table, error.constraint) = (table.schema, table.name, constraint.name)
-      throw error
+      throw violation(of: constraint.name, by: row)
     }
+  }
+
+  func violation(of check: String, by row: Row) -> SQLError {
+    var error = SQLError(
+      .checkViolation, "new row for relation \"\(table.name)\" violates check constraint \"\(check)\"",
+      detail: failing(row))
+    (error.schema, error.table, error.constraint) = (table.schema, table.name, check)
+    return error
   }
 
   private func failing(_ row: Row) -> String {

@@ -264,6 +264,7 @@ extension Executor {
     if subquery.runsFirst {
       return .constant(try await AppliedSubquery(subquery, at: 0, self) { $0 }.value(for: []), subquery.type)
     }
+    if subquery.routineCall != nil { return try await result(ofCall: subquery) }
     if subquery.isCorrelated { return nil }
     guard case .quantified(let comparison, let isAll) = subquery.kind else {
       return .constant(try await run(subquery, with: []).value(for: [], evaluation), subquery.type)

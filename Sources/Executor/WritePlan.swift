@@ -69,7 +69,7 @@ package final class WritePlan: Sendable {
 
   /// Nil for any other statement, and where the session's loop may not compute its expressions.
   package static func of(_ plan: StatementPlan, isCheap: Bool) -> WritePlan? {
-    guard plan.slots.isEmpty, plan.changes.isEmpty, plan.secondRowRefusal == nil else { return nil }
+    guard plan.slots.isEmpty, plan.changes.isEmpty, plan.secondRowRefusal == nil, !plan.runsRoutines else { return nil }
     switch plan.body {
     case .insert(let insert) where isCheap && insert.checks.isEmpty: return WritePlan(insert)
     case .update(let update) where isCheap && update.joined == nil: return WritePlan(update)

@@ -33,6 +33,8 @@ package final class StatementPlan: Sendable {
   package let returned: ReturnedQuery?
   /// Set where the statement is right for one changed row only: the error that it ends with if it changes more.
   package let secondRowRefusal: SQLError?
+  /// Whether the session runs functions or triggers in the middle of it.
+  package let runsRoutines: Bool
 
   // What follows from these, and is asked at each execution.
 
@@ -43,7 +45,8 @@ package final class StatementPlan: Sendable {
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
-    isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil, secondRowRefusal: SQLError? = nil
+    isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil, secondRowRefusal: SQLError? = nil,
+    runsRoutines: Bool = false
   ) {
     self.body = body
     self.parameterTypes = parameterTypes
@@ -54,7 +57,9 @@ package final class StatementPlan: Sendable {
     self.changes = changes
     self.returned = returned
     self.secondRowRefusal = secondRowRefusal
-    rowAccess = changes.isEmpty && returned == nil && secondRowRefusal == nil ? body.rowAccess : .several
+    self.runsRoutines = runsRoutines
+    let isOneStep = changes.isEmpty && returned == nil && secondRowRefusal == nil && !runsRoutines
+    rowAccess = isOneStep ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
   }

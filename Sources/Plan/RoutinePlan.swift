@@ -1,40 +1,51 @@
+import Expressions
+import Keys
 import Schema
 import SessionState
 import Values
 
-/// A call of a function that is more than a query: its statements run one after the other, in the transaction of the one that
-/// calls it, and what the last one yields is the result.
-package struct RoutinePlan: Sendable {
+/// A call of a function that the session runs statement by statement, in the transaction of its caller.
+package struct RoutineCall: Sendable {
+  package var id: TableID
+  /// With the types that polymorphic parameters have in this call.
   package var function: FunctionDescriptor
+  /// What a column definition list expects of a function that returns `record`.
+  package var fields: [RecordValue.Field]?
+  /// Of the function in whose body the call stands, where the binder has put that body in the place of its call.
+  package var caller = FunctionContext()
+
+  package init(_ id: TableID, _ function: FunctionDescriptor) { (self.id, self.function) = (id, function) }
+}
+
+/// A statement that is one such call: `CALL p(…)`, `SELECT f(…)` or `SELECT * FROM f(…)`.
+package struct RoutinePlan: Sendable {
+  package var call: RoutineCall
   /// Yields one row: the arguments.
   package var arguments: SelectPlan
-  /// Of the result's rows.
-  package var types: [SQLType]
   /// Whether each field of the result is a column.
   package var yieldsFields: Bool
-  package var context = FunctionContext()
 
-  package init(function: FunctionDescriptor, arguments: SelectPlan, types: [SQLType], yieldsFields: Bool) {
-    self.function = function
+  package init(call: RoutineCall, arguments: SelectPlan, yieldsFields: Bool) {
+    self.call = call
     self.arguments = arguments
-    self.types = types
     self.yieldsFields = yieldsFields
   }
 }
 
-/// What the statements of such a function may name besides columns, which come first.
-package struct RoutineArguments: Sendable {
-  package var function: String
-  package var names: [String]
+extension FunctionDescriptor {
+  /// Whether it returns a set of values that an array can hold only inside of rows.
+  package var gathersInRows: Bool { returnsSet && (result.kind.element != nil || result.kind.array == nil) }
+}
 
-  package init(of function: FunctionDescriptor) {
-    self.function = function.name
-    names = function.parameters.map(\.name)
-  }
+extension SubqueryPlan {
+  package var routineCall: RoutineCall? { if case .call(.routine(let call, _)) = kind { call } else { nil } }
+}
 
-  /// The number of an argument, from 1.
-  package func number(of name: [String]) -> Int? {
-    guard let last = name.last, name.count == 1 || name.count == 2 && name[0] == function else { return nil }
-    return names.lastIndex { !$0.isEmpty && $0 == last }.map { $0 + 1 }
+extension SelectPlan {
+  /// Whether it is one row of expressions, whose subqueries are all calls of the session.
+  package var isRowOfValues: Bool {
+    guard case .nothing = source, case .plain = shape else { return false }
+    return filter == nil && limit == nil && offset == nil && windows.isEmpty && sets.isEmpty
+      && subqueries.allSatisfy { if case .call = $0.kind { true } else { false } }
   }
 }

@@ -28,6 +28,8 @@ package enum SlotSource: Sendable {
   case node(NodeFunction, [Expression])
   /// `pg_stat_statements_reset`: of a user, a database and a query id, as far as they are given.
   case resetStatements([Expression])
+  /// Its value is an array where the function returns a set.
+  indirect case routine(RoutineCall, [Expression])
   /// A column of an outer query: NULL until that one has a row.
   case outerColumn
   /// A call in the body of a function that has its own role or search path.
@@ -39,6 +41,7 @@ package enum SlotSource: Sendable {
       .blockingBackends(let a), .isLocalTable(let a), .size(_, let a), .sequenceState(let a, _):
       [a]
     case .advisory(_, let keys): keys
+    case .routine(_, let arguments): arguments
     case .within(_, let call): call.arguments
     case .node(_, let arguments), .resetStatements(let arguments): arguments
     case .setConfig(let a, let b, let c), .setValue(let a, let b, let c): [a, b, c]
@@ -52,6 +55,7 @@ package enum SlotSource: Sendable {
   package func with(arguments: [Expression]) -> SlotSource {
     switch self {
     case .within(let function, let call): .within(function, call.with(arguments: arguments))
+    case .routine(let call, _): .routine(call, arguments)
     case .nextValue: .nextValue(arguments[0])
     case .currentValue: .currentValue(arguments[0])
     case .sleep: .sleep(arguments[0])
@@ -86,6 +90,7 @@ package enum SlotSource: Sendable {
   package var isVolatile: Bool {
     switch self {
     case .within(_, let call): call.isVolatile
+    case .routine(let call, _): call.function.volatility == .volatile
     case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node,
       .resetStatements:
       true

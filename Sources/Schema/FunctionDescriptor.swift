@@ -2,7 +2,7 @@ import Expressions
 import Keys
 import Values
 
-/// A function that is written in SQL (`CREATE FUNCTION … LANGUAGE sql`).
+/// A function or a procedure that a user wrote.
 package struct FunctionDescriptor: Sendable {
   package struct Parameter: Sendable {
     /// Empty for one that the body calls by its number alone.
@@ -42,6 +42,8 @@ package struct FunctionDescriptor: Sendable {
   package var isSecurityDefiner = false
   /// `SET search_path`: where its body looks names up.
   package var searchPath: [String]?
+
+  package var traits = RoutineTraits()
 
   package var hasOwnContext: Bool { isSecurityDefiner || searchPath != nil }
 

@@ -42,6 +42,11 @@ extension ByteWriter {
     case .domain(let domain):
       write(UInt8(8))
       write(domain)
+    case .function(var function) where function.traits != RoutineTraits():
+      write(UInt8(100))
+      write(function.traits)
+      function.traits = RoutineTraits()
+      write(ObjectKind.function(function))
     case .function(let function):
       let tags: (plain: UInt8, stored: UInt8) = function.hasOwnContext ? (21, 22) : (9, 12)
       write(function.dependencies == nil ? tags.plain : tags.stored)
@@ -94,6 +99,9 @@ extension ByteWriter {
     case .rowType: write(UInt8(6))
     case .rowArrayType: write(UInt8(7))
     case .viewRule: write(UInt8(8))
+    case .trigger(let name):
+      write(UInt8(100))
+      write(name)
     }
   }
 
@@ -113,7 +121,19 @@ extension ByteWriter {
 
 extension ByteReader {
   package mutating func readObjectKind() throws(CodingError) -> ObjectKind {
-    switch try readByte() {
+    let tag = try readByte()
+    guard tag == 100 else { return try readObjectKind(tag: tag) }
+    // A function's traits stand before the function.
+    let traits = try readRoutineTraits()
+    guard case .function(var function) = try readObjectKind(tag: try readByte()) else {
+      throw .malformed(what: "function")
+    }
+    function.traits = traits
+    return .function(function)
+  }
+
+  private mutating func readObjectKind(tag: UInt8) throws(CodingError) -> ObjectKind {
+    switch tag {
     case 1: return .table
     case 2: return .view(try readViewDefinition(hasNames: false))
     case 3:
@@ -186,6 +206,7 @@ extension ByteReader {
     case 6: .rowType
     case 7: .rowArrayType
     case 8: .viewRule
+    case 100: .trigger(try readString())
     default: throw .malformed(what: "part of an object")
     }
   }

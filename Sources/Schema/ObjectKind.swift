@@ -96,6 +96,7 @@ package enum ObjectPart: Hashable, Sendable {
   case rowArrayType
   /// The rule by which PostgreSQL's views are rewritten.
   case viewRule
+  case trigger(String)
 }
 
 extension TableDescriptor {
@@ -198,7 +199,7 @@ extension TableDescriptor {
   /// Gives each part that PostgreSQL counts as an object an id, if it has none; ids stay as long as the part does.
   /// - Parameter last: the greatest id that was given out.
   package mutating func numberParts(after last: inout UInt32) {
-    let parts = numberedParts
+    let parts = numberedParts + triggers.map { .trigger($0.name) }
     let known = partIDs
     partIDs = [:]
     for part in parts {

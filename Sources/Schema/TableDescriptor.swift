@@ -120,6 +120,14 @@ package struct TableDescriptor: Sendable {
       yield &details.traits
     }
   }
+  /// In the order of their names, in which they fire.
+  package var triggers: [TriggerDescriptor] {
+    get { details.triggers }
+    _modify {
+      own()
+      yield &details.triggers
+    }
+  }
   /// Object ids of its parts (`numberParts`).
   package var partIDs: [ObjectPart: UInt32] {
     get { details.partIDs }
@@ -178,6 +186,7 @@ package struct TableDescriptor: Sendable {
     var sequences: [SequenceDescriptor] = []
     var indexes: [IndexDescriptor] = []
     var foreignKeys: [ForeignKey] = []
+    var triggers: [TriggerDescriptor] = []
     var readableFrom = HybridTime.zero
     var tablespace = TablespaceDescriptor.clusterID
     var traits = ObjectTraits()
@@ -198,6 +207,7 @@ package struct TableDescriptor: Sendable {
       let copy = Details(schema: schema, name: name, columns: columns, primaryKey: primaryKey)
       (copy.checks, copy.sequences, copy.indexes, copy.foreignKeys) = (checks, sequences, indexes, foreignKeys)
       copy.traits = traits
+      copy.triggers = triggers
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
       (copy.partitioning, copy.partIDs, copy.comments) = (partitioning, partIDs, comments)
       copy.access = access

@@ -2,7 +2,7 @@ import Values
 
 /// How a command names itself when it is done.
 package enum CommandTag {
-  case select, insert, update, delete, show, explain, fetch
+  case select, insert, update, delete, show, explain, fetch, call
 
   /// The number of rows at the end of a tag; 0 where it has none.
   package static func count(in tag: String) -> Int {
@@ -16,6 +16,7 @@ package enum CommandTag {
     case .update: "UPDATE \(count)"
     case .delete: "DELETE \(count)"
     case .show: "SHOW"
+    case .call: "CALL"
     case .explain: "EXPLAIN"
     case .fetch: "FETCH \(count)"
     }

@@ -243,6 +243,7 @@ private final class DatabaseTransaction: Transaction {
 
   func beginStatement() { cluster.beginStatement() }
   func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { cluster.beginStatement(reading: scope) }
+  func suspendStatement() -> @Sendable () -> Void { cluster.suspendStatement() }
   func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
   func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
   func setLockTimeout(milliseconds: UInt64) { cluster.setLockTimeout(milliseconds: milliseconds) }

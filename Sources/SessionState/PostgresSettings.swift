@@ -120,7 +120,7 @@ enum PostgresSettings {
       setting("lc_monetary", .string, plain),
       setting("lc_numeric", .string, english),
       setting("lc_time", .string, english),
-      setting("session_replication_role", .choice(["origin", "replica", "local"]), ["origin", "local"]),
+      setting("session_replication_role", .choice(["origin", "replica", "local"]), ["origin", "replica", "local"]),
       setting("temp_file_limit", .integer(-1...Int(Int32.max), unit: .kilobytes), ["-1"]),
       setting("local_preload_libraries", .string, [""]), setting("session_preload_libraries", .string, [""]),
       // There are no foreign tables.

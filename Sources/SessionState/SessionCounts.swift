@@ -13,7 +13,7 @@ package struct RowChanges: Sendable {
     case .insert: inserted += count
     case .update: updated += count
     case .delete: deleted += count
-    case .select, .show, .explain, .fetch: break
+    case .select, .show, .explain, .fetch, .call: break
     }
   }
 

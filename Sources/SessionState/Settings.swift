@@ -42,6 +42,8 @@ package struct Settings: Sendable {
   package private(set) var appliesRowSecurity = true
   /// pg_dump sets it, so that it runs no query of a user's view.
   package private(set) var forbidsViews = false
+  /// `session_replication_role = replica`: ordinary triggers do not fire, and foreign keys are not checked.
+  package private(set) var isReplica = false
   /// Counts changes of what binding depends on: plans of another generation are stale.
   package private(set) var generation = 0
   /// Counts all changes.
@@ -52,7 +54,12 @@ package struct Settings: Sendable {
   private var chosenRole: RoleID?
   /// Set while the statements of a function run that has its own role or search path.
   package var function = FunctionContext() {
-    didSet { if function != oldValue { (generation, changeCount) = (generation + 1, changeCount + 1) } }
+    didSet {
+      guard function != oldValue else { return }
+      // Leaving the function brings the earlier generation back, so that the plans on both sides stay valid.
+      generation = generation &- oldValue.hashValue >> 2 &+ function.hashValue >> 2
+      changeCount += 1
+    }
   }
   /// `current_user`: the role whose privileges count.
   package var role: RoleID { function.role ?? chosenRole ?? sessionRole }
@@ -157,6 +164,16 @@ package struct Settings: Sendable {
       values[key] = value
     }
     settle()
+  }
+
+  /// Gives a setting a value for the time of a function's call, or its earlier value back. Transactions take no notice.
+  /// - Returns: the value that it had.
+  package mutating func exchange(_ name: String, for value: String) throws(SQLError) -> String {
+    let key = name.lowercased()
+    let old = shown(key) ?? ""
+    values[key] = try accepted(name, value)
+    settle()
+    return old
   }
 
   /// The roles stay, as in PostgreSQL.
@@ -438,6 +455,10 @@ package struct Settings: Sendable {
     if oldRoles != (sessionRole, chosenRole) { generation += 1 }
     searchPath = Self.schemas(
       current("search_path"), user: current(chosenRole == nil ? "session_authorization" : "role"))
+    if isReplica != (current("session_replication_role") == "replica") {
+      isReplica.toggle()
+      generation += 1
+    }
     applicationName = current("application_name")
     statementTimeoutMilliseconds = Self.base(current("statement_timeout"), .milliseconds)
     workMemoryBytes = 1024 * Self.base(current("work_mem"), .kilobytes)

@@ -98,6 +98,8 @@ package struct FunctionCallSyntax: Sendable {
   package var isWithinGroup = false
   /// `OVER (…)`: a window function.
   package var window: WindowSyntax?
+  /// `AS t (a int, b text)` behind a call in FROM.
+  package var columnDefinitions: [JSONRecords.Column] = []
   /// The first of its parts that is not supported, as `OVER`.
   package var unsupportedPart: String?
   package var location: Int?

@@ -1,4 +1,5 @@
 import Expressions
+import Schema
 
 /// `CREATE DOMAIN`.
 package struct CreateDomainSyntax: Sendable {
@@ -22,10 +23,9 @@ package enum DomainChangeSyntax: Sendable {
 /// `CREATE FUNCTION`.
 package struct CreateFunctionSyntax: Sendable {
   package struct Parameter: Sendable {
-    package enum Mode: Sendable { case input, output, both, column, variadic }
     package var name: String
     package var type: TypeNameSyntax
-    package var mode: Mode
+    package var mode: RoutineTraits.Mode
     package var defaultValue: ExpressionSyntax?
   }
   package var name: RelationSyntax
@@ -37,15 +37,19 @@ package struct CreateFunctionSyntax: Sendable {
   package var body: String
   /// Whether the body is SQL of the statement itself (`BEGIN ATOMIC`, `RETURN`), and no string.
   package var isStandardBody = false
-  package var isStrict = false
-  package var volatility = Volatility.volatile
-  package var isSecurityDefiner = false
-  package var searchPath: [String]?
+  package var isProcedure = false
+  package var properties = FunctionChangeSyntax()
   package var replaces: Bool
 }
 
 /// A function as `DROP` and `COMMENT` name it.
 package struct FunctionNameSyntax: Sendable {
+  /// The word that the statement uses: a routine is either of the others.
+  package enum Kind: String, Sendable {
+    case function, procedure, routine
+  }
+
+  package var kind = Kind.routine
   package var name: RelationSyntax
   /// Nil where the name alone says which one.
   package var arguments: [TypeNameSyntax]?
@@ -63,6 +67,39 @@ package struct FunctionChangeSyntax: Sendable {
   package var isStrict: Bool?
   package var volatility: Volatility?
   package var isSecurityDefiner: Bool?
-  /// `.some(nil)` gives it its caller's.
-  package var searchPath: [String]??
+  /// `SET` and `RESET`, in their order. One without a change is `SET … FROM CURRENT`.
+  package var settings: [(name: String, change: SetSyntax?)] = []
+  package var hints: [RoutineTraits.Setting] = []
+}
+
+extension TypeNameSyntax {
+  /// Stands behind the names of a column whose type is meant: `t.c%TYPE`.
+  package static let ofColumn = "%type"
+}
+
+/// What a statement does to a trigger.
+package enum TriggerChangeSyntax: Sendable {
+  case create(CreateTriggerSyntax)
+  case drop(ifExists: Bool)
+  case rename(to: String)
+  case comment(String?)
+
+  package var command: String {
+    switch self {
+    case .create: "CREATE TRIGGER"
+    case .drop: "DROP TRIGGER"
+    case .rename: "ALTER TRIGGER"
+    case .comment: "COMMENT"
+    }
+  }
+}
+
+package struct CreateTriggerSyntax: Sendable {
+  /// All of it that needs no catalog.
+  package var trigger: TriggerDescriptor
+  package var function: [String]
+  package var columns: [String]
+  /// `WHEN`, and its text.
+  package var condition: (syntax: ExpressionSyntax, text: String)?
+  package var replaces: Bool
 }

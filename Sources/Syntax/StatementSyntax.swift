@@ -33,6 +33,11 @@ package indirect enum StatementSyntax: Sendable {
   case createFunction(CreateFunctionSyntax)
   case alterFunction(FunctionNameSyntax, FunctionChangeSyntax)
   case dropFunctions([FunctionNameSyntax], ifExists: Bool, cascade: Bool)
+  /// A statement about a trigger, with the names of its relation and of the trigger.
+  case trigger(RelationSyntax, name: String, TriggerChangeSyntax)
+  case call(FunctionCallSyntax)
+  /// `DO`, with its text in PL/pgSQL.
+  case anonymousBlock(String)
   /// Views, sequences, types or schemas; a schema's name is that of the relation.
   case dropObjects(ObjectTypeSyntax, [RelationSyntax], ifExists: Bool, cascade: Bool)
   case rename(RenameSyntax)
@@ -541,6 +546,8 @@ package enum AlterationSyntax: Sendable {
   case validateConstraint(String)
   /// `DISABLE TRIGGER ALL`, or `ENABLE`.
   case skipForeignKeys(Bool)
+  /// `ENABLE TRIGGER` and its kin; nil for `USER`.
+  case enableTrigger(String?, TriggerDescriptor.Enabling)
   case addColumn(ColumnSyntax, ifNotExists: Bool)
   case dropColumn(String, ifExists: Bool, cascade: Bool)
   /// Nil drops the default.
@@ -613,6 +620,13 @@ package struct DeclareCursorSyntax: Sendable {
   package var isScrolled: Bool?
   /// The first of its options that is not supported, as `BINARY`.
   package var unsupportedOption: String?
+
+  package init(
+    name: String, query: StatementSyntax, isHeld: Bool = false, isScrolled: Bool?, unsupportedOption: String? = nil
+  ) {
+    (self.name, self.query, self.isHeld) = (name, query, isHeld)
+    (self.isScrolled, self.unsupportedOption) = (isScrolled, unsupportedOption)
+  }
 }
 
 /// FETCH or MOVE.
@@ -620,6 +634,10 @@ package struct FetchSyntax: Sendable {
   package var cursor: String
   package var motion: CursorMotion
   package var isMove: Bool
+
+  package init(cursor: String, motion: CursorMotion, isMove: Bool) {
+    (self.cursor, self.motion, self.isMove) = (cursor, motion, isMove)
+  }
 }
 
 extension SelectSyntax {

@@ -49,7 +49,7 @@ extension TreeReader {
       guard let type = objectType(body.string("objectType")) else {
         return .unsupported("this form of ALTER … SET SCHEMA", hint: nil)
       }
-      if let function = functionName(body["object"]) {
+      if let function = functionName(body["object"], type: body.string("objectType")) {
         return .alterFunction(function, FunctionChangeSyntax(schema: body.string("newschema")))
       }
       return .moveToSchema(
@@ -73,7 +73,7 @@ extension TreeReader {
     case "OBJECT_TABCONSTRAINT": .constraint
     case "OBJECT_TYPE": .type
     case "OBJECT_DOMAIN": .domain
-    case "OBJECT_FUNCTION": .function
+    case "OBJECT_FUNCTION", "OBJECT_PROCEDURE", "OBJECT_ROUTINE": .function
     default: nil
     }
   }
@@ -103,7 +103,8 @@ extension TreeReader {
       return .dropIndexes(relations, ifExists: ifExists, cascade: cascade, isConcurrent: body.bool("concurrent"))
     case .function:
       return .dropFunctions(
-        body.list("objects").compactMap { functionName($0) }, ifExists: ifExists, cascade: cascade)
+        body.list("objects").compactMap { functionName($0, type: body.string("removeType")) }, ifExists: ifExists,
+        cascade: cascade)
     case let type? where [.view, .materializedView, .sequence, .schema, .type, .domain].contains(type):
       return .dropObjects(type, relations, ifExists: ifExists, cascade: cascade)
     default: return .unsupported("DROP \(words(of: body.string("removeType")))", hint: nil)
@@ -119,7 +120,9 @@ extension TreeReader {
         relation(named: names(of: body["object"])),
         .renameConstraint(body.string("subname") ?? "", to: body.string("newname") ?? ""))
     }
-    if objectType(body.string("renameType")) == .function, let function = functionName(body["object"]) {
+    if objectType(body.string("renameType")) == .function,
+      let function = functionName(body["object"], type: body.string("renameType"))
+    {
       return .alterFunction(function, FunctionChangeSyntax(name: body.string("newname")))
     }
     guard let type = objectType(body.string("renameType")) else {
@@ -141,7 +144,7 @@ extension TreeReader {
   }
 
   private func comment(_ body: ParseNode) -> StatementSyntax {
-    let function = functionName(body["object"])
+    let function = functionName(body["object"], type: body.string("objtype"))
     let names = function.map { [$0.name.name] } ?? names(of: body["object"])
     if let kind = body.string("objtype"), kind == "OBJECT_ROLE" || kind == "OBJECT_DATABASE" {
       let text = body.string("comment").flatMap { $0.isEmpty ? nil : $0 }
@@ -231,6 +234,12 @@ extension TreeReader {
     case "AT_ValidateConstraint": return .validateConstraint(name)
     case "AT_DisableTrigAll": return .skipForeignKeys(true)
     case "AT_EnableTrigAll": return .skipForeignKeys(false)
+    case "AT_EnableTrig": return .enableTrigger(name, .origin)
+    case "AT_EnableAlwaysTrig": return .enableTrigger(name, .always)
+    case "AT_EnableReplicaTrig": return .enableTrigger(name, .replica)
+    case "AT_DisableTrig": return .enableTrigger(name, .disabled)
+    case "AT_EnableTrigUser": return .enableTrigger(nil, .origin)
+    case "AT_DisableTrigUser": return .enableTrigger(nil, .disabled)
     case "AT_DropColumn": return .dropColumn(name, ifExists: isMissingFine, cascade: isCascade(command))
     case "AT_ColumnDefault": return .setDefault(column: name, try optional(definition))
     case "AT_SetNotNull": return .setNotNull(column: name, true)

@@ -216,10 +216,14 @@ extension TreeReader {
       }
       let definitions = body.list("coldeflist").compactMap { $0["ColumnDef"] }
       if !definitions.isEmpty {
-        guard case .call(let call)? = functions.first, let records = JSONRecords(call, "to", argument: 0),
-          !body.bool("ordinality")
-        else { return .unsupported("a column definition list", at: nil) }
+        guard case .call(var call)? = functions.first, !body.bool("ordinality") else {
+          return .unsupported("a column definition list", at: nil)
+        }
         let columns = definitions.map { JSONRecords.Column($0.string("colname") ?? "", typeName($0["typeName"])) }
+        guard let records = JSONRecords(call, "to", argument: 0) else {
+          call.columnDefinitions = columns
+          return .functions([.call(call)], hasOrdinality: false, alias: name, columnAliases: [])
+        }
         var query = records.query(columns)
         query.records = (call, columns)
         return .subquery(query, alias: name ?? call.name.last, columnAliases: [], isLateral: true)

@@ -1,4 +1,5 @@
 import Expressions
+import Schema
 import Values
 
 /// Domains, and functions that users write.
@@ -35,13 +36,13 @@ extension TreeReader {
   }
 
   package mutating func createFunction(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
-    if body.bool("is_procedure") { return .unsupported("CREATE PROCEDURE", hint: nil) }
     var create = CreateFunctionSyntax(
-      name: relation(named: body.names("funcname")), parameters: [], result: body["returnType"].map { typeName($0) },
+      name: relation(named: body.names("funcname")), parameters: [], result: body["returnType"].map(parameterType),
       returnsSet: body["returnType"]?.bool("setof") ?? false, body: "", replaces: body.bool("replace"))
+    create.isProcedure = body.bool("is_procedure")
     for node in body.list("parameters") {
       guard let parameter = node["FunctionParameter"] else { continue }
-      let mode: CreateFunctionSyntax.Parameter.Mode
+      let mode: RoutineTraits.Mode
       switch parameter.string("mode") {
       case "FUNC_PARAM_OUT": mode = .output
       case "FUNC_PARAM_INOUT": mode = .both
@@ -51,7 +52,7 @@ extension TreeReader {
       }
       create.parameters.append(
         CreateFunctionSyntax.Parameter(
-          name: parameter.string("name") ?? "", type: typeName(parameter["argType"]), mode: mode,
+          name: parameter.string("name") ?? "", type: parameterType(parameter["argType"]), mode: mode,
           defaultValue: try optional(parameter["defexpr"])))
     }
     if let statements = body["sql_body"] {
@@ -69,17 +70,15 @@ extension TreeReader {
       }
     }
     return try properties(body.list("options")) { given in
-      (create.isSecurityDefiner, create.searchPath) = (given.isSecurityDefiner ?? false, given.searchPath ?? nil)
-      (create.isStrict, create.volatility) = (given.isStrict ?? false, given.volatility ?? .volatile)
+      create.properties = given
       return .createFunction(create)
     }
   }
 
   package mutating func alterFunction(_ body: ParseNode) throws(SQLError) -> StatementSyntax {
-    guard let function = body["func"], body.string("objtype") != "OBJECT_PROCEDURE" else {
-      return .unsupported("this form of ALTER FUNCTION", hint: nil)
-    }
-    let name = name(ofFunction: function)
+    guard let function = body["func"] else { return .unsupported("this form of ALTER FUNCTION", hint: nil) }
+    var name = name(ofFunction: function)
+    name.kind = routineKind(body.string("objtype")) ?? .routine
     return try properties(body.list("actions")) { .alterFunction(name, $0) }
   }
 
@@ -97,15 +96,15 @@ extension TreeReader {
       case ("security", let value): given.isSecurityDefiner = value.isTrue
       case ("set", _):
         guard let body = node["DefElem"]?["arg"]?["VariableSetStmt"] else { continue }
-        let setting = try set(body)
-        switch setting.change {
-        case .value(let schemas) where setting.name == "search_path": given.searchPath = schemas.filter { !$0.isEmpty }
-        case .resetAll: given.searchPath = .some(nil)
-        case .toDefault where setting.name == "search_path": given.searchPath = .some(nil)
-        default: return .unsupported("a function with settings of its own", hint: "Only search_path can be set.")
-        }
+        given.settings.append(
+          (body.string("name") ?? "", body.string("kind") == "VAR_SET_CURRENT" ? nil : try set(body)))
+      case ("leakproof", let value): given.hints.append(.init(name: option.name, value: String(value.isTrue)))
+      case ("cost", .number(let number)), ("rows", .number(let number)):
+        given.hints.append(.init(name: option.name, value: String(number)))
+      case ("cost", .text(let text)), ("rows", .text(let text)), ("parallel", .text(let text)):
+        given.hints.append(.init(name: option.name, value: text))
       case ("window", _), ("transform", _), ("support", _): return .unsupported("this option of a function", hint: nil)
-      // Estimates, and promises that nothing here depends on.
+      // The language and the body.
       default: break
       }
     }
@@ -140,14 +139,27 @@ extension TreeReader {
   }
 
   /// `f`, or `f(int, text)`.
-  func functionName(_ node: ParseNode?) -> FunctionNameSyntax? {
-    node?["ObjectWithArgs"].map(name(ofFunction:))
+  /// - Parameter type: of the object, as the parser names it.
+  func functionName(_ node: ParseNode?, type: String? = nil) -> FunctionNameSyntax? {
+    var function = node?["ObjectWithArgs"].map(name(ofFunction:))
+    function?.kind = routineKind(type) ?? .routine
+    return function
+  }
+
+  func routineKind(_ type: String?) -> FunctionNameSyntax.Kind? {
+    FunctionNameSyntax.Kind(rawValue: words(of: type).lowercased())
+  }
+
+  private func parameterType(_ node: ParseNode?) -> TypeNameSyntax {
+    var type = typeName(node)
+    if (node?["TypeName"] ?? node)?.bool("pct_type") == true { type.names.append(TypeNameSyntax.ofColumn) }
+    return type
   }
 
   private func name(ofFunction body: ParseNode) -> FunctionNameSyntax {
     FunctionNameSyntax(
       name: relation(named: body.names("objname")),
-      arguments: body.bool("args_unspecified") ? nil : body.list("objargs").map { typeName($0) })
+      arguments: body.bool("args_unspecified") ? nil : body.list("objargs").map(parameterType))
   }
 }
 

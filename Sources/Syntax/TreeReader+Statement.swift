@@ -21,6 +21,7 @@ extension TreeReader {
     if let policy = try policy(tag, body) { return .policy(policy) }
     if let upkeep = tuning(tag, body) { return upkeep }
     if let definition = try typeDefinition(tag, body) { return .typeDefinition(definition) }
+    if let statement = try procedural(tag, body) { return statement }
     switch tag {
     case "MergeStmt": return try merge(body)
     case "DefineStmt" where body.peek("kind")?.string == "OBJECT_AGGREGATE": return createAggregate(body)
@@ -210,7 +211,7 @@ extension TreeReader {
     switch tag {
     case "RuleStmt": return "CREATE RULE"
     case "CreatePLangStmt": return "CREATE LANGUAGE"
-    case "CreateTrigStmt": return "CREATE TRIGGER"
+    case "CreateEventTrigStmt": return "CREATE EVENT TRIGGER"
     default: break
     }
     var words: [String] = []

@@ -41,6 +41,7 @@ extension CatalogNames {
       let isPretty =
         arguments.count > 1 && (arguments.flag(1) || { if case .int4 = arguments[1] { true } else { false } }())
       return try viewDefinition(first, isPretty: isPretty)
+    case "pg_get_triggerdef": return triggerDefinition(oid, isPretty: arguments.flag(1))
     case "pg_get_partkeydef":
       return catalog.tables[TableID(oid)].flatMap { catalog.shownPartitionKey(of: $0) }.map { .text($0) } ?? .null
     case "pg_get_serial_sequence": return try sequence(arguments)
@@ -75,7 +76,7 @@ extension CatalogNames {
     }
     if function.hasSuffix("_is_visible") { return isVisible(oid, function) }
     if function.hasPrefix("has_") || function == "pg_has_role" { return try hasPrivilege(function, arguments) }
-    // Of what there is not: triggers, rules, comments on shared objects.
+    // Of what there is not: rules, comments on shared objects.
     return .null
   }
 
@@ -172,6 +173,9 @@ extension CatalogNames {
       else { return .null }
       return object.comments[.column(object.columns[Int(number) - 1].id)].map { .text($0) } ?? .null
     }
+    if !ofColumn, let (trigger, table) = self.trigger(oid) {
+      return table.comments[.trigger(trigger.name)].map { .text($0) } ?? .null
+    }
     if !ofColumn, let key = listedIndex(oid) { return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null }
     if !ofColumn, let table = owner(of: oid),
       let policy = table.traits.policies.first(where: { table.partIDs[.policy($0.name)] == oid })
@@ -185,7 +189,7 @@ extension CatalogNames {
   private func signature(_ oid: UInt32, _ what: String) -> Datum {
     guard let function = FunctionCatalog.function(FunctionID(oid)) else {
       guard let own = catalog.tables[TableID(oid)]?.function else { return .null }
-      if what == "pg_get_function_result" { return .text(naming(own.shownResult)) }
+      if what == "pg_get_function_result" { return own.traits.isProcedure ? .null : .text(naming(own.shownResult)) }
       return .text(naming(own.shownArguments(withDefaults: what == "pg_get_function_arguments")))
     }
     func shown(_ type: TypeKind) -> String { TypeCatalog.format(SQLType(type)) }

@@ -96,6 +96,7 @@ enum ConstraintCatalog {
     }
     var rows = [builtIn(schemas, RelationCatalog.schemaOID("sys", in: input.catalog))]
     rows += TypeObjectCatalog.dependencies(in: input.catalog)
+    rows.append(builtIn(2612, RoutineTraits.Language.plpgsql.oid))
     rows += input.views.tables.filter { $0.schema == "sys" }.map { builtIn(classes, $0.oid) }
     for object in input.catalog.sortedObjects {
       let oid = object.id.rawValue
@@ -119,6 +120,7 @@ enum ConstraintCatalog {
         rows.append(row(defaults, id, on: classes, oid, column: number, "a"))
         if let sequence = value.sequence { rows.append(row(defaults, id, on: classes, sequence.rawValue, "n")) }
       }
+      rows += TriggerCatalog.dependencies(of: object)
       guard object.isTable else { continue }
       for constraint in input.catalog.listedConstraints(of: object) {
         for column in constraint.columns {

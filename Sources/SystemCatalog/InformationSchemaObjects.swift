@@ -20,7 +20,7 @@ enum InformationSchemaObjects {
     "attributes", "column_options",
     "foreign_data_wrapper_options",
     "foreign_data_wrappers", "foreign_server_options", "foreign_servers", "foreign_table_options", "foreign_tables",
-    "transforms", "triggered_update_columns", "triggers", "user_defined_types", "user_mapping_options", "user_mappings",
+    "transforms", "user_defined_types", "user_mapping_options", "user_mappings",
   ].map { VirtualTable($0, in: schema, from: .program) }
 
   /// About dependencies that the catalog does not record: a function's body is bound at each call, and a check has a copy of it.
@@ -56,7 +56,9 @@ enum InformationSchemaObjects {
         [
           input.specificName(of: object), input.name(of: object, function.name), Base.typeNames(function.result, input),
           texts(
-            "FUNCTION", "0", "SQL", body, "SQL", "GENERAL", "MODIFIES",
+            function.traits.isProcedure ? "PROCEDURE" : "FUNCTION", "0",
+            function.traits.language == .sql ? "SQL" : "EXTERNAL",
+            body, "\(function.traits.language)".uppercased(), "GENERAL", "MODIFIES",
             function.isSecurityDefiner ? "DEFINER" : "INVOKER"),
           [Base.yes(function.volatility == .immutable), Base.yes(function.isStrict)],
         ]
@@ -67,8 +69,9 @@ enum InformationSchemaObjects {
       "specific_* data_type udt_* ordinal_position dtd_identifier parameter_mode parameter_name parameter_default"
     ) { object, input in
       guard let function = object.function else { return [] }
-      return (function.parameters + function.columns).enumerated().map { place, parameter in
-        let mode = place < function.parameters.count ? "IN" : "OUT"
+      return function.declaredParameters.enumerated().map { place, declared in
+        let parameter = declared.parameter
+        let mode = declared.mode == .both ? "INOUT" : declared.mode.isInput ? "IN" : "OUT"
         return [
           input.specificName(of: object), Base.typeNames(parameter.type, input), [.int4(Int32(place + 1))],
           texts("\(place + 1)", mode, parameter.name.isEmpty ? nil : parameter.name, parameter.defaultValue),

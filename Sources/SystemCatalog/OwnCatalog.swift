@@ -7,7 +7,7 @@ import Values
 
 /// What `pg_catalog` says of domains and functions that users defined, and of ranges.
 enum OwnCatalog {
-  static let all = [ranges]
+  static let all = [ranges] + TriggerCatalog.all
 
   /// The row of `pg_type` of a domain, in the order of `ProgramCatalog.types`.
   static func type(
@@ -60,34 +60,38 @@ enum OwnCatalog {
       case .stable: "s"
       case .volatile: "v"
       }
-    let inputs = function.parameters.map { Datum.oid($0.declared.map(catalog.oid) ?? $0.type.kind.oid) }
-    let names = (function.parameters + function.columns).map(\.name)
-    let isTable = function.columns.count > 1 || function.returnsSet && !function.columns.isEmpty
-    let rest = function.variadicType
-    let hasModes = rest != nil || !function.columns.isEmpty
-    let modes =
-      inputs.indices.map { Datum.text(rest != nil && $0 == inputs.count - 1 ? "v" : "i") }
-      + function.columns.map { _ in .text(isTable ? "t" : "o") }
+    func oid(_ declared: FunctionDescriptor.Declared) -> Datum {
+      .oid(declared.parameter.declared.map(catalog.oid) ?? declared.parameter.type.kind.oid)
+    }
     func list(_ values: [Datum], of type: TypeKind) -> Datum { .array(ArrayValue(values, of: type)) }
+    let (all, traits) = (function.declaredParameters, function.traits)
+    let inputs = all.filter(\.mode.isInput).map(oid)
+    let hasModes = all.contains { $0.mode != .input }
     let front: Row = [
-      .oid(object.id.rawValue), .text(function.name), .oid(14), .text(object.traits.aggregate == nil ? "f" : "a"),
-      .bool(function.returnsSet),
-      .bool(function.isStrict), .text(volatility), .text("u"), .oid(rest?.oid ?? 0),
+      .oid(object.id.rawValue), .text(function.name), .oid(traits.language.oid),
+      .text(traits.isProcedure ? "p" : object.traits.aggregate == nil ? "f" : "a"),
+      .bool(function.returnsSet), .bool(function.isStrict), .text(volatility),
+      .text(String(traits.hint("parallel")?.prefix(1) ?? "u")), .oid(function.variadicType?.oid ?? 0),
       .oid(function.declaredResult.map(catalog.oid) ?? function.result.kind.oid),
     ]
     let types: Row = [
       .array(ArrayValue(inputs, of: .oid, lowerBound: 0)), .int2(Int16(inputs.count)),
-      !hasModes
-        ? .null
-        : list(inputs + function.columns.map { .oid($0.declared.map(catalog.oid) ?? $0.type.kind.oid) }, of: .oid),
-      !hasModes ? .null : list(modes, of: .quotedChar),
-      names.allSatisfy(\.isEmpty) ? .null : list(names.map { .text($0) }, of: .text),
+      !hasModes ? .null : list(all.map(oid), of: .oid),
+      !hasModes ? .null : list(all.map { .text($0.mode.letter) }, of: .quotedChar),
+      all.allSatisfy(\.parameter.name.isEmpty) ? .null : list(all.map { .text($0.parameter.name) }, of: .text),
       .int2(Int16(function.parameters.count { $0.defaultValue != nil })), .text(body),
     ]
-    let path = function.searchPath.map { $0.isEmpty ? "\"\"" : $0.map(SQLText.identifier).joined(separator: ", ") }
+    var settings = traits.settings.map { "\($0.name)=\($0.value)" }
+    if let path = function.searchPath {
+      settings.insert(
+        "search_path=" + (path.isEmpty ? "\"\"" : path.map(SQLText.identifier).joined(separator: ", ")), at: 0)
+    }
+    let rows: Float = traits.hint("rows").flatMap { Float($0) } ?? (function.returnsSet ? 1_000 : 0)
     let own: Row = [
-      .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), object.ownerOID, .float4(100),
-      .bool(function.isSecurityDefiner), path.map { list([.text("search_path=\($0)")], of: .text) } ?? .null,
+      .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), object.ownerOID,
+      .float4(traits.hint("cost").flatMap { Float($0) } ?? 100), .bool(function.isSecurityDefiner),
+      settings.isEmpty ? .null : list(settings.map { .text($0) }, of: .text), .float4(rows),
+      .bool(traits.hint("leakproof") == "true"),
     ]
     return front + types + own
   }
@@ -132,23 +136,27 @@ extension CheckConstraint {
 extension FunctionDescriptor {
   /// The parameters, as `pg_get_function_arguments` shows them.
   func shownArguments(withDefaults: Bool) -> String {
-    func shown(_ parameter: Parameter) -> String {
-      (parameter.name.isEmpty ? "" : "\(Deparser.quoted(parameter.name)) ")
-        + parameter.typeName
-    }
-    let inputs = parameters.enumerated().map { place, parameter in
-      (isVariadic && place == parameters.count - 1 ? "VARIADIC " : "") + shown(parameter)
-        + (withDefaults ? parameter.defaultValue.map { " DEFAULT \($0)" } ?? "" : "")
-    }
     // The columns of a table are said by its result.
-    return (inputs + (returnsSet ? [] : columns.map { "OUT \(shown($0))" })).joined(separator: ", ")
+    declaredParameters.filter { $0.mode != .column }.map { declared in
+      let parameter = declared.parameter
+      let mode =
+        switch declared.mode {
+        case .input, .column: traits.isProcedure ? "IN " : ""
+        case .output: "OUT "
+        case .both: "INOUT "
+        case .variadic: "VARIADIC "
+        }
+      let name = parameter.name.isEmpty ? "" : "\(Deparser.quoted(parameter.name)) "
+      let value = withDefaults ? parameter.defaultValue.map { " DEFAULT \($0)" } : nil
+      return mode + name + parameter.typeName + (value ?? "")
+    }.joined(separator: ", ")
   }
 
   /// As `pg_get_function_result` shows it.
   package var shownResult: String {
     let type = declaredResult?.mark ?? TypeCatalog.format(SQLType(result.kind))
     guard returnsSet else { return type }
-    guard !columns.isEmpty else { return "SETOF \(type)" }
+    guard declaredParameters.contains(where: { $0.mode == .column }) else { return "SETOF \(type)" }
     let shown = columns.map { "\(Deparser.quoted($0.name)) \($0.typeName)" }
     return "TABLE(\(shown.joined(separator: ", ")))"
   }
@@ -157,19 +165,32 @@ extension FunctionDescriptor {
   package func definition(schema: String, body: String) -> String {
     var options = ""
     if volatility != .volatile { options += volatility == .immutable ? " IMMUTABLE" : " STABLE" }
+    if let parallel = traits.hint("parallel"), parallel != "unsafe" { options += " PARALLEL \(parallel.uppercased())" }
     if isStrict { options += " STRICT" }
     if isSecurityDefiner { options += " SECURITY DEFINER" }
+    if traits.hint("leakproof") == "true" { options += " LEAKPROOF" }
+    if let cost = traits.hint("cost"), cost != "100" { options += " COST \(cost)" }
+    if let rows = traits.hint("rows"), rows != "1000" { options += " ROWS \(rows)" }
     if let searchPath {
       let schemas = (searchPath.isEmpty ? [""] : searchPath).map(Deparser.literal).joined(separator: ", ")
       options += "\(options.isEmpty ? "" : "\n") SET search_path TO \(schemas)"
     }
-    let text = dependencies == nil ? "AS " + SQLText.dollarQuoted(body, tag: "function") : "BEGIN ATOMIC\n\(body)\nEND"
+    for setting in traits.settings {
+      options +=
+        "\(options.isEmpty ? "" : "\n") SET \(Deparser.quoted(setting.name)) TO \(Deparser.literal(setting.value))"
+    }
+    let kind = traits.isProcedure ? "procedure" : "function"
+    let text = dependencies == nil ? "AS " + SQLText.dollarQuoted(body, tag: kind) : "BEGIN ATOMIC\n\(body)\nEND"
     return """
-      CREATE OR REPLACE FUNCTION \(Deparser.quoted(schema)).\(Deparser.quoted(name))(\(shownArguments(withDefaults: true)))
-       RETURNS \(shownResult)
-       LANGUAGE sql
+      CREATE OR REPLACE \(kind.uppercased()) \(Deparser.quoted(schema)).\(Deparser.quoted(name))(\(shownArguments(withDefaults: true)))
+      \(traits.isProcedure ? "" : " RETURNS \(shownResult)\n") LANGUAGE \(traits.language)
       \(options.isEmpty ? "" : options + "\n")\(text)
 
       """
   }
+}
+
+extension RoutineTraits.Language {
+  /// In `pg_language`.
+  var oid: UInt32 { self == .sql ? 14 : 13_563 }
 }

@@ -115,7 +115,7 @@ enum ProgramCatalog {
     [
       "oid", "proname", "prolang", "prokind", "proretset", "proisstrict", "provolatile", "proparallel", "provariadic",
       "prorettype", "proargtypes", "pronargs", "proallargtypes", "proargmodes", "proargnames", "pronargdefaults",
-      "prosrc", "pronamespace", "proowner", "procost", "prosecdef", "proconfig", "proacl",
+      "prosrc", "pronamespace", "proowner", "procost", "prosecdef", "proconfig", "prorows", "proleakproof", "proacl",
     ]
   ) { input in
     // These rows serve every search path.
@@ -218,10 +218,14 @@ enum ProgramCatalog {
   }
 
   static let languages = VirtualTable(
-    "pg_language", from: .program, ["oid", "lanname", "lanowner", "lanpltrusted"]
+    "pg_language", from: .program, ["oid", "lanname", "lanowner", "lanpltrusted", "lanispl"]
   ) { _ in
-    let known: [(oid: UInt32, name: String)] = [(12, "internal"), (13, "c"), (14, "sql")]
-    return known.map { [.oid($0.oid), .text($0.name), .owner, .bool($0.name == "sql")] }
+    let known: [(oid: UInt32, name: String)] = [
+      (12, "internal"), (13, "c"), (14, "sql"), (RoutineTraits.Language.plpgsql.oid, "plpgsql"),
+    ]
+    return known.map {
+      [.oid($0.oid), .text($0.name), .owner, .bool($0.name.hasSuffix("sql")), .bool($0.name == "plpgsql")]
+    }
   }
 
   static let classes = VirtualTable(

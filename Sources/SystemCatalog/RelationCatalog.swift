@@ -80,7 +80,7 @@ enum RelationCatalog {
               method: 2, type: type, file: object.fileNumber ?? 0, tablespace: object.tablespace,
               hasIndex: object.hasUserKey || !object.indexes.isEmpty, checkCount: object.checks.count,
               isView: object.isMaterializedView,
-              hasForeignKeys: !object.foreignKeys.isEmpty || !catalog.referencing(object.id).isEmpty,
+              hasForeignKeys: catalog.hasTriggers(object),
               rowCount: catalog.statistics(of: object)?.rowCount ?? -1))
         for index in catalog.listedIndexes(of: object) {
           rows.append(
@@ -91,7 +91,8 @@ enum RelationCatalog {
         }
       case .view:
         rows.append(
-          row(oid, object.name, object.schema, "v", object.columns.count) + rest(type: type, isView: true))
+          row(oid, object.name, object.schema, "v", object.columns.count)
+            + rest(type: type, isView: true, hasForeignKeys: catalog.hasTriggers(object)))
       case .composite: rows.append(row(oid, object.name, object.schema, "c", object.columns.count) + rest(type: type))
       case .collation, .installedExtension: break
       case .sequence: rows.append(row(oid, object.name, object.schema, "S", 3) + rest(file: oid))
@@ -326,6 +327,7 @@ extension TableDescriptor {
       case .primaryKeyIndex:
         listed += partIDs[part].map { [ListedComment(oid: $0, relation: classes, text: text)] } ?? []
       case .policy: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: PolicyCatalog.oid, text: text))
+      case .trigger: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: TriggerCatalog.classID, text: text))
       case .constraint:
         listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: constraints, text: text))
       default: break

@@ -75,8 +75,7 @@ package enum ServerCatalog {
       [
         .text(table.schema), .text(table.name), input.ownerName(of: table),
         tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),
-        .bool(false), .bool(!table.foreignKeys.isEmpty || !input.catalog.referencing(table.id).isEmpty),
-        .bool(table.traits.hasRowSecurity),
+        .bool(false), .bool(input.catalog.hasTriggers(table)), .bool(table.traits.hasRowSecurity),
       ]
     }
   }
@@ -148,7 +147,7 @@ enum EmptyCatalog {
     "pg_publication_namespace", "pg_publication_rel", "pg_publication_tables", "pg_replication_origin",
     "pg_replication_slots", "pg_rules", "pg_seclabel", "pg_seclabels", "pg_shdepend",
     "pg_shseclabel", "pg_statistic_ext", "pg_statistic_ext_data", "pg_subscription", "pg_subscription_rel",
-    "pg_transform", "pg_trigger",
+    "pg_transform",
     "pg_user_mapping", "pg_user_mappings",
   ].map { VirtualTable($0, from: .program) }
 }

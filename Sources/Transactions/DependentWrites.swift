@@ -64,6 +64,9 @@ package struct DependentWrites: Sendable {
   let catalog: CatalogSnapshot
   let carrier: any RequestCarrier
   let deadline: Deadline?
+  /// See `TableMutation`.
+  private var skipsForeignKeys = false
+  private var actionWriter: (@Sendable (TableMutation) async throws(SQLError) -> MutationResult)?
 
   package init(in catalog: CatalogSnapshot, through carrier: any RequestCarrier, deadline: Deadline?) {
     self.catalog = catalog
@@ -73,8 +76,10 @@ package struct DependentWrites: Sendable {
 
   /// - Throws: 23505 and 23503, by the names of the index or constraint; what the requests throw.
   package func mutate(_ mutation: TableMutation, of table: TableDescriptor) async throws(SQLError) -> MutationResult {
-    let written = try await write(mutation, of: table)
-    try await execute(all: written.actions + actions(following: written.changes, of: table))
+    var writes = self
+    (writes.skipsForeignKeys, writes.actionWriter) = (mutation.skipsForeignKeys, mutation.actionWriter)
+    let written = try await writes.write(mutation, of: table)
+    try await writes.execute(all: written.actions + writes.actions(following: written.changes, of: table))
     return written.result
   }
 
@@ -201,7 +206,7 @@ package struct DependentWrites: Sendable {
     let exclusions = try await lockExclusions(for: changes, of: table)
     try await followInIndexes(changes, of: table)
     for (exclusion, rows) in exclusions { try await exclusion.check(rows, reading: newestRows) }
-    if table.skipsForeignKeys { return [] }
+    if table.skipsForeignKeys || skipsForeignKeys { return [] }
     try await requireReferenced(changes, of: table)
     var actions: [ReferenceAction] = []
     for child in catalog.referencing(table.id) {
@@ -354,10 +359,18 @@ package struct DependentWrites: Sendable {
     let found = if let keys { KeySelection?.some(.points(keys)) } else { try await selection(of: rows) }
     guard let selection = found else { return [] }
     let meant = try await newestCount(child, rows, selection)
-    let (result, changes, earlier) = try await write(
-      TableMutation(
-        table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition),
-        returning: nil), of: child)
+    let action = TableMutation(
+      table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition), returning: nil)
+    let (result, changes, earlier): Written
+    if child.triggers.isEmpty, child.routineChecks.isEmpty {
+      (result, changes, earlier) = try await write(action, of: child)
+    } else if let actionWriter {
+      (result, changes, earlier) = (try await actionWriter(action), [], [])
+    } else {
+      throw SQLError(
+        .featureNotSupported, "this statement cannot fire the triggers of table \"\(child.name)\"",
+        hint: "Delete or update the rows that refer to the changed ones first.")
+    }
     guard result.affectedCount >= meant else {
       throw SQLError(
         .serializationFailure, "could not serialize access due to concurrent update",

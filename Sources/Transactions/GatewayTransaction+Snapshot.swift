@@ -17,6 +17,14 @@ extension GatewayTransaction {
     state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) = (nil, nil, scope) }
   }
 
+  package func suspendStatement() -> @Sendable () -> Void {
+    guard options.isolation == .readCommitted else { return {} }
+    let (time, scope, statementScope) = state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) }
+    return {
+      self.state.withLock { ($0.snapshot, $0.snapshotScope, $0.statementScope) = (time, scope, statementScope) }
+    }
+  }
+
   package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
 
   /// The time of a read or a search: that of the statement's snapshot, or in `REPEATABLE READ` and above the transaction's.

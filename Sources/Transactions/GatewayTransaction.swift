@@ -269,7 +269,9 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   // MARK: Writes
 
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    if let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) { return result }
+    if !mutation.skipsForeignKeys, let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) {
+      return result
+    }
     return try await mutateInSteps(mutation, deadline: deadline)
   }
 

@@ -106,7 +106,7 @@ extension Definer {
       try context.requireUsage(ofSchema: name.name.schema)
       let isBuiltIn =
         name.name.schema ?? "pg_catalog" == "pg_catalog" && !FunctionCatalog.functions(named: name.name.name).isEmpty
-      return isBuiltIn ? nil : try function(name)
+      return isBuiltIn ? try? function(name) : try function(name)
     case .type(.collation, let name): return try await collationOrExtension(name, .collation, ifExists: false)
     case .type(let type, let name):
       try context.requireUsage(ofSchema: name.schema)

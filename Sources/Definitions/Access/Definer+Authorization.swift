@@ -86,7 +86,7 @@ extension Definer {
         hint: "Must be superuser to create a tablespace.")
     case .tablespace(let name, _, _): throw .denied("must be owner of tablespace \(name)")
     // These check for themselves.
-    case .access: break
+    case .access, .trigger: break
     case .typeDefinition(.createComposite(let name, _)): try requireCreation(of: name)
     case .typeDefinition: break
     default: try rights.requireSuperuser(to: "run this statement")
@@ -229,6 +229,7 @@ extension Definer {
   }
 
   func requireUsage(of type: TypeNameSyntax) throws(SQLError) {
+    if type.names.last == TypeNameSyntax.ofColumn { return }
     let context = bindingContext()
     try context.requireUsage(ofSchema: type.names.dropLast().last)
     guard let own = catalog.type(named: type.names, searchPath: context.searchPath, where: \.isType) else { return }

@@ -38,7 +38,7 @@ package final class TableLoad: Sendable {
 
   /// - Returns: nil where the rows have to be written the ordinary way.
   package init?(into table: TableDescriptor, _ executor: Executor) async throws(SQLError) {
-    guard let permission = executor.loadPermission, let transaction = executor.transaction,
+    guard executor.triggers == nil, let permission = executor.loadPermission, let transaction = executor.transaction,
       transaction.options.isolation == .readCommitted, !transaction.options.isHomeRegionOnly,
       let ingester = executor.dataPlane.ingester(for: transaction)
     else { return nil }

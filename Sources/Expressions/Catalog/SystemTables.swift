@@ -112,6 +112,9 @@ extension BuiltinFunction {
         id: .withFunctions, name: "with_functions", kind: .function, argumentTypes: [.anyElement], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .immutable),
       FunctionSignature(
+        id: .routine, name: "routine_call", kind: .function, argumentTypes: [.oid], variadicType: .any,
+        returnType: .anyElement, isStrict: false, volatility: .volatile),
+      FunctionSignature(
         id: .record, name: "row", kind: .function, argumentTypes: [.textArray], variadicType: .any,
         returnType: .record, isStrict: false, volatility: .immutable),
       FunctionSignature(
@@ -167,6 +170,8 @@ extension FunctionID {
   /// A value that has passed one rule of a domain. Behind the value stand the arguments of `domainViolation`, the coded condition
   /// under which the rule is broken, and whether that applies to each element.
   package static let domainRule = FunctionID(9015)
+  /// A stored call of a user's function that only a session can run: the function's id, then the arguments.
+  package static let routine = FunctionID(9100)
   /// Whether a row belongs to a hash partition: the modulus, the remainder, and the values of the partition key.
   package static let inHashPartition = FunctionID(9040)
   /// Yields its first argument, a stored expression. The others are the ids of the functions of users whose bodies it contains.

@@ -106,7 +106,7 @@ extension RowPipeline {
 extension BuiltinFunction {
   private static let linearNames: Set<String> = [
     "numeric_add", "numeric_sub", "numeric_uminus", "abs", "round", "length", "char_length", "octet_length", "textcat",
-    "substr", "left", "right", "lower", "upper", "md5", "in_hash_partition",
+    "substr", "left", "right", "lower", "upper", "md5", "in_hash_partition", "array_element",
   ]
 
   /// What a call costs in a `CostBudget`; nil where it may take long.
@@ -116,7 +116,7 @@ extension BuiltinFunction {
     case .matching, .rows, nil: return nil
     case .unary, .binary, .general, .typed:
       let isFixed = signature.returnType.hasFixedSize && signature.argumentTypes.allSatisfy(\.hasFixedSize)
-      if isFixed || [.domainViolation, .partitionViolation, .withFunctions].contains(signature.id) {
+      if isFixed || [.domainViolation, .partitionViolation, .withFunctions, .field, .record].contains(signature.id) {
         return CostBudget.constantTime
       }
       return linearNames.contains(signature.name) ? CostBudget.linearTime : nil

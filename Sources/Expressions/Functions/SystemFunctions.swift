@@ -42,6 +42,13 @@ extension FunctionCatalog.Tables {
     define(.domainViolation, .general { (arguments, _) throws(SQLError) in throw try violation(arguments, from: 0) })
     define(.domainRule, .general { (arguments, context) throws(SQLError) in try keepingRule(arguments, context) })
     define(.inHashPartition, .general { (arguments, _) throws(SQLError) in try PartitionHash.isInPartition(arguments) })
+    define(
+      .routine,
+      .general { (_, _) throws(SQLError) in
+        throw SQLError(
+          .featureNotSupported, "a default that calls a function with statements is not supported in this place",
+          hint: "Call the function in an UPDATE.")
+      })
     define(.withFunctions, .general { (arguments, _) throws(SQLError) in try arguments.argument(0) })
     define(
       .partitionViolation,

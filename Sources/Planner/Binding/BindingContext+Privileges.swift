@@ -222,10 +222,7 @@ extension BindingContext {
       refuse(.permissionDenied(for: object))
     }
     (roles.viewOwner, roles.enteredPolicies) = (nil, [])
-    enter(
-      FunctionContext(
-        role: object.function?.isSecurityDefiner == true ? object.access.owner : nil,
-        searchPath: object.function?.searchPath))
+    enter(FunctionContext(of: object))
   }
 
   package mutating func enter(_ function: FunctionContext) {

@@ -18,6 +18,7 @@ extension ExpressionBinder {
         throw try undefinedFunction(call)
       }
     }
+    if let part = try variablePart(call) { return part }
     if call.name == ["grouping"] {
       if scopes.isOuter(call) { return parameters.outerValue(.call(call), .int4) }
       guard let grouping else {
@@ -48,8 +49,7 @@ extension ExpressionBinder {
         throw try undefinedFunction(call)
       }
     }
-    let (resolved, expression) = try resolvedCall(name, call)
-    return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
+    return try builtInOrOwnFunction(name, call)
   }
 
   /// Finds the function, and coerces the arguments.
@@ -396,7 +396,7 @@ extension ExpressionBinder {
   }
 
   /// The session computes the value for one row after the other, as if it were that of a subquery.
-  private mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
+  mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
     var outer: [OuterValue] = []
     var given: [Expression] = []
     // A call that reads nothing of the row would run once.

@@ -20,8 +20,11 @@ extension ExpressionBinder {
 
   /// The function's value. For a set it is a call of `unnest`, over an array in which a subquery gathers the set.
   package mutating func value(of call: OwnCall) throws(SQLError) -> Expression {
-    var value = if let inlined = try inlined(call) { inlined } else { try subquery(for: call) }
-    if let premise = call.premise {
+    let isRoutine = call.isRoutine
+    var plain = isRoutine ? nil : try inlined(call)
+    if plain == nil, !isRoutine, !storesRoutines { plain = try subquery(for: call) }
+    var value = if let plain { plain } else { try routineValue(call) }
+    if plain != nil, let premise = call.premise {
       value = .when([WhenClause(condition: premise, result: value)], otherwise: nil, value.type)
     }
     guard call.function.returnsSet else { return value }
@@ -33,7 +36,7 @@ extension ExpressionBinder {
     let (function, arguments) = (call.function, call.arguments)
     let scopes = Scopes([FunctionBody.scope(of: function)])
     guard !function.returnsSet, function.result.kind != .void,
-      let syntax = try FunctionBody(function, calledAt: call.location).expression, !syntax.isStar, !syntax.hasSubquery,
+      let syntax = try FunctionBody(function).expression, !syntax.isStar, !syntax.hasSubquery,
       !scopes.findAggregate(in: syntax)
     else { return nil }
     var binder = ExpressionBinder(context: call.context, scopes: scopes, parameters: parameters)
@@ -44,6 +47,8 @@ extension ExpressionBinder {
     } catch { throw error.inside(function) }
     let counts = value.columnCounts
     guard counts.keys.allSatisfy({ $0 < SubqueryPlan.valueBase }) else { return nil }
+    // A stored expression has no slots.
+    if storesRoutines, binder.parameters.slots.count > parameters.slots.count { return nil }
     for (place, argument) in arguments.enumerated() where argument.isVolatile {
       if (counts[place] ?? 0) + (counts[place + arguments.count] ?? 0) > 1 { return nil }
     }
@@ -56,7 +61,7 @@ extension ExpressionBinder {
 
   /// Binds the body, as `bindQuery` does.
   package mutating func query(of call: OwnCall) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
-    var body = try FunctionBody(call.function, calledAt: call.location).query
+    var body = try FunctionBody(call.function).query
     if !call.function.returnsSet {
       // Of several rows the first counts.
       let one = ExpressionSyntax.constant(.integer(1), at: nil)
@@ -129,11 +134,6 @@ extension ExpressionBinder {
     }
     return .call(.record, try record(values, names: fields.map(\.name)).operands, function.result)
   }
-}
-
-extension FunctionDescriptor {
-  /// Whether it returns a set of values that an array can hold only inside of rows.
-  fileprivate var gathersInRows: Bool { returnsSet && (result.kind.element != nil || result.kind.array == nil) }
 }
 
 extension SQLError {

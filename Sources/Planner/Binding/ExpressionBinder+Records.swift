@@ -9,7 +9,8 @@ extension ExpressionBinder {
   /// The columns of what is written as a row; nil for all else.
   func rowElements(of syntax: ExpressionSyntax) -> [ExpressionSyntax]? {
     switch syntax {
-    case .row(let elements, _): elements
+    // A star may stand for the fields of a variable.
+    case .row(let elements, _): context.arguments != nil && elements.contains(where: \.isStar) ? nil : elements
     case .column, .star: namedRow(syntax).map { $0.columns.map(\.value) }
     default: nil
     }
@@ -17,7 +18,7 @@ extension ExpressionBinder {
 
   package mutating func record(_ elements: [ExpressionSyntax], at location: Int?) throws(SQLError) -> Expression {
     var values: [Expression] = []
-    for element in elements {
+    for element in try expandingVariables(elements) {
       if case .star = element, let row = namedRow(element, isExpanded: true) {
         for column in row.columns { values.append(try bindUnsettled(column.value)) }
       } else {

@@ -28,8 +28,12 @@ package struct BindingContext: Sendable {
   package var isStored = false
   /// What such SQL has seen of its relations.
   var storedDependencies: [ViewDefinition.Dependency] = []
-  /// Names that stand for parameters, in a function of several statements.
-  package var arguments: RoutineArguments?
+  /// Names that stand for parameters, in a function whose statements the session runs.
+  package var arguments: RoutineVariables?
+  /// `session_replication_role = replica`.
+  package var isReplica = false
+  /// Notes that the session has to run functions or triggers during the statement.
+  let routineUse = SessionUse()
   /// The functions whose bodies are being bound, the outermost first.
   var enteredFunctions: [TableID] = []
   /// Set for an expression that a descriptor is to keep.
@@ -42,7 +46,7 @@ package struct BindingContext: Sendable {
   package var isInDefault = false
   /// In the RETURNING of an INSERT that reads `xmax`.
   var isUpdatedByConflict: Expression?
-  package let shapes: RowShapes
+  package var shapes: RowShapes
   package let sessionUse = SessionUse()
   let depth = BindingDepth()
   let volatileReads = VolatileReads()
@@ -74,6 +78,8 @@ package struct ExpressionBinder {
   private var isInsideExpression = false
   /// A literal was read that depends on the time of binding, as 'today'.
   var dependsOnTime = false
+  /// Whether a session evaluates the stored expression, which may call any function then (`FunctionID.routine`).
+  package var storesRoutines = false
   /// Statements with many rows may not use functions that are computed once.
   package var rowsAreMany = false
   /// Whether the expression is computed before its query has a row (`SubqueryPlan.runsFirst`).
@@ -212,10 +218,7 @@ package struct ExpressionBinder {
       if let source = tableSource(ofTableOID: names) { return tableOID(of: source, at: at) }
       if let version = rowVersion(names, at: at) { return version }
       if let system = systemColumn(names, at: at) { return system }
-      if let number = argument(names, at: at) {
-        context.names?.note(parameter: number, named: names, at: at)
-        return try bindNode(.parameter(number, at: at))
-      }
+      if let variable = try variable(names, at: at) { return variable }
       if names.count == 1, let row = try wholeRow(syntax) { return row }
       // `argument.field` in the body of a function.
       if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
@@ -235,10 +238,12 @@ package struct ExpressionBinder {
     case .starColumn(let scope, let position, let name, let at):
       context.authorize(reading: scopes.list[scope].columns[position])
       return seen(scopes.list[scope].value(at: position), named: "\(scopes.list[scope].name).\(name)", at: at)
-    case .star(_, let at):
+    case .star(let names, let at):
       if let row = try wholeRow(syntax) { return row }
+      if let row = try variable(names, at: at) { return row }
       throw SQLError(.syntaxError, "\"*\" is not allowed here", at: at)
     case .parameter(let number, let at):
+      if let values = context.arguments?.values, values.indices.contains(number - 1) { return values[number - 1] }
       guard number <= parameters.userCount else {
         throw SQLError(.undefinedParameter, "there is no parameter $\(number)", at: at)
       }
@@ -303,19 +308,6 @@ package struct ExpressionBinder {
     case .unsupported(let what, let at):
       throw .unsupported(what, hint: "Run it as a statement of its own, and use its result.", at: at)
     }
-  }
-
-  /// The number of the function's argument that a name means, as no column has it.
-  private func argument(_ names: [String], at location: Int?) -> Int? {
-    guard let number = context.arguments?.number(of: names) else { return nil }
-    do throws(SQLError) {
-      _ = try scopes.resolve(names, at: location)
-    } catch  where error.state == .undefinedColumn || error.state == .undefinedTable {
-      return number
-    } catch {
-      // Several columns have it, which binding will say.
-    }
-    return nil
   }
 
   private mutating func cast(

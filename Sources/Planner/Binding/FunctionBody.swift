@@ -8,41 +8,29 @@ import Values
 package struct FunctionBody {
   package let query: SelectSyntax
 
-  /// - Throws: 0A000 for anything but one query (`isRoutine`).
-  package init(_ function: FunctionDescriptor, calledAt location: Int? = nil) throws(SQLError) {
+  init(query: SelectSyntax) { self.query = query }
+
+  /// Of a function that is one query (`isRoutine`).
+  package init(_ function: FunctionDescriptor) throws(SQLError) {
     let script: ParsedScript
-    do throws(SQLError) {
-      script = try SQLParser.parse(Self.namingParameters(function.body))
-    } catch { throw error.inside(function) }
-    guard script.statements.count == 1, case .select(let query) = script.statements[0].syntax, !query.changesData else {
-      throw .unsupported(
-        "a function that changes data or has several statements, as a part of a query",
-        hint: "Call it alone: SELECT \(function.name)(…).", at: location)
+    do throws(SQLError) { script = try SQLParser.parse(Self.namingParameters(function.body)) } catch {
+      throw error.inside(function)
+    }
+    guard case .select(let query)? = script.statements.first?.syntax else {
+      throw SQLError(.internalError, "a function is no query")
     }
     self.query = query
   }
 
-  /// Whether it is more than a query, and has to be carried out statement by statement.
+  /// Whether it is more than a query, and the session has to run it statement by statement.
   package static func isRoutine(_ function: FunctionDescriptor) -> Bool {
-    guard let statements = try? statements(of: function) else { return false }
+    let traits = function.traits
+    if traits.language != .sql || traits.isProcedure || !traits.settings.isEmpty { return true }
+    // Only its rows tell which fields it returns.
+    if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
+    guard let statements = try? SQLParser.parse(function.body).statements else { return false }
     if statements.count == 1, case .select(let query) = statements[0].syntax { return query.changesData }
     return true
-  }
-
-  /// Its statements, in which arguments are parameters.
-  /// - Throws: 0A000 for what is no query and no change of rows.
-  package static func statements(of function: FunctionDescriptor) throws(SQLError) -> [ParsedScript.Statement] {
-    let statements = try SQLParser.parse(function.body).statements
-    for statement in statements {
-      switch statement.syntax {
-      case .select, .insert, .update, .delete: break
-      default:
-        throw .unsupported(
-          "a function with statements besides SELECT, INSERT, UPDATE and DELETE",
-          hint: "Run the others from the application.")
-      }
-    }
-    return statements
   }
 
   /// Binds a body apart from any call.
@@ -58,8 +46,8 @@ package struct FunctionBody {
       return ([.select(query)], plan.columns.prefix(plan.visibleCount).map(\.type))
     }
     var context = context
-    context.arguments = RoutineArguments(of: function)
-    let statements = try statements(of: function)
+    context.arguments = RoutineVariables(VariableNames(of: function), conflict: .useColumn)
+    let statements = try SQLParser.parse(function.body).statements
     var last: [SQLType]?
     for statement in statements {
       last = try StatementBinder.plan(statement, given: function.parameters.map(\.type), context: context)

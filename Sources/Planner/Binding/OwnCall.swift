@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Schema
 import Syntax
 import Values
@@ -12,6 +13,21 @@ package struct OwnCall {
   /// In which its body is bound.
   package var context: BindingContext
   package var location: Int?
+  var id = TableID(0)
+  /// Whether the call stands in the body of the same function, or below too many others.
+  var isRecursive = false
+  /// The name of its value as a column.
+  var column = ""
+
+  /// Whether the session runs its statements. Any other function's query takes the place of the call.
+  var isRoutine: Bool { isRecursive || FunctionBody.isRoutine(function) }
+
+  /// - Throws: 42601 for a function in FROM whose columns are not known.
+  func requireColumns() throws(SQLError) {
+    guard function.result == .record else { return }
+    throw SQLError(
+      .syntaxError, "a column definition list is required for functions returning \"record\"", at: location)
+  }
 
   /// The condition under which a strict function runs.
   var premise: Expression? { function.isStrict ? .conjunction(arguments.map { .not(.isNull($0)) }) : nil }
@@ -55,7 +71,8 @@ private struct Candidate: Overload {
 extension ExpressionBinder {
   /// Finds the function that a call means (PostgreSQL manual, 10.3).
   /// - Returns: nil where no function of a user has the name.
-  mutating func resolvedOwnFunction(_ call: FunctionCallSyntax) throws(SQLError) -> OwnCall? {
+  mutating func resolvedOwnFunction(_ call: FunctionCallSyntax, isProcedure: Bool = false) throws(SQLError) -> OwnCall?
+  {
     try context.requireUsage(ofSchema: call.name.dropLast().last, at: call.location)
     let named = context.ownFunctions(named: call.name)
     if named.isEmpty { return nil }
@@ -63,7 +80,11 @@ extension ExpressionBinder {
       throw SQLError(.syntaxError, "positional argument cannot follow named argument", at: call.location)
     }
     let given = try unsettled(call.arguments)
-    let chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
+    let chosen: Candidate
+    do throws(SQLError) {
+      chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
+    } catch { throw isProcedure ? error.ofProcedure : error }
+    try chosen.function.requireCallable(asProcedure: isProcedure, with: given.map(\.type), at: call.location)
     context.names?.note(object: chosen.object.id, at: call.location)
     context.names?.note(arguments: given.map(\.type.kind), takenAs: chosen.types, at: call.location)
     let inner = try context.entering(chosen.object)
@@ -93,7 +114,8 @@ extension ExpressionBinder {
       arguments.append(checked(isPacked ? .call(.array, own, parameter.type) : own[0], as: parameter.declared))
     }
     function = context.shaped(function)
-    if context.skipsBodies {
+    if !call.columnDefinitions.isEmpty { function.result = try definedRow(of: call, for: function) }
+    if context.skipsBodies, function.traits.language == .sql {
       let types = context.shapes.fields(of: function.result)?.map(\.type) ?? [function.result]
       let nulls = types.map { "NULL::" + Deparser.name(ofConstant: $0) }
       function.body = "SELECT \(nulls.joined(separator: ", ")) WHERE true"
@@ -101,7 +123,24 @@ extension ExpressionBinder {
     // A body that is a string is the user's text, which must not name objects by their ids.
     var body = inner
     body.isStored = function.dependencies != nil
-    return OwnCall(function: function, arguments: arguments, context: body, location: call.location)
+    var own = OwnCall(function: function, arguments: arguments, context: body, location: call.location)
+    (own.id, own.column) = (chosen.object.id, function.columns.first?.name ?? function.name)
+    let entered = context.enteredFunctions
+    own.isRecursive = entered.contains(own.id) || entered.count >= BindingContext.functionDepthMax
+    return own
+  }
+
+  /// The row that a column definition list describes.
+  private func definedRow(of call: FunctionCallSyntax, for function: FunctionDescriptor) throws(SQLError) -> SQLType {
+    guard function.result == .record else {
+      throw SQLError(
+        .syntaxError, "a column definition list is only allowed for functions returning \"record\"", at: call.location)
+    }
+    guard context.names == nil else { throw .unsupported("a column definition list in stored SQL", at: call.location) }
+    let fields = try call.columnDefinitions.map { column throws(SQLError) in
+      RowShapes.Field(name: column.name, type: try context.type(column.type))
+    }
+    return context.shapes.type(of: fields)
   }
 
   /// - Parameter all: in the order of the search path.
@@ -135,7 +174,7 @@ extension ExpressionBinder {
 
 extension BindingContext {
   /// Each body that is being bound takes room on the stack, and may be bound twice for each body around it.
-  private static let functionDepthMax = 12
+  fileprivate static let functionDepthMax = 12
 
   /// The functions of a name that users defined, in the order of the search path.
   package func ownFunctions(named names: [String]) -> [TableDescriptor] {
@@ -166,8 +205,8 @@ extension BindingContext {
 
   /// The context of a function's body, which sees no name of its caller.
   fileprivate func entering(_ function: TableDescriptor) throws(SQLError) -> BindingContext {
-    if enteredFunctions.contains(function.id) { throw .recursiveFunction }
-    guard enteredFunctions.count < Self.functionDepthMax else { throw Nesting.tooDeep }
+    // The defaults of parameters can call functions, too.
+    guard enteredFunctions.count <= Self.functionDepthMax else { throw Nesting.tooDeep }
     var inner = self
     (inner.names, inner.arguments, inner.commonTables) = (nil, nil, [:])
     // Its defaults are stored SQL in any case.
@@ -186,17 +225,20 @@ extension FunctionDescriptor {
     return array == .anyArray ? .anyElement : array == .anyCompatibleArray ? .anyCompatible : array.element
   }
 
-  fileprivate mutating func mapTypes<Failure>(_ map: (SQLType, DeclaredType?) throws(Failure) -> SQLType)
+  fileprivate func requireCallable(asProcedure: Bool, with types: [SQLType], at location: Int?) throws(SQLError) {
+    if isTrigger { throw SQLError(.featureNotSupported, "trigger functions can only be called as triggers") }
+    if traits.isProcedure == asProcedure { return }
+    let shown = "\(name)(\(types.map { TypeCatalog.format(SQLType($0.kind)) }.joined(separator: ", ")))"
+    throw SQLError(
+      .wrongObjectType, "\(shown) is \(asProcedure ? "not " : "")a procedure",
+      hint: asProcedure ? "To call a function, use SELECT." : "To call a procedure, use CALL.", at: location)
+  }
+
+  package mutating func mapTypes<Failure>(_ map: (SQLType, DeclaredType?) throws(Failure) -> SQLType)
     throws(Failure)
   {
     for (place, own) in parameters.enumerated() { parameters[place].type = try map(own.type, own.declared) }
     for (place, own) in columns.enumerated() { columns[place].type = try map(own.type, own.declared) }
     result = try map(result, declaredResult)
-  }
-}
-
-extension SQLError {
-  package static var recursiveFunction: SQLError {
-    .unsupported("a function that calls itself", hint: "Use WITH RECURSIVE.")
   }
 }

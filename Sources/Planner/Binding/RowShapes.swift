@@ -8,13 +8,22 @@ import Values
 /// subqueries, arrays and function calls.
 package final class RowShapes: Sendable {
   package typealias Field = RecordValue.Field
-  private let known = Mutex<(list: [[Field]], numbers: [[Field]: Int32])>(([], [:]))
+  private final class Listing: Sendable {
+    let known = Mutex<(list: [[Field]], numbers: [[Field]: Int32])>(([], [:]))
+  }
+
+  private let listing: Listing
   private let catalog: CatalogSnapshot
 
-  init(_ catalog: CatalogSnapshot) { self.catalog = catalog }
+  init(_ catalog: CatalogSnapshot) { (self.catalog, listing) = (catalog, Listing()) }
+
+  private init(_ catalog: CatalogSnapshot, _ listing: Listing) { (self.catalog, self.listing) = (catalog, listing) }
+
+  /// The same list, with the composite types of another catalog.
+  package func with(_ other: CatalogSnapshot) -> RowShapes { other === catalog ? self : RowShapes(other, listing) }
 
   package func type(of fields: [Field]) -> SQLType {
-    known.withLock { known in
+    listing.known.withLock { known in
       if let number = known.numbers[fields] { return SQLType(.record, .shape(number)) }
       let number = Int32(known.list.count)
       known.list.append(fields)
@@ -27,7 +36,7 @@ package final class RowShapes: Sendable {
   package func fields(of type: SQLType) -> [Field]? {
     if type.kind == .record, let object = type.composite { return catalog.tables[TableID(object)]?.fields }
     guard type.kind == .record, case .shape(let number) = type.modifier else { return nil }
-    return known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)] : nil }
+    return listing.known.withLock { Int(number) < $0.list.count ? $0.list[Int(number)] : nil }
   }
 
   /// Row values, and arrays of them, compare field by field without a conversion.

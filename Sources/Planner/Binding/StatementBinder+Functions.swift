@@ -22,13 +22,17 @@ extension StatementBinder {
       let name = syntax.columnName ?? "function"
       var (column, outputs) = (functions.count == 1 ? relation : name, [ResultColumn]())
       let value: Expression
-      if case .call(let call) = syntax, !call.isBuiltIn, let own = try binder.resolvedOwnFunction(call) {
+      if case .call(let call) = syntax, !call.isBuiltIn, var own = try binder.resolvedOwnFunction(call) {
+        try own.requireColumns()
         if own.function.columns.count == 1 { column = own.function.columns[0].name }
-        if functions.count == 1, own.function.returnsSet {
+        own.column = column
+        if functions.count == 1, own.function.returnsSet, !own.isRoutine {
           query = try binder.rows(of: own, named: column, hasOrdinality: hasOrdinality)
           break
         }
         value = try binder.value(of: own)
+      } else if case .call(let call) = syntax, !call.columnDefinitions.isEmpty {
+        throw .unsupported("a column definition list for this function", at: call.location)
       } else if case .call(let call) = syntax,
         FunctionCatalog.hasSetFunction(named: name) || context.yieldsRowsOfExtension(call)
       {

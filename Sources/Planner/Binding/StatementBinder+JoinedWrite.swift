@@ -34,7 +34,7 @@ extension StatementBinder {
     // Its rows are found before any part of the statement has changed such a table.
     if isShared { context.changedTables = before.filter { !context.sharedTables.contains($0.key) } }
     subqueries = []
-    context.roles.isTargetNext = true
+    context.roles.isTargetNext = table.isStored
     let (source, scopes) = try bindFrom([.relation(relation)] + others)
     var binder = self.binder(scopes, clause: clause)
     binder.rowsAreMany = true
@@ -66,6 +66,7 @@ extension StatementBinder {
       JoinLock(
         table: table, offset: 0, locking: RowLocking(strength: keepsKeys ? .noKeyUpdate : .update, policy: .wait))
     ]
+    if !table.isStored { query.joinLocks = [] }
     var plan = JoinedWritePlan(
       table: table, query: query, width: types.count, assigned: assignments?.map(\.column),
       returning: returning?.expressions)

@@ -357,7 +357,8 @@ extension StatementBinder {
   mutating func bindCount(_ syntax: ExpressionSyntax?, _ clause: String) throws(SQLError) -> Expression? {
     guard let syntax else { return nil }
     var binder = rowFreeBinder(clause: clause)
-    if case .column(let names, let at) = syntax, context.arguments?.number(of: names) == nil,
+    if case .column(let names, let at) = syntax,
+      context.arguments?.names.target(names, hasFields: { _ in true }) == nil,
       (try? binder.scopes.resolve(names, at: at)) == nil
     {
       throw SQLError(.invalidColumnReference, "argument of \(clause) must not contain variables", at: at)

@@ -98,6 +98,7 @@ extension StatementBinder {
     var binder = given ?? rowFreeBinder(clause: "VALUES")
     var bound: [[ColumnSource]] = []
     bound.reserveCapacity(rows.count)
+    let rows = try rows.map { row throws(SQLError) in try binder.expandingVariables(row) }
     for row in rows {
       guard row.count == rows[0].count else {
         throw SQLError(.syntaxError, "VALUES lists must all be the same length", at: row.first?.location)
@@ -193,7 +194,7 @@ extension StatementBinder {
   mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let before = self
     let table = try self.table(syntax.relation)
-    if !syntax.from.isEmpty || isChangedElsewhere(table) { return try bindJoinedUpdate(syntax) }
+    if !syntax.from.isEmpty || isChangedElsewhere(table) || !table.isStored { return try bindJoinedUpdate(syntax) }
     let scopes = Scopes([try targetScope(table, syntax.relation)])
     subqueries = []
     var binder = self.binder(scopes, clause: "UPDATE")
@@ -269,7 +270,7 @@ extension StatementBinder {
         switch column.insertedDefault {
         case .expression(let expression, _):
           guard case .numbered(let overNumbers, let sequences) = ColumnSource(defaultOf: column) else {
-            value = expression
+            value = binder.callingRoutines(in: expression)
             break
           }
           var (counter, numbers): (ColumnDescriptor, [Expression]) = (column, [])
@@ -333,7 +334,7 @@ extension StatementBinder {
   mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let before = self
     let table = try self.table(syntax.relation)
-    if !syntax.using.isEmpty || isChangedElsewhere(table) { return try bindJoinedDelete(syntax) }
+    if !syntax.using.isEmpty || isChangedElsewhere(table) || !table.isStored { return try bindJoinedDelete(syntax) }
     let scopes = Scopes([try targetScope(table, syntax.relation)])
     subqueries = []
     var binder = self.binder(scopes, clause: "WHERE")

@@ -31,6 +31,9 @@ package struct StatementBinder {
   var updatedPartition: TableDescriptor?
   /// The partition that an INSERT or UPDATE names: its defaults apply.
   var writtenPartition: TableDescriptor?
+  /// The view that the statement changes through an `INSTEAD OF` trigger.
+  var triggeredView: TableID?
+  var isExplaining = false
 
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
@@ -58,6 +61,7 @@ package struct StatementBinder {
     }
     var binder = StatementBinder(
       context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
+    try binder.bindTransitionTables()
     let plan = try binder.plan(statement.syntax)
     guard let refusal = context.refusal else { return plan }
     return StatementPlan(
@@ -79,7 +83,11 @@ package struct StatementBinder {
     case .merge(let merge):
       let changed = try bindMerge(merge)
       return try finished(.select(changed), columns: nil)
+    case .call(let call):
+      let (routine, columns) = try bindCall(call)
+      return try finished(.routine(routine), columns: columns)
     case .explain(let inner, let options):
+      isExplaining = true
       let (plan, columns) = try bindExplain(inner, options)
       // These are the explained statement's: only ANALYZE makes the changes.
       (changes, returned) = ([], nil)
@@ -102,7 +110,9 @@ package struct StatementBinder {
   /// INSERT, UPDATE or DELETE, with the tables of WITH in its reach.
   mutating func bindChange(_ syntax: StatementSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let around = context.commonTables
-    defer { (context.commonTables, written) = (around, WrittenRelation()) }
+    let outerView = triggeredView
+    triggeredView = context.triggeredView(of: syntax)
+    defer { (context.commonTables, triggeredView, written) = (around, outerView, WrittenRelation()) }
     context.noteSharedTables(of: syntax)
     switch syntax {
     case .insert(var insert):
@@ -149,12 +159,14 @@ package struct StatementBinder {
     _ body: StatementPlan.Body, columns: [ResultColumn]?
   ) throws(SQLError) -> StatementPlan {
     try parameters.checkAllKnown()
+    let body = accountingForTriggers(body)
     let steps = try steps(before: body)
     return StatementPlan(
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps,
       returned: returned,
-      secondRowRefusal: context.volatileReads.refusal(of: body, in: context.catalog))
+      secondRowRefusal: context.volatileReads.refusal(of: body, in: context.catalog),
+      runsRoutines: context.routineUse.isNoted)
   }
 
   // MARK: - Shared by statements
@@ -196,6 +208,7 @@ package struct StatementBinder {
     case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isRefreshing:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")
     case .table(let table): return table.withDefaults(of: writtenPartition)
+    case .query(let view, _) where view.id == triggeredView: return view
     case .query(let partition, _) where partition.partition != nil:
       throw .unsupported(
         "this for the partition \"\(partition.name)\"", hint: "Do it to the partitioned table.", at: relation.location)
@@ -259,7 +272,8 @@ package struct StatementBinder {
       if let outer = probe.namedRow(star, isExpanded: true) {
         return outer.columns.map { TargetSyntax(name: $0.name, value: $0.value, location: at) }
       }
-      guard (try? scopes.resolve(names, at: at)) != nil else { return nil }
+      let isVariable = try probe.variable(names, at: at) != nil
+      guard isVariable || (try? scopes.resolve(names, at: at)) != nil else { return nil }
       row = .column(names, at: at)
     default: return nil
     }

@@ -108,9 +108,12 @@ extension StatementBinder {
   }
 
   private mutating func openViews(_ relation: RelationSyntax, action: String) throws(SQLError) -> WrittenView? {
-    guard let view = context.object(relation), case .view = view.kind else { return nil }
+    guard let view = context.object(relation), case .view = view.kind, view.id != triggeredView else { return nil }
     _ = try context.relation(relation)
     written.views = try open(view, in: context, action: action)
+    if let own = written.views.first(where: { !$0.view.triggers.isEmpty && $0.view.id != view.id }) {
+      throw .unsupported("writing through a view over the view \"\(own.view.name)\", which has triggers")
+    }
     return written.views.first
   }
 

@@ -49,7 +49,9 @@ extension SQLSession {
     query.plan = StatementPlan(
       body: .select(plan), parameterTypes: [], userParameterCount: 0, slots: slots, columns: nil, isReusable: false)
     var executor = try await filled(query, sink: sink)
-    executor.transaction = try dataTransaction(for: plan.rowAccess, writes: false, query: plan)
+    // Slots may hold the arguments of functions that the session runs.
+    executor.transaction = try dataTransaction(
+      for: slots.isEmpty ? plan.rowAccess : .several, writes: false, query: plan)
     executor.transaction?.beginStatement()
     let cursor = QueryThreadCursor(plan, executor, on: queryLoop)
     try await sink.copyOutBegin(format: options.dataFormat, columnCount: plan.columns.count)
@@ -145,7 +147,12 @@ extension SQLSession {
       try await dataPlane.ingester(for: data)?.willLoad(
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
-    let isOwn = transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
+    if let table = bindingContext().object(relation), table.needsSession || settings.isReplica {
+      attachRoutines(to: &executor, sink: sink)
+      try await executor.triggers?.begin(.insert, on: table)
+    }
+    let isOwn =
+      transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0 && executor.triggers == nil
     transaction?.statementCount += 1
     let loader = try CopyLoader(
       copy, relation, options, bindingContext(), executor, activity, loop: loop, queryLoop: queryLoop,
@@ -168,6 +175,7 @@ extension SQLSession {
     } catch {
       throw await loader.failure(for: error)
     }
+    try await finish(executor.triggers, sink: sink)
     if loader.committedCount > 0 {
       let rows = settings.copyRowsPerTransaction
       try await notice(

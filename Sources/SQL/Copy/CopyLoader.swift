@@ -71,7 +71,8 @@ final class CopyLoader {
     let binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
     var relation = relation
     let partition = context.replacePartition(&relation)
-    var target = try binder.table(relation).withDefaults(of: partition)
+    let view = context.object(relation).flatMap { $0.isWrittenByTrigger(.insert) ? $0 : nil }
+    var target = if let view { view } else { try binder.table(relation).withDefaults(of: partition) }
     if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
     table = target
     self.executor = executor
@@ -238,6 +239,14 @@ final class CopyLoader {
     }
     let rows = try await queryLoop.compute(make).rows
     if rows.isEmpty { return }
+    if executor.triggers != nil {
+      // The session runs the triggers, so one batch is written at a time.
+      let (executor, plan) = (executor, InsertPlan(table: table, source: .values([]), onConflict: .fail))
+      begin(lines, on: queryLoop) { () throws(SQLError) in
+        MutationResult(affectedCount: try await executor.insert(rows, plan).affectedCount, returned: [])
+      }
+      return try await settle()
+    }
     let mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
     try await settle(downTo: Self.sendingMax - 1)

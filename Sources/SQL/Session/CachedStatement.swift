@@ -33,7 +33,7 @@ final class CachedStatement {
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
   var stored: [ViewDefinition.Dependency]?
   /// Of the function that it is a part of.
-  var arguments: RoutineArguments?
+  var arguments: RoutineVariables?
   /// Whether a client has prepared it, and relies on the columns that it was told of.
   var isPrepared = false
   /// When that was, in microseconds since 2000, and whether it was by PREPARE.
@@ -71,7 +71,7 @@ final class CachedStatement {
     if let plan, lifted != nil || isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
     var context = context()
-    context.arguments = arguments
+    context.enter(arguments)
     if let stored { context.beginStored(stored) }
     var given = given
     if isPrepared, let plan {
@@ -109,7 +109,7 @@ final class CachedStatement {
     throws(SQLError) -> StatementPlan
   {
     let plan = try StatementBinder.plan(statement, given: given, context: context)
-    try plan.columns?.requireSendable()
+    if context.arguments == nil { try plan.columns?.requireSendable() }
     guard statement.parameterCount > 0 else { return plan }
     switch statement.syntax {
     case .declareCursor(let cursor):

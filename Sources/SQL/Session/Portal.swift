@@ -60,6 +60,8 @@ final class PortalRows {
   private var waiting: ArraySlice<Row> = []
   private var isWhole = false
   private var hasFailed = false
+  /// Whether its query is computing rows.
+  private(set) var isFetching = false
   private(set) var takenCount = 0
   /// An estimate of what `keepAll` has fetched.
   private(set) var keptBytes = 0
@@ -110,6 +112,11 @@ final class PortalRows {
   /// After an error, which a savepoint may outlive, the cursor could skip rows.
   private func next() async throws(SQLError) -> [Row]? {
     if hasFailed { throw SQLError(.objectNotInPrerequisiteState, "the cursor has failed, and cannot be run") }
+    if isFetching {
+      throw SQLError(.objectNotInPrerequisiteState, "a cursor cannot be read by a function that it calls")
+    }
+    isFetching = true
+    defer { isFetching = false }
     do {
       return try await cursor.next()
     } catch {

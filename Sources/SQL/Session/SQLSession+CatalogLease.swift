@@ -41,7 +41,7 @@ extension StatementPlan {
       default: false
       }
     }
-    if namesSequence { return true }
+    if namesSequence || runsRoutines { return true }
     return switch body {
     case .select(let plan): plan.readsCatalog
     case .insert, .update, .delete, .joinedWrite, .routine: true
@@ -77,6 +77,7 @@ extension StatementSyntax {
       .createFunction, .alterFunction, .dropFunctions, .dropObjects,
       .rename, .moveToSchema, .comment, .access, .refused, .reindex:
       true
+    case .trigger, .call, .anonymousBlock: true
     case .typeDefinition: true
     case .set, .show, .deallocate, .discard, .transaction, .listen, .unlisten, .notify, .fetch,
       .closeCursor,

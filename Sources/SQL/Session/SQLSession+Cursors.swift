@@ -14,6 +14,16 @@ extension SQLSession {
     guard cursor.isHeld || transaction?.phase == .block || !place.isAlone else {
       throw SQLError(.noActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks")
     }
+    try await open(
+      cursor, parameters: execution.executor.evaluation.parameters, like: execution.statement,
+      given: execution.plan.parameterTypes, sink: sink)
+  }
+
+  /// - Parameter outer: the statement that has the cursor's query.
+  func open(
+    _ cursor: DeclareCursorSyntax, parameters: [Datum], like outer: CachedStatement, given: [SQLType],
+    sink: any ResultSink
+  ) async throws(SQLError) {
     guard portals[cursor.name] == nil else {
       throw SQLError(.duplicateCursor, "cursor \"\(cursor.name)\" already exists")
     }
@@ -21,19 +31,20 @@ extension SQLSession {
       throw SQLError(.insufficientResources, "too many portals (\(limits.portalsMax))", hint: "Close some first.")
     }
     let history = try cursor.history()
-    let text = execution.statement.text
-    let parameters = execution.executor.evaluation.parameters
-    let (begun, current) = try beginQuery(
-      of: cursor,
-      {
-        CachedStatement(
-          ParsedScript.Statement(
-            syntax: $0, text: execution.statement.statement.text,
-            parameterCount: execution.statement.statement.parameterCount), text: text,
-          given: execution.plan.parameterTypes)
-      }, parameters: parameters)
-    guard case .select = begun.plan.body, case .rows(let rows, let columns, _, _) = try await start(begun, sink: sink)
-    else { throw .unsupported("a cursor over a function that changes data", hint: "Call it in a SELECT of its own.") }
+    func statement(_ query: StatementSyntax) -> CachedStatement {
+      let parsed = ParsedScript.Statement(
+        syntax: query, text: outer.statement.text, parameterCount: outer.statement.parameterCount)
+      let statement = CachedStatement(parsed, text: outer.text, given: given)
+      statement.arguments = outer.arguments
+      return statement
+    }
+    let (begun, current) = try beginQuery(of: cursor, statement, parameters: parameters)
+    guard begun.plan.changes.isEmpty else {
+      throw SQLError(.featureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH")
+    }
+    guard begun.plan.columns != nil, case .rows(let rows, let columns, _, _) = try await start(begun, sink: sink) else {
+      throw SQLError("42P11", "cannot open a statement without rows as cursor")
+    }
     let portal = Portal(
       statement: begun.statement, parameters: parameters,
       columns: columns.map { Array($0.dropLast(current?.count ?? 0)) })
@@ -123,7 +134,8 @@ extension SQLSession {
     let memoryMax = limits.execution.memoryBytesMax
     var size = 0
     for (name, portal) in portals.sorted(by: { $0.value.number < $1.value.number }) {
-      guard let rows = portal.rows else { continue }
+      // The running statement may be that of a function which the portal is calling.
+      guard let rows = portal.rows, !rows.isFetching else { continue }
       if writing || (portal.readsInSteps && data.options.isolation == .readCommitted) {
         guard try await rows.keepAll(bytesMax: memoryMax - size) else {
           throw SQLError(

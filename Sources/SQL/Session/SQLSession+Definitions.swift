@@ -1,4 +1,5 @@
 import Definitions
+import Executor
 import Keys
 import Planner
 import Runtime
@@ -26,9 +27,12 @@ extension SQLSession {
   func definer(_ execution: Execution, sink: any ResultSink) -> Definer {
     let text = execution.statement.text
     let session = SessionOfDefinition(
-      session: self, sourceText: text, parameters: execution.executor.evaluation.parameters, sink: sink)
+      session: self, sourceText: text, parameters: execution.executor.evaluation.parameters, sink: sink,
+      variables: execution.statement.arguments.flatMap { $0.values == nil ? nil : $0 })
+    var executor = execution.executor
+    attachValues(to: &executor, sink: sink)
     return Definer(
-      session: session, statement: execution.statement.statement, sourceText: text, executor: execution.executor)
+      session: session, statement: execution.statement.statement, sourceText: text, executor: executor)
   }
 
   fileprivate func runPart(_ sql: String, sink: any ResultSink) async throws(SQLError) {
@@ -42,10 +46,10 @@ extension SQLSession {
 
   fileprivate func runLast(
     _ part: ParsedScript.Statement, text: String, stored: [ViewDefinition.Dependency]?, parameters: [Datum],
-    sink: any ResultSink
+    variables: RoutineVariables?, sink: any ResultSink
   ) async throws(SQLError) -> String? {
     let statement = CachedStatement(part, text: text)
-    statement.stored = stored
+    (statement.stored, statement.arguments) = (stored, variables)
     guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
       return nil
     }
@@ -59,6 +63,8 @@ private struct SessionOfDefinition: DefiningSession {
   let sourceText: String
   let parameters: [Datum]
   let sink: any ResultSink
+  /// Of the function whose `CREATE TABLE AS` it is.
+  let variables: RoutineVariables?
 
   private func ask<T: Sendable>(_ body: @Sendable (isolated SQLSession) throws(SQLError) -> T) throws(SQLError) -> T {
     try session.assumeIsolated { session -> Result<T, SQLError> in
@@ -77,7 +83,15 @@ private struct SessionOfDefinition: DefiningSession {
   var openTransaction: (any Transaction)? { session.assumeIsolated { $0.transaction?.data } }
 
   func now() -> Int64 { session.assumeIsolated { $0.now() } }
-  func bindingContext() -> BindingContext { session.assumeIsolated { $0.bindingContext() } }
+
+  func bindingContext() -> BindingContext {
+    var context = session.assumeIsolated { $0.bindingContext() }
+    context.enter(variables)
+    return context
+  }
+
+  func triggerQueue() -> TriggerQueue { session.assumeIsolated { $0.triggerQueue(sink: sink) } }
+  func finish(_ triggers: TriggerQueue) async throws(SQLError) { try await session.finish(triggers, sink: sink) }
 
   func requireWritable(_ command: String) throws(SQLError) {
     try ask { session throws(SQLError) in try session.requireWritable(command) }
@@ -108,6 +122,7 @@ private struct SessionOfDefinition: DefiningSession {
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
 
   func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String? {
-    try await session.runLast(part, text: sourceText, stored: stored, parameters: parameters, sink: sink)
+    try await session.runLast(
+      part, text: sourceText, stored: stored, parameters: parameters, variables: variables, sink: sink)
   }
 }

@@ -30,7 +30,7 @@ extension SQLSession {
     // The time at which the transaction began, by a clock that gives no time twice.
     case .transaction: return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
     case .encoding: return .text(settings.clientEncoding.name)
-    case .triggerDepth: return .int4(0)
+    case .triggerDepth: return .int4(Int32(clamping: routines.triggerDepth))
     case .cursors: return openCursors()
     case .preparedStatements: return preparedStatements()
     }

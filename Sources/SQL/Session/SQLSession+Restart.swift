@@ -40,6 +40,9 @@ extension SQLSession {
       execution.executor.transaction = data
       execution.executor.joinPlans = execution.statement.joinPlans
       let catalogVersion = catalog.version
+      // Functions change more than rows.
+      let effects =
+        execution.plan.runsRoutines ? transaction.map { ($0.channels, $0.triggers, $0.droppedAtCommit, settings) } : nil
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
@@ -47,7 +50,9 @@ extension SQLSession {
         if data != nil { try await finishStep(result) }
         return result
       } catch {
-        let isAlone = transaction?.phase == .implicit && transaction?.statementCount == 0
+        // The statements of a function have had their own attempts. Only the client's statement gets more.
+        if !routines.frames.isEmpty, error.context != nil { throw error }
+        let isAlone = routines.frames.isEmpty && transaction?.phase == .implicit && transaction?.statementCount == 0
         // It has waited for a transaction that gave the name of its table to another one.
         let isReplaced =
           error.state == .undefinedTable && catalog.version != catalogVersion
@@ -56,6 +61,10 @@ extension SQLSession {
           restarts < RestartPolicy.restartsMax,
           await undo(data, to: mark)
         else { throw error }
+      }
+      if let effects, let transaction {
+        (transaction.channels, transaction.triggers, transaction.droppedAtCommit) = (effects.0, effects.1, effects.2)
+        settings.restore(effects.3)
       }
       restarts += 1
       registry.countRestart()
@@ -78,6 +87,7 @@ extension SQLSession {
 
   /// Commits what the running statement has done, as no other belongs to its transaction.
   func commitStep() async throws(SQLError) {
+    try await fireDeferredTriggers(all: true)
     let data = transaction?.data
     transaction?.data = nil
     do throws(SQLError) {

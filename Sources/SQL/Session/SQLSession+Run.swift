@@ -75,6 +75,7 @@ extension SQLSession {
     (context.roles.appliesRowSecurity, context.roles.forbidsViews) = (
       settings.appliesRowSecurity, settings.forbidsViews
     )
+    context.isReplica = settings.isReplica
     return context
   }
 
@@ -87,8 +88,9 @@ extension SQLSession {
   }
 
   /// An error as the user sees it, with the names of types that the catalog has.
-  private func naming(_ error: SQLError) -> SQLError {
-    guard [error.message, error.detail, error.hint].contains(where: { $0?.contains("\"#") ?? false }) else {
+  func naming(_ error: SQLError) -> SQLError {
+    guard [error.message, error.detail, error.hint, error.context].contains(where: { $0?.contains("\"#") ?? false })
+    else {
       return error
     }
     let names = names
@@ -96,6 +98,7 @@ extension SQLSession {
     named.message = names.naming(message: error.message)
     named.detail = error.detail.map(names.naming(message:))
     named.hint = error.hint.map(names.naming(message:))
+    named.context = error.context.map(names.naming(message:))
     return named
   }
 
@@ -218,6 +221,20 @@ extension SQLSession {
 
   /// What has a plan, once.
   func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
+    guard execution.plan.runsRoutines else { return try await carryOutParts(execution) }
+    var execution = execution
+    attachRoutines(to: &execution.executor, sink: sink)
+    var result = try await carryOutParts(execution)
+    // The query behind WITH must not see what the triggers of its changes do.
+    if !execution.plan.changes.isEmpty, case .rows(let cursor, let columns, .select, let count) = result {
+      result = .rows(
+        ListCursor(try await execution.executor.all(of: cursor, "A query")), columns: columns, .select, count: count)
+    }
+    try await finish(execution.executor.triggers, sink: sink)
+    return result
+  }
+
+  private func carryOutParts(_ execution: Execution) async throws(SQLError) -> StatementResult {
     let (executor, plan) = (execution.executor, execution.plan)
     if plan.changes.isEmpty { return try await carryOutBody(execution) }
     let keys = plan.keysBetweenChanges(in: executor.catalog)
@@ -364,11 +381,15 @@ extension SQLSession {
       parameters.append(value)
       executor = executor.with(parameters: parameters)
     }
+    attachValues(to: &executor, sink: sink)
+    return executor
+  }
+
+  func attachValues(to executor: inout Executor, sink: any ResultSink) {
     executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
       return try await self.value(of: slot, context, sink: sink)
     }
-    return executor
   }
 
   private func value(
@@ -384,6 +405,10 @@ extension SQLSession {
     }
     switch slot {
     case .within(let function, let call): return try await value(of: call, context, in: function, sink: sink)
+    case .routine(let call, let arguments):
+      var values: Row = []
+      for argument in arguments { values.append(try await evaluate(argument, context)) }
+      return try await value(of: call, values, sink: sink)
     case .nextValue(let name):
       guard let name = try await text(name) else { return .null }
       let sequence = try sequence(named: name, needing: [.usage, .update], in: function)
@@ -434,7 +459,8 @@ extension SQLSession {
     case .isLocalTable(let table):
       guard case .oid(let oid) = try await evaluate(table, context) else { return .null }
       return .bool(isLocalTable(oid))
-    case .cursorKey(let cursor, let table, let place): return try currentKey(of: cursor, in: table, place)
+    case .cursorKey(let cursor, let table, let place):
+      return try currentKey(of: portalName(ofVariable: cursor) ?? cursor, in: table, place)
     case .sequenceState(let sequence, let lastAlone):
       guard case .oid(let oid) = try await evaluate(sequence, context) else { return .null }
       if let object = catalog.tables[TableID(oid)], object.sequence != nil {

@@ -24,6 +24,7 @@ extension SQLSession {
   func commitTransaction() async throws(SQLError) {
     guard let ending = transaction else { return }
     do throws(SQLError) {
+      try await fireDeferredTriggers(all: true)
       try await holdCursors()
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
@@ -253,26 +254,11 @@ extension SQLSession {
       return "ROLLBACK"
     case .savepoint(let name):
       try requireBlock("SAVEPOINT")
-      try requireRoom(for: "The savepoint", SessionTransaction.bytesPerSavepoint)
-      // The data plane's transaction begins with a query: until then its level can still be chosen.
-      if !Rule.levelIsChosenLate.holds { _ = try beginData() }
-      let savepoint = SessionTransaction.Savepoint(
-        name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount, settings: settings,
-        portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),
-        droppedAtCommit: transaction?.droppedAtCommit ?? [], savepointBytes: transaction?.savepointBytes ?? 0)
-      transaction?.savepoints.append(savepoint)
-      transaction?.savepointBytes += SessionTransaction.bytesPerSavepoint
+      _ = try makeSavepoint(name)
       return "SAVEPOINT"
     case .release(let name):
       try requireBlock("RELEASE SAVEPOINT")
-      let index = try savepoint(named: name)
-      transaction?.savepointBytes = transaction?.savepoints[index].savepointBytes ?? 0
-      // READ ONLY, the one characteristic that can change behind a savepoint, ends with it.
-      if let before = transaction?.savepoints[index].settings {
-        settings.setCharacteristics(before.currentCharacteristics)
-      }
-      transaction?.savepoints.removeSubrange(index...)
-      giveBackMemory()
+      release(savepoint: try savepoint(named: name))
       return "RELEASE"
     case .rollbackTo(let name):
       try requireBlock("ROLLBACK TO SAVEPOINT")
@@ -298,7 +284,32 @@ extension SQLSession {
     settings.setCharacteristics(characteristics)
   }
 
-  private func rollBack(toSavepoint index: Int) async throws(SQLError) {
+  /// - Returns: its place among the savepoints.
+  func makeSavepoint(_ name: String) throws(SQLError) -> Int {
+    try requireRoom(for: "The savepoint", SessionTransaction.bytesPerSavepoint)
+    // The data plane's transaction begins with a query: until then its level can still be chosen.
+    if !Rule.levelIsChosenLate.holds { _ = try beginData() }
+    let savepoint = SessionTransaction.Savepoint(
+      name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount, settings: settings,
+      portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),
+      droppedAtCommit: transaction?.droppedAtCommit ?? [], savepointBytes: transaction?.savepointBytes ?? 0,
+      triggers: transaction?.triggers ?? DeferredTriggers())
+    transaction?.savepoints.append(savepoint)
+    transaction?.savepointBytes += SessionTransaction.bytesPerSavepoint
+    return (transaction?.savepoints.count ?? 1) - 1
+  }
+
+  func release(savepoint index: Int) {
+    transaction?.savepointBytes = transaction?.savepoints[index].savepointBytes ?? 0
+    // READ ONLY, the one characteristic that can change behind a savepoint, ends with it.
+    if let before = transaction?.savepoints[index].settings {
+      settings.setCharacteristics(before.currentCharacteristics)
+    }
+    transaction?.savepoints.removeSubrange(index...)
+    giveBackMemory()
+  }
+
+  func rollBack(toSavepoint index: Int) async throws(SQLError) {
     guard let transaction else { return }
     let savepoint = transaction.savepoints[index]
     if let mark = savepoint.mark { try await transaction.data?.rollback(to: mark) }
@@ -307,6 +318,7 @@ extension SQLSession {
     transaction.savepointBytes = savepoint.savepointBytes + SessionTransaction.bytesPerSavepoint
     self.transaction?.phase = .block
     self.transaction?.channels = savepoint.channels
+    self.transaction?.triggers = savepoint.triggers
     self.transaction?.droppedAtCommit = savepoint.droppedAtCommit
     settings.restore(savepoint.settings)
     giveBackMemory()

@@ -15,7 +15,7 @@ extension SQLSession {
       .createTable, .createTableAs, .dropTables, .createIndex, .dropIndexes, .alterTable, .truncate, .tablespace,
       .createDatabase, .dropDatabase, .refreshView, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration, .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction,
-      .dropFunctions, .dropObjects, .rename, .moveToSchema, .comment, .access, .reindex:
+      .dropFunctions, .trigger, .dropObjects, .rename, .moveToSchema, .comment, .access, .reindex:
       let function = settings.function
       defer { settings.function = function }
       let tag = try await definer(execution, sink: sink).define(syntax)
@@ -100,9 +100,12 @@ extension SQLSession {
         throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist")
       }
       return .command(tag: "CLOSE CURSOR")
+    case .anonymousBlock(let body):
+      try await run(anonymous: body, sink: sink)
+      return .command(tag: "DO")
     case .refused(let error): throw error
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
-    case .select, .insert, .update, .delete, .merge, .explain:
+    case .call, .select, .insert, .update, .delete, .merge, .explain:
       throw SQLError(.internalError, "a statement that should have a plan")
     }
   }
@@ -227,7 +230,8 @@ extension SQLSession {
       for name in names {
         let schemas = name.schema.map { [$0] } ?? context.schemasSearched
         let tables = context.catalog.sortedTables.filter { table in
-          schemas.contains(table.schema) && table.constraintNames.contains(name.name)
+          schemas.contains(table.schema)
+            && (table.constraintNames.contains(name.name) || table.trigger(named: name.name)?.deferral != nil)
         }
         guard !tables.isEmpty else {
           throw SQLError(.undefinedObject, "constraint \"\(name.name)\" does not exist")
@@ -236,6 +240,7 @@ extension SQLSession {
           guard
             table.foreignKeys.contains(where: { $0.name == name.name && $0.deferral.isDeferrable })
               || table.index(named: name.name)?.deferral.isDeferrable ?? false
+              || table.trigger(named: name.name)?.deferral?.isDeferrable ?? false
           else {
             throw SQLError(.wrongObjectType, "constraint \"\(name.name)\" is not deferrable")
           }
@@ -246,7 +251,10 @@ extension SQLSession {
     }
     let data = try beginData()
     data.setConstraints(found, isDeferred: isDeferred)
-    if !isDeferred { try await data.checkConstraints(deadline: statementDeadline()) }
+    transaction?.triggers.set(found, isDeferred: isDeferred)
+    if isDeferred { return }
+    try await data.checkConstraints(deadline: statementDeadline())
+    try await fireDeferredTriggers(all: false)
   }
 
   // MARK: - PREPARE and EXECUTE
@@ -313,7 +321,8 @@ extension StatementSyntax {
       .truncate,
       .tablespace, .createDatabase, .dropDatabase, .createSchema, .createView, .createSequence, .alterSequence,
       .createEnumeration,
-      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .access,
+      .alterEnumeration, .createDomain, .alterDomain, .createFunction, .alterFunction, .dropFunctions, .trigger,
+      .access,
       .dropObjects,
       .rename, .moveToSchema,
       .comment:

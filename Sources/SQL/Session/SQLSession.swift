@@ -38,8 +38,7 @@ package actor SQLSession: Session {
   var transaction: SessionTransaction?
   /// Where the running statement stands.
   var place = StatementPlace()
-  /// How many functions of several statements are running in each other.
-  var routineDepth = 0
+  let routines = RoutineState()
   /// Temporary tables that were made `ON COMMIT DELETE ROWS`.
   var emptiedAtCommit: [TableID] = []
   /// When the client's latest message came: `statement_timestamp()`.

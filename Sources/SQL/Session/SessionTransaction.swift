@@ -39,6 +39,7 @@ final class SessionTransaction {
     var droppedAtCommit: [TableName]
     /// Of the transaction, before this one.
     var savepointBytes: Int
+    var triggers: DeferredTriggers
   }
 
   var phase = Phase.implicit
@@ -71,6 +72,7 @@ final class SessionTransaction {
   var savepointBytes = 0
   static let bytesPerSavepoint = 1_000
   var channels = ChannelChanges()
+  var triggers = DeferredTriggers()
   /// Rows that it has written or deleted, for the tables' statistics.
   var rowsChanged: [TableID: RowChanges] = [:]
 

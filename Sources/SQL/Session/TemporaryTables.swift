@@ -10,8 +10,12 @@ import Values
 extension SQLSession {
   /// Where names are looked up.
   var searchPath: [String] {
-    settings.function.searchPath ?? (temporarySchema.map { [$0] } ?? [])
-      + rights.usable(settings.searchPath, in: catalog)
+    let path = settings.function.searchPath ?? rights.usable(settings.searchPath, in: catalog)
+    guard let temporarySchema else { return path }
+    // A function's path may have the schema already, or say that it is not to come first.
+    let isPlaced =
+      settings.function.searchPath?.contains { $0 == temporarySchema || $0 == TemporarySchema.alias } ?? false
+    return isPlaced ? path : [temporarySchema] + path
   }
 
   /// Puts the name of a new relation that the parser has in `pg_temp` into the session's own schema.

@@ -133,7 +133,7 @@ extension TableDescriptor {
     case .enumeration, .domain, .composite: "type"
     case .collation: "collation"
     case .installedExtension: "extension"
-    case .function: "function"
+    case .function(let function): function.traits.isProcedure ? "procedure" : "function"
     case .shared(.role): "role"
     case .shared(.database): "database"
     case .shared(.tablespace): "tablespace"

@@ -23,6 +23,10 @@ package struct Dependents {
   package var policies: [(table: TableDescriptor, policy: Policy)] {
     found.compactMap { if case .policy(let table, let policy) = $0.part { (table, policy) } else { nil } }
   }
+  /// Triggers of tables that stay, whose function goes.
+  package var triggers: [(table: TableDescriptor, name: String)] {
+    found.compactMap { if case .trigger(let table, let name) = $0.part { (table, name) } else { nil } }
+  }
   /// Indexes of tables that stay, which call a function that goes.
   package var indexes: [TableDescriptor] {
     found.compactMap { if case .object(let object) = $0.part, object.isIndex { object } else { nil } }
@@ -40,6 +44,7 @@ package struct Dependents {
     case foreignKey(TableDescriptor, ForeignKey)
     case policy(TableDescriptor, Policy)
     case check(TableDescriptor, CheckConstraint)
+    case trigger(TableDescriptor, String)
     case columnDefault(TableDescriptor, ColumnDescriptor)
     case column(TableDescriptor, ColumnDescriptor)
 
@@ -48,6 +53,7 @@ package struct Dependents {
       switch self {
       case .policy(let table, let policy): policy.shown(on: table)
       case .object(let object): object.shownKind
+      case .trigger(let table, let name): "trigger \(name) on \(table.shownKind)"
       case .foreignKey(let table, let key): "constraint \(key.name) on table \(table.name)"
       case .check(let table, let check): "constraint \(check.name)" + (table.isTable ? " on table \(table.name)" : "")
       case .columnDefault(let table, let column): "default value for column \(column.name) of table \(table.name)"
@@ -74,6 +80,7 @@ package struct Dependents {
       switch found.part {
       case .policy(let table, _): !search.gone.contains(table.id)
       case .object(let object): !(object.indexedTable.map(search.gone.contains) ?? false)
+      case .trigger(let table, _): !search.gone.contains(table.id)
       case .foreignKey(let table, _), .check(let table, _), .columnDefault(let table, _), .column(let table, _):
         !search.gone.contains(table.id)
       }
@@ -136,6 +143,10 @@ package struct Dependents {
           for function in check.expression.recordedFunctions + needs.of(check.expression, in: object) {
             users[function, default: []].append(user)
           }
+        }
+        for trigger in object.triggers {
+          let user = User(part: .trigger(object, trigger.name), order: (object.partIDs[.trigger(trigger.name)] ?? 0, 0))
+          for function in trigger.functions { users[function, default: []].append(user) }
         }
         guard object.isTable || object.isComposite else { continue }
         for index in object.indexes {

@@ -51,6 +51,10 @@ package struct TableMutation: Sendable {
   package var movesRows = false
   /// Whether the keys that it names were found, in an index, where the condition was true of their rows.
   package var hasFoundKeys = false
+  /// Whether foreign keys are neither checked nor acted on (`session_replication_role`). It stays at the gateway.
+  package var skipsForeignKeys = false
+  /// Executes the actions of foreign keys on tables whose writes need their session, as for triggers. It stays at the gateway.
+  package var actionWriter: (@Sendable (TableMutation) async throws(SQLError) -> MutationResult)?
   package init(
     table: TableID, schemaVersion: UInt32, mutation: Mutation, returning: [Expression]?, wantsChanges: Bool = false
   ) {

@@ -151,6 +151,10 @@ package protocol Transaction: AnyObject, Sendable {
   /// - Parameter scope: called when the statement needs a snapshot.
   func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange])
 
+  /// Other statements are about to run inside the current one.
+  /// - Returns: what gives the current statement its snapshot back.
+  func suspendStatement() -> @Sendable () -> Void
+
   /// Above `READ COMMITTED`: all reads are as of now, or as of when it was called first.
   func fixSnapshot() async throws(SQLError)
 
@@ -232,6 +236,7 @@ package protocol Transaction: AnyObject, Sendable {
 
 extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
+  package func suspendStatement() -> @Sendable () -> Void { {} }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
   package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }

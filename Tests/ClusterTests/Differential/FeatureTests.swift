@@ -14,7 +14,7 @@ extension ClusterTests {
         "sessions",
         "row_security", "merge_and_views", "aggregates_and_options",
         "text_search", "jsonpath", "inverted_indexes", "exclusion_constraints", "trigrams",
-        "names_and_rows", "views", "names", "clauses", "cascades",
+        "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "composites", "collations", "extensions", "bits_and_money",
         "column_types", "partitions", "sequences", "constraints", "roles", "lookups",
       ])

@@ -102,6 +102,9 @@ extension StatementBinder {
       policy.command == .insert || policy.check == nil || policy.check?.sql == policy.using?.sql
     }
     let assigned = assignments.map(\.column)
+    // A trigger can change any column.
+    let triggers = table.triggers(for: .update, assigned: assigned, isReplica: context.isReplica)
+    if triggers.contains(where: { $0.isForEachRow && $0.timing == .before }) { return checks }
     return areAlike && checks.allSatisfy { $0.columnsUsed.isDisjoint(with: assigned) } ? [] : checks
   }
 

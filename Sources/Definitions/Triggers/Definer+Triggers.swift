@@ -1,0 +1,88 @@
+import Keys
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// The statements about triggers, and what other changes of a table owe to them.
+extension Definer {
+  func changeTrigger(_ name: String, on relation: RelationSyntax, _ change: TriggerChangeSyntax) async throws(SQLError)
+  {
+    let changes = try schemaChanges(change.command)
+    let context = bindingContext()
+    var isMissingFine = false
+    if case .drop(ifExists: true) = change { isMissingFine = true }
+    if isMissingFine, context.object(relation) == nil {
+      return try await skip("relation \"\(relation.name)\" does not exist")
+    }
+    _ = try context.relation(relation)
+    guard let table = context.object(relation) else {
+      throw SQLError(.insufficientPrivilege, "permission denied: \"\(relation.name)\" is a system catalog")
+    }
+    let known = table.trigger(named: name)
+    if case .create(let syntax) = change {
+      try requireUpgradedCluster(for: "triggers")
+      try rights.require(.trigger, on: table)
+      let trigger = try TriggerBuilder(table: table, context: context).build(syntax)
+      if let known {
+        guard syntax.replaces else { throw Self.existing(name, on: table) }
+        guard known.deferral == nil else {
+          throw SQLError(.duplicateObject, "trigger \"\(name)\" for relation \"\(table.name)\" is a constraint trigger")
+        }
+      }
+      return try await changes.redefine(table.id) { $0.put(trigger) }
+    }
+    guard var trigger = known else {
+      guard isMissingFine else { throw Self.missing(name, on: table) }
+      return try await skip("trigger \"\(name)\" for relation \"\(table.name)\" does not exist")
+    }
+    try rights.requireOwnership(of: table)
+    try await changes.redefine(table.id) { table throws(SQLError) in
+      switch change {
+      case .create: break
+      case .drop: table.removeTrigger(named: name)
+      case .comment(let text): table.comments[.trigger(name)] = text
+      case .rename(let new):
+        guard table.trigger(named: new) == nil else { throw Self.existing(new, on: table) }
+        let (id, comment) = (table.partIDs[.trigger(name)], table.comments[.trigger(name)])
+        table.removeTrigger(named: name)
+        trigger.name = new
+        table.put(trigger)
+        table.partIDs[.trigger(new)] = id
+        table.comments[.trigger(new)] = comment
+      }
+    }
+  }
+
+  /// - Parameter name: nil for all triggers of the table.
+  func enableTrigger(
+    _ name: String?, _ enabling: TriggerDescriptor.Enabling, of table: TableDescriptor, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    if let name, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
+    try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
+  }
+
+  private static func missing(_ name: String, on table: TableDescriptor) -> SQLError {
+    SQLError(.undefinedObject, "trigger \"\(name)\" for table \"\(table.name)\" does not exist")
+  }
+
+  private static func existing(_ name: String, on table: TableDescriptor) -> SQLError {
+    SQLError(.duplicateObject, "trigger \"\(name)\" for relation \"\(table.name)\" already exists")
+  }
+}
+
+extension TableDescriptor {
+  mutating func enableTriggers(named name: String?, _ enabling: TriggerDescriptor.Enabling) {
+    for place in triggers.indices where name == nil || triggers[place].name == name {
+      triggers[place].enabling = enabling
+    }
+  }
+
+  /// - Throws: 0A000 where the definition of a trigger names the column.
+  func requireNoTrigger(reading position: Int) throws(SQLError) {
+    guard let trigger = triggers.first(where: { $0.reads(column: columns[position].id) }) else { return }
+    throw SQLError(
+      .featureNotSupported, "cannot alter type of a column used in a trigger definition",
+      detail: "trigger \(trigger.name) on table \(name) depends on column \"\(columns[position].name)\"")
+  }
+}

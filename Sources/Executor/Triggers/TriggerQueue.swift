@@ -1,0 +1,152 @@
+import Keys
+import Plan
+import Runtime
+import Schema
+import Synchronization
+import Values
+
+/// One firing of a trigger.
+package struct TriggerEvent: Sendable {
+  package var table: TableDescriptor
+  package var trigger: TriggerDescriptor
+  package var operation: TriggerDescriptor.Operation
+  /// Has no rows for a statement's trigger.
+  package var change = RowChange(old: nil, new: nil)
+  /// What its transition tables hold.
+  package var transitions: [RowChange] = []
+
+  package init(_ trigger: TriggerDescriptor, of table: TableDescriptor, _ operation: TriggerDescriptor.Operation) {
+    (self.trigger, self.table, self.operation) = (trigger, table, operation)
+  }
+}
+
+/// The session, as the triggers of one statement need it.
+package protocol TriggerRunner: Sendable {
+  /// Evaluates the trigger's `WHEN`.
+  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool
+  /// - Returns: the row that the trigger's function returns, with all columns of the table.
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row?
+}
+
+/// The triggers that one attempt of a statement has yet to fire. A statement that runs again gets a new queue.
+package final class TriggerQueue: Sendable {
+  /// The triggers of one operation on one table.
+  struct Write: Sendable {
+    var table: TableDescriptor
+    var operation: TriggerDescriptor.Operation
+    var assigned: [Int]
+    var triggers: [TriggerDescriptor]
+    /// What an updated row has to meet after the triggers.
+    var checks: [RowCheck] = []
+
+    /// Those that can change or skip a row.
+    var before: [TriggerDescriptor] { triggers.filter { $0.isForEachRow && $0.timing != .after } }
+    var after: [TriggerDescriptor] { triggers.filter { $0.isForEachRow && $0.timing == .after } }
+    var keepsRows: Bool { triggers.contains(where: \.hasTransitionTable) }
+
+    func event(_ trigger: TriggerDescriptor, _ change: RowChange = RowChange(old: nil, new: nil)) -> TriggerEvent {
+      var event = TriggerEvent(trigger, of: table, operation)
+      event.change = change
+      return event
+    }
+  }
+
+  /// How much the queue held at some time.
+  struct Mark {
+    fileprivate var eventCount: Int
+    fileprivate var rowCounts: [Int]
+  }
+
+  private struct State {
+    /// In the order in which the statement began them, each with the rows of its transition tables.
+    var writes: [(write: Write, rows: [RowChange])] = []
+    var events: [TriggerEvent] = []
+    var bytes = 0
+    let memory: MemoryShare
+
+    func place(of table: TableID, _ operation: TriggerDescriptor.Operation) -> Int? {
+      writes.firstIndex { $0.write.table.id == table && $0.write.operation == operation }
+    }
+  }
+
+  let runner: any TriggerRunner
+  let isReplica: Bool
+  private let state: Mutex<State>
+
+  package init(_ runner: any TriggerRunner, isReplica: Bool, memory: MemoryBudget?) {
+    (self.runner, self.isReplica) = (runner, isReplica)
+    state = Mutex(State(memory: MemoryShare(of: memory)))
+  }
+
+  func write(_ operation: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = []) -> Write {
+    let triggers = table.triggers(for: operation, assigned: assigned, isReplica: isReplica)
+    return Write(table: table, operation: operation, assigned: assigned, triggers: triggers)
+  }
+
+  /// Fires the `BEFORE` triggers of the statement, unless it has begun this operation on this table already.
+  package func begin(
+    _ operation: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = []
+  ) async throws(SQLError) {
+    let write = self.write(operation, on: table, assigned: assigned)
+    if write.triggers.isEmpty { return }
+    let isFirst = state.withLock { state in
+      guard state.place(of: table.id, operation) == nil else { return false }
+      state.writes.append((write, []))
+      return true
+    }
+    for trigger in write.triggers where isFirst && trigger.timing == .before && !trigger.isForEachRow {
+      if try await runner.holds(write.event(trigger)) { _ = try await runner.fire(write.event(trigger)) }
+    }
+  }
+
+  var mark: Mark { state.withLock { Mark(eventCount: $0.events.count, rowCounts: $0.writes.map(\.rows.count)) } }
+
+  /// Forgets the rows since the mark, which are rolled back.
+  func rollBack(to mark: Mark) {
+    state.withLock { state in
+      state.events.removeSubrange(mark.eventCount...)
+      for place in state.writes.indices {
+        state.writes[place].rows.removeSubrange((mark.rowCounts.dropFirst(place).first ?? 0)...)
+      }
+    }
+  }
+
+  /// Queues the `AFTER` triggers of rows that are written.
+  /// - Parameter mark: from before the write. The rows that foreign keys have changed since come behind these.
+  func add(_ changes: [RowChange], of write: Write, at mark: Mark) async throws(SQLError) {
+    var (events, bytes): ([TriggerEvent], Int) = ([], 0)
+    let after = write.after
+    for change in changes {
+      for trigger in after where try await runner.holds(write.event(trigger, change)) {
+        events.append(write.event(trigger, change))
+      }
+      bytes += (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0)
+    }
+    let refusal = state.withLock { state -> SQLError? in
+      state.events.insert(contentsOf: events, at: mark.eventCount)
+      if write.keepsRows, let place = state.place(of: write.table.id, write.operation) {
+        state.writes[place].rows += changes
+      }
+      if write.keepsRows || !events.isEmpty { state.bytes += bytes + events.count * MemoryLayout<TriggerEvent>.stride }
+      return state.memory.holds(state.bytes) ? nil : .tooMuchMemory("The queue of AFTER triggers", state.memory)
+    }
+    if let refusal { throw refusal }
+  }
+
+  /// The `AFTER` triggers, in the order in which they fire: those of rows, then those of the statement.
+  package func finish() async throws(SQLError) -> [TriggerEvent] {
+    let state = self.state.withLock { (events: $0.events, writes: $0.writes) }
+    var events = state.events
+    for (write, _) in state.writes.reversed() {
+      for trigger in write.triggers where trigger.timing == .after && !trigger.isForEachRow {
+        if try await runner.holds(write.event(trigger)) { events.append(write.event(trigger)) }
+      }
+    }
+    for place in events.indices where events[place].trigger.hasTransitionTable {
+      let (table, operation) = (events[place].table.id, events[place].operation)
+      events[place].transitions =
+        state.writes.first { $0.write.table.id == table && $0.write.operation == operation }?.rows ?? []
+    }
+    return events
+  }
+}

@@ -1,0 +1,81 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Syntax
+import Values
+
+/// Calls of functions whose statements the session runs.
+extension ExpressionBinder {
+  /// The function's value, which is an array for a set.
+  mutating func routineValue(_ call: OwnCall) throws(SQLError) -> Expression {
+    guard let number = subqueries?.count else { return try storedValue(call) }
+    let function = call.function
+    let element =
+      function.gathersInRows
+      ? context.shapes.type(of: [.init(name: call.column, type: function.result)]) : function.result
+    let type = function.returnsSet ? SQLType(element.kind.array ?? .textArray, element.modifier) : element
+    context.routineUse.note()
+    let value = callForEachRow(.routine(routine(of: call), call.arguments), call.arguments, type)
+    let id = Expression.constant(.oid(call.id.rawValue), .oid)
+    let written = [id] + call.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
+    subqueries?[number].writing = written.fingerprint
+    // With a guard of its own it gets those of AND and OR, too.
+    subqueries?[number].guards = [.constant(.bool(true), .boolean)]
+    return value
+  }
+
+  func routine(of call: OwnCall) -> RoutineCall {
+    var routine = RoutineCall(call.id, call.function)
+    routine.caller = context.function
+    if call.function.columns.isEmpty, call.function.declaredResult == nil {
+      routine.fields = context.shapes.fields(of: call.function.result)
+    }
+    return routine
+  }
+
+  /// A call where there is no query around it, as in a default, a check or an index.
+  private mutating func storedValue(_ call: OwnCall) throws(SQLError) -> Expression {
+    let function = call.function
+    let declared = context.catalog.tables[call.id]?.function
+    let isPlain = !function.returnsSet && declared?.parameters.allSatisfy { !$0.type.kind.isPolymorphic } ?? false
+    if storesRoutines, isPlain {
+      return .call(.routine, [.constant(.oid(call.id.rawValue), .oid)] + call.arguments, function.result)
+    }
+    if function.volatility != .immutable, clause.hasPrefix("index") || clause.hasPrefix("column generation") {
+      // The caller refuses it, as it is not immutable.
+      return .call(.routine, [.constant(.oid(call.id.rawValue), .oid)] + call.arguments, function.result)
+    }
+    if !call.isRecursive, let value = ProgramInliner.value(of: call) {
+      return call.premise.map { .when([WhenClause(condition: $0, result: value)], otherwise: nil, value.type) } ?? value
+    }
+    throw .unsupported(
+      "the function \(function.name) in \(clause)",
+      hint: "Here a function may only assign, branch and return, and may not read tables.", at: call.location)
+  }
+
+  /// A stored default as part of a statement: the session runs its calls for each row.
+  mutating func callingRoutines(in stored: Expression) -> Expression {
+    guard stored.callsRoutine, subqueries != nil else { return stored }
+    var operands = stored.operands.map { callingRoutines(in: $0) }[...]
+    guard case .call(.routine, _, let type) = stored, case .constant(.oid(let id), _)? = operands.popFirst(),
+      let function = context.catalog.tables[TableID(id)]?.function
+    else { return stored.mapOperands { operands.popFirst() ?? $0 } }
+    context.routineUse.note()
+    return callForEachRow(.routine(RoutineCall(TableID(id), function), Array(operands)), Array(operands), type)
+  }
+
+  /// A built-in function hides those of users that take the same arguments.
+  mutating func builtInOrOwnFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    let before = (parameters, subqueries, setCalls, windowCalls, grouping)
+    do throws(SQLError) {
+      let (resolved, expression) = try resolvedCall(name, call)
+      return resolved.returnsSet ? try setValue(expression, resolved, column: nil, call) : expression
+    } catch  where error.state == .undefinedFunction || error.state == .featureNotSupported {
+      guard error.position == call.location.map({ $0 + 1 }), call.name.count == 1 else { throw error }
+      (parameters, subqueries, setCalls, windowCalls, grouping) = before
+      guard let own = try ownFunction(call) else { throw error }
+      return own
+    }
+  }
+}

@@ -1,0 +1,163 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+extension StatementBinder {
+  /// Notes whether the session has to take part in the statement's writes.
+  /// - Returns: the body; an update has the work of its triggers among its assignments where expressions can do it.
+  func accountingForTriggers(_ body: StatementPlan.Body) -> StatementPlan.Body {
+    if case .update(let plan) = body, changes.isEmpty, let inlined = inliningTriggers(plan) { return .update(inlined) }
+    let parts = changes.compactMap { if case .change(let part, _) = $0.rows { part } else { nil } } + [body]
+    if parts.contains(where: needsSession) { context.routineUse.note() }
+    return body
+  }
+
+  private func needsSession(_ body: StatementPlan.Body) -> Bool {
+    switch body {
+    case .insert(let plan):
+      if case .update(let assignments, _) = plan.onConflict,
+        needsSession(plan.table, .update, assignments.map(\.column))
+      {
+        return true
+      }
+      return plan.table.hasRoutineDefaults || needsSession(plan.table, .insert)
+    case .update(let plan): return needsSession(plan.table, .update, plan.assignments.map(\.column))
+    case .delete(let plan): return needsSession(plan.table, .delete)
+    case .joinedWrite(let plan):
+      return needsSession(plan.table, plan.assigned == nil ? .delete : .update, plan.assigned ?? [])
+    default: return body.changedTables(in: context.catalog).contains { context.isReplica || $0.needsSession }
+    }
+  }
+
+  private func needsSession(
+    _ table: TableDescriptor, _ operation: TriggerDescriptor.Operation, _ assigned: [Int] = []
+  ) -> Bool {
+    context.isReplica || !table.triggers(for: operation, assigned: assigned, isReplica: false).isEmpty
+      || operation != .delete && !table.routineChecks.isEmpty
+      || operation != .insert && actionsNeedSession(table, operation == .delete ? nil : assigned)
+  }
+
+  /// Whether the actions of foreign keys may reach a table with triggers.
+  /// - Parameter assigned: nil for a delete.
+  private func actionsNeedSession(_ table: TableDescriptor, _ assigned: [Int]?) -> Bool {
+    var (reached, seen): ([TableDescriptor], Set<TableID>) = ([], [])
+    func follow(_ parent: TableID, where isChanged: (ForeignKey) -> Bool) {
+      for child in context.catalog.referencing(parent) where !seen.contains(child.id) {
+        guard child.foreignKeys.contains(where: { $0.referencedTable == parent && isChanged($0) }) else { continue }
+        seen.insert(child.id)
+        reached.append(child)
+      }
+    }
+    follow(table.id) { key in
+      assigned.map { key.onUpdate.changesRows && $0.contains(where: key.referencedColumns.contains) }
+        ?? key.onDelete.changesRows
+    }
+    while let next = reached.popLast() {
+      if next.needsSession { return true }
+      follow(next.id) { $0.onUpdate.changesRows || $0.onDelete.changesRows }
+    }
+    return false
+  }
+
+  private func inliningTriggers(_ plan: UpdatePlan) -> UpdatePlan? {
+    let table = plan.table
+    let triggers = table.triggers(for: .update, assigned: plan.assignments.map(\.column), isReplica: false)
+    guard !triggers.isEmpty, triggers.allSatisfy({ $0.timing == .before && $0.isForEachRow }), !context.isReplica,
+      !context.routineUse.isNoted, plan.subqueries.isEmpty, table.partitioning == nil, table.routineChecks.isEmpty
+    else { return nil }
+    let old = table.columns.enumerated().map { Expression.column($0, $1.type) }
+    var row = old
+    for assignment in plan.assignments { row[assignment.column] = assignment.value }
+    for trigger in triggers {
+      guard let next = ProgramInliner.row(row, after: trigger, of: table, in: context) else { return nil }
+      row = next
+    }
+    let changed = row.indices.filter { !table.columns[$0].isGenerated && !row[$0].isSame(as: old[$0]) }
+    var inlined = plan
+    inlined.assignments = table.completing(changed.map { Assignment(column: $0, value: row[$0]) })
+    return actionsNeedSession(table, inlined.assignments.map(\.column)) ? nil : inlined
+  }
+}
+
+extension BindingContext {
+  /// The view that a statement changes through an `INSTEAD OF` trigger.
+  func triggeredView(of change: StatementSyntax) -> TableID? {
+    let (relation, operation): (RelationSyntax, TriggerDescriptor.Operation)
+    switch change {
+    case .insert(let insert): (relation, operation) = (insert.relation, .insert)
+    case .update(let update): (relation, operation) = (update.relation, .update)
+    case .delete(let delete): (relation, operation) = (delete.relation, .delete)
+    default: return nil
+    }
+    return object(relation).flatMap { $0.isWrittenByTrigger(operation) ? $0.id : nil }
+  }
+}
+
+extension TableDescriptor {
+  package func isWrittenByTrigger(_ operation: TriggerDescriptor.Operation) -> Bool {
+    triggers.contains { $0.timing == .instead && $0.operations.contains(operation) }
+  }
+
+  /// Whether some write to it runs functions.
+  package var needsSession: Bool { !triggers.isEmpty || !routineChecks.isEmpty || hasRoutineDefaults }
+}
+
+extension ReferentialAction {
+  fileprivate var changesRows: Bool { self != .noAction && self != .restrict }
+}
+
+extension FunctionContext {
+  /// The role and the search path that a function asks for.
+  package init(of object: TableDescriptor) {
+    self.init(
+      role: object.function?.isSecurityDefiner == true ? object.access.owner : nil,
+      searchPath: object.function?.searchPath)
+  }
+}
+
+extension TriggerDescriptor {
+  /// `WHEN` as a function of the new row and the old one.
+  package func conditionFunction(on table: TableDescriptor) -> FunctionDescriptor? {
+    condition(on: table).map { condition in
+      FunctionDescriptor(
+        name: name,
+        parameters: ["new", "old"].map { .init(name: $0, type: .record, declared: DeclaredType(table.id)) },
+        result: .boolean, returnsSet: false, columns: [], body: "SELECT \(condition)", isStrict: false,
+        volatility: .volatile)
+    }
+  }
+}
+
+extension TriggerVariable {
+  /// What it holds when a trigger fires; NULL for those that hold rows.
+  package func value(
+    in trigger: TriggerDescriptor, of table: TableDescriptor, _ operation: TriggerDescriptor.Operation
+  ) -> (Datum, SQLType) {
+    switch self {
+    case .new, .old, .newTable, .oldTable: (.null, .record)
+    case .name: (.text(trigger.name), .name)
+    case .when: (.text(trigger.timing.words), .text)
+    case .level: (.text(trigger.isForEachRow ? "ROW" : "STATEMENT"), .text)
+    case .operation: (.text(operation.word), .text)
+    case .relationID: (.oid(table.id.rawValue), .oid)
+    case .relationName, .tableName: (.text(table.name), .name)
+    case .tableSchema: (.text(table.schema), .name)
+    case .argumentCount: (.int4(Int32(clamping: trigger.arguments.count)), .int4)
+    case .arguments:
+      (
+        trigger.arguments.isEmpty
+          ? .null : .array(ArrayValue(trigger.arguments.map { .text($0) }, of: .text, lowerBound: 0)),
+        .textArray
+      )
+    }
+  }
+}
+
+extension Program.Variable {
+  /// Whether it takes the type of each value that it gets, as the operand of `CASE` does.
+  package var isUntyped: Bool { name == "case operand" }
+}

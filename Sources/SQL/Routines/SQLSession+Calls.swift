@@ -1,0 +1,171 @@
+import Executor
+import Expressions
+import Keys
+import Plan
+import Planner
+import Runtime
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// Calls of functions and procedures: what surrounds their statements.
+extension SQLSession {
+  /// PostgreSQL ends such a chain where its stack does. Here the frames are on the heap.
+  private static let routineDepthMax = 1_000
+
+  /// A statement that is one call.
+  func run(_ plan: RoutinePlan, _ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult
+  {
+    let function = plan.call.function
+    let mayEndTransaction = function.traits.isProcedure && allowsTransactionEnd
+    var executor = execution.executor
+    let arguments: Row
+    if plan.arguments.isRowOfValues {
+      arguments = try await executor.row(of: plan.arguments, computingOn: queryLoop)
+    } else {
+      let data = try beginData()
+      try await data.fixSnapshot()
+      data.beginStatement()
+      executor.transaction = data
+      arguments =
+        try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
+    }
+    let results = try await call(plan.call, arguments, mayEndTransaction: mayEndTransaction, sink: sink)
+    if transaction?.data != nil { transaction?.statementCount += 1 }
+    guard let columns = execution.plan.columns else { return .command(tag: "CALL") }
+    let rows = results.map { result -> Row in
+      guard plan.yieldsFields else { return [result] }
+      return if case .record(let row) = result { row.values } else { columns.map { _ in .null } }
+    }
+    return .rows(ListCursor(rows), columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
+  }
+
+  /// `DO`.
+  func run(anonymous body: String, sink: any ResultSink) async throws(SQLError) {
+    var function = FunctionDescriptor(
+      name: "", parameters: [], result: SQLType(.void), returnsSet: false, columns: [], body: body, isStrict: false,
+      volatility: .volatile)
+    function.traits.language = .plpgsql
+    let frame = try self.frame(of: try CompiledRoutine(function, in: bindingContext()), [], sink: sink)
+    frame.mayEndTransaction = allowsTransactionEnd
+    try await run(frame, of: nil)
+  }
+
+  /// A call in the middle of a statement. A set is an array.
+  func value(of routine: RoutineCall, _ arguments: Row, sink: any ResultSink) async throws(SQLError) -> Datum {
+    var results = try await call(routine, arguments, mayEndTransaction: false, sink: sink)
+    let function = routine.function
+    guard function.returnsSet else { return results.first ?? .null }
+    guard function.gathersInRows else { return .array(ArrayValue(results, of: function.result.kind)) }
+    let fields = [RecordValue.Field(name: function.name, type: function.result)]
+    results = results.map { .record(RecordValue([$0], fields: fields)) }
+    return .array(ArrayValue(results, of: .record))
+  }
+
+  /// Whether the `CALL` or `DO` that is starting may commit and roll back.
+  private var allowsTransactionEnd: Bool {
+    routines.frames.isEmpty ? transaction?.phase == .implicit && place.isAlone : routines.allowsTransactionEnd
+  }
+
+  private func call(
+    _ call: RoutineCall, _ arguments: Row, mayEndTransaction: Bool, sink: any ResultSink
+  ) async throws(SQLError) -> [Datum] {
+    let function = call.function
+    if function.isStrict, arguments.contains(where: \.isNull) { return function.returnsSet ? [] : [.null] }
+    let key = CompiledRoutine.Key(id: call.id, types: function.parameters.map(\.type.kind), fields: call.fields)
+    let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
+      // The plan of a cursor may be older than the catalog.
+      var current = function
+      if let stored = catalog.tables[call.id]?.function {
+        (current.body, current.traits) = (stored.body, stored.traits)
+      }
+      return try CompiledRoutine(current, fields: call.fields, in: bindingContext())
+    }
+    let frame = try self.frame(of: routine, arguments, sink: sink)
+    frame.mayEndTransaction =
+      mayEndTransaction && !function.hasOwnContext && function.traits.settings.isEmpty
+      && function.traits.language == .plpgsql
+    try await run(frame, of: catalog.tables[call.id], within: call.caller)
+    return frame.results.isEmpty && !function.returnsSet ? [.null] : frame.results
+  }
+
+  func frame(of routine: CompiledRoutine, _ arguments: Row, sink: any ResultSink) throws(SQLError) -> RoutineFrame {
+    guard routines.frames.count < Self.routineDepthMax else {
+      throw SQLError(
+        .statementTooComplex, "stack depth limit exceeded",
+        hint: "Functions may call each other \(Self.routineDepthMax) deep.")
+    }
+    let memory = MemoryShare(
+      of: limits.execution.memory, bytesMax: min(limits.execution.memoryBytesMax, settings.workMemoryBytes))
+    let frame = RoutineFrame(routine, sink: sink, memory: memory)
+    let isSQL = routine.function.traits.language == .sql
+    for (place, declared) in routine.parameters.enumerated() {
+      guard let variable = isSQL ? declared.argument : place else { continue }
+      let value = declared.mode.isInput ? declared.argument.map { arguments[$0] } ?? .null : .null
+      let type = declared.parameter.type
+      frame.declare(variable, TypedValue(.null, type), as: declared.parameter.declared)
+      (frame.values[variable], frame.types[variable]) = (value, type.hasShape ? type : routine.type(of: value, type))
+    }
+    if let found = routine.program.found {
+      frame.declare(found, TypedValue(.bool(false), .boolean))
+      // `$0` stands before it.
+      frame.types[found - 1] = routine.function.result.representation == .none ? .text : routine.function.result
+    }
+    return frame
+  }
+
+  /// Runs a function's body with its role and its settings, inside of the running statement.
+  /// - Parameter object: nil for a body that has neither.
+  func run(_ frame: RoutineFrame, of object: TableDescriptor?, within caller: FunctionContext = FunctionContext())
+    async throws(SQLError)
+  {
+    let (outerPlace, outerFunction, outer) = (place, settings.function, transaction)
+    let (data, count) = (outer?.data, outer?.statementCount ?? 0)
+    let resume = data?.suspendStatement()
+    // No statement of the function is the first or the last of its transaction.
+    place = StatementPlace(isAlone: false, isLast: false)
+    if data != nil { outer?.statementCount += 1 }
+    routines.frames.append(frame)
+    var replaced: [RoutineTraits.Setting] = []
+    defer {
+      for setting in replaced.reversed() { _ = try? settings.exchange(setting.name, for: setting.value) }
+      routines.frames.removeLast()
+      (place, settings.function) = (outerPlace, outerFunction)
+      if data != nil { outer?.statementCount = count }
+      resume?()
+    }
+    let own = object.map(FunctionContext.init(of:)) ?? FunctionContext()
+    if own != FunctionContext() || caller != FunctionContext() {
+      var context = bindingContext()
+      context.enter(caller)
+      context.enter(own)
+      settings.function = FunctionContext(
+        role: own.role ?? caller.role ?? outerFunction.role,
+        searchPath: (own.searchPath ?? caller.searchPath) == nil ? outerFunction.searchPath : context.searchPath)
+    }
+    for setting in frame.function.traits.settings {
+      replaced.append(.init(name: setting.name, value: try settings.exchange(setting.name, for: setting.value)))
+    }
+    do throws(SQLError) {
+      try await step()
+      if case .returned = try await execute(frame.program.block, frame) { return }
+      frame.current = nil
+      try returnAtEnd(frame)
+    } catch { throw frame.isRepeatingError ? error : error.leaving(frame.location) }
+  }
+
+  private func returnAtEnd(_ frame: RoutineFrame) throws(SQLError) {
+    let function = frame.function
+    if function.returnsSet || function.traits.language == .sql { return }
+    if function.result.kind == .void || !function.columns.isEmpty { return try frame.add(result: frame.outputs) }
+    let kind = frame.program.firstOfTrigger == nil ? "function" : "trigger procedure"
+    throw SQLError("2F005", "control reached end of \(kind) without RETURN")
+  }
+
+  /// Counts a step of a function. Now and then the loop gets a turn, and a cancelled statement ends.
+  func step() async throws(SQLError) {
+    routines.stepCount &+= 1
+    if routines.stepCount.isMultiple(of: 32) { try await Pace.breathe() }
+  }
+}

@@ -1,0 +1,233 @@
+import Executor
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// The SQL of a program: expressions, statements, and `EXECUTE`.
+extension SQLSession {
+  /// A statement with the values of its parameters.
+  typealias Prepared = (statement: CachedStatement, parameters: Row)
+
+  func evaluate(_ fragment: Fragment, _ frame: RoutineFrame) async throws(SQLError) -> TypedValue {
+    let statement = cached(fragment, frame)
+    let plan = try self.plan(of: statement)
+    guard plan.columns?.count == 1, let type = plan.columns?.first?.type else {
+      throw SQLError(.syntaxError, "query returned \(plan.columns?.count ?? 0) columns")
+    }
+    var value = Datum.null
+    if case .select(let query) = plan.body, query.isRowOfValues, plan.changes.isEmpty {
+      if plan.slots.isEmpty {
+        value = try await evaluate(query.shape.projection[0], evaluation(parameters: frame.values))
+      } else {
+        let executor = try await filled(try begin(statement, parameters: frame.values), sink: frame.sink)
+        value = try await executor.row(of: query, computingOn: queryLoop)[0]
+      }
+    } else if case .rows(let cursor, _, _, _) = try await start(prepare(fragment, frame), frame),
+      let rows = try await cursor.next()
+    {
+      guard rows.count == 1, try await cursor.next() == nil else {
+        throw SQLError(.cardinalityViolation, "query returned more than one row")
+      }
+      value = rows[0][0]
+    }
+    return TypedValue(value, type.hasShape ? type : frame.routine.type(of: value, type))
+  }
+
+  /// The fragment's statement. It is planned anew when a variable that it names has another type, as a `record` may.
+  private func cached(_ fragment: Fragment, _ frame: RoutineFrame) -> CachedStatement {
+    if let known = frame.routine.statements[fragment.number],
+      fragment.mentioned.allSatisfy({ known.given[$0] == frame.types[$0] }),
+      known.arguments?.tables.allSatisfy({ own in frame.tables.contains { $0 == own } }) ?? true
+    {
+      return known
+    }
+    frame.routine.shapes = frame.routine.shapes.with(catalog)
+    let statement = CachedStatement(fragment.statement, text: fragment.statement.text, given: frame.types)
+    statement.arguments = RoutineVariables(
+      fragment.names, conflict: frame.program.conflict, shapes: frame.routine.shapes)
+    statement.arguments?.tables = frame.tables(in: statement.text)
+    statement.stored = frame.function.dependencies
+    frame.routine.statements[fragment.number] = statement
+    return statement
+  }
+
+  func prepare(_ fragment: Fragment, _ frame: RoutineFrame) -> Prepared {
+    let statement = cached(fragment, frame)
+    // The other variables need not travel to the tablets.
+    var parameters = Row(repeating: .null, count: frame.values.count)
+    for variable in fragment.mentioned { parameters[variable] = frame.values[variable] }
+    for (_, variable) in statement.arguments?.tables ?? [] { parameters[variable] = frame.values[variable] }
+    return (statement, parameters)
+  }
+
+  /// The statements of a query. The text of `EXECUTE` may have any number of them.
+  func prepare(_ query: Program.Query, _ frame: RoutineFrame) async throws(SQLError) -> [Prepared] {
+    switch query {
+    case .written(let fragment): return [prepare(fragment, frame)]
+    case .dynamic(let command, let arguments):
+      guard let sql = text(of: try await evaluate(command, frame)) else {
+        throw SQLError("22004", "query string argument of EXECUTE is null")
+      }
+      var values: [TypedValue] = []
+      for argument in arguments { values.append(try await evaluate(argument, frame)) }
+      var variables = RoutineVariables(VariableNames(), conflict: .error, shapes: frame.routine.shapes)
+      for (name, variable) in frame.tables(in: sql) {
+        variables.tables.append((name, values.count))
+        values.append(TypedValue(frame.values[variable], frame.types[variable]))
+      }
+      let script = if let long = try await scriptIfLong(sql) { long } else { try SQLParser.parse(sql) }
+      return script.statements.map { parsed in
+        let statement = CachedStatement(parsed, text: sql, given: values.map(\.type))
+        statement.arguments = variables
+        return (statement, values.map(\.datum))
+      }
+    }
+  }
+
+  func start(_ prepared: Prepared, _ frame: RoutineFrame, mayEndTransaction: Bool = false) async throws(SQLError)
+    -> StatementResult
+  {
+    var (statement, parameters) = prepared
+    switch statement.statement.syntax {
+    case .transaction: throw SQLError(.featureNotSupported, "unsupported transaction command in a function")
+    case .copy: throw SQLError(.featureNotSupported, "cannot COPY to/from client in a function")
+    case .createTableAs(let create) where create.isMaterializedView: parameters = []
+    case .createTableAs, .declareCursor:
+      // These plan their queries later, so the values of the variables go into them as constants.
+      var (parsed, variables) = (statement.statement, statement.arguments)
+      variables?.values = zip(parameters, statement.given).map { .constant($0, $1) }
+      parsed.parameterCount = 0
+      (statement, parameters) = (CachedStatement(parsed, text: statement.text), [])
+      statement.arguments = variables
+    default: break
+    }
+    do throws(SQLError) {
+      let execution = try begin(statement, parameters: parameters)
+      if frame.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
+      routines.allowsTransactionEnd = mayEndTransaction
+      return try await start(execution, sink: frame.sink)
+    } catch {
+      throw frame.function.traits.language == .sql ? error : error.leaving("SQL statement \"\(statement.text)\"")
+    }
+  }
+
+  private func requireOnlyReads(_ plan: StatementPlan) throws(SQLError) {
+    let command: String
+    switch plan.body {
+    case .insert: command = "INSERT"
+    case .update: command = "UPDATE"
+    case .delete: command = "DELETE"
+    case .utility(.show), .utility(.fetch): return
+    case .utility: command = "this statement"
+    default:
+      guard plan.writes else { return }
+      command = "a statement that writes or locks rows"
+    }
+    throw SQLError(.featureNotSupported, "\(command) is not allowed in a non-volatile function")
+  }
+
+  /// Runs a query to its end, and sets `FOUND` and `ROW_COUNT`.
+  func forEachRow(
+    of query: Program.Query, _ frame: RoutineFrame, _ body: (Row, [RecordValue.Field]) async throws(SQLError) -> Void
+  ) async throws(SQLError) {
+    var count = 0
+    for prepared in try await prepare(query, frame) {
+      guard case .rows(let cursor, let columns, _, _) = try await start(prepared, frame) else { continue }
+      let fields = (columns ?? []).map(\.field)
+      while let rows = try await cursor.next() {
+        for row in rows {
+          try await step()
+          try await body(row, fields)
+        }
+        count += rows.count
+      }
+    }
+    frame.rowCount = count
+    frame.setFound(count > 0)
+  }
+
+  /// A statement of SQL, or `EXECUTE`.
+  func execute(
+    _ query: Program.Query, into targets: [Program.Target], isStrict: Bool, _ frame: RoutineFrame
+  ) async throws(SQLError) {
+    let isWritten = if case .written = query { true } else { false }
+    var last: (rows: [Row], fields: [RecordValue.Field], isChange: Bool)?
+    for prepared in try await prepare(query, frame) {
+      let mayEnd = isWritten && frame.mayEndTransaction && frame.protectedDepth == 0
+      switch try await start(prepared, frame, mayEndTransaction: mayEnd) {
+      case .command(let tag):
+        (last, frame.rowCount) = (nil, CommandTag.count(in: tag))
+        if isWritten, prepared.statement.plan?.writes == true { frame.setFound(frame.rowCount > 0) }
+      case .rows(let cursor, let columns, let tag, let count):
+        var (rows, seen): ([Row], Int) = ([], 0)
+        // INTO needs the first row, and STRICT has to know of a second one.
+        while targets.isEmpty || rows.count < (isStrict ? 2 : 1), let batch = try await cursor.next() {
+          rows += batch.prefix(2 - min(2, rows.count))
+          seen += batch.count
+        }
+        frame.rowCount = count ?? (targets.isEmpty ? seen : min(seen, 1))
+        last = (rows, (columns ?? []).map(\.field), count != nil)
+        if tag == .call, isWritten, let row = rows.first, let fields = last?.fields {
+          return try await assignOutputs(row, fields, of: prepared.statement, frame)
+        }
+      }
+    }
+    if targets.isEmpty {
+      guard isWritten, last != nil else { return }
+      throw SQLError(
+        .syntaxError, "query has no destination for result data",
+        hint: "If you want to discard the results of a SELECT, use PERFORM instead.")
+    }
+    guard let (rows, fields, isChange) = last else {
+      throw SQLError(.syntaxError, "INTO used with a command that cannot return data")
+    }
+    if isStrict, rows.isEmpty { throw SQLError("P0002", "query returned no rows") }
+    if rows.count > 1, isStrict || isChange && isWritten {
+      throw SQLError(
+        "P0003", "query returned more than one row", hint: "Make sure the query returns a single row, or use LIMIT 1.")
+    }
+    if isWritten { frame.setFound(!rows.isEmpty) }
+    try await assign(rows.first, fields, to: targets, frame)
+  }
+
+  /// Gives the variables among the arguments of `CALL` the procedure's outputs.
+  private func assignOutputs(
+    _ row: Row, _ fields: [RecordValue.Field], of statement: CachedStatement, _ frame: RoutineFrame
+  ) async throws(SQLError) {
+    guard case .call(let call) = statement.statement.syntax, case .routine(let plan)? = statement.plan?.body else {
+      return
+    }
+    for (place, output) in plan.call.function.declaredParameters.filter(\.mode.isOutput).enumerated() {
+      let name = output.parameter.name
+      let index = call.argumentNames.firstIndex { !$0.isEmpty && $0 == name } ?? output.argument ?? 0
+      let target: Program.Target? =
+        switch call.arguments.dropFirst(index).first {
+        case .column(let names, _): statement.arguments?.names.target(names) { frame.types[$0].kind == .record }
+        case .parameter(let number, _): Program.Target(variable: number - 1)
+        default: nil
+        }
+      guard let target, !frame.program.variables[target.variable].isConstant else {
+        throw SQLError(
+          .syntaxError,
+          "procedure parameter \"\(name)\" is an output parameter but corresponding argument is not writable")
+      }
+      try await assign(TypedValue(row[place], fields[place].type), to: target, frame)
+    }
+  }
+}
+
+extension RoutineFrame {
+  /// The transition tables that a text may name.
+  fileprivate func tables(in sql: String) -> [(name: String, variable: Int)] {
+    tables.filter { sql.asciiLowercased.utf8.firstRange(of: $0.name.asciiLowercased.utf8) != nil }
+  }
+}
+
+extension ResultColumn {
+  var field: RecordValue.Field { RecordValue.Field(name: name, type: type) }
+}

@@ -1,0 +1,142 @@
+import Executor
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// The cursors of a program, and its loops over rows. Both are portals of the session.
+extension SQLSession {
+  /// - Parameter query: nil for that of the variable's declaration.
+  /// - Returns: the name of the portal, which the variable has from now on.
+  func open(
+    _ variable: Int, _ query: Program.Query?, isScrolled: Bool?, _ arguments: [Fragment], _ frame: RoutineFrame
+  ) async throws(SQLError) -> String {
+    let given = try name(of: variable, frame)
+    if let given, portals[given] != nil { throw SQLError(.duplicateCursor, "cursor \"\(given)\" already in use") }
+    let declared = frame.program.variables[variable].cursor
+    for (parameter, argument) in zip(declared?.parameters ?? [], arguments) {
+      try await initialize(parameter, frame)
+      try await assign(try await evaluate(argument, frame), to: Program.Target(variable: parameter), frame)
+    }
+    guard let query = query ?? declared.map({ .written($0.query) }) else {
+      throw SQLError(.internalError, "a cursor without a query")
+    }
+    let (statement, parameters) = try await only(query, frame)
+    let name = given ?? unusedPortalName()
+    try await open(
+      DeclareCursorSyntax(name: name, query: statement.statement.syntax, isScrolled: isScrolled),
+      parameters: parameters,
+      like: statement, given: statement.given, sink: frame.sink)
+    frame.values[variable] = .text(name)
+    return name
+  }
+
+  /// - Returns: the name of the portal.
+  func openLoop(_ query: Program.Query, _ frame: RoutineFrame) async throws(SQLError) -> String {
+    let prepared = try await only(query, frame)
+    guard case .rows(let rows, let columns, _, _) = try await start(prepared, frame) else {
+      throw SQLError("42P11", "cannot open a statement without rows as cursor")
+    }
+    let portal = Portal(statement: prepared.statement, parameters: [], columns: columns)
+    portal.readsInSteps = prepared.statement.plan?.readsInSteps ?? true
+    portal.rows = PortalRows(cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory)
+    let name = unusedPortalName()
+    add(portal, as: name)
+    return name
+  }
+
+  /// Runs the body of a loop for the rows of a portal, and closes that.
+  func forEachRow(
+    of name: String, into targets: [Program.Target], batchCount: Int, _ loop: LoopRun, _ frame: RoutineFrame
+  ) async throws(SQLError) {
+    guard let portal = portals[name] else { return }
+    routines.loopPortals.append(portal)
+    defer {
+      routines.loopPortals.removeLast()
+      if portals[name] === portal { portals[name] = nil }
+    }
+    let fields = (portal.columns ?? []).map(\.field)
+    var isEmpty = true
+    while let rows = try await portal.take(batchCount) {
+      isEmpty = false
+      for row in rows {
+        try await assign(row, fields, to: targets, frame)
+        guard try await iterate(loop, frame) else { return }
+      }
+    }
+    if isEmpty { try await assign(nil, fields, to: targets, frame) }
+  }
+
+  /// `FETCH` and `MOVE`.
+  func fetch(
+    _ variable: Int, _ given: CursorMotion, count: Fragment?, into targets: [Program.Target], _ frame: RoutineFrame
+  ) async throws(SQLError) {
+    let name = try openName(of: variable, frame)
+    var motion = given
+    if let count {
+      let number = try await integer(count, "relative or absolute cursor position", frame)
+      motion =
+        switch given {
+        case .forward: .forward(number)
+        case .backward: .backward(number)
+        case .absolute: .absolute(number)
+        case .relative: .relative(number)
+        }
+    }
+    switch try await fetch(FetchSyntax(cursor: name, motion: motion, isMove: targets.isEmpty), sink: frame.sink) {
+    case .command(let tag): frame.rowCount = CommandTag.count(in: tag)
+    case .rows(let cursor, let columns, _, _):
+      let row = try await cursor.next()?.first
+      // Another function may have opened the cursor.
+      let fields = (columns ?? []).enumerated().map { place, column in
+        RecordValue.Field(name: column.name, type: frame.routine.type(of: row?[place] ?? .null, column.type))
+      }
+      frame.rowCount = row == nil ? 0 : 1
+      try await assign(row, fields, to: targets, frame)
+    }
+    frame.setFound(frame.rowCount > 0)
+  }
+
+  /// The name of the open portal that a variable stands for.
+  func openName(of variable: Int, _ frame: RoutineFrame) throws(SQLError) -> String {
+    guard let name = try self.name(of: variable, frame) else {
+      throw SQLError("22004", "cursor variable \"\(frame.program.variables[variable].name)\" is null")
+    }
+    guard portals[name] != nil else { throw SQLError(.invalidCursorName, "cursor \"\(name)\" does not exist") }
+    return name
+  }
+
+  /// The portal that `WHERE CURRENT OF` means where it names a variable of the running function.
+  func portalName(ofVariable name: String) -> String? {
+    guard let frame = routines.frames.last else { return nil }
+    let variables = frame.program.variables.indices.reversed().filter { frame.program.variables[$0].name == name }
+    return variables.lazy.compactMap { try? self.name(of: $0, frame) }.first
+  }
+
+  private func name(of variable: Int, _ frame: RoutineFrame) throws(SQLError) -> String? {
+    let refcursor: UInt32 = 1790
+    guard frame.types[variable].kind.oid == refcursor else {
+      let name = frame.program.variables[variable].name
+      throw SQLError(.datatypeMismatch, "variable \"\(name)\" must be of type cursor or refcursor")
+    }
+    return if case .text(let name) = frame.values[variable] { name } else { nil }
+  }
+
+  private func only(_ query: Program.Query, _ frame: RoutineFrame) async throws(SQLError) -> Prepared {
+    let all = try await prepare(query, frame)
+    guard all.count == 1 else { throw SQLError("42P11", "cannot open multi-query plan as cursor") }
+    return all[0]
+  }
+
+  private func unusedPortalName() -> String {
+    while true {
+      routines.unnamedPortalCount += 1
+      let name = "<unnamed portal \(routines.unnamedPortalCount)>"
+      if portals[name] == nil { return name }
+    }
+  }
+}

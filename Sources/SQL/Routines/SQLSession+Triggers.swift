@@ -1,0 +1,159 @@
+import Executor
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// The constraint triggers that a transaction has put off, and what `SET CONSTRAINTS` has said of them.
+struct DeferredTriggers {
+  var events: [(event: TriggerEvent, sink: any ResultSink)] = []
+  private var areAllDeferred: Bool?
+  private var named: [DeferrableConstraint: Bool] = [:]
+
+  /// - Parameter names: nil for all.
+  mutating func set(_ names: [DeferrableConstraint]?, isDeferred: Bool) {
+    if names == nil { (areAllDeferred, named) = (isDeferred, [:]) }
+    for name in names ?? [] { named[name] = isDeferred }
+  }
+
+  func defers(_ event: TriggerEvent) -> Bool {
+    guard let deferral = event.trigger.deferral, deferral.isDeferrable else { return false }
+    return named[DeferrableConstraint(table: event.table.id, name: event.trigger.name)] ?? areAllDeferred
+      ?? (deferral == .initially)
+  }
+}
+
+/// Runs the functions of triggers.
+extension SQLSession {
+  func triggerQueue(sink: any ResultSink) -> TriggerQueue {
+    TriggerQueue(
+      SessionTriggers(session: self, sink: sink), isReplica: settings.isReplica, memory: limits.execution.memory)
+  }
+
+  /// Gives an executor what it needs to call functions and to fire triggers.
+  func attachRoutines(to executor: inout Executor, sink: any ResultSink) {
+    executor.triggers = triggerQueue(sink: sink)
+    attachValues(to: &executor, sink: sink)
+  }
+
+  /// At the end of a statement: fires its `AFTER` triggers, or leaves them to the transaction.
+  func finish(_ queue: TriggerQueue?, sink: any ResultSink) async throws(SQLError) {
+    for event in try await queue?.finish() ?? [] {
+      if let transaction, transaction.triggers.defers(event) {
+        try requireRoom(for: "The deferred trigger", event.sizeEstimate)
+        transaction.savepointBytes += event.sizeEstimate
+        transaction.triggers.events.append((event, sink))
+      } else {
+        _ = try await fire(event, sink: sink)
+      }
+    }
+  }
+
+  /// - Parameter all: whether the transaction ends. Otherwise those fire that are not deferred any more.
+  func fireDeferredTriggers(all: Bool) async throws(SQLError) {
+    // They may write, and so add others.
+    while let transaction, !transaction.triggers.events.isEmpty {
+      let pending = transaction.triggers
+      let due = pending.events.filter { all || !pending.defers($0.event) }
+      if due.isEmpty { return }
+      transaction.triggers.events.removeAll { all || !pending.defers($0.event) }
+      for (event, sink) in due where catalog.tables[event.table.id]?.trigger(named: event.trigger.name) != nil {
+        _ = try await fire(event, sink: sink)
+      }
+    }
+  }
+
+  fileprivate func holds(_ event: TriggerEvent, sink: any ResultSink) async throws(SQLError) -> Bool {
+    let key = CompiledRoutine.Key(id: event.table.id, trigger: event.trigger.name)
+    let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
+      guard let function = event.trigger.conditionFunction(on: event.table) else {
+        throw SQLError(.internalError, "no condition")
+      }
+      return try CompiledRoutine(function, in: bindingContext())
+    }
+    let fields = event.table.rowFields
+    let frame = try self.frame(
+      of: routine, [event.change.new, event.change.old].map { event.table.record($0, fields) }, sink: sink)
+    try await run(frame, of: nil)
+    return if case .bool(true)? = frame.results.first { true } else { false }
+  }
+
+  fileprivate func fire(_ event: TriggerEvent, sink: any ResultSink) async throws(SQLError) -> Row? {
+    let (table, trigger) = (event.table, event.trigger)
+    guard let object = trigger.functionObject(in: catalog), let function = object.function else {
+      throw SQLError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" was dropped")
+    }
+    let fields = table.rowFields
+    let key = CompiledRoutine.Key(
+      id: object.id, fields: fields, table: table.id, trigger: trigger.builtIn.map { _ in trigger.name })
+    let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
+      let routine = try CompiledRoutine(function, in: bindingContext())
+      routine.function.result = routine.shapes.type(of: fields)
+      return routine
+    }
+    let frame = try self.frame(of: routine, [], sink: sink)
+    let rowType = routine.function.result
+    for (place, variable) in TriggerVariable.allCases.enumerated() {
+      let number = (routine.program.firstOfTrigger ?? 0) + place
+      switch variable {
+      case .new, .old:
+        frame.declare(
+          number, TypedValue(table.record(variable == .new ? event.change.new : event.change.old, fields), rowType))
+      case .newTable, .oldTable:
+        guard let name = variable == .newTable ? trigger.newTable : trigger.oldTable else { continue }
+        let rows = event.transitions.map { table.record(variable == .newTable ? $0.new : $0.old, fields) }
+        let type = SQLType(TypeKind.record.array ?? .record, rowType.modifier)
+        frame.declare(number, TypedValue(.array(ArrayValue(rows, of: .record)), type))
+        frame.tables.append((name, number))
+      default:
+        let (value, type) = variable.value(in: trigger, of: table, event.operation)
+        frame.declare(number, TypedValue(value, type))
+      }
+    }
+    routines.triggerDepth += 1
+    defer { routines.triggerDepth -= 1 }
+    try await run(frame, of: object)
+    guard case .record(let result)? = frame.results.first else { return nil }
+    guard var row = event.change.new ?? event.change.old else {
+      if trigger.timing == .after { return nil }
+      throw SQLError("39P01", "BEFORE STATEMENT trigger cannot return a value")
+    }
+    for (position, value) in zip(row.indices.filter { !table.columns[$0].isHidden }, result.values) {
+      row[position] = value
+    }
+    return row
+  }
+}
+
+private struct SessionTriggers: TriggerRunner {
+  let session: SQLSession
+  let sink: any ResultSink
+
+  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
+    if event.trigger.condition == nil { return true }
+    return try await session.holds(event, sink: sink)
+  }
+
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? { try await session.fire(event, sink: sink) }
+}
+
+extension TriggerEvent {
+  fileprivate var sizeEstimate: Int {
+    MemoryLayout<TriggerEvent>.stride + (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0)
+  }
+}
+
+extension TableDescriptor {
+  fileprivate var rowFields: [RecordValue.Field] {
+    visibleColumns.map { RecordValue.Field(name: $0.name, type: $0.type) }
+  }
+
+  /// A row as `NEW` and `OLD` have it: without the hidden columns.
+  fileprivate func record(_ row: Row?, _ fields: [RecordValue.Field]) -> Datum {
+    row.map { .record(RecordValue(zip($0, columns).filter { !$1.isHidden }.map(\.0), fields: fields)) } ?? .null
+  }
+}

@@ -1,0 +1,177 @@
+import Coding
+import Expressions
+import Keys
+import Values
+
+/// A trigger of a table or a view. The session of the writing statement fires it; tablets know nothing of it.
+package struct TriggerDescriptor: Sendable {
+  package enum Timing: UInt8, Sendable {
+    case before = 1
+    case after = 2
+    case instead = 3
+
+    package var words: String { self == .before ? "BEFORE" : self == .after ? "AFTER" : "INSTEAD OF" }
+  }
+
+  /// With its bit in `pg_trigger.tgtype`, in the order of `pg_get_triggerdef`.
+  package enum Operation: UInt8, Sendable, CaseIterable {
+    case insert = 4
+    case delete = 8
+    case update = 16
+    case truncate = 32
+
+    package var word: String {
+      switch self {
+      case .insert: "INSERT"
+      case .delete: "DELETE"
+      case .update: "UPDATE"
+      case .truncate: "TRUNCATE"
+      }
+    }
+  }
+
+  /// The letters of `pg_trigger.tgenabled`: under which `session_replication_role` it fires.
+  package enum Enabling: UInt8, Sendable {
+    case origin = 0x4f
+    case replica = 0x52
+    case always = 0x41
+    case disabled = 0x44
+  }
+
+  package var name: String
+  package var function: TableID
+  package var timing: Timing
+  package var operations: [Operation]
+  package var isForEachRow: Bool
+  /// `UPDATE OF`, by `ColumnDescriptor.id`.
+  package var columns: [UInt16] = []
+  /// `WHEN`, as SQL that names columns by their ids: `new."#3"`.
+  package var condition: String?
+  /// The columns and the functions of users that the condition names.
+  package var conditionColumns: [UInt16] = []
+  package var conditionFunctions: [TableID] = []
+  package var arguments: [String] = []
+  /// The names of its transition tables.
+  package var oldTable: String?
+  package var newTable: String?
+  /// Set for a constraint trigger.
+  package var deferral: ConstraintDeferral?
+  package var enabling = Enabling.origin
+
+  package init(name: String, function: TableID, timing: Timing, operations: [Operation], isForEachRow: Bool) {
+    self.name = name
+    self.function = function
+    self.timing = timing
+    self.operations = operations
+    self.isForEachRow = isForEachRow
+  }
+
+  /// The functions of users that it needs.
+  package var functions: [TableID] { (builtIn == nil ? [function] : []) + conditionFunctions.filter { $0 != function } }
+  package var hasTransitionTable: Bool { oldTable != nil || newTable != nil }
+
+  package func reads(column: UInt16) -> Bool { columns.contains(column) || conditionColumns.contains(column) }
+
+  /// The condition with the names that the table's columns have now.
+  package func condition(on table: TableDescriptor) -> String? {
+    condition.map { stored in
+      conditionColumns.reduce(stored) { text, id in
+        text.replacingBytes(".\"#\(id)\"", with: "." + SQLText.identifier(table.column(id: id)?.name ?? ""))
+      }
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// The triggers that an operation fires, in the order of their names.
+  /// - Parameters:
+  ///   - assigned: the positions of the columns that an update sets.
+  ///   - isReplica: whether `session_replication_role` is `replica`.
+  package func triggers(
+    for operation: TriggerDescriptor.Operation, assigned: [Int] = [], isReplica: Bool
+  ) -> [TriggerDescriptor] {
+    triggers.filter { trigger in
+      trigger.operations.contains(operation)
+        && (trigger.enabling == .always || trigger.enabling == (isReplica ? .replica : .origin))
+        && (operation != .update || trigger.columns.isEmpty
+          || assigned.contains { trigger.columns.contains(columns[$0].id) })
+    }
+  }
+
+  package func trigger(named name: String) -> TriggerDescriptor? {
+    triggers.first { $0.name.utf8.elementsEqual(name.utf8) }
+  }
+
+  /// Adds a trigger, or replaces the one of its name.
+  package mutating func put(_ trigger: TriggerDescriptor) {
+    triggers.removeAll { $0.name.utf8.elementsEqual(trigger.name.utf8) }
+    let place = triggers.count { $0.name.utf8.lexicographicallyPrecedes(trigger.name.utf8) }
+    triggers.insert(trigger, at: place)
+  }
+
+  package mutating func removeTrigger(named name: String) {
+    triggers.removeAll { $0.name.utf8.elementsEqual(name.utf8) }
+    comments[.trigger(name)] = nil
+  }
+
+  /// The checks that only a session can evaluate, with their conditions.
+  package var routineChecks: [(name: String, condition: Expression)] {
+    checks.compactMap { check in check.expression.conditionForSession.map { (check.name, $0) } }
+  }
+
+  package var hasRoutineDefaults: Bool {
+    columns.contains { if case .expression(let value, _)? = $0.insertedDefault { value.callsRoutine } else { false } }
+  }
+}
+
+extension Expression {
+  /// Whether it has a stored call that only a session can run.
+  package var callsRoutine: Bool { contains { if case .call(.routine, _, _) = $0 { true } else { false } } }
+
+  /// The condition of a check as it is stored. With a call that only a session can run, it is true for all other readers.
+  package var leftToSession: Expression {
+    callsRoutine ? .coalesce([.constant(.bool(true), .boolean), self], .boolean) : self
+  }
+
+  package var conditionForSession: Expression? {
+    guard case .coalesce(let operands, _) = withoutRecord, operands.count == 2, callsRoutine else { return nil }
+    return operands[1]
+  }
+}
+
+extension ByteWriter {
+  mutating func write(_ trigger: TriggerDescriptor) {
+    write(trigger.name)
+    writeVarint(UInt64(trigger.function.rawValue))
+    write(trigger.timing.rawValue)
+    writeArray(trigger.operations) { $0.write($1.rawValue) }
+    write(trigger.isForEachRow)
+    writeArray(trigger.columns) { $0.writeVarint(UInt64($1)) }
+    writeOptional(trigger.condition) { $0.write($1) }
+    writeArray(trigger.conditionColumns) { $0.writeVarint(UInt64($1)) }
+    writeArray(trigger.conditionFunctions) { $0.writeVarint(UInt64($1.rawValue)) }
+    writeArray(trigger.arguments) { $0.write($1) }
+    writeOptional(trigger.oldTable) { $0.write($1) }
+    writeOptional(trigger.newTable) { $0.write($1) }
+    writeOptional(trigger.deferral) { $0.write($1.rawValue) }
+    write(trigger.enabling.rawValue)
+  }
+}
+
+extension ByteReader {
+  mutating func readTrigger() throws(CodingError) -> TriggerDescriptor {
+    var trigger = TriggerDescriptor(
+      name: try readString(), function: try readTableID(), timing: try readCase(),
+      operations: try readArray { reader throws(CodingError) in try reader.readCase() }, isForEachRow: try readBool())
+    trigger.columns = try readArray { reader throws(CodingError) in try reader.readNarrow() }
+    trigger.condition = try readOptional { reader throws(CodingError) in try reader.readString() }
+    trigger.conditionColumns = try readArray { reader throws(CodingError) in try reader.readNarrow() }
+    trigger.conditionFunctions = try readArray { reader throws(CodingError) in try reader.readTableID() }
+    trigger.arguments = try readArray { reader throws(CodingError) in try reader.readString() }
+    trigger.oldTable = try readOptional { reader throws(CodingError) in try reader.readString() }
+    trigger.newTable = try readOptional { reader throws(CodingError) in try reader.readString() }
+    if try readBool() { trigger.deferral = try readCase() as ConstraintDeferral }
+    trigger.enabling = try readCase()
+    return trigger
+  }
+}
