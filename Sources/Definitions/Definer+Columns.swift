@@ -28,7 +28,9 @@ extension Definer {
     let evaluation = executor.evaluation
     // Rows that are there get the same value without being written, unless each needs one of its own.
     var rewritten: Expression?
-    let isNumbered = !ColumnSource(defaultOf: column).sequences.isEmpty
+    var isNumbered = !ColumnSource(defaultOf: column).sequences.isEmpty
+    // Only the session can run such a function, as only it can draw numbers.
+    if case .expression(let value, _)? = column.insertedDefault, value.callsRoutine { isNumbered = true }
     switch column.insertedDefault {
     case .expression where isNumbered: break
     case .expression(let value, _) where !value.isVolatile:

@@ -103,13 +103,14 @@ struct TriggerBuilder {
     let scopes = Scopes([try Scope(table: table, alias: "old", at: nil), new])
     var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
     (binder.clause, binder.storesRoutines) = ("trigger WHEN conditions", true)
+    try SystemColumns.requireNone(in: condition.syntax, over: table)
     let bound = try binder.bindCondition(condition.syntax)
     let used = bound.columnsUsed
     try requireReadable(used, by: trigger)
     trigger.conditionFunctions = context.calledFunctions?.all ?? []
     let names = ["old", "new"].flatMap { row in table.columns.map { "\(row).\(SQLText.identifier($0.name))" } }
     let text =
-      binder.parameters.slots.isEmpty && !bound.contains(where: \.type.holdsRows) && !bound.callsRoutine
+      binder.parameters.slots.isEmpty && !condition.syntax.namesRow && !bound.callsRoutine
       ? binder.storedText(of: condition.syntax, boundAs: bound, by: Deparser(verbatim: names)) : condition.text
     let bytes = Array(text.utf8)
     let tokens = Lexer.tokens(of: bytes)
@@ -119,6 +120,7 @@ struct TriggerBuilder {
     }
     var columns: Set<UInt16> = []
     trigger.condition = bytes.replacingTokens(tokens) { index in
+      if bytes.isWord(tokens[index], "old") || bytes.isWord(tokens[index], "new") { return name(index) }
       guard index >= 2, tokens[index - 1].kind == .mark(UInt8(ascii: ".")), ["old", "new"].contains(name(index - 2)),
         let column = name(index).flatMap(table.column(named:))
       else { return nil }
@@ -145,5 +147,16 @@ struct TriggerBuilder {
         nil
       }
     if let fault { throw SQLError("42P17", fault) }
+  }
+}
+
+extension ExpressionSyntax {
+  /// Whether it has `OLD` or `NEW` as a whole, which includes the columns that are added later.
+  fileprivate var namesRow: Bool {
+    switch self {
+    case .star: true
+    case .column(let names, _): names.count == 1
+    default: parts.contains(where: \.namesRow)
+    }
   }
 }

@@ -169,7 +169,9 @@ struct TriggeredWriter: Sendable {
   private func fireBefore(_ given: RowChange, _ write: TriggerQueue.Write) async throws(SQLError) -> Row? {
     var change = given
     let columns = write.table.columns
-    for position in columns.indices where columns[position].isGenerated { change.new?[position] = .null }
+    for position in columns.indices where columns[position].isGenerated && !columns[position].isHidden {
+      change.new?[position] = .null
+    }
     for trigger in write.before where try await queue.runner.holds(write.event(trigger, change)) {
       guard let row = try await queue.runner.fire(write.event(trigger, change)) else { return nil }
       if change.new != nil { change.new = row }
@@ -178,6 +180,10 @@ struct TriggeredWriter: Sendable {
     for (position, column) in columns.enumerated() {
       guard case .generated(let value, _)? = column.defaultValue else { continue }
       new[position] = try value.evaluate(row: new, executor.evaluation)
+    }
+    if let place = write.table.partitionPosition, let old = given.new?[place], !old.isIdentical(to: new[place]) {
+      throw SQLError(
+        .featureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")
     }
     return new
   }

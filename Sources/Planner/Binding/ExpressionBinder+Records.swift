@@ -9,8 +9,7 @@ extension ExpressionBinder {
   /// The columns of what is written as a row; nil for all else.
   func rowElements(of syntax: ExpressionSyntax) -> [ExpressionSyntax]? {
     switch syntax {
-    // A star may stand for the fields of a variable.
-    case .row(let elements, _): context.arguments != nil && elements.contains(where: \.isStar) ? nil : elements
+    case .row(let elements, _): (try? expandingVariables(elements)) ?? elements
     case .column, .star: namedRow(syntax).map { $0.columns.map(\.value) }
     default: nil
     }

@@ -32,6 +32,8 @@ package struct BindingContext: Sendable {
   package var arguments: RoutineVariables?
   /// `session_replication_role = replica`.
   package var isReplica = false
+  /// Set for a statement that a definition runs as one of its steps. Those fire no triggers.
+  package var skipsTriggers = false
   /// Notes that the session has to run functions or triggers during the statement.
   let routineUse = SessionUse()
   /// The functions whose bodies are being bound, the outermost first.

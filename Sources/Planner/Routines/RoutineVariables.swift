@@ -51,7 +51,7 @@ extension BindingContext {
 extension ExpressionBinder {
   /// The variable, or the field of one, that a name means; nil where it means a column or nothing.
   /// - Throws: 42702 where it means both, unless the function says which one counts.
-  mutating func variable(_ names: [String], at location: Int?) throws(SQLError) -> Expression? {
+  func variable(_ names: [String], at location: Int?) throws(SQLError) -> Expression? {
     // The query of a view knows no variables of the function that reads it.
     guard let variables = context.arguments, !context.isStored || variables.conflict == .useColumn,
       let target = variables.names.target(names, hasFields: { self.value(ofVariable: $0).type.kind == .record })
@@ -90,7 +90,7 @@ extension ExpressionBinder {
   }
 
   /// The list with the fields of each row variable in the place of its `name.*`.
-  mutating func expandingVariables(_ list: [ExpressionSyntax]) throws(SQLError) -> [ExpressionSyntax] {
+  func expandingVariables(_ list: [ExpressionSyntax]) throws(SQLError) -> [ExpressionSyntax] {
     if context.arguments == nil { return list }
     var expanded: [ExpressionSyntax] = []
     for element in list {

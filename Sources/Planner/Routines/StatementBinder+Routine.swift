@@ -35,7 +35,7 @@ extension StatementBinder {
       var binder = self.binder(clause: "CALL arguments")
       throw try binder.undefinedFunction(call).ofProcedure
     }
-    guard plan.arguments.isRowOfValues else {
+    guard !call.arguments.contains(where: \.hasSubquery) else {
       throw SQLError(.featureNotSupported, "cannot use subquery in CALL argument")
     }
     let columns = own.function.columns.map { ResultColumn(name: $0.name, type: $0.type) }

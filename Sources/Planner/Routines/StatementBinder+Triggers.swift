@@ -10,6 +10,7 @@ extension StatementBinder {
   /// Notes whether the session has to take part in the statement's writes.
   /// - Returns: the body; an update has the work of its triggers among its assignments where expressions can do it.
   func accountingForTriggers(_ body: StatementPlan.Body) -> StatementPlan.Body {
+    if context.skipsTriggers { return body }
     if case .update(let plan) = body, changes.isEmpty, let inlined = inliningTriggers(plan) { return .update(inlined) }
     let parts = changes.compactMap { if case .change(let part, _) = $0.rows { part } else { nil } } + [body]
     if parts.contains(where: needsSession) { context.routineUse.note() }

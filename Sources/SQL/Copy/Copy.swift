@@ -147,7 +147,8 @@ extension SQLSession {
       try await dataPlane.ingester(for: data)?.willLoad(
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
-    if let table = bindingContext().object(relation), table.needsSession || settings.isReplica {
+    let target = bindingContext().object(relation).flatMap { catalog.tables[$0.partition?.table ?? $0.id] }
+    if let table = target, table.needsSession || settings.isReplica {
       attachRoutines(to: &executor, sink: sink)
       try await executor.triggers?.begin(.insert, on: table)
     }

@@ -229,8 +229,9 @@ extension SQLSession {
     let characteristics = settings.currentCharacteristics
     // The rest of the procedure needs a transaction, also to handle an error of this one.
     defer {
-      statementTime = now()
+      let began = exchange(&statementTime, with: now())
       beginImplicitTransaction()
+      statementTime = began
       if chains { settings.setCharacteristics(characteristics) }
     }
     if commits { return try await commitTransaction() }

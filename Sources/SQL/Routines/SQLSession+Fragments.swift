@@ -137,7 +137,10 @@ extension SQLSession {
   ) async throws(SQLError) {
     var count = 0
     for prepared in try await prepare(query, frame) {
-      guard case .rows(let cursor, let columns, _, _) = try await start(prepared, frame) else { continue }
+      guard case .rows(let cursor, let columns, _, _) = try await start(prepared, frame) else {
+        if frame.function.traits.language == .sql { continue }
+        throw SQLError(.syntaxError, "query does not return tuples")
+      }
       let fields = (columns ?? []).map(\.field)
       while let rows = try await cursor.next() {
         for row in rows {

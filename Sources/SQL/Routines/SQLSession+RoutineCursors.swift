@@ -17,6 +17,9 @@ extension SQLSession {
   ) async throws(SQLError) -> String {
     let given = try name(of: variable, frame)
     if let given, portals[given] != nil { throw SQLError(.duplicateCursor, "cursor \"\(given)\" already in use") }
+    if given == nil, frame.program.variables[variable].isConstant {
+      throw SQLError("22005", "variable \"\(frame.program.variables[variable].name)\" is declared CONSTANT")
+    }
     let declared = frame.program.variables[variable].cursor
     for (parameter, argument) in zip(declared?.parameters ?? [], arguments) {
       try await initialize(parameter, frame)

@@ -36,7 +36,7 @@ extension SQLSession {
 
   /// Gives an executor what it needs to call functions and to fire triggers.
   func attachRoutines(to executor: inout Executor, sink: any ResultSink) {
-    executor.triggers = triggerQueue(sink: sink)
+    if !place.isPart { executor.triggers = triggerQueue(sink: sink) }
     attachValues(to: &executor, sink: sink)
   }
 
@@ -97,6 +97,11 @@ extension SQLSession {
     }
     let frame = try self.frame(of: routine, [], sink: sink)
     let rowType = routine.function.result
+    var shown = table
+    // For a row, the function sees the partition as its table.
+    if let place = table.partitionPosition, case .int2(let number)? = (event.change.old ?? event.change.new)?[place] {
+      shown = catalog.partitions(of: table).first { $0.partition?.number == number } ?? table
+    }
     for (place, variable) in TriggerVariable.allCases.enumerated() {
       let number = (routine.program.firstOfTrigger ?? 0) + place
       switch variable {
@@ -110,17 +115,15 @@ extension SQLSession {
         frame.declare(number, TypedValue(.array(ArrayValue(rows, of: .record)), type))
         frame.tables.append((name, number))
       default:
-        let (value, type) = variable.value(in: trigger, of: table, event.operation)
+        let (value, type) = variable.value(in: trigger, of: shown, event.operation)
         frame.declare(number, TypedValue(value, type))
       }
     }
     routines.triggerDepth += 1
     defer { routines.triggerDepth -= 1 }
     try await run(frame, of: object)
-    guard case .record(let result)? = frame.results.first else { return nil }
-    guard var row = event.change.new ?? event.change.old else {
-      if trigger.timing == .after { return nil }
-      throw SQLError("39P01", "BEFORE STATEMENT trigger cannot return a value")
+    guard case .record(let result)? = frame.results.first, var row = event.change.new ?? event.change.old else {
+      return nil
     }
     for (position, value) in zip(row.indices.filter { !table.columns[$0].isHidden }, result.values) {
       row[position] = value

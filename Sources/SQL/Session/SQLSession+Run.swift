@@ -75,7 +75,7 @@ extension SQLSession {
     (context.roles.appliesRowSecurity, context.roles.forbidsViews) = (
       settings.appliesRowSecurity, settings.forbidsViews
     )
-    context.isReplica = settings.isReplica
+    (context.isReplica, context.skipsTriggers) = (settings.isReplica, place.isPart)
     return context
   }
 

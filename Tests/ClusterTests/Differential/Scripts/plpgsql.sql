@@ -131,3 +131,10 @@ SELECT * FROM facts
 CREATE FUNCTION length(a int, b int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN b - a; END $$
 SELECT length(1, 4), length('abc')
 SELECT proname, prokind, lanname, proargmodes, proargnames, procost, prorows, pg_get_function_arguments(p.oid), pg_get_function_result(p.oid) FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE pronamespace = current_schema()::regnamespace AND proname IN ('outs', 'batches', 'cheap', 'zone', 'total', 'item')
+-- Composite types
+CREATE TYPE pair AS (n int, t text)
+CREATE FUNCTION swapped(given pair[]) RETURNS SETOF pair LANGUAGE plpgsql AS $$ DECLARE p pair; q pair := '(0,zero)'; BEGIN FOREACH p IN ARRAY given LOOP p.n := -p.n; RETURN NEXT p; END LOOP; RETURN NEXT q; RETURN QUERY SELECT u.n, u.t FROM unnest(given) u; END $$
+SELECT * FROM swapped(ARRAY[(1, 'a'), (2, 'b')]::pair[])
+SELECT (swapped('{"(3,c)"}')).t
+DO $$ BEGIN CREATE TABLE late (p pair); DECLARE r late; BEGIN r.p := (4, 'd'); INSERT INTO late VALUES (r.*); END; END $$
+SELECT * FROM late

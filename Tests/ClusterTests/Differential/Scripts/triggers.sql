@@ -121,3 +121,27 @@ DELETE FROM shown WHERE id = 1 RETURNING body
 SELECT * FROM shown
 DROP FUNCTION noted CASCADE
 SELECT count(*) FROM pg_trigger WHERE tgrelid = 'child'::regclass AND NOT tgisinternal
+-- Definitions fire nothing, and partitions fire the triggers of their table
+CREATE FUNCTION named() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (note) VALUES (TG_OP || ' ' || TG_TABLE_NAME); RETURN NEW; END $$
+CREATE FUNCTION counted() RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN nextval('log_n_seq') * 0 + 7; END $$
+CREATE TRIGGER named AFTER UPDATE ON entries FOR EACH ROW EXECUTE FUNCTION named()
+ALTER TABLE entries ADD COLUMN n serial, ADD COLUMN k int NOT NULL DEFAULT counted()
+SELECT k, count(DISTINCT n) FROM entries GROUP BY k
+CREATE TABLE divided (id int, v int) PARTITION BY LIST (id)
+CREATE TABLE first PARTITION OF divided FOR VALUES IN (1)
+CREATE TRIGGER named BEFORE INSERT OR UPDATE ON divided FOR EACH ROW EXECUTE FUNCTION named()
+INSERT INTO divided VALUES (1, 0)
+UPDATE first SET v = 1
+MERGE INTO entries e USING (VALUES (1)) s (a) ON e.amount = s.a WHEN MATCHED THEN UPDATE SET k = DEFAULT
+SELECT * FROM notes() -- ordered
+CREATE TABLE plain (v int)
+INSERT INTO plain VALUES (1), (2)
+CREATE TRIGGER same BEFORE UPDATE ON plain FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()
+UPDATE plain SET v = 1
+-- Check options judge the row that the triggers leave
+CREATE FUNCTION negated() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.v := -NEW.v; RETURN NEW; END $$
+CREATE TRIGGER negated BEFORE INSERT OR UPDATE ON plain FOR EACH ROW EXECUTE FUNCTION negated()
+CREATE VIEW positive AS SELECT * FROM plain WHERE v > 0 WITH CHECK OPTION
+INSERT INTO positive VALUES (-5) RETURNING v
+INSERT INTO positive VALUES (5) -- fails
+UPDATE positive SET v = 3 -- fails
