@@ -34,7 +34,7 @@ import Testing
       [
         "CREATE FUNCTION f() RETURNS int RETURN 1", "CREATE OR REPLACE FUNCTION f() RETURNS int RETURN f()",
         "SELECT f()",
-      ], "ERROR: 0A000"
+      ], "ERROR: 54001"
     ),
   ]
 

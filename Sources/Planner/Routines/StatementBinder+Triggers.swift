@@ -123,13 +123,14 @@ extension FunctionContext {
 extension TriggerDescriptor {
   /// `WHEN` as a function of the new row and the old one.
   package func conditionFunction(on table: TableDescriptor) -> FunctionDescriptor? {
-    condition(on: table).map { condition in
-      FunctionDescriptor(
-        name: name,
-        parameters: ["new", "old"].map { .init(name: $0, type: .record, declared: DeclaredType(table.id)) },
-        result: .boolean, returnsSet: false, columns: [], body: "SELECT \(condition)", isStrict: false,
-        volatility: .volatile)
-    }
+    guard let condition = condition(on: table) else { return nil }
+    var function = FunctionDescriptor(
+      name: name, parameters: ["new", "old"].map { .init(name: $0, type: .record, declared: DeclaredType(table.id)) },
+      result: .boolean, returnsSet: false, columns: [], body: "SELECT \(condition)", isStrict: false,
+      volatility: .volatile)
+    // It is stored SQL, which names types and functions by their ids.
+    function.dependencies = []
+    return function
   }
 }
 

@@ -112,7 +112,8 @@ extension SQLSession {
       routines.allowsTransactionEnd = mayEndTransaction
       return try await start(execution, sink: frame.sink)
     } catch {
-      throw frame.function.traits.language == .sql ? error : error.leaving("SQL statement \"\(statement.text)\"")
+      throw frame.function.traits.language == .sql
+        ? error : error.leaving("SQL statement \"\(SQLParser.redacted(statement.text))\"")
     }
   }
 

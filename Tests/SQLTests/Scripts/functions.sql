@@ -158,7 +158,7 @@ DETAIL: Final statement must return exactly one column.
 create function bad() returns int language nothing as 'x';
 ----
 ERROR: 0A000: the language nothing is not supported
-HINT: Functions can be written in SQL: LANGUAGE sql.
+HINT: Functions can be written in SQL and in PL/pgSQL.
 
 create or replace function add_one(i int) returns int language sql as 'select i + 100';
 ----

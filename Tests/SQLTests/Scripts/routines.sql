@@ -1,5 +1,5 @@
 # Functions that change data, or have several statements: all answers are those of PostgreSQL 15.18, but for where errors in a function
-# are pointed at, and that such a function is called alone.
+# are pointed at.
 create table notes (id serial primary key, body text, n int default 0);
 ----
 CREATE TABLE
@@ -205,9 +205,9 @@ SELECT 2
 
 select strictly('kept') > 0;
 ----
-ERROR: 0A000: a function that changes data or has several statements, as a part of a query is not supported
-POSITION: 8
-HINT: Call it alone: SELECT strictly(…).
+?column?:boolean
+t
+SELECT 1
 
 alter function label owner to current_user;
 ----

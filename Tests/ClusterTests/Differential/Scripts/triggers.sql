@@ -138,6 +138,10 @@ CREATE TABLE plain (v int)
 INSERT INTO plain VALUES (1), (2)
 CREATE TRIGGER same BEFORE UPDATE ON plain FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger()
 UPDATE plain SET v = 1
+CREATE TRIGGER picky AFTER DELETE ON plain FOR EACH ROW WHEN (OLD.v < counted()) EXECUTE FUNCTION named()
+DELETE FROM plain WHERE false OR v = 1 RETURNING v
+INSERT INTO plain VALUES (1)
+SELECT * FROM notes()
 -- Check options judge the row that the triggers leave
 CREATE FUNCTION negated() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.v := -NEW.v; RETURN NEW; END $$
 CREATE TRIGGER negated BEFORE INSERT OR UPDATE ON plain FOR EACH ROW EXECUTE FUNCTION negated()
