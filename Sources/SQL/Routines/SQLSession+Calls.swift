@@ -135,14 +135,16 @@ extension SQLSession {
       if data != nil { outer?.statementCount = count }
       resume?()
     }
+    let around = outerPlace.callerOfPart ?? outerFunction
+    settings.function = around
     let own = object.map(FunctionContext.init(of:)) ?? FunctionContext()
     if own != FunctionContext() || caller != FunctionContext() {
       var context = bindingContext()
       context.enter(caller)
       context.enter(own)
       settings.function = FunctionContext(
-        role: own.role ?? caller.role ?? outerFunction.role,
-        searchPath: (own.searchPath ?? caller.searchPath) == nil ? outerFunction.searchPath : context.searchPath)
+        role: own.role ?? caller.role ?? around.role,
+        searchPath: (own.searchPath ?? caller.searchPath) == nil ? around.searchPath : context.searchPath)
     }
     for setting in frame.function.traits.settings {
       replaced.append(.init(name: setting.name, value: try settings.exchange(setting.name, for: setting.value)))

@@ -39,6 +39,7 @@ extension SQLSession {
     guard let statement = try SQLParser.parse(sql).statements.first else { return }
     // The transaction goes on behind it.
     let outer = (place, settings.function)
+    place.callerOfPart = place.callerOfPart ?? settings.function
     (place.isLast, place.isPart, settings.function.role) = (false, true, .superuser)
     defer { (place, settings.function) = outer }
     _ = try await start(try begin(CachedStatement(statement, text: sql), parameters: []), sink: sink)

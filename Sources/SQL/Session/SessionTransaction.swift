@@ -91,4 +91,6 @@ struct StatementPlace {
   var isLast = true
   /// Whether a definition runs it as one of its steps.
   var isPart = false
+  /// Such a step has a superuser's rights. The functions that it calls keep these, of the definition.
+  var callerOfPart: FunctionContext?
 }
