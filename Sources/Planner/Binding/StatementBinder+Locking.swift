@@ -101,6 +101,14 @@ extension StatementBinder {
       try lock(&plan, locking)
     case .table, .index:
       try plan.soleTable?.requireLockable()
+      // A tablet cannot test a correlated subquery for the rows that it locks up to a limit.
+      if let table = plan.soleTable, plan.limit != nil, plan.subqueries.contains(where: \.isCorrelated),
+        case .plain(let output) = plan.shape
+      {
+        plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
+        plan.shape = .plain(output + table.types.enumerated().map { Expression.column($0.offset, $0.element) })
+        return
+      }
       guard let before = plan.locking else {
         plan.locking = locking
         return

@@ -21,7 +21,8 @@ package enum BuiltInTrigger: UInt32, CaseIterable, Sendable {
     }
     if self == .suppressRedundantUpdates { return "IF NEW::text = OLD::text THEN RETURN NULL; END IF;" }
     guard trigger.arguments.count >= 3 else {
-      return "RAISE internal_error USING MESSAGE = '\(name): arguments must be tsvector_field, ts_config, text_field1, ...';"
+      let message = "\(name): arguments must be tsvector_field, ts_config, text_field1, ..."
+      return "RAISE internal_error USING MESSAGE = '\(message)';"
     }
     let fields = trigger.arguments.map { "NEW." + SQLText.quotedIdentifier($0) }
     let configuration = self == .updateSearchVector ? SQLText.literal(trigger.arguments[1]) : fields[1]
@@ -36,8 +37,9 @@ extension TriggerDescriptor {
   /// Its function; nil where that was dropped.
   package func functionObject(in catalog: CatalogSnapshot) -> TableDescriptor? {
     guard let builtIn else { return catalog.tables[function] }
+    let result = SQLType(TypeCatalog.kind(oid: FunctionDescriptor.triggerType) ?? .record)
     var own = FunctionDescriptor(
-      name: builtIn.name, parameters: [], result: SQLType(TypeCatalog.kind(oid: FunctionDescriptor.triggerType) ?? .record),
+      name: builtIn.name, parameters: [], result: result,
       returnsSet: false, columns: [], body: "BEGIN \(builtIn.statement(for: self)) RETURN NEW; END", isStrict: false,
       volatility: .volatile)
     own.traits.language = .plpgsql

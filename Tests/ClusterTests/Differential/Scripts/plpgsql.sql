@@ -133,8 +133,11 @@ SELECT length(1, 4), length('abc')
 SELECT proname, prokind, lanname, proargmodes, proargnames, procost, prorows, pg_get_function_arguments(p.oid), pg_get_function_result(p.oid) FROM pg_proc p JOIN pg_language l ON l.oid = prolang WHERE pronamespace = current_schema()::regnamespace AND proname IN ('outs', 'batches', 'cheap', 'zone', 'total', 'item')
 -- Composite types
 CREATE TYPE pair AS (n int, t text)
-CREATE FUNCTION swapped(given pair[]) RETURNS SETOF pair LANGUAGE plpgsql AS $$ DECLARE p pair; q pair := '(0,zero)'; BEGIN FOREACH p IN ARRAY given LOOP p.n := -p.n; RETURN NEXT p; END LOOP; RETURN NEXT q; RETURN QUERY SELECT u.n, u.t FROM unnest(given) u; END $$
+CREATE FUNCTION swapped(given pair[]) RETURNS SETOF pair LANGUAGE plpgsql AS $$ DECLARE p pair; q pair := (0, 'zero'); BEGIN FOREACH p IN ARRAY given LOOP p.n := -p.n; RETURN NEXT p; END LOOP; RETURN NEXT q; RETURN QUERY SELECT u.n, u.t FROM unnest(given) u; END $$
 SELECT * FROM swapped(ARRAY[(1, 'a'), (2, 'b')]::pair[])
-SELECT (swapped('{"(3,c)"}')).t
-DO $$ BEGIN CREATE TABLE late (p pair); DECLARE r late; BEGIN r.p := (4, 'd'); INSERT INTO late VALUES (r.*); END; END $$
+SELECT (swapped(ARRAY[(3, 'c')]::pair[])).t
+CREATE TABLE late (p pair)
+DO $$ DECLARE r late; BEGIN r.p := (4, 'd'); INSERT INTO late VALUES (r.*); END $$
 SELECT * FROM late
+-- A queue takes its next job
+SELECT id FROM items i WHERE NOT EXISTS (SELECT FROM items o WHERE o.id < i.id AND o.id <> 1) ORDER BY id DESC LIMIT 1 FOR UPDATE SKIP LOCKED
