@@ -122,6 +122,9 @@ extension ByteReader {
           }
         }
       }
+      if FunctionID(id) == .routine, case .constant(let value, let type)? = operands.first {
+        operands[0] = .constant(renumbered(value), type)
+      }
       let type = try readType()
       // The last operand repeats the field's type.
       if renumbering != nil, FunctionID(id) == .field, operands.count == 3 {

@@ -44,9 +44,9 @@ package struct CreateFunctionSyntax: Sendable {
 
 /// A function as `DROP` and `COMMENT` name it.
 package struct FunctionNameSyntax: Sendable {
-  /// The word that the statement uses: a routine is either of the others.
+  /// The word that the statement uses: a routine is any of the others.
   package enum Kind: String, Sendable {
-    case function, procedure, routine
+    case function, procedure, aggregate, routine
   }
 
   package var kind = Kind.routine

@@ -12,7 +12,7 @@ extension ClusterTests {
         "queries", "calls", "changes", "types", "definitions", "stages", "row_values", "functions", "upkeep",
         "values",
         "sessions",
-        "row_security", "merge_and_views", "aggregates_and_options",
+        "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
         "text_search", "jsonpath", "inverted_indexes", "exclusion_constraints", "trigrams",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "composites", "collations", "extensions", "bits_and_money",
