@@ -195,8 +195,8 @@ let package = Package(
     .target(
       name: "Definitions",
       dependencies: [
-        "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "Plan", "Planner",
-        "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
+        "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "PlacementRules",
+        "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
       ],
       swiftSettings: strict),
 

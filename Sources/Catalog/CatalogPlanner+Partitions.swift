@@ -23,6 +23,9 @@ extension CatalogPlanner {
     object.kind = .partition(partition)
     table.partitioning?.lastNumber = partition.number
     table.setPartitions(catalog.partitions(of: table) + [object])
+    if let parent = partition.parent.flatMap({ catalog.tables[$0]?.partition }) {
+      table.extendScopes(of: parent.number, to: partition.number)
+    }
     table.version += 1
     plan.put(table)
     for relation in relations {
@@ -51,6 +54,7 @@ extension CatalogPlanner {
     for id in tables.sorted() {
       var table = try table(id, after: plan)
       table.setPartitions(catalog.partitions(of: table).filter { !gone.contains($0.id) })
+      table.partitionParts.removeAll { gone.contains($0.partition) }
       if !isForTransaction { refuseEarlierSnapshots(of: &table) }
       table.version += 1
       plan.put(table)

@@ -28,7 +28,7 @@ extension AlterationSyntax {
     case .addIdentity: .addOther
     case .setTrait, .enableTrigger: .rest
     case .validateConstraint, .skipForeignKeys, .setIdentity, .alterConstraint, .changeOwner, .setTablespace, .tune,
-      .split, .attachPartition, .detachPartition:
+      .split, .attachPartition, .detachPartition, .attachIndex, .distribute:
       .rest
     }
   }
@@ -77,12 +77,8 @@ extension AlterationSyntax {
       throw SQLError(.invalidTableDefinition, "cannot drop inherited column \"\(name)\"")
     case .setType(let name, _, _, _) where table.column(named: name) != nil:
       throw SQLError(.invalidTableDefinition, "cannot alter inherited column \"\(name)\"")
-    case .setNotNull(let name, false) where table.column(named: name)?.isNotNull ?? false:
-      throw SQLError(.invalidTableDefinition, "column \"\(name)\" is marked NOT NULL in parent table")
-    case .dropConstraint(let name, _, _) where table.constraintNames.contains(name):
-      throw SQLError(
-        .invalidTableDefinition, "cannot drop inherited constraint \"\(name)\" of relation \"\(object.name)\"")
-    case .dropConstraint: return
+    case .addConstraint, .dropConstraint, .validateConstraint, .alterConstraint, .setNotNull: return
+    case .skipForeignKeys, .setTrait(.replicaIdentity), .setTrait(.replicaIndex): return
     default: try object.requireNoPartition()
     }
   }

@@ -4,9 +4,7 @@ import Schema
 import Values
 
 /// Compares a table that is to become a partition with the partitioned table.
-///
-/// A partition has its table's columns, constraints and indexes, and none of its own. So the table must have all that PostgreSQL
-/// asks of it, and nothing that it would lose.
+/// It must have all that PostgreSQL asks of it, and nothing that it would lose.
 struct AttachedTable {
   let given: TableDescriptor
   let table: TableDescriptor
@@ -67,68 +65,24 @@ struct AttachedTable {
   }
 
   /// - Throws: 0A000 for the first thing that the table has and a partition could not keep.
-  func requireNothingOfItsOwn(besides bound: BoundImplication) throws(SQLError) {
-    guard given.visibleColumns.map(\.name) == table.visibleColumns.map(\.name) else {
-      throw .unsupported(
-        "a partition with another order of columns than its table",
-        hint: "Use CREATE TABLE … PARTITION OF, and copy the rows with INSERT … SELECT.")
-    }
-    guard let part = ownParts(besides: bound).first else { return }
-    throw .unsupported(
-      "attaching a table that would lose its \(part)",
-      hint: "A partition has only what its table has. Drop it first, or give \"\(table.name)\" the same.")
-  }
-
-  /// The checks that the partitioned table lacks, over its columns.
-  var ownChecks: [CheckConstraint] {
-    given.checks.filter { own in !table.checks.contains { $0.name == own.name } }.map { check in
-      var kept = check
-      kept.expression = moved(check.expression)
-      return kept
-    }
-  }
-
-  /// The defaults in which the partition differs from its table.
-  var ownDefaults: [Partition.OwnDefault] {
-    zip(given.visibleColumns, table.visibleColumns).compactMap { own, column in
-      // Rows that name the partition take their numbers from the table's identity, too.
-      if column.isGenerated || column.defaultValue?.isIdentity ?? false, own.defaultValue == nil || own.isGenerated {
-        return nil
-      }
-      return column.has(default: own.defaultValue)
-        ? nil : Partition.OwnDefault(column: column.id, value: own.defaultValue)
-    }
-  }
-
-  // MARK: - What only the table has
-
-  private func ownParts(besides bound: BoundImplication) -> [String] {
+  func requireNothingToLose() throws(SQLError) {
     var parts: [String] = []
-    let keys = Key.all(of: table) { $0 }
-    for own in Key.all(of: given, moved) where !keys.contains(where: own.isSame) { parts.append(own.shown) }
-    for check in ownChecks where !bound.implies(check.expression) { parts.append("constraint \"\(check.name)\"") }
-    for key in given.foreignKeys where !table.foreignKeys.contains(where: { isSame(key, as: $0) }) {
-      parts.append("constraint \"\(key.name)\"")
+    for own in given.visibleColumns where own.isGenerated && table.column(named: own.name)?.isGenerated == false {
+      parts.append("generation expression of column \"\(own.name)\"")
     }
-    for (own, column) in zip(given.visibleColumns, table.visibleColumns) {
-      if own.isNotNull, !column.isNotNull { parts.append("NOT NULL of column \"\(own.name)\"") }
-      if own.isGenerated, !column.isGenerated { parts.append("generation expression of column \"\(own.name)\"") }
-      if let comment = given.comments[.column(own.id)], comment != table.comments[.column(column.id)] {
-        parts.append("comment on column \"\(own.name)\"")
-      }
-    }
-    parts += catalog.sequences(of: given.id).map { "sequence \"\($0.name)\"" }
     for relation in given.indexes.compactMap({ catalog.tables[$0.relation] })
     where relation.tablespace != given.tablespace {
       parts.append("tablespace of index \"\(relation.name)\"")
     }
-    let commented =
-      given.constraintNames.filter { given.comments[.constraint($0)] != nil }.sorted()
-      + given.indexes.filter { catalog.tables[$0.relation]?.comments[.whole] != nil }.map(\.name)
-    parts += commented.map { "comment on \"\($0)\"" }
-    if given.comments[.primaryKeyIndex] != nil { parts.append("comment on the primary key") }
+    if given.traits.hasRowSecurity || given.traits.forcesRowSecurity || !given.traits.policies.isEmpty {
+      parts.append("row-level security")
+    }
+    for index in given.indexes where index.isExclusion { parts.append("constraint \"\(index.name)\"") }
+    for trigger in given.triggers { parts.append("trigger \"\(trigger.name)\"") }
     if given.skipsForeignKeys, !table.skipsForeignKeys { parts.append("DISABLE TRIGGER ALL") }
-    return parts
+    guard let part = parts.first else { return }
+    throw .unsupported(
+      "attaching a table that would lose its \(part)", hint: "A partition cannot have that of its own.")
   }
 
   private func position(of column: ColumnDescriptor) -> Int? {
@@ -136,50 +90,7 @@ struct AttachedTable {
   }
 
   /// The same over the columns of the partitioned table.
-  private func moved(_ position: Int) -> Int { self.position(of: given.columns[position]) ?? position }
-
-  private func moved(_ expression: Expression) -> Expression { expression.mapColumns { moved($0) } }
-
-  private func isSame(_ own: ForeignKey, as key: ForeignKey) -> Bool {
-    (own.columns.map { moved($0) }, own.referencedTable, own.referencedColumns)
-      == (key.columns, key.referencedTable, key.referencedColumns)
-      && (own.onDelete, own.onUpdate, own.isMatchFull, own.deferral)
-        == (key.onDelete, key.onUpdate, key.isMatchFull, key.deferral)
-  }
-
-  /// A primary key or an index, by what it demands of the rows and offers to queries.
-  private struct Key {
-    var shown: String
-    var keys: [Expression]
-    var descending: [Bool]
-    var includes: [Expression] = []
-    var predicate: [Expression] = []
-    var isUnique = true
-    var nullsAreEqual = false
-    var deferral = ConstraintDeferral.never
-
-    static func all(of table: TableDescriptor, _ moved: (Expression) -> Expression) -> [Key] {
-      func column(_ position: Int) -> Expression { moved(.column(position, table.columns[position].type)) }
-      let primary = Key(
-        shown: "primary key \"\(table.primaryKey.constraintName)\"", keys: table.userKeyPositions.map(column),
-        descending: table.primaryKey.columns.filter { $0.column != table.partitionPosition }.map(\.descending))
-      return (table.hasUserKey ? [primary] : [])
-        + table.indexes.map { index in
-          Key(
-            shown: "index \"\(index.name)\"", keys: index.userKeys(of: table).map { moved($0.expression) },
-            descending: index.userKeys(of: table).map(\.isDescending), includes: index.includes.map(column),
-            predicate: index.predicate.map { [moved($0.expression)] } ?? [],
-            isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual, deferral: index.deferral)
-        }
-    }
-
-    func isSame(as other: Key) -> Bool {
-      (isUnique, nullsAreEqual, deferral, descending) == (
-        other.isUnique, other.nullsAreEqual, other.deferral, other.descending
-      )
-        && zip([keys, includes, predicate], [other.keys, other.includes, other.predicate]).allSatisfy { own, others in
-          own.elementsEqual(others) { $0.isSame(as: $1) }
-        }
-    }
+  private func moved(_ expression: Expression) -> Expression {
+    expression.mapColumns { position(of: given.columns[$0]) ?? $0 }
   }
 }

@@ -307,8 +307,7 @@ struct ConstraintBuilder {
     switch try context.relation(relation) {
     case .table(let table): return table
     case .query(let object, _) where object.partition != nil:
-      throw .unsupported(
-        "a foreign key that refers to a partition", hint: "Refer to the partitioned table.", at: relation.location)
+      throw .referenceToPartition(at: relation.location)
     case .view, .query:
       throw SQLError(
         .wrongObjectType, "referenced relation \"\(relation.name)\" is not a table", at: relation.location)

@@ -9,6 +9,7 @@ import Values
 extension Definer {
   func alterTable(_ relation: RelationSyntax, _ given: [AlterationSyntax], ifExists: Bool) async throws(SQLError) {
     try session.requireWritable("ALTER TABLE")
+    if case .attachIndex(let index)? = given.first { return try await attachIndex(index, to: relation) }
     let table: TableDescriptor
     do throws(SQLError) {
       table = try alteredTable(relation, given)
@@ -16,7 +17,7 @@ extension Definer {
       guard ifExists, error.state == .undefinedTable else { throw error.located(in: sourceText) }
       return try await skip("relation \"\(relation.name)\" does not exist")
     }
-    let alterations = table.partitioning == nil ? given : given.map(\.keyedByIndex)
+    let alterations = table.partitioning == nil && table.partition == nil ? given : given.map(\.keyedByIndex)
     for alteration in alterations { try await requireFit(alteration, for: table, isOnly: relation.isOnly) }
     for alteration in alterations {
       switch alteration {
@@ -24,8 +25,8 @@ extension Definer {
       default: break
       }
     }
-    let changes = try schemaChanges("ALTER TABLE", isOneStep: isOneStep(alterations))
-    try await requireNoPendingChecks(of: [table.id], for: "ALTER TABLE", changes)
+    let changes = try schemaChanges("ALTER TABLE", isOneStep: isOneStep(alterations, of: table))
+    try await requireNoPendingChecks(of: [table.partition?.table ?? table.id], for: "ALTER TABLE", changes)
     try await protectOldViews(reading: table, changes)
     if alterations.count == 1, case .addConstraint(let constraint) = alterations[0], case .primaryKey = constraint.kind
     {
@@ -54,7 +55,10 @@ extension Definer {
     }
   }
 
-  private func isOneStep(_ alterations: [AlterationSyntax]) -> Bool {
+  private func isOneStep(_ alterations: [AlterationSyntax], of table: TableDescriptor) -> Bool {
+    // The constraints of partitions take several changes.
+    if case .addConstraint? = alterations.first, table.partition != nil || table.hasScopedParts { return false }
+    if case .skipForeignKeys? = alterations.first, table.partition != nil { return false }
     // A domain brings a default and rules for the rows that are there.
     if case .addColumn(let column, _)? = alterations.first, bindingContext().domain(column.type) != nil { return false }
     return alterations.count == 1 && alterations[0].isOneStep
@@ -97,15 +101,8 @@ extension Definer {
         .wrongObjectType,
         "cannot \(isOnly ? "use ONLY for" : "add NOT VALID") foreign key on partitioned table \"\(table.name)\" "
           + "referencing relation \"\(key.referenced.name)\"")
-    case .unique, .primaryKey, .deferrablePrimaryKey: if leavesOutPartitions { try await noticeWholeIndex(of: table) }
     default: break
     }
-  }
-
-  /// pg_dump writes `ONLY` for each index of a partitioned table, and then makes the indexes of the partitions.
-  func noticeWholeIndex(of table: TableDescriptor) async throws(SQLError) {
-    try await notice(
-      SQLError("00000", "the index covers all partitions of \"\(table.name)\", in spite of ONLY"), .notice)
   }
 
   // MARK: - Deferred constraints
@@ -136,13 +133,16 @@ extension Definer {
 
   // MARK: - One clause
 
-  private func alter(
+  func alter(
     _ table: TableDescriptor, _ alteration: AlterationSyntax, isOnly: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    if table.partition != nil, try await alter(partition: table, alteration, isOnly: isOnly, changes) { return }
     switch alteration {
+    case .attachIndex: throw SQLError(.wrongObjectType, "\"\(table.name)\" is not an index")
+    case .distribute(let distribution): try await distribute(table, distribution, changes)
     case .addConstraint(let constraint):
       guard case .usingIndex(let name, let isPrimaryKey) = constraint.kind else {
-        return try await add(constraint, to: table, changes)
+        return try await add(constraint, to: table, isOnly: isOnly, changes)
       }
       do throws(SQLError) {
         try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, to: table, changes)
@@ -214,12 +214,7 @@ extension Definer {
 }
 
 extension AlterationSyntax {
-  /// The same, with a new primary key as a unique index. The rows of a partitioned table then stay in their tablespaces.
   fileprivate var keyedByIndex: AlterationSyntax {
-    guard case .addConstraint(var constraint) = self, case .primaryKey(let names, let orders) = constraint.kind,
-      !orders.contains(.hash)
-    else { return self }
-    constraint.kind = .deferrablePrimaryKey(names, .never)
-    return .addConstraint(constraint)
+    if case .addConstraint(let constraint) = self { .addConstraint(constraint.keyedByIndex) } else { self }
   }
 }

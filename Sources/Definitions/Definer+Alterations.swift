@@ -11,6 +11,9 @@ extension Definer {
   package func createIndex(_ syntax: CreateIndexSyntax) async throws(SQLError) {
     let changes = try schemaChanges("CREATE INDEX")
     let context = bindingContext()
+    if let object = context.object(syntax.relation), object.partition != nil {
+      return try await createIndex(syntax, onPartition: object, changes)
+    }
     let table: TableDescriptor
     let new: NewIndex
     do throws(SQLError) {
@@ -18,16 +21,15 @@ extension Definer {
         .table(syntax.relation, orMaterializedView: true)
       new = try ConstraintBuilder(context: context, table: table).index(syntax)
     } catch { throw error.located(in: sourceText) }
-    if context.catalog.relation(schema: table.schema, name: new.name) != nil {
+    if isRelation(new.name, in: table.schema) {
       let existing = "relation \"\(new.name)\" already exists"
       guard syntax.ifNotExists else { throw SQLError(.duplicateTable, existing) }
       try await notice(SQLError(.duplicateTable, "\(existing), skipping"), .notice)
       return
     }
     try await requireNoPendingChecks(of: [table.id], for: "CREATE INDEX", changes)
-    if syntax.relation.isOnly, !catalog.partitions(of: table).isEmpty { try await noticeWholeIndex(of: table) }
-    let isMade = try await IndexBuild(changes: changes)
-      .run(new, on: table, ifNotExists: syntax.ifNotExists)
+    let isMade = try await build(
+      new, on: table, isOnly: syntax.relation.isOnly, ifNotExists: syntax.ifNotExists, changes)
     if !isMade {
       try await notice(
         SQLError(.duplicateTable, "relation \"\(new.name)\" already exists, skipping"), .notice)
@@ -40,12 +42,17 @@ extension Definer {
     let changes = try schemaChanges("DROP INDEX", isOneStep: relations.count == 1 && !cascade)
     let catalog = changes.catalog
     var dropped: [(table: TableDescriptor, index: IndexDescriptor)] = []
+    var ofPartitions: [RelationSyntax] = []
     for relation in relations {
+      if let (object, held) = partitionIndex(relation) {
+        try requireDroppable(held, of: object)
+        ofPartitions.append(relation)
+        continue
+      }
       let schemas = bindingContext().schemas(of: relation)
       let found = schemas.lazy.compactMap { catalog.relation(schema: $0, name: relation.name) }.first
       guard let found else {
         if let table = primaryKeyTable(relation) { throw .neededByConstraint(relation.name, on: table) }
-        try requireNoIndexOfPartition(relation)
         guard ifExists else { throw SQLError(.undefinedObject, "index \"\(relation.name)\" does not exist") }
         try await notice(
           SQLError(SQLState(code: "00000"), "index \"\(relation.name)\" does not exist, skipping"), .notice)
@@ -60,11 +67,22 @@ extension Definer {
       if index.isConstraint { throw .neededByConstraint(index.name, on: table) }
       if !dropped.contains(where: { $0.index.relation == index.relation }) { dropped.append((table, index)) }
     }
+    for relation in ofPartitions {
+      if let (object, held) = partitionIndex(relation) { try await drop(held, of: object, changes) }
+    }
     for (table, index) in dropped { try await drop(index, of: table, cascade: cascade, changes) }
   }
 
+  func drop(
+    _ index: IndexDescriptor, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    try await separateIndexes(from: index, of: table.id, changes)
+    try await remove(index, of: table, cascade: cascade, changes)
+    try await forgetParts(of: index.name, isIndex: true, in: table.id, changes)
+  }
+
   /// Readers leave first, then the index goes.
-  private func drop(
+  private func remove(
     _ index: IndexDescriptor, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
     while let (user, key) = changes.catalog.foreignKey(on: index, of: try changes.table(table.id)) {
@@ -103,24 +121,30 @@ extension Definer {
 
   /// - Parameter column: the column that the constraint stands with, if it stands with one.
   package func add(
-    _ constraint: ConstraintSyntax, of column: String? = nil, to table: TableDescriptor, _ changes: SchemaChanges
+    _ constraint: ConstraintSyntax, of column: String? = nil, to table: TableDescriptor, isOnly: Bool = false,
+    _ changes: SchemaChanges
   ) async throws(SQLError) {
+    var table = table
+    if table.hasScopedParts, let name = constraint.name {
+      try await free(name, in: table, changes)
+      table = try changes.table(table.id)
+    }
     let builder = ConstraintBuilder(context: bindingContext(), table: table)
-    let build = IndexBuild(changes: changes)
     do throws(SQLError) {
       switch constraint.kind {
       case .unique(let names, let includes, let nullsAreEqual, let deferral):
         let names = column.map { [$0] } ?? names
         let new = try builder.unique(
           constraint, columns: names, includes: includes, nullsAreEqual: nullsAreEqual, deferral: deferral)
-        _ = try await build.run(new, on: table, ifNotExists: false)
+        try await build(new, on: table, isOnly: isOnly, changes)
       case .exclusion(let syntax, let deferral):
-        _ = try await build.run(try builder.exclusion(constraint, syntax, deferral), on: table, ifNotExists: false)
+        try await build(try builder.exclusion(constraint, syntax, deferral), on: table, isOnly: isOnly, changes)
       case .check(let condition):
         var check = try builder.check(constraint, condition, column: column)
         // A statement on its own may end with its node before it has seen all rows.
         check.isValidated = !constraint.skipsValidation && changes.transaction != nil
         try await changes.change(.alterTable(table.id, .addCheck(check)))
+        try await adopt(check.name, isIndex: false, below: table, changes)
         if constraint.skipsValidation { return }
         do throws(SQLError) {
           // As the table has it now: another statement may have moved its columns.
@@ -133,6 +157,7 @@ extension Definer {
       case .foreignKey(let syntax):
         let key = try builder.foreignKey(constraint, syntax, column: column)
         try await changes.change(.alterTable(table.id, .addForeignKey(key)))
+        try await adopt(key.name, isIndex: false, below: table, changes)
         if constraint.skipsValidation { return }
         do throws(SQLError) {
           try await validateForeignKey(key.name, of: table.id, changes)
@@ -143,17 +168,14 @@ extension Definer {
         try await addPrimaryKey(
           constraint, names: column.map { [$0] } ?? names, orders: orders, to: table, changes)
       case .deferrablePrimaryKey(let names, let deferral):
-        guard !table.hasPrimaryKey else {
-          throw SQLError(
-            .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
-        }
+        try table.requireNoPrimaryKey()
         let new = try builder.primaryKey(constraint, columns: column.map { [$0] } ?? names, deferral)
         for key in new.keys {
           guard let position = key.column, position != table.partitionPosition else { continue }
           try await setNotNull(true, table.columns[position].name, of: table, changes)
         }
         guard let current = changes.catalog.tables[table.id] else { return }
-        _ = try await build.run(new, on: current, ifNotExists: false)
+        try await build(new, on: current, isOnly: isOnly, changes)
       default: throw .unsupported("adding this constraint to a table")
       }
     } catch { throw error.located(in: sourceText) }
@@ -186,7 +208,7 @@ extension Definer {
     if let condition = check.expression.conditionForSession {
       var executor = executor
       executor.transaction = changes.transaction
-      let rows = try await changes.read(table.wholeRead)
+      let rows = try await changes.read(table.read(of: nil))
       while let batch = try await rows.next() {
         for row in batch { if case .bool(false) = try await executor.value(ofStored: condition, row) { throw error } }
       }
@@ -194,7 +216,7 @@ extension Definer {
     }
     let rows = try await changes.read(
       TableRead(
-        table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
+        table: table.id, schemaVersion: table.version, selection: .ranges([table.range(of: table.scope(of: check))]),
         pipeline: RowPipeline(
           filter: .isBool(try await folded(check.expression), expected: false),
           output: .rows(projection: [], limit: 1)), isOrdered: false))
@@ -229,7 +251,8 @@ extension Definer {
     _ name: String, of table: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let deadline = changes.deadline
-    try await changes.scan(table) { (rows, table, transaction) throws(SQLError) in
+    let scope = try changes.table(table).foreignKeys.first { $0.name == name }?.scope
+    try await changes.scan(table, scope: scope) { (rows, table, transaction) throws(SQLError) in
       guard let key = table.foreignKeys.first(where: { $0.name == name }) else {
         throw SQLError(.undefinedObject, "the constraint was dropped by another statement")
       }
@@ -265,10 +288,9 @@ extension Definer {
   func dropConstraint(
     _ name: String, of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) -> Bool {
-    if table.partition != nil {
-      guard table.checks.contains(where: { $0.name == name }) else { return false }
-      try await changes.redefine(table.id) { $0.checks.removeAll { $0.name == name } }
-    } else if table.checks.contains(where: { $0.name == name }) {
+    if table.partition != nil { return try await dropConstraint(name, ofPartition: table, changes) }
+    guard changes.catalog.presented(table).constraintNames.contains(name) else { return false }
+    if table.checks.contains(where: { $0.name == name }) {
       try await changes.change(.alterTable(table.id, .dropCheck(name)))
     } else if table.foreignKeys.contains(where: { $0.name == name }) {
       try await requireNoPendingChecks(of: name, in: table, changes)
@@ -280,12 +302,13 @@ extension Definer {
     } else {
       return false
     }
+    try await forgetParts(of: name, isIndex: false, in: table.id, changes)
     return true
   }
 }
 
 extension SQLError {
-  fileprivate static func neededByConstraint(_ index: String, on table: TableDescriptor) -> SQLError {
+  static func neededByConstraint(_ index: String, on table: TableDescriptor) -> SQLError {
     SQLError(
       "2BP01", "cannot drop index \(index) because constraint \(index) on table \(table.name) requires it",
       hint: "You can drop constraint \(index) on table \(table.name) instead.")

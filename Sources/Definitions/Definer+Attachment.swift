@@ -7,8 +7,8 @@ import Values
 
 /// `ALTER TABLE … ATTACH PARTITION` and `DETACH PARTITION`.
 ///
-/// The rows of a partition lie among those of its table. So these statements copy them, in one transaction: a table with the
-/// partition's name takes the partition's place, or the other way. Others can read meanwhile, and wait with writing.
+/// The rows of a partition lie among those of its table. So these statements copy them, in one transaction (`Succession`). Others can
+/// read meanwhile, and wait with writing.
 extension Definer {
   /// - Parameter parent: a partitioned table, or a partition that is divided again.
   func attach(
@@ -18,34 +18,20 @@ extension Definer {
     let table = try await changes.lock(parent.partition?.table ?? parent.id)
     let given = try await changes.lock(try attached(relation, to: table).id)
     try await requireNoPendingChecks(of: [given.id], for: "ALTER TABLE", changes)
-    // pg_dump attaches empty tables, with ONLY. In a dump of Apus they have no checks.
+    // pg_dump attaches empty tables, with ONLY. In dumps of earlier releases they have no checks.
     let isOfDump = isOnly ? try await changes.isEmpty(given) : false
-    let comparison = AttachedTable(given: given, table: table, catalog: catalog, mayLackRules: isOfDump)
+    let comparison = AttachedTable(
+      given: catalog.presented(given), table: catalog.presentedInTableOrder(parent), catalog: catalog,
+      mayLackRules: isOfDump)
     let place = try PartitionBuilder(
       context: bindingContext(), table: table, parent: parent.partition == nil ? nil : parent, name: given.name
     ).partition(bound)
     try comparison.requireAllOfTheTable()
-    try comparison.requireNothingOfItsOwn(besides: BoundImplication(place, of: table, bindingContext()))
-    try requireNoDependents(of: given, for: "attaching")
-    let former = "apus_attached_\(given.id.rawValue)"
-    try await changes.redefine(given.id) { $0.name = former }
-    var partition = CreateTableSyntax(
-      relation: RelationSyntax(schema: given.schema, name: given.name), columns: [], constraints: [], options: [],
-      ifNotExists: false)
-    partition.tablespace = tablespaceName(of: given)
-    partition.partitioning = given.partitioning.map { partitioning in
-      PartitioningSyntax(
-        strategy: partitioning.strategy, columns: given.partitionKeyPositions.map { given.columns[$0].name },
-        location: nil)
-    }
-    try await createPartition(
-      partition, PartitionSyntax(table: RelationSyntax(schema: parent.schema, name: parent.name), bound: bound))
-    try await redefineSuccessor(of: given, changes) { made in
-      made.partition?.ownDefaults = comparison.ownDefaults
-      made.checks = comparison.ownChecks
-    }
+    try comparison.requireNothingToLose()
+    if catalog.referencing(given.id).first != nil { throw .referenceToPartition(at: relation.location) }
+    let succession = try await Succession(of: given, by: self, changes)
     do throws(SQLError) {
-      try await copyRows(from: former, to: given.name, in: given.schema, columnsOf: table)
+      try await succession.attach(to: parent, within: place.bound)
     } catch {
       let isOutside =
         error.message.hasSuffix("violates partition constraint") || error.message.hasPrefix("no partition of relation")
@@ -55,7 +41,6 @@ extension Definer {
       (violation.schema, violation.table) = (given.schema, given.name)
       throw violation
     }
-    try await drop([given.id], cascade: false, by: "ALTER TABLE")
   }
 
   private func attached(_ relation: RelationSyntax, to table: TableDescriptor) throws(SQLError) -> TableDescriptor {
@@ -67,11 +52,6 @@ extension Definer {
     let given = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
     if given.id == table.id { throw SQLError(.duplicateTable, "circular inheritance not allowed") }
     try table.requirePersistence(ofPartitionIn: given.schema, to: "attach")
-    guard context.catalog.partitions(of: given).isEmpty else {
-      throw .unsupported(
-        "attaching a table that has partitions", hint: "Attach the table first, and its partitions afterwards.",
-        at: relation.location)
-    }
     return given
   }
 
@@ -85,48 +65,10 @@ extension Definer {
       throw SQLError(
         .undefinedTable, "relation \"\(relation.name)\" is not a partition of relation \"\(parent.name)\"")
     }
-    let object = try await changes.lock(found.id)
-    if partition.partitioning != nil {
-      throw .unsupported(
-        "detaching a partition that is divided again", hint: "Detach its partitions.", at: relation.location)
+    let succession = try await Succession(of: try await changes.lock(found.id), by: self, changes)
+    try await withoutForeignKeys(to: table.id, losesRows: true, changes) { () async throws(SQLError) in
+      try await succession.detach()
     }
-    if let user = catalog.referencing(table.id).first {
-      throw .unsupported(
-        "detaching a partition of a table that table \"\(user.name)\" refers to", hint: "Drop its foreign key first.",
-        at: relation.location)
-    }
-    try requireNoDependents(of: object, for: "detaching")
-    let former = "apus_detached_\(object.id.rawValue)"
-    try await changes.redefine(object.id) { $0.name = former }
-    let name = Self.quoted(object.schema, object.name)
-    try await session.runPart(
-      """
-      CREATE TABLE \(name) (LIKE \(Self.quoted(object.schema, former))
-        INCLUDING ALL EXCLUDING IDENTITY EXCLUDING COMMENTS EXCLUDING CONSTRAINTS)
-        TABLESPACE \(Deparser.quoted(tablespaceName(of: object)))
-      """)
-    try await copyRows(from: former, to: object.name, in: object.schema, columnsOf: table)
-    // Behind the rows: some may break a check that is NOT VALID.
-    try await redefineSuccessor(of: object, changes) { made in
-      let places = table.columns.map { made.position(ofColumnNamed: $0.name) ?? 0 }
-      made.checks = table.checks
-      for place in made.checks.indices {
-        made.checks[place].expression = made.checks[place].expression.mapColumns { places[$0] }
-      }
-    }
-    for check in object.checks where !table.constraintNames.contains(check.name) {
-      try await session.runPart(
-        "ALTER TABLE \(name) ADD CONSTRAINT \(Deparser.quoted(check.name)) CHECK (\(check.condition))"
-          + (check.isValidated ? "" : " NOT VALID"))
-    }
-    let catalog = catalog
-    for constraint in catalog.listedConstraints(of: table) where constraint.kind == .foreignKey {
-      let definition = constraint.definition(in: catalog) { id in
-        catalog.tables[id].map { Self.quoted($0.schema, $0.name) } ?? ""
-      }
-      try await session.runPart("ALTER TABLE \(name) ADD CONSTRAINT \(Deparser.quoted(constraint.name)) \(definition)")
-    }
-    try await drop([object.id], cascade: false, by: "ALTER TABLE")
   }
 
   private func attachment(to parent: TableDescriptor) throws(SQLError) -> SchemaChanges {
@@ -140,49 +82,29 @@ extension Definer {
     return changes
   }
 
-  /// Another object takes the name, so nothing may refer to this one.
-  private func requireNoDependents(of object: TableDescriptor, for action: String) throws(SQLError) {
-    guard let dependent = Dependents(of: [object.id], in: catalog).names.first else { return }
-    throw .unsupported(
-      "\(action) a table that \(dependent) depends on", hint: "Drop that first, and create it again afterwards.")
-  }
-
-  /// Changes the object that has taken the name of another, and gives it that one's comment, owner and grants.
-  private func redefineSuccessor(
-    of former: TableDescriptor, _ changes: SchemaChanges, _ body: (inout TableDescriptor) -> Void
+  /// Drops the foreign keys that refer to a table for a step of the transaction, and adds them again.
+  /// - Parameter losesRows: whether the referring rows have to be checked again.
+  func withoutForeignKeys(
+    to id: TableID, losesRows: Bool, _ changes: SchemaChanges, _ step: () async throws(SQLError) -> Void
   ) async throws(SQLError) {
-    guard let made = changes.catalog.relation(schema: former.schema, name: former.name) else {
-      throw SQLError(.undefinedTable, "relation \"\(former.name)\" was dropped by another statement")
+    let table = try changes.table(id)
+    let users = changes.catalog.foreignKeys(to: table, besides: [])
+    for (user, key) in users {
+      try await requireNoPendingChecks(of: key.name, in: user, changes)
+      try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
     }
-    var access = former.access
-    access.columns = [:]
-    for column in changes.catalog.shape(of: former).visibleColumns {
-      guard let own = changes.catalog.shape(of: made).column(named: column.name) else { continue }
-      access.columns[own.id] = former.access.columns[column.id]
+    try await step()
+    for (user, key) in users {
+      // That of a partition has left with it.
+      let numbers = changes.catalog.partitions(of: user).compactMap(\.partition?.number)
+      guard key.scope?.numbers.first.map(numbers.contains) ?? true else { continue }
+      try await changes.change(.alterTable(user.id, .addForeignKey(key.definition(to: table))))
+      guard key.isValidated else { continue }
+      if losesRows {
+        try await validateForeignKey(key.name, of: user.id, changes)
+      } else {
+        try await changes.change(.alterTable(user.id, .validateForeignKey(key.name)))
+      }
     }
-    try await changes.redefine(made.id) { made in
-      (made.comments[.whole], made.access) = (former.comments[.whole], access)
-      body(&made)
-    }
-  }
-
-  private func tablespaceName(of object: TableDescriptor) -> String {
-    catalog.tablespaces[object.tablespace]?.name ?? TablespaceDescriptor.clusterName
-  }
-
-  private func copyRows(
-    from former: String, to name: String, in schema: String, columnsOf table: TableDescriptor
-  ) async throws(SQLError) {
-    let columns = table.visibleColumns.filter { !$0.isGenerated }.map { Deparser.quoted($0.name) }
-    let list = columns.joined(separator: ", ")
-    try await session.runPart(
-      """
-      INSERT INTO \(Self.quoted(schema, name)) (\(list)) OVERRIDING SYSTEM VALUE
-        SELECT \(list) FROM \(Self.quoted(schema, former))
-      """)
-  }
-
-  private static func quoted(_ schema: String, _ name: String) -> String {
-    "\(Deparser.quoted(schema)).\(Deparser.quoted(name))"
   }
 }

@@ -117,6 +117,9 @@ extension Definer {
     let position = try table.requirePosition(of: name)
     let column = table.columns[position]
     try changes.catalog.requireOutsidePartitionKeys(position, of: table, to: "drop")
+    guard table.keyLayout.distributionColumn != position else {
+      throw .unsupported("dropping the column that a table is distributed by")
+    }
     if table.keyPositions.contains(position) {
       try await dropPrimaryKey(of: table, cascade: cascade, changes)
       guard let left = changes.catalog.tables[table.id] else { return }
@@ -231,16 +234,19 @@ extension Definer {
   }
 
   func requireNoNulls(
-    in position: Int, of id: TableID, _ changes: SchemaChanges
+    in position: Int, of id: TableID, only partition: TableDescriptor? = nil, _ changes: SchemaChanges
   ) async throws(SQLError) {
     guard let table = changes.catalog.tables[id] else { return }
     let column = table.columns[position]
+    let scope = partition.map { PartitionScope(of: $0, in: changes.catalog) }
+    let isNull = Expression.isNull(.column(position, column.type))
     let rows = try await changes.read(
       TableRead(
-        table: id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
+        table: id, schemaVersion: table.version, selection: .ranges([table.range(of: scope)]),
         pipeline: RowPipeline(
-          filter: .isNull(.column(position, column.type)), output: .rows(projection: [], limit: 1)), isOrdered: false))
-    if try await rows.next() != nil { throw containsNull(column.name, table) }
+          filter: scope.map { .and([$0.condition(on: table), isNull]) } ?? isNull,
+          output: .rows(projection: [], limit: 1)), isOrdered: false))
+    if try await rows.next() != nil { throw containsNull(column.name, partition ?? table) }
   }
 
   func addIdentity(
@@ -344,6 +350,7 @@ extension Definer {
       throw SQLError(
         .duplicateColumn, "column \"\(new)\" of relation \"\(relation.name)\" already exists")
     }
+    try await keepIndexNames(of: changes.catalog.partitions(of: relation), changes)
     try await renaming(name, of: relation, to: new, changes) { () async throws(SQLError) in
       try await changes.redefine(relation.id) { relation throws(SQLError) in
         relation.renameColumn(at: position, to: new)
@@ -372,7 +379,7 @@ extension AlterationSyntax {
     case .addColumn(let column, _):
       !column.isSerial && column.constraints.allSatisfy { if case .null = $0.kind { true } else { false } }
     case .dropColumn, .setDefault, .setNotNull, .setType, .addIdentity, .dropIdentity, .setIdentity, .dropExpression,
-      .alterConstraint, .attachPartition, .detachPartition:
+      .alterConstraint, .attachPartition, .detachPartition, .attachIndex, .distribute:
       false
     }
   }

@@ -9,6 +9,30 @@ extension Definer {
     _ constraint: ConstraintSyntax, usingIndex name: String, isPrimaryKey: Bool, to table: TableDescriptor,
     _ changes: SchemaChanges
   ) async throws(SQLError) {
+    let columns = try await keyColumns(ofIndex: name, for: constraint, in: changes.catalog.presented(table))
+    guard let index = table.index(named: name) else { return }
+    let newName = constraint.name ?? name
+    guard isPrimaryKey else {
+      return try await changes.redefine(table.id) { table in
+        guard let place = table.indexes.firstIndex(where: { $0.relation == index.relation }) else { return }
+        (table.indexes[place].name, table.indexes[place].isConstraint) = (newName, true)
+      }
+    }
+    guard !table.hasPrimaryKey else {
+      throw SQLError(
+        .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
+    }
+    try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
+    guard let current = changes.catalog.tables[table.id] else { return }
+    var key = constraint
+    key.name = newName
+    try await addPrimaryKey(key, names: columns.map { table.columns[$0].name }, orders: [], to: current, changes)
+  }
+
+  /// - Throws: where the index cannot become that of a constraint.
+  func keyColumns(
+    ofIndex name: String, for constraint: ConstraintSyntax, in table: TableDescriptor
+  ) async throws(SQLError) -> [Int] {
     guard let index = table.index(named: name) else {
       throw SQLError(.undefinedObject, "index \"\(name)\" does not exist", at: constraint.location)
     }
@@ -43,20 +67,6 @@ extension Definer {
           SQLState(code: "00000"),
           "ALTER TABLE / ADD CONSTRAINT USING INDEX will rename index \"\(name)\" to \"\(newName)\""), .notice)
     }
-    guard isPrimaryKey else {
-      return try await changes.redefine(table.id) { table in
-        guard let place = table.indexes.firstIndex(where: { $0.relation == index.relation }) else { return }
-        (table.indexes[place].name, table.indexes[place].isConstraint) = (newName, true)
-      }
-    }
-    guard !table.hasPrimaryKey else {
-      throw SQLError(
-        .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
-    }
-    try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
-    guard let current = changes.catalog.tables[table.id] else { return }
-    var key = constraint
-    key.name = newName
-    try await addPrimaryKey(key, names: columns.map { table.columns[$0].name }, orders: [], to: current, changes)
+    return columns
   }
 }

@@ -47,7 +47,6 @@ extension Definer {
     let context = bindingContext()
     let found = type == .schema ? context.catalog.schema(named: relation.name) : context.object(relation)
     guard let found else {
-      if type == .index { try requireNoIndexOfPartition(relation) }
       let isSystem =
         type == .schema
         ? context.virtualTables.hasSchema(relation.name)
@@ -127,6 +126,10 @@ extension Definer {
       // The standard access of a schema follows from its name.
       return try await changes.redefine(schema.id) { ($0.access, $0.name) = (schema.access, rename.name) }
     }
+    if rename.part == nil, [.index, .table].contains(rename.type), let (object, held) = partitionIndex(rename.relation)
+    {
+      return try await self.rename(held, of: object, to: rename.name, changes)
+    }
     if rename.type == .index, let table = primaryKeyTable(rename.relation) {
       return try await changes.redefine(table.id) { table throws(SQLError) in
         try table.renameConstraint(rename.relation.name, to: rename.name)
@@ -142,16 +145,15 @@ extension Definer {
       }
       try await renameColumn(rename.part ?? "", of: found, to: rename.name, changes)
     case .constraint:
-      if catalog.shape(of: found).checks.contains(where: { $0.name == rename.part }) {
-        let name = "inherited constraint \"\(rename.part ?? "")\""
-        if found.partition != nil { throw SQLError(.invalidTableDefinition, "cannot rename \(name)") }
-        if leavesOutPartitions {
-          throw SQLError(.invalidTableDefinition, "\(name) must be renamed in child tables too")
-        }
+      if let held = constraint(named: rename.part ?? "", of: found) {
+        return try await self.rename(held, of: found, to: rename.name, changes)
       }
-      try found.requireNoPartition()
+      if leavesOutPartitions, found.checks.contains(where: { $0.name == rename.part }) {
+        throw SQLError(
+          .invalidTableDefinition, "inherited constraint \"\(rename.part ?? "")\" must be renamed in child tables too")
+      }
       try await requireNoPendingChecks(of: rename.part ?? "", in: found, changes)
-      guard found.constraintNames.contains(rename.part ?? "") else {
+      guard catalog.presented(found).constraintNames.contains(rename.part ?? "") else {
         throw SQLError(
           .undefinedObject, "constraint \"\(rename.part ?? "")\" for table \"\(found.name)\" does not exist")
       }
@@ -165,6 +167,7 @@ extension Definer {
           try table.renameConstraint(found.name, to: rename.name)
         }
       }
+      if found.partition != nil { try await keepIndexNames(of: [found], changes) }
       try await changes.redefine(found.id) { $0.name = rename.name }
     }
   }
@@ -184,7 +187,6 @@ extension Definer {
     _ relation: RelationSyntax, ifExists: Bool
   ) async throws(SQLError) -> TableDescriptor? {
     if let found = bindingContext().object(relation) { return found }
-    try requireNoIndexOfPartition(relation)
     let missing = "relation \"\(relation.name)\" does not exist"
     guard ifExists else { throw SQLError(.undefinedTable, missing) }
     try await skip(missing)
@@ -211,7 +213,9 @@ extension Definer {
   // MARK: - COMMENT
 
   package func comment(_ comment: CommentSyntax) async throws(SQLError) {
+    if try await commentWithSharding(comment) { return }
     let changes = try schemaChanges("COMMENT")
+    if try await self.comment(onPart: comment, changes) { return }
     if comment.type == .index, let table = primaryKeyTable(comment.relation) {
       return try await changes.redefine(table.id) { $0.comments[.primaryKeyIndex] = comment.text }
     }
@@ -221,8 +225,7 @@ extension Definer {
       guard let relation = bindingContext().object(comment.relation) else {
         throw SQLError(.undefinedTable, "relation \"\(comment.relation.name)\" does not exist")
       }
-      try relation.requireNoPartition()
-      found = relation
+      found = catalog.presented(relation)
     case .function:
       guard let name = comment.function, let object = try function(name) else { return }
       found = object
@@ -276,6 +279,11 @@ extension TableDescriptor {
     for index in checks.indices where checks[index].name == name { checks[index].name = new }
     for index in foreignKeys.indices where foreignKeys[index].name == name { foreignKeys[index].name = new }
     for index in indexes.indices where indexes[index].name == name { indexes[index].name = new }
+    for index in partitionParts.indices where partitionParts[index].source == name {
+      // A check has one name in all partitions.
+      if partitionParts[index].role == .check, partitionParts[index].name == name { partitionParts[index].name = new }
+      partitionParts[index].source = new
+    }
     renameParts(ofConstraint: name, to: new)
   }
 }

@@ -5,7 +5,7 @@ import Schema
 import Syntax
 import Values
 
-/// `CREATE TABLE … PARTITION OF`, and what a partition cannot have.
+/// `CREATE TABLE … PARTITION OF`.
 extension Definer {
   func createPartition(
     _ syntax: CreateTableSyntax, _ given: PartitionSyntax
@@ -15,12 +15,13 @@ extension Definer {
     let table: TableDescriptor
     let parent: TableDescriptor?
     let builder: PartitionBuilder
+    let own: [(constraint: ConstraintSyntax, column: String?)]
     do throws(SQLError) {
       guard let found = try partitioned(context.relation(given.table), context.catalog) else {
         throw SQLError("42P17", "\"\(given.table.name)\" is not partitioned", at: given.table.location)
       }
       (table, parent) = found
-      try requireNothingOfItsOwn(syntax, table)
+      own = try ownConstraints(syntax, context.catalog.presentedInTableOrder(parent ?? table))
       let schema = try TableBuilder.targetSchema(syntax.relation, context)
       try table.requirePersistence(ofPartitionIn: schema, to: "create")
       if context.catalog.relation(schema: schema, name: syntax.relation.name) != nil {
@@ -32,6 +33,7 @@ extension Definer {
       builder = PartitionBuilder(context: context, table: table, parent: parent, name: syntax.relation.name)
       var partition = try builder.partition(given.bound)
       partition.ownDefaults = parent?.partition?.ownDefaults ?? []
+      partition.columnOrder = parent?.partition?.columnOrder ?? []
       for own in syntax.columns {
         let column = table.columns[try table.requirePosition(of: own.name)]
         for case .defaultValue(let value) in own.constraints.map(\.kind) {
@@ -39,7 +41,7 @@ extension Definer {
         }
       }
       partition.partitioning = try syntax.partitioning.map { inner throws(SQLError) in
-        try self.partitioning(inner, of: table)
+        try self.partitioning(inner, below: parent ?? table)
       }
       object = TableDescriptor(.partition(partition), schema: schema, name: syntax.relation.name)
     } catch { throw error.located(in: sourceText) }
@@ -47,12 +49,27 @@ extension Definer {
     if object.tablespace == TablespaceDescriptor.clusterID {
       object.tablespace = try tablespace(named: syntax.tablespace)
     }
-    let others = builder.siblings.first { $0.partition?.condition == nil }
-    let changes = try schemaChanges("CREATE TABLE", isOneStep: others == nil)
-    try await changes.change(.createObject(object))
-    if let others, let condition = object.partition?.condition {
-      try await requireNone(of: condition, in: others, of: table.id, changes)
+    let hasDefault = builder.siblings.contains { $0.partition?.condition == nil }
+    let changes = try schemaChanges("CREATE TABLE", isOneStep: !hasDefault && own.isEmpty)
+    try await create(partition: object, besides: builder.siblings, changes)
+    guard let made = changes.catalog.relation(schema: object.schema, name: object.name) else { return }
+    for (constraint, column) in own {
+      if case .notNull = constraint.kind, let column {
+        try await setNotNull(true, at: try table.requirePosition(of: column), ofPartition: made, changes)
+      } else {
+        try await add(constraint, of: column, toPartition: made, isOnly: false, changes)
+      }
     }
+  }
+
+  func create(
+    partition object: TableDescriptor, besides siblings: [TableDescriptor], _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    try await changes.change(.createObject(object))
+    guard let others = siblings.first(where: { $0.partition?.condition == nil }), let partition = object.partition,
+      let condition = partition.condition
+    else { return }
+    try await requireNone(of: condition, in: others, of: partition.table, changes)
   }
 
   /// - Returns: a partitioned table, and which of its partitions is meant if it is one of them that is divided again.
@@ -68,10 +85,9 @@ extension Definer {
     }
   }
 
-  /// How a partition's rows are divided again.
-  private func partitioning(
-    _ syntax: PartitioningSyntax, of table: TableDescriptor
-  ) throws(SQLError) -> Partitioning {
+  /// How the rows of a new partition are divided again.
+  func partitioning(_ syntax: PartitioningSyntax, below parent: TableDescriptor) throws(SQLError) -> Partitioning {
+    let table = catalog.presentedInTableOrder(parent)
     let made = try TableBuilder.partitioning(syntax, of: table.columns, table.hasUserKey ? table.primaryKey : nil)
     for index in table.indexes where index.isUnique {
       let missing = table.positions(of: made).first { column in !index.keys.contains { $0.column == column } }
@@ -80,26 +96,31 @@ extension Definer {
     return made
   }
 
-  /// Columns and keys are those of the partitioned table. They may be said again.
-  private func requireNothingOfItsOwn(_ syntax: CreateTableSyntax, _ table: TableDescriptor) throws(SQLError) {
+  /// What a new partition has beyond the table or partition above it, whose key and `NOT NULL` may be said again.
+  private func ownConstraints(
+    _ syntax: CreateTableSyntax, _ table: TableDescriptor
+  ) throws(SQLError) -> [(constraint: ConstraintSyntax, column: String?)] {
     let hint = "Say it of the partitioned table \"\(table.name)\"."
     if syntax.split != nil { throw .unsupported("SPLIT for a partition", at: syntax.relation.location) }
     if syntax.onCommit != nil { throw .unsupported("ON COMMIT for a partition", hint: hint) }
+    var all: [(constraint: ConstraintSyntax, column: String?)] = []
     for own in syntax.columns {
       let column = table.columns[try table.requirePosition(of: own.name)]
       for constraint in own.constraints {
         switch constraint.kind {
-        case .defaultValue where !column.isGenerated: continue
-        case .notNull where column.isNotNull: continue
-        default: throw .unsupported("a constraint of a partition's column", hint: hint, at: own.location)
+        case .defaultValue where !column.isGenerated, .notNull where column.isNotNull, .null, .timing: continue
+        case .defaultValue, .identity, .generated:
+          throw .unsupported("a generated or identity column of a single partition", hint: hint, at: own.location)
+        default: all.append((constraint, own.name))
         }
       }
     }
     for constraint in syntax.constraints {
       let key = Set(table.userKeyPositions.map { table.columns[$0].name })
       if case .primaryKey(let names, _) = constraint.kind, table.hasUserKey, Set(names) == key { continue }
-      throw .unsupported("a constraint of a partition", hint: hint, at: constraint.location)
+      all.append((constraint, nil))
     }
+    return all
   }
 
   /// - Throws: 23514 where the default partition has rows of a new one.
@@ -120,21 +141,6 @@ extension Definer {
       throw SQLError(
         .checkViolation,
         "updated partition constraint for default partition \"\(others.name)\" would be violated by some row")
-    }
-  }
-
-  /// In PostgreSQL each partition has indexes of its own, named after it. Here it has a part of its table's.
-  /// - Throws: 0A000 for such a name.
-  func requireNoIndexOfPartition(_ relation: RelationSyntax) throws(SQLError) {
-    guard ["_pkey", "_key", "_idx"].contains(where: relation.name.hasSuffix) else { return }
-    let schemas = bindingContext().schemas(of: relation)
-    for object in catalog.tables.values.sorted(by: { $0.id < $1.id })
-    where object.partition != nil && schemas.contains(object.schema) {
-      let table = catalog.shape(of: object)
-      let names = (table.hasUserKey ? [table.primaryKey.constraintName] : []) + table.indexes.map(\.name)
-      let own = names.filter { $0.hasPrefix(table.name) }.map { object.name + $0.dropFirst(table.name.count) }
-      guard own.contains(relation.name) else { continue }
-      throw .unsupported("an index of the partition \"\(object.name)\"", hint: "Name that of the partitioned table.")
     }
   }
 

@@ -14,15 +14,17 @@ extension Definer {
     _ changes: SchemaChanges
   ) async throws(SQLError) {
     try requireUnpartitioned(table)
-    guard !table.hasPrimaryKey, let rowID = table.keyPositions.first else {
+    guard !table.hasPrimaryKey, let rowID = table.keyPositions.last else {
       throw SQLError(
         .invalidTableDefinition, "multiple primary keys for table \"\(table.name)\" are not allowed")
     }
-    try await rekey(table, changes) { columns throws(SQLError) in
+    let key = try ShardedKey(names: names, orders: orders, of: table, in: changes.catalog)
+    try await rekey(table, as: key, changes) { columns throws(SQLError) in
       // The row id stays behind as a dropped column, so that the others keep their places.
       columns[rowID] = .dropped(columns[rowID], at: rowID)
       return try TableBuilder.primaryKey(
-        name: constraint.name ?? "\(table.name)_pkey", columns: names, orders: orders, of: &columns, isSpread: false,
+        name: constraint.name ?? "\(table.name)_pkey", columns: key.names, orders: key.orders, of: &columns,
+        isSpread: false,
         at: constraint.location)
     }
   }
@@ -51,11 +53,11 @@ extension Definer {
     }
     guard let current = changes.catalog.tables[table.id] else { return }
     try await droppingKey(of: table, cascade: cascade, changes) { () async throws(SQLError) in
-      try await rekey(current, changes) { columns in
+      try await rekey(current, as: ShardedKey(without: current, in: changes.catalog), changes) { columns in
         var key = TableBuilder.rowIDKey(name: "\(table.name)_rows", of: &columns, isSpread: false)
         columns[columns.count - 1].id = current.nextColumnID
         key.constraintName = name
-        return key
+        return current.keyLayout.distributionColumn.map { key.led(byHashOf: $0) } ?? key
       }
     }
   }
@@ -63,8 +65,8 @@ extension Definer {
   // MARK: - Copying
 
   /// - Parameter key: makes the new key, and brings the columns in line with it.
-  private func rekey(
-    _ table: TableDescriptor, _ changes: SchemaChanges,
+  func rekey(
+    _ table: TableDescriptor, as sharded: ShardedKey, _ changes: SchemaChanges,
     _ key: (inout [ColumnDescriptor]) throws(SQLError) -> PrimaryKey
   ) async throws(SQLError) {
     if changes.transaction?.hasSnapshot ?? false {
@@ -100,7 +102,7 @@ extension Definer {
     let replacement = NewTable(
       name: TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)"), columns: columns,
       primaryKey: key, checks: table.checks, sequences: [],
-      sharding: key.hashColumnCount > 0 ? .hash(tabletCount: nil) : .range(splits: []), tablespace: table.tablespace)
+      sharding: try sharded.split.sharding(of: key, columns, bindingContext()), tablespace: table.tablespace)
     var rewrite = TableRewrite(
       changes: changes, evaluation: executor.evaluation, table: bare, hidden: [], replacement: replacement)
     if columns.count > table.columns.count {
@@ -109,7 +111,7 @@ extension Definer {
       rewrite.rowID = { .uuid(rowIDs.next(at: time, random: { random.next() })) }
     }
     try await rewrite.run()
-    try await changes.redefine(table.id) { $0.foreignKeys = table.foreignKeys }
+    try await changes.redefine(table.id) { ($0.foreignKeys, $0.keyLayout) = (table.foreignKeys, sharded.layout) }
     for index in indexes { try await index.build(on: table.id, changes) }
   }
 }

@@ -19,7 +19,7 @@ extension Definer {
         _ = try context.relation(relation)
         throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not an index")
       }
-      if type != .index {
+      if type != .index, context.object(relation)?.partition == nil {
         _ = try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
           .table(relation, orMaterializedView: true)
       }

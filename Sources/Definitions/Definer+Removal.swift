@@ -83,8 +83,10 @@ extension Definer {
     let changes = try schemaChanges(
       command, isOneStep: divided.isEmpty && expected.indexes.isEmpty && expected.columns.isEmpty)
     for id in divided { try await changes.lock(id) }
+    try await requireNoPendingChecks(of: divided, for: command, changes)
+    if !divided.isEmpty { try await dropOwnParts(of: partitions(Dependents(of: ids, in: catalog)), changes) }
     let dependents = divided.isEmpty ? expected : Dependents(of: ids, in: catalog)
-    try await requireNoPendingChecks(of: dependents.gone.sorted() + divided, for: command, changes)
+    try await requireNoPendingChecks(of: dependents.gone.sorted(), for: command, changes)
     if cascade { try await noticeDependents(of: ids, catalog) }
     if cascade { try await dropColumns(among: dependents, changes) }
     // Otherwise the catalog refuses.

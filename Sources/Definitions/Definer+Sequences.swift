@@ -36,8 +36,11 @@ extension Definer {
       throw SQLError(.syntaxError, "invalid OWNED BY option", hint: "Specify OWNED BY table.column or OWNED BY NONE.")
     }
     let relation = RelationSyntax(schema: names.count > 2 ? names[names.count - 3] : nil, name: names[names.count - 2])
-    let table = try StatementBinder(context: bindingContext(), parameters: ParameterTypes(count: 0, given: []))
-      .table(relation)
+    let context = bindingContext()
+    let table =
+      if let object = context.object(relation), object.partition != nil { catalog.presented(object) } else {
+        try StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: [])).table(relation)
+      }
     guard table.schema == schema else {
       throw SQLError(.objectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
     }

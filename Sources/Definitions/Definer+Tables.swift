@@ -111,7 +111,7 @@ extension Definer {
     if let name = constraint.name, catalog.relation(schema: table.schema, name: name) != nil {
       throw SQLError(.duplicateTable, "relation \"\(name)\" already exists")
     }
-    if catalog.hasDependents(table) {
+    if catalog.hasDependents(table) || table.keyLayout != KeyLayout() {
       do throws(SQLError) {
         return try await addPrimaryKey(constraint, names: names, orders: orders, to: table, changes)
       } catch { throw error.located(in: text) }

@@ -20,7 +20,8 @@ extension Definer {
       case .rowSecurity(let isOn): object.traits.hasRowSecurity = isOn
       case .forcedRowSecurity(let isOn): object.traits.forcesRowSecurity = isOn
       case .replicaIdentity(let identity): object.traits.replicaIdentity = identity
-      case .replicaIndex(let name): object.traits.replicaIdentity = .index(try replicaIndex(name, of: object))
+      case .replicaIndex(let name):
+        object.traits.replicaIdentity = .index(try replicaIndex(name, of: catalog.presented(object)))
       case .viewOptions(let options, let isReset): try apply(options, isReset: isReset, to: &object)
       }
     }

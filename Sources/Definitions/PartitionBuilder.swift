@@ -17,7 +17,10 @@ struct PartitionBuilder {
   let name: String
 
   func partition(_ syntax: PartitionSyntax.Bound) throws(SQLError) -> Partition {
-    let bound = try bound(syntax)
+    try partition(within: try bound(syntax))
+  }
+
+  func partition(within bound: Partition.Bound) throws(SQLError) -> Partition {
     for other in siblings {
       guard let taken = other.partition?.bound else { continue }
       if case .others = taken, case .others = bound {
@@ -254,8 +257,10 @@ extension TableBuilder {
           detail: "Column \"\(name)\" is a generated column.", at: syntax.location)
       }
       try KeyEncoder.requireOrder(of: columns[position].type)
-      let isHashable = [.int2, .int4, .int8, .text, .varchar, .uuid].contains(columns[position].type.kind)
-      if syntax.strategy == .hash, !isHashable {
+      let hashable: [TypeKind] = [
+        .int2, .int4, .int8, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ, .boolean, .bytea,
+      ]
+      if syntax.strategy == .hash, !hashable.contains(columns[position].type.kind) {
         throw .unsupported("PARTITION BY HASH over a column of this type", at: syntax.location)
       }
       positions.append(position)
@@ -280,9 +285,7 @@ extension ConstraintBuilder {
       throw .unsupported(
         "a hashed index of a partitioned table", hint: "Leave HASH out: the partitions spread the entries.")
     }
-    let type = Partitioning.columnType
-    index.keys.insert(
-      IndexKey(expression: .column(position, type), sql: Partitioning.columnName, isDescending: false), at: 0)
+    index.keys = table.partitionKey + index.keys
   }
 }
 

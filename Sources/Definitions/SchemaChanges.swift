@@ -182,9 +182,11 @@ package struct SchemaChanges: Sendable {
 
   /// Goes over all rows of a table, for what must become true of them while others write, or as the transaction sees them:
   /// then others wait.
+  /// - Parameter scope: the partitions whose rows are needed; others may come with them.
   /// - Throws: 0A000 where the transaction does not see all of them.
   func scan(
-    _ table: TableID, finished: @escaping @Sendable (_ rowCount: Int, _ isLastOfTablet: Bool) -> Void = { _, _ in },
+    _ table: TableID, scope: PartitionScope? = nil,
+    finished: @escaping @Sendable (_ rowCount: Int, _ isLastOfTablet: Bool) -> Void = { _, _ in },
     _ body: @escaping LockedScan.Body
   ) async throws(SQLError) {
     guard let transaction else {
@@ -195,7 +197,7 @@ package struct SchemaChanges: Sendable {
     }
     try requireAllRows(of: table)
     transaction.beginStatement()
-    let rows = try await transaction.read(descriptor.wholeRead, locking: nil, deadline: deadline)
+    let rows = try await transaction.read(descriptor.read(of: scope), locking: nil, deadline: deadline)
     while let batch = try await rows.next() {
       for start in stride(from: 0, to: batch.count, by: limits.insertBatchRows) {
         let part = Array(batch[start..<min(start + limits.insertBatchRows, batch.count)])
@@ -207,11 +209,11 @@ package struct SchemaChanges: Sendable {
 }
 
 extension TableDescriptor {
-  /// All columns of all rows.
-  var wholeRead: TableRead {
+  /// All columns of all rows, or of those of some partitions.
+  func read(of scope: PartitionScope?) -> TableRead {
     let projection = columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
     return TableRead(
-      table: id, schemaVersion: version, selection: .ranges([wholeRange]),
+      table: id, schemaVersion: version, selection: .ranges([range(of: scope)]),
       pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
   }
 }

@@ -100,7 +100,7 @@ struct TableBuilder {
 
   private func source(of like: TableLikeSyntax) throws(SQLError) -> TableDescriptor {
     switch try context.relation(like.relation) {
-    case .table(let table), .query(let table, _): return context.catalog.shape(of: table)
+    case .table(let table), .query(let table, _): return context.catalog.presented(table)
     case .view: throw .unsupported("LIKE a system view", at: like.relation.location)
     }
   }

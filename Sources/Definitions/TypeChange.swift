@@ -109,8 +109,9 @@ struct TypeChange {
   private mutating func rebindChecks(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
     for var check in table.checks where isReached(check.expression) {
       let (condition, sql) = try rebound(check.condition, over: table, isCondition: true, context)
+      let scope = table.scope(of: check)
       (check.expression, check.sql) = (condition.recording(check.expression.recordedFunctions), "CHECK (\(sql))")
-      checks.append(check)
+      checks.append(scope?.limiting(check, on: table) ?? check)
     }
   }
 
@@ -130,8 +131,8 @@ struct TypeChange {
       if let predicate = index.predicate, isReached(predicate.expression) {
         let (condition, sql) = try rebound(predicate.sql, over: table, isCondition: true, context)
         try ConstraintBuilder.requireImmutable(condition, "index predicate", at: nil)
-        index.predicate = IndexPredicate(
-          expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
+        let own = IndexPredicate(expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
+        index.predicate = table.scope(of: index)?.limiting(own, on: table) ?? own
       }
       let types = index.keys.map { key in key.column.map { columns[$0].type } ?? key.expression.type }
       index.method = try index.method?.rebound(to: types, in: context.catalog)
@@ -154,13 +155,9 @@ struct TypeChange {
       for (from, to) in zip(key.columns, key.referencedColumns) {
         try user.columns[from].requireReferable(to: referenced.columns[to], by: key.name, at: nil)
       }
-      let definition = NewForeignKey(
-        name: key.name, columns: key.columns, referencedTable: referenced.id, referencedColumns: key.referencedColumns,
-        referencedIndex: key.referencedIndex.flatMap { referenced.index(relation: $0)?.name }, onDelete: key.onDelete,
-        onUpdate: key.onUpdate, isMatchFull: key.isMatchFull, deferral: key.deferral)
       foreignKeys.append(
         Key(
-          table: user.id, definition: definition, wasValidated: key.isValidated,
+          table: user.id, definition: key.definition(to: referenced), wasValidated: key.isValidated,
           hasNewValues: !changedValues.isDisjoint(with: positions)))
     }
   }

@@ -201,17 +201,20 @@ package struct RowMaker {
     if let position = table.partitionPosition, row[position].isNull { throw table.missingPartition(for: row) }
     let columns = table.columns
     for position in row.indices { try columns[position].domain?.check(row[position], evaluation) }
-    for position in row.indices where row[position].isNull && columns[position].isNotNull {
-      let column = columns[position]
+    func notNullViolation(_ column: ColumnDescriptor) -> SQLError {
       var error = SQLError(
         .notNullViolation,
         "null value in column \"\(column.name)\" of relation \"\(table.name)\" violates not-null constraint",
         detail: failing(row))
       (error.schema, error.table, error.column) = (table.schema, table.name, column.name)
-      throw error
+      return error
+    }
+    for position in row.indices where row[position].isNull && columns[position].isNotNull {
+      throw notNullViolation(columns[position])
     }
     for constraint in table.checks {
       guard case .bool(false) = try constraint.expression.evaluate(row: row, evaluation) else { continue }
+      if let position = constraint.notNullPosition { throw notNullViolation(columns[position]) }
       if constraint.name.isEmpty { throw SQLError(.checkViolation, constraint.sql, detail: failing(row)) }
       throw violation(of: constraint.name, by: row)
     }

@@ -16,6 +16,7 @@ extension TableDescriptor {
   }
 
   func checkViolation(of check: CheckConstraint, in row: Row) -> SQLError {
+    if let position = check.notNullPosition { return notNullViolation(at: position, in: row) }
     var error = violation(
       .checkViolation, "new row for relation \"\(name)\" violates check constraint \"\(check.name)\"")
     error.detail = failingRow(row)

@@ -67,6 +67,10 @@ extension ReadReplicas {
   }
 
   package init(_ value: JSONValue, at path: PlacementPath) throws(PlacementFault) {
+    if case .object(let members) = value, members.count == 1, case .string("all")? = value["num_replicas"] {
+      self = .everywhere
+      return
+    }
     let rule = try PlacementRule(value, at: path)
     guard rule.readers == nil else { throw path.field("read_replica_placement").fault(" cannot be within another one") }
     if let leading = rule.blocks.firstIndex(where: { $0.leaderPreference != nil }) {

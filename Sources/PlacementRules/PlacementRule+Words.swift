@@ -4,7 +4,7 @@ extension PlacementRule {
     var parts = ["\(replicaCount) replica\(replicaCount == 1 ? "" : "s")"]
     parts += blocks.isEmpty ? ["anywhere"] : blocks.map(\.words)
     return parts.joined(separator: ", ") + (survives.map { "; survives the loss of any one \($0)" } ?? "")
-      + (readers.map { "; for reading alone: \($0.rule.words)" } ?? "")
+      + (readers.map { "; for reading alone: \($0 == .everywhere ? "one on each other node" : $0.rule.words)" } ?? "")
   }
 
   /// Why a replica may be at a place; nil where it may not.

@@ -55,6 +55,9 @@ package struct ReadReplicas: Hashable, Sendable {
   /// None: any node that has no voter will do.
   package var blocks: [PlacementBlock]
 
+  /// One on each node that has no voter, however many these are. It has no `count`.
+  package static let everywhere = ReadReplicas(count: 0)
+
   package init(count: Int, blocks: [PlacementBlock] = []) {
     self.count = count
     self.blocks = blocks

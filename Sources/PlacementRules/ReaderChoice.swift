@@ -26,7 +26,9 @@ extension VoterChoice {
   }
 
   private func readers(beside voters: Set<NodeID>, replacing present: [NodeID]) -> [NodeID]? {
-    choice(beside: voters)?.voters(replacing: TabletReplicas(voters: Set(present)))
+    let replicas = TabletReplicas(voters: Set(present))
+    guard rule.readers == .everywhere else { return choice(beside: voters)?.voters(replacing: replicas) }
+    return nodes.filter { !voters.contains($0.id) && $0.mayHold(replicas) }.map(\.id)
   }
 
   private func readerObstacle(beside voters: Set<NodeID>, replacing present: [NodeID]) -> PlacementObstacle {

@@ -15,6 +15,11 @@ extension CatalogSnapshot {
 
   package var sortedTables: [TableDescriptor] { sortedObjects.filter(\.isTable) }
 
+  /// Tables and partitions, as users see them (`presented`).
+  package var presentedTables: [TableDescriptor] {
+    sortedObjects.filter { $0.isTable || $0.partition != nil }.map(presented)
+  }
+
   /// A table whose rows are changed, and those that follow it by their foreign keys.
   package func tablesChanged(with table: TableDescriptor, isDelete: Bool) -> [TableDescriptor] {
     var found = [table]
@@ -67,7 +72,7 @@ extension TableDescriptor {
 
   /// The columns of its primary key, whether the rows or an index keep that. Nil where it has none, or a deferrable one.
   package var immediateKeyPositions: [Int]? {
-    if hasUserKey { return userKeyPositions }
+    if hasUserKey { return declaredKeyPositions }
     return indexes.first { $0.isPrimaryKey && !$0.deferral.isDeferrable }?.userKeys(of: self).compactMap(\.column)
   }
 

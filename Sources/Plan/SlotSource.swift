@@ -26,6 +26,10 @@ package enum SlotSource: Sendable {
   case cursorKey(cursor: String, TableID, place: Int)
   case notify(channel: Expression, payload: Expression)
   case node(NodeFunction, [Expression])
+  case exportSnapshot
+  /// `create_distributed_table` of a table, a column, a method, a table to lie like, and a number of tablets; or
+  /// `create_reference_table` of a table.
+  case distribute([Expression])
   /// `pg_stat_statements_reset`: of a user, a database and a query id, as far as they are given.
   case resetStatements([Expression])
   /// Its value is an array where the function returns a set.
@@ -40,7 +44,8 @@ package enum SlotSource: Sendable {
     case .nextValue(let a), .currentValue(let a), .sleep(let a), .cancelBackend(let a), .terminateBackend(let a),
       .blockingBackends(let a), .isLocalTable(let a), .size(_, let a), .sequenceState(let a, _):
       [a]
-    case .advisory(_, let keys): keys
+    case .advisory(_, let keys), .distribute(let keys): keys
+    case .exportSnapshot: []
     case .routine(_, let arguments): arguments
     case .within(_, let call): call.arguments
     case .node(_, let arguments), .resetStatements(let arguments): arguments
@@ -67,6 +72,8 @@ package enum SlotSource: Sendable {
     case .sequenceState(_, let lastAlone): .sequenceState(arguments[0], lastAlone: lastAlone)
     case .node(let call, _): .node(call, arguments)
     case .resetStatements: .resetStatements(arguments)
+    case .distribute: .distribute(arguments)
+    case .exportSnapshot: self
     case .notify: .notify(channel: arguments[0], payload: arguments[1])
     case .advisory(let call, _): .advisory(call, arguments)
     case .setConfig: .setConfig(name: arguments[0], value: arguments[1], isLocal: arguments[2])
@@ -91,6 +98,7 @@ package enum SlotSource: Sendable {
     switch self {
     case .within(_, let call): call.isVolatile
     case .routine(let call, _): call.function.volatility == .volatile
+    case .exportSnapshot, .distribute: true
     case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node,
       .resetStatements:
       true

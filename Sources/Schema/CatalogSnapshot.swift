@@ -30,6 +30,7 @@ package final class CatalogSnapshot: Sendable {
   private let knownFewestVoters = Mutex<Int?>(nil)
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
   private let references = Mutex<References?>(nil)
+  private let knownHeldParts = Mutex<[TableID: [TableID: [HeldPart]]]>([:])
 
   /// Where tables are found by something else than their ids.
   fileprivate struct References: Sendable {
@@ -101,6 +102,14 @@ package final class CatalogSnapshot: Sendable {
   }
 
   var partitionsByTable: [TableID: [TableDescriptor]] { withReferences(\.partitions) }
+
+  /// What the partitions of a table have, derived once.
+  func heldParts(of table: TableID, derive: () -> [TableID: [HeldPart]]) -> [TableID: [HeldPart]] {
+    if let known = knownHeldParts.withLock({ $0[table] }) { return known }
+    let derived = derive()
+    knownHeldParts.withLock { $0[table] = derived }
+    return derived
+  }
 
   package static let empty = CatalogSnapshot(version: 0, tables: [:], tablets: [:], nodes: [:])
 

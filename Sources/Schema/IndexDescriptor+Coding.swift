@@ -44,7 +44,8 @@ extension ByteWriter {
     write(key.onUpdate.rawValue)
     write(key.isMatchFull)
     write(key.isValidated)
-    write(key.deferral.rawValue)
+    write(key.deferral.rawValue | (key.scope == nil ? 0 : ByteReader.scopeBit))
+    if let scope = key.scope { writeArray(scope.numbers) { $0.writeVarint(UInt64($1)) } }
   }
 }
 
@@ -78,6 +79,8 @@ extension ByteReader {
 
   fileprivate static let primaryKeyBit: UInt8 = 1 << 7
   fileprivate static let methodBit: UInt8 = 1 << 4
+  /// Of a foreign key.
+  fileprivate static let scopeBit: UInt8 = 1 << 5
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
@@ -88,11 +91,17 @@ extension ByteReader {
   mutating func readForeignKey<Table, Index>(
     table: (inout Self) throws(CodingError) -> Table, index: (inout Self) throws(CodingError) -> Index
   ) throws(CodingError) -> ForeignKeyDefinition<Table, Index> {
-    let key = ForeignKeyDefinition(
+    var key = ForeignKeyDefinition(
       name: try readString(), columns: try readPositions(), referencedTable: try table(&self),
       referencedColumns: try readPositions(), referencedIndex: try readOptional(index),
       onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
-      isMatchFull: try readBool(), isValidated: try readBool(), deferral: try readCase("deferral"))
+      isMatchFull: try readBool(), isValidated: try readBool())
+    let bits = try readByte()
+    guard let deferral = ConstraintDeferral(rawValue: bits & ~Self.scopeBit) else { throw .malformed(what: "deferral") }
+    key.deferral = deferral
+    if bits & Self.scopeBit != 0 {
+      key.scope = PartitionScope(numbers: try readArray { reader throws(CodingError) in try reader.readNarrow() })
+    }
     guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count else {
       throw .malformed(what: "foreign key")
     }

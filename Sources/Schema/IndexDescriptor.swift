@@ -108,6 +108,8 @@ package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable 
   /// Whether the rows that were there before it are known to keep it. New rows have to in any case.
   package var isValidated: Bool
   package var deferral: ConstraintDeferral
+  /// Set where only the rows of some partitions have to keep it.
+  package var scope: PartitionScope?
 
   package init(
     name: String, columns: [Int], referencedTable: Table, referencedColumns: [Int], referencedIndex: Index?,

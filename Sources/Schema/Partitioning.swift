@@ -72,6 +72,8 @@ package struct Partition: Sendable {
   /// How its rows are divided again: it has none but those of its own partitions.
   package var partitioning: Partitioning?
   package var ownDefaults: [OwnDefault] = []
+  /// Positions of the table's columns, in the order that the partition was attached with; empty where that is the table's.
+  package var columnOrder: [Int] = []
 
   package init(table: TableID, number: Int16 = 0, bound: Bound, condition: Expression?) {
     self.table = table
@@ -271,6 +273,8 @@ extension Partition {
   fileprivate static let nestingMark: UInt8 = 0x10
   /// In the same byte: defaults of its own follow.
   fileprivate static let defaultsMark: UInt8 = 0x20
+  /// In the same byte: an order of columns follows.
+  fileprivate static let orderMark: UInt8 = 0x40
 }
 
 extension ByteWriter {
@@ -284,7 +288,8 @@ extension ByteWriter {
     writeVarint(UInt64(partition.table.rawValue))
     writeVarint(UInt64(partition.number))
     let isNested = partition.parent != nil || partition.partitioning != nil
-    let marks = (isNested ? Partition.nestingMark : 0) | (partition.ownDefaults.isEmpty ? 0 : Partition.defaultsMark)
+    var marks = (isNested ? Partition.nestingMark : 0) | (partition.ownDefaults.isEmpty ? 0 : Partition.defaultsMark)
+    if !partition.columnOrder.isEmpty { marks |= Partition.orderMark }
     switch partition.bound {
     case .values(let values):
       write(1 | marks)
@@ -305,6 +310,7 @@ extension ByteWriter {
         writer.writeOptional(own.value) { $0.write($1) }
       }
     }
+    if !partition.columnOrder.isEmpty { writeArray(partition.columnOrder) { $0.writeCount($1) } }
     guard isNested else { return }
     writeOptional(partition.parent) { $0.writeVarint(UInt64($1.rawValue)) }
     writeOptional(partition.partitioning) { $0.write($1) }
@@ -337,7 +343,7 @@ extension ByteReader {
     let kind = try readByte()
     var partition = Partition(
       table: table, number: number,
-      bound: try readPartitionBound(kind & ~(Partition.nestingMark | Partition.defaultsMark)),
+      bound: try readPartitionBound(kind & ~(Partition.nestingMark | Partition.defaultsMark | Partition.orderMark)),
       condition: try readOptional { reader throws(CodingError) in try reader.readExpression() })
     if kind & Partition.defaultsMark != 0 {
       partition.ownDefaults = try readArray { reader throws(CodingError) in
@@ -345,6 +351,9 @@ extension ByteReader {
           column: try reader.readNarrow(),
           value: try reader.readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
       }
+    }
+    if kind & Partition.orderMark != 0 {
+      partition.columnOrder = try readArray { reader throws(CodingError) in try reader.readNarrow() }
     }
     guard kind & Partition.nestingMark != 0 else { return partition }
     partition.parent = try readOptional { reader throws(CodingError) in try reader.readTableID() }

@@ -42,10 +42,12 @@ extension ByteWriter {
     if table.storedAccess != nil { flags |= 2 }
     if !table.triggers.isEmpty { flags |= 4 }
     if !table.traits.isStandard { flags |= 8 }
+    if table.hasLayout { flags |= 32 }
     write(flags)
     if let access = table.storedAccess { write(access) }
     if flags & 4 != 0 { writeArray(table.triggers) { $0.write($1) } }
     if flags & 8 != 0 { write(table.traits) }
+    if flags & 32 != 0 { writeLayout(of: table) }
   }
 
   package mutating func write(_ storage: StorageID) {
@@ -137,11 +139,12 @@ extension ByteReader {
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
     let flags = try readByte()
-    guard flags & ~(1 | 2 | 4 | 8) == 0 else { throw .malformed(what: "flags of a table") }
+    guard flags & ~(1 | 2 | 4 | 8 | 32) == 0 else { throw .malformed(what: "flags of a table") }
     table.skipsForeignKeys = flags & 1 != 0
     if flags & 2 != 0 { table.storedAccess = try readObjectAccess() }
     if flags & 4 != 0 { table.triggers = try readArray { reader throws(CodingError) in try reader.readTrigger() } }
     if flags & 8 != 0 { table.traits = try readObjectTraits() }
+    if flags & 32 != 0 { try readLayout(of: &table) }
     if case .sequence = table.kind, table.sequences.count != 1 { throw .malformed(what: "sequence") }
     guard !table.isStored || table.primaryKey.isConsistent(withColumnCount: table.columns.count) else {
       throw .malformed(what: "primary key")

@@ -128,6 +128,21 @@ package struct TableDescriptor: Sendable {
       yield &details.triggers
     }
   }
+  /// What partitions say of the table's indexes and constraints.
+  package var partitionParts: [PartitionPart] {
+    get { details.partitionParts }
+    _modify {
+      own()
+      yield &details.partitionParts
+    }
+  }
+  package var keyLayout: KeyLayout {
+    get { details.keyLayout }
+    _modify {
+      own()
+      yield &details.keyLayout
+    }
+  }
   /// Object ids of its parts (`numberParts`).
   package var partIDs: [ObjectPart: UInt32] {
     get { details.partIDs }
@@ -192,6 +207,8 @@ package struct TableDescriptor: Sendable {
     var traits = ObjectTraits()
     var kind = ObjectKind.table
     var partitioning: Partitioning?
+    var partitionParts: [PartitionPart] = []
+    var keyLayout = KeyLayout()
     var partIDs: [ObjectPart: UInt32] = [:]
     var comments: [ObjectPart: String] = [:]
     var access: ObjectAccess?
@@ -209,6 +226,7 @@ package struct TableDescriptor: Sendable {
       copy.traits = traits
       copy.triggers = triggers
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
+      (copy.partitionParts, copy.keyLayout) = (partitionParts, keyLayout)
       (copy.partitioning, copy.partIDs, copy.comments) = (partitioning, partIDs, comments)
       copy.access = access
       return copy

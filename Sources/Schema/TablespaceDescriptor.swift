@@ -31,6 +31,8 @@ package struct TablespaceDescriptor: Sendable, Hashable {
   /// What tables lie in where nothing else is said, as PostgreSQL names and numbers it. Its rule is the cluster's.
   package static let clusterID = TableID(1663)
   package static let clusterName = "pg_default"
+  /// The tablespace of `create_reference_table`, which makes it. Its name keeps it out of dumps.
+  package static let referenceName = "pg_reference"
 }
 
 /// `name = 'value'` of `CREATE TABLESPACE … WITH`.

@@ -246,6 +246,7 @@ private final class DatabaseTransaction: Transaction {
   func suspendStatement() -> @Sendable () -> Void { cluster.suspendStatement() }
   func fixSnapshot() async throws(SQLError) { try await cluster.fixSnapshot() }
   func takeSnapshot() async throws(SQLError) { try await cluster.takeSnapshot() }
+  func exportSnapshot() async throws(SQLError) -> HybridTime { try await cluster.exportSnapshot() }
   func setLockTimeout(milliseconds: UInt64) { cluster.setLockTimeout(milliseconds: milliseconds) }
 
   func read(_ read: TableRead, locking: RowLocking?, deadline: Deadline?) async throws(SQLError) -> any RowBatches {

@@ -21,7 +21,7 @@ package enum SystemTime {
     return time
   }
 
-  private static func hybridTime(_ text: String) -> HybridTime? {
+  package static func hybridTime(_ text: String) -> HybridTime? {
     let parts = text.split(separator: ".", omittingEmptySubsequences: false)
     guard parts.count <= 2, parts.allSatisfy({ !$0.isEmpty && $0.utf8.allSatisfy { (0x30...0x39).contains($0) } }),
       let microseconds = UInt64(parts[0]), microseconds < 1 << (64 - HybridTime.logicalBits)

@@ -32,6 +32,14 @@ package struct PartitionSyntax: Sendable {
   }
 }
 
+/// How a table of a Citus schema is spread over the nodes.
+package enum DistributionSyntax: Sendable {
+  /// Nil leaves the number of tablets to the cluster.
+  case hash(column: String, tabletCount: Int?)
+  /// A replica on every node.
+  case reference
+}
+
 extension TreeReader {
   package func partitioning(_ node: ParseNode) throws(SQLError) -> PartitioningSyntax {
     let body = node["PartitionSpec"] ?? node

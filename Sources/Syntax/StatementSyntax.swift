@@ -569,6 +569,10 @@ package enum AlterationSyntax: Sendable {
   case split(ShardingSyntax.Split, rows: [[ExpressionSyntax]])
   case attachPartition(RelationSyntax, PartitionSyntax.Bound)
   case detachPartition(RelationSyntax)
+  /// `ALTER INDEX … ATTACH PARTITION`.
+  case attachIndex(RelationSyntax)
+  /// What a call of `create_distributed_table` or `create_reference_table` does.
+  case distribute(DistributionSyntax)
 }
 
 /// `name value` of WITH, COPY, EXPLAIN and the like.
@@ -609,6 +613,9 @@ package struct SetSyntax: Sendable {
   package var change: Change
   package var isLocal: Bool
   package var isReset: Bool
+
+  /// In the place of a setting's name.
+  package static let snapshotName = "TRANSACTION SNAPSHOT"
 }
 
 package struct DeclareCursorSyntax: Sendable {

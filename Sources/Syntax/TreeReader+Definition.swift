@@ -270,7 +270,8 @@ extension TreeReader {
     case "AT_ChangeOwner": return .changeOwner(role(command["newowner"]))
     case "AT_SetTableSpace": return .setTablespace(name)
     case "AT_AttachPartition":
-      guard let partition = definition?["PartitionCmd"], let bound = partition["bound"] else { return nil }
+      guard let partition = definition?["PartitionCmd"] else { return nil }
+      guard let bound = partition["bound"] else { return .attachIndex(relation(partition["name"])) }
       return .attachPartition(relation(partition["name"]), try partitionBound(bound))
     case "AT_DetachPartition":
       guard let partition = definition?["PartitionCmd"] else { return nil }

@@ -125,6 +125,8 @@ extension TreeReader {
     let name = body.string("name") ?? ""
     var set = SetSyntax(name: name, change: .toDefault, isLocal: body.bool("is_local"), isReset: false)
     switch body.string("kind") {
+    case "VAR_SET_MULTI" where name == SetSyntax.snapshotName:
+      set.change = .value(try body.list("args").map { argument throws(SQLError) in try settingValue(argument) })
     case "VAR_SET_MULTI":
       guard name == "TRANSACTION" || name == "SESSION CHARACTERISTICS" else {
         throw .unsupported("SET \(name)")

@@ -74,6 +74,7 @@ extension CatalogNames {
     case "pg_relation_is_publishable": return .bool(catalog.tables[TableID(oid)]?.isTable ?? false)
     default: break
     }
+    if let value = partitionFunction(function, of: oid) { return value }
     if function.hasSuffix("_is_visible") { return isVisible(oid, function) }
     if function.hasPrefix("has_") || function == "pg_has_role" { return try hasPrivilege(function, arguments) }
     // Of what there is not: rules, comments on shared objects.
@@ -130,7 +131,7 @@ extension CatalogNames {
     guard arguments.count > 1, case .int4(let number) = arguments[1], number != 0 else {
       let isPretty = arguments.flag(2)
       let table = isPretty ? name(of: index.table.id.rawValue, as: .regclass) : nil
-      return .text(naming(index.definition(isPretty: isPretty, tableName: table)))
+      return .text(naming(index.definition(isPretty: isPretty, tableName: table, showsHash: !isForDump)))
     }
     let columns =
       index.keys.map { $0.shown(isPretty: arguments.flag(2)) }
@@ -155,7 +156,7 @@ extension CatalogNames {
     guard arguments.count == 2, case .text(let relation) = arguments[0], case .text(let name) = arguments[1],
       let table = try object(named: relation)
     else { return .null }
-    guard let column = table.column(named: name) else {
+    guard let column = catalog.shape(of: table).column(named: name) else {
       throw SQLError(.undefinedColumn, "column \"\(name)\" of relation \"\(table.name)\" does not exist")
     }
     let sequence = catalog.sequences(of: table.id).first { $0.sequenceOwner?.column == column.id }
@@ -164,9 +165,9 @@ extension CatalogNames {
 
   private func description(_ arguments: [Datum], ofColumn: Bool) -> Datum {
     guard case .oid(let oid)? = arguments.first else { return .null }
-    if let object = catalog.tables[
-      TableID(SQLType(oid: oid).flatMap { $0.kind.element == nil ? $0.ownObject : nil } ?? oid)]
-    {
+    if !ofColumn, let comment = listedIndex(oid)?.comment { return .text(comment) }
+    let id = TableID(SQLType(oid: oid).flatMap { $0.kind.element == nil ? $0.ownObject : nil } ?? oid)
+    if let object = catalog.tables[id].map(catalog.presented) {
       guard ofColumn else { return object.comments[.whole].map { .text($0) } ?? .null }
       guard arguments.count > 1, case .int4(let number) = arguments[1],
         object.columns.indices.contains(Int(number) - 1)
@@ -176,7 +177,9 @@ extension CatalogNames {
     if !ofColumn, let (trigger, table) = self.trigger(oid) {
       return table.comments[.trigger(trigger.name)].map { .text($0) } ?? .null
     }
-    if !ofColumn, let key = listedIndex(oid) { return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null }
+    if !ofColumn, let key = listedIndex(oid), key.index == nil {
+      return key.table.comments[.primaryKeyIndex].map { .text($0) } ?? .null
+    }
     if !ofColumn, let table = owner(of: oid),
       let policy = table.traits.policies.first(where: { table.partIDs[.policy($0.name)] == oid })
     {

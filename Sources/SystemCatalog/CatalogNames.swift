@@ -16,6 +16,8 @@ package final class CatalogNames: ObjectNames.Source {
   /// Those that clients can connect to.
   let databases: @Sendable () -> [(oid: UInt32, name: String)]
   package let roles: (current: RoleID, session: RoleID)
+  /// Whether its session is one of `pg_dump`.
+  package let isForDump: Bool
   private let views = VirtualTables.standard
   private let known = Mutex<Listings?>(nil)
 
@@ -23,16 +25,17 @@ package final class CatalogNames: ObjectNames.Source {
   private struct Listings: Sendable {
     /// The table that each belongs to.
     var owners: [UInt32: TableID] = [:]
-    var primaryKeys: [CatalogSnapshot.QualifiedName: UInt32] = [:]
+    var indexes: [CatalogSnapshot.QualifiedName: UInt32] = [:]
   }
 
   package init(
     catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts,
-    roles: (current: RoleID, session: RoleID) = (.superuser, .superuser),
+    roles: (current: RoleID, session: RoleID) = (.superuser, .superuser), isForDump: Bool = false,
     databases: @escaping @Sendable () -> [(oid: UInt32, name: String)] = { [] }
   ) {
     self.databases = databases
     self.roles = roles
+    self.isForDump = isForDump
     self.catalog = catalog
     self.searchPath = searchPath
     self.facts = facts
@@ -44,10 +47,17 @@ package final class CatalogNames: ObjectNames.Source {
       if let known { return known }
       var made = Listings()
       for table in catalog.tables.values where (table.isTable || table.partition != nil) && !table.isOfOtherDatabase {
-        for oid in table.partIDs.values { made.owners[oid] = table.id }
+        // The table has the ids of what its partitions have of their own, too.
+        for oid in table.partIDs.values where made.owners[oid] == nil { made.owners[oid] = table.id }
+        for held in catalog.parts(ofPartition: table) where held.part.state != .missing {
+          made.owners[held.constraintOID] = table.id
+          guard held.part.role.isIndex else { continue }
+          made.owners[held.indexOID] = table.id
+          made.indexes[CatalogSnapshot.QualifiedName(schema: table.schema, name: held.part.name)] = held.indexOID
+        }
         guard table.isTable, table.hasUserKey else { continue }
         let name = CatalogSnapshot.QualifiedName(schema: table.schema, name: table.primaryKey.constraintName)
-        made.primaryKeys[name] = table.partIDs[.primaryKeyIndex]
+        made.indexes[name] = table.partIDs[.primaryKeyIndex]
       }
       known = made
       return made
@@ -55,7 +65,7 @@ package final class CatalogNames: ObjectNames.Source {
   }
 
   func owner(of oid: UInt32) -> TableDescriptor? {
-    (catalog.tables[TableID(oid)]?.indexedTable ?? listings.owners[oid]).flatMap { catalog.tables[$0] }
+    (listings.owners[oid] ?? catalog.tables[TableID(oid)]?.indexedTable).flatMap { catalog.tables[$0] }
   }
 
   func listedIndex(_ oid: UInt32) -> ListedIndex? {
@@ -96,7 +106,10 @@ package final class CatalogNames: ObjectNames.Source {
 
   private func relation(_ oid: UInt32) -> (schema: String, name: String)? {
     if let view = views.table(oid: oid) { return (view.schema, view.name) }
-    if let object = catalog.tables[TableID(oid)] { return object.isRelation ? (object.schema, object.name) : nil }
+    // An index of a single partition is in that one's schema.
+    if let object = catalog.tables[TableID(oid)], !object.isIndex || !catalog.isPartitioned(object) {
+      return object.isRelation ? (object.schema, object.name) : nil
+    }
     return listedIndex(oid).map { ($0.table.schema, $0.name) }
   }
 
@@ -157,7 +170,7 @@ package final class CatalogNames: ObjectNames.Source {
     for schema in parts.count > 1 ? [parts[parts.count - 2]] : searched {
       if let view = views.table(schema: schema, name: name) { return view.oid }
       if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
-      if let key = listings.primaryKeys[CatalogSnapshot.QualifiedName(schema: schema, name: name)] { return key }
+      if let key = listings.indexes[CatalogSnapshot.QualifiedName(schema: schema, name: name)] { return key }
     }
     throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
   }

@@ -22,7 +22,7 @@ enum ConstraintCatalog {
       "indexprs", "indpred", "indisreplident", "indisexclusion",
     ]
   ) { input in
-    input.tables.flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
+    (input.chosen ?? input.catalog.presentedTables).flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
       let keys = listed.keys
       let expressions = keys.filter { $0.column == nil }.map(\.sql)
       let state = listed.index?.state ?? .ready
@@ -31,7 +31,8 @@ enum ConstraintCatalog {
       return [
         .oid(listed.oid), .oid(listed.table.id.rawValue), .int2(Int16(clamping: keys.count + listed.includes.count)),
         .int2(Int16(clamping: keys.count)), .bool(listed.isUnique), .bool(listed.index?.nullsAreEqual ?? false),
-        .bool(listed.isPrimaryKey), .bool(!(listed.index?.deferral.isDeferrable ?? false)), .bool(state.isReadable),
+        .bool(listed.isPrimaryKey), .bool(!(listed.index?.deferral.isDeferrable ?? false)),
+        .bool(state.isReadable && listed.coversPartitions),
         .bool(state.addsEntries), .bool(true),
         vector(numbers),
         oids(
@@ -56,7 +57,7 @@ enum ConstraintCatalog {
     [
       "oid", "conname", "connamespace", "contype", "condeferrable", "condeferred", "convalidated", "conrelid",
       "conindid", "confrelid", "confupdtype", "confdeltype", "confmatchtype", "conislocal", "conkey", "confkey",
-      "conbin", "contypid",
+      "conbin", "contypid", "coninhcount", "conparentid",
     ]
   ) { input in
     func numbers(_ positions: [Int]?) -> Datum {
@@ -70,9 +71,10 @@ enum ConstraintCatalog {
         .text(listed.kind.rawValue), .bool(listed.deferral.isDeferrable), .bool(listed.deferral == .initially),
         .bool(listed.isValidated), .oid(listed.table.id.rawValue), .oid(listed.index),
         .oid(key?.referencedTable.rawValue ?? 0), .text(key?.onUpdate.letter ?? " "),
-        .text(key?.onDelete.letter ?? " "), .text(key.map { $0.isMatchFull ? "f" : "s" } ?? " "), .bool(true),
+        .text(key?.onDelete.letter ?? " "), .text(key.map { $0.isMatchFull ? "f" : "s" } ?? " "),
+        .bool(listed.parent == nil),
         numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,
-        .oid(0),
+        .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(listed.kind == .check ? 0 : listed.parent ?? 0),
       ]
     } + OwnCatalog.constraints(in: input.catalog)
   }
@@ -101,7 +103,8 @@ enum ConstraintCatalog {
     for object in input.catalog.sortedObjects {
       let oid = object.id.rawValue
       if let owner = object.sequenceOwner {
-        let position = input.catalog.tables[owner.table]?.position(ofColumn: owner.column) ?? -1
+        let position =
+          input.catalog.tables[owner.table].map(input.catalog.columns)?.position(ofColumn: owner.column) ?? -1
         rows.append(
           row(classes, oid, on: classes, owner.table.rawValue, column: position + 1, owner.isIdentity ? "i" : "a"))
       }
@@ -121,7 +124,8 @@ enum ConstraintCatalog {
         if let sequence = value.sequence { rows.append(row(defaults, id, on: classes, sequence.rawValue, "n")) }
       }
       rows += TriggerCatalog.dependencies(of: object)
-      guard object.isTable else { continue }
+      rows += Dependencies(of: object, input).rows
+      guard object.isTable || object.partition != nil else { continue }
       for constraint in input.catalog.listedConstraints(of: object) {
         for column in constraint.columns {
           rows.append(row(constraints, constraint.oid, on: classes, oid, column: column + 1, "a"))

@@ -80,7 +80,7 @@ enum InformationSchema {
     var rows: [Row] = []
     let rights = input.rights
     for object in input.visibleObjects where object.isInInformationSchema {
-      let table = input.catalog.shape(of: object)
+      let table = input.catalog.presented(object)
       for (place, column) in table.columns.enumerated() where !column.isHidden && rights.sees(column, of: object) {
         var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
         var defaults: Row = [.null, .null, .null]

@@ -68,7 +68,7 @@ enum InformationSchemaConstraints {
       let order =
         target.map { target in
           key?.referencedIndex.flatMap { target.index(relation: $0) }?.userKeys(of: target).compactMap(\.column)
-            ?? target.userKeyPositions
+            ?? target.declaredKeyPositions
         } ?? []
       return listed.columns.enumerated().map { index, column in
         let place = key.map { (order.firstIndex(of: $0.referencedColumns[index]) ?? 0) + 1 }

@@ -17,6 +17,8 @@ package struct ListedConstraint {
   package var foreignKey: ForeignKey?
   /// The condition of a check.
   package var condition: String?
+  /// The constraint of the table or partition above that it comes from.
+  package var parent: UInt32?
 
   package var oid: UInt32 { table.partIDs[.constraint(name)] ?? 0 }
 
@@ -58,7 +60,14 @@ package struct ListedConstraint {
 }
 
 extension CatalogSnapshot {
-  package func listedConstraints(of table: TableDescriptor) -> [ListedConstraint] {
+  /// - Parameter object: a table or a partition; as the catalog holds it, or presented.
+  package func listedConstraints(of object: TableDescriptor) -> [ListedConstraint] {
+    let object = tables[object.id] ?? object
+    let listed = constraints(of: presented(object))
+    return object.partition == nil ? listed : listed.map { placed($0, of: object) }
+  }
+
+  private func constraints(of table: TableDescriptor) -> [ListedConstraint] {
     var constraints = table.checks.map { check in
       ListedConstraint(
         table: table, name: check.name, kind: .check, columns: check.expression.columnsUsed.sorted(),

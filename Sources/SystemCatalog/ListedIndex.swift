@@ -11,6 +11,14 @@ package struct ListedIndex {
   package var oid: UInt32
   package var hashColumnCount: Int
   package var tablespace: TableID
+  /// Whether its table has partitions instead of rows.
+  package var isPartitioned = false
+  /// The index that it is a partition of.
+  package var parent: UInt32?
+  /// False while a partition has no index that belongs to it.
+  package var coversPartitions = true
+  /// Of that of a partition.
+  var comment: String?
 
   package var name: String { index?.name ?? table.primaryKey.constraintName }
   package var includes: [Int] { index?.includes ?? [] }
@@ -41,7 +49,8 @@ package struct ListedIndex {
           nullsFirst: $0.nullsFirst)
       }
     }
-    return table.primaryKey.columns.filter { $0.column != table.partitionPosition }.map { key in
+    let stored = table.primaryKey.columns
+    return table.declaredKeyPositions.compactMap { position in stored.first { $0.column == position } }.map { key in
       let column = table.columns[key.column]
       return Key(
         column: key.column, type: column.type, sql: Deparser.quoted(column.name), isDescending: key.descending,
@@ -51,10 +60,12 @@ package struct ListedIndex {
 
   /// As `pg_get_indexdef`. PostgreSQL has no word for the columns that are hashed: they have YugabyteDB's.
   /// - Parameter tableName: nil for the full one.
-  package func definition(isPretty: Bool = false, tableName: String? = nil) -> String {
+  /// - Parameter showsHash: false for a text that PostgreSQL has to read.
+  package func definition(isPretty: Bool = false, tableName: String? = nil, showsHash: Bool = true) -> String {
     var text = "CREATE \(isUnique ? "UNIQUE " : "")INDEX \(Deparser.quoted(name)) ON "
+    if isPartitioned, !isPretty { text += "ONLY " }
     text += tableName ?? "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
-    text += " " + shape(isPretty: isPretty)
+    text += " " + shape(isPretty: isPretty, showsHash: showsHash)
     if let predicate = index?.predicate {
       text += " WHERE \(isPretty ? predicate.sql.pretty : predicate.sql)"
     }
@@ -62,7 +73,8 @@ package struct ListedIndex {
   }
 
   /// From `USING` to the storage parameters.
-  func shape(isPretty: Bool, withOperators: Bool = false) -> String {
+  func shape(isPretty: Bool, withOperators: Bool = false, showsHash: Bool = true) -> String {
+    let hashedCount = showsHash && (index != nil || table.keyLayout.declaredKey.isEmpty) ? hashColumnCount : 0
     func shown(_ options: [String]) -> String {
       let pairs = options.map { $0.split(separator: "=", maxSplits: 1).map(String.init) }
       return
@@ -77,7 +89,7 @@ package struct ListedIndex {
       {
         text += " " + named.name + (usage.options.isEmpty ? "" : " " + shown(usage.options))
       }
-      text += place < hashColumnCount ? " HASH" : key.order
+      text += place < hashedCount ? " HASH" : key.order
       if withOperators, let name = usage?.exclusionOperator { text += " WITH " + name }
       return text
     }
@@ -92,7 +104,14 @@ package struct ListedIndex {
 }
 
 extension CatalogSnapshot {
-  package func listedIndexes(of table: TableDescriptor) -> [ListedIndex] {
+  /// - Parameter object: a table or a partition; as the catalog holds it, or presented.
+  package func listedIndexes(of object: TableDescriptor) -> [ListedIndex] {
+    let object = tables[object.id] ?? object
+    let listed = indexes(of: presented(object))
+    return object.partition == nil && object.partitioning == nil ? listed : listed.map { placed($0, of: object) }
+  }
+
+  private func indexes(of table: TableDescriptor) -> [ListedIndex] {
     let secondary = table.indexes.map { index in
       ListedIndex(
         table: table, index: index, oid: index.relation.rawValue,
@@ -106,5 +125,5 @@ extension CatalogSnapshot {
     return [key] + secondary
   }
 
-  package var listedIndexes: [ListedIndex] { sortedTables.flatMap { listedIndexes(of: $0) } }
+  package var listedIndexes: [ListedIndex] { presentedTables.flatMap { listedIndexes(of: $0) } }
 }

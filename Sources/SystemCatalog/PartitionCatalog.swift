@@ -9,10 +9,11 @@ enum PartitionCatalog {
 
   static let inherits = VirtualTable("pg_inherits", ["inhrelid", "inhparent", "inhseqno", "inhdetachpending"]) {
     input in
-    input.catalog.sortedObjects.compactMap { object in
-      object.partition.map {
-        [.oid(object.id.rawValue), .oid(($0.parent ?? $0.table).rawValue), .int4(1), .bool(false)]
-      }
+    input.catalog.sortedObjects.flatMap { object -> [Row] in
+      guard let partition = object.partition else { return [] }
+      var pairs: [(UInt32, UInt32)] = [(object.id.rawValue, (partition.parent ?? partition.table).rawValue)]
+      pairs += input.catalog.listedIndexes(of: object).compactMap { index in index.parent.map { (index.oid, $0) } }
+      return pairs.map { [.oid($0.0), .oid($0.1), .int4(1), .bool(false)] }
     }
   }
 
@@ -26,7 +27,7 @@ enum PartitionCatalog {
       else { return nil }
       let own = catalog.partitions(of: table).filter { $0.partition?.parent == object.partition.map { _ in object.id } }
       let others = own.first { $0.partition?.condition == nil }
-      let numbers = table.positions(of: partitioning).map { Datum.int2(Int16(clamping: $0 + 1)) }
+      let numbers = catalog.columns(of: object).positions(of: partitioning).map { Datum.int2(Int16(clamping: $0 + 1)) }
       return [
         .oid(object.id.rawValue), .text(partitioning.strategy.letter), .int2(Int16(clamping: numbers.count)),
         .oid(others?.id.rawValue ?? 0), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),

@@ -46,9 +46,12 @@ enum RelationCatalog {
       hasIndex: Bool = false, checkCount: Int = 0, isView: Bool = false, hasForeignKeys: Bool = false,
       rowCount: Double = -1, partitionBound: String? = nil
     ) -> Row {
-      [
+      // A dump says it in its own way (`DumpedSharding`).
+      let isListed = catalog.tablespaces[tablespace]?.name != TablespaceDescriptor.referenceName
+      return [
         .oid(method), .oid(type), .oid(file),
-        .oid(tablespace == TablespaceDescriptor.clusterID ? 0 : tablespace.rawValue), .float4(Float(rowCount)),
+        .oid(tablespace != TablespaceDescriptor.clusterID && isListed ? tablespace.rawValue : 0),
+        .float4(Float(rowCount)),
         .bool(hasIndex),
         .int2(Int16(clamping: checkCount)), .bool(isView), .bool(hasForeignKeys), .bool(partitionBound != nil),
         partitionBound.map { .text($0) } ?? .null,
@@ -67,8 +70,20 @@ enum RelationCatalog {
         for place in first..<rows.count { rows[place][5] = object.ownerOID }
         if first < rows.count { rows[first] += [input.acl(object.access.grants)] + object.listedTraits }
       }
+      func addIndexes() {
+        for index in catalog.listedIndexes(of: object) {
+          let kind = index.isPartitioned ? "I" : "i"
+          let method: UInt32 = (index.index?.method?.name ?? .btree).listed.oid
+          var own =
+            row(index.oid, index.name, object.schema, kind, index.keys.count + index.includes.count)
+            + rest(method: method, file: index.oid, tablespace: index.tablespace)
+          own[18] = .bool(index.parent != nil)
+          rows.append(own)
+        }
+      }
       switch object.kind {
       case .table, .materializedView:
+        let object = catalog.presented(object)
         // Foreign keys are triggers in PostgreSQL.
         let kind = object.isMaterializedView ? "m" : object.partitioning == nil ? "r" : "p"
         var own = row(oid, object.name, object.schema, kind, object.lastVisibleNumber)
@@ -82,13 +97,7 @@ enum RelationCatalog {
               isView: object.isMaterializedView,
               hasForeignKeys: catalog.hasTriggers(object),
               rowCount: catalog.statistics(of: object)?.rowCount ?? -1))
-        for index in catalog.listedIndexes(of: object) {
-          rows.append(
-            row(index.oid, index.name, object.schema, "i", index.keys.count + index.includes.count)
-              + rest(
-                method: (index.index?.method?.name ?? .btree).listed.oid, file: index.oid, tablespace: index.tablespace)
-          )
-        }
+        addIndexes()
       case .view:
         rows.append(
           row(oid, object.name, object.schema, "v", object.columns.count)
@@ -101,13 +110,17 @@ enum RelationCatalog {
         let outer = partition.parent.flatMap { catalog.tables[$0]?.partition?.partitioning } ?? table.partitioning
         let key = outer.map { table.positions(of: $0) } ?? []
         let kind = partition.partitioning == nil ? "r" : "p"
+        let shown = catalog.presented(object)
         var own = row(oid, object.name, object.schema, kind, table.lastVisibleNumber)
-        own[8] = .text("d")
+        own[8] = object.listedReplicaIdentity
         rows.append(
           own
             + rest(
               method: 2, type: type, file: oid, tablespace: object.tablespace,
+              hasIndex: shown.hasUserKey || !shown.indexes.isEmpty, checkCount: shown.checks.count,
+              hasForeignKeys: !shown.foreignKeys.isEmpty || !catalog.referencing(table.id).isEmpty,
               partitionBound: partition.shownBound(key.map { table.columns[$0].type })))
+        addIndexes()
       case .schema, .enumeration, .domain, .function, .shared: break
       }
     }
@@ -119,7 +132,7 @@ enum RelationCatalog {
     [
       "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
       "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
-      "atthasmissing", "attidentity", "attgenerated", "attisdropped", "attacl",
+      "atthasmissing", "attidentity", "attgenerated", "attisdropped", "attacl", "attinhcount",
     ]
   ) { input in
     func row(
@@ -149,7 +162,7 @@ enum RelationCatalog {
       }
     }
     for object in input.chosen ?? input.catalog.sortedObjects {
-      let table = input.catalog.shape(of: object)
+      let table = input.catalog.presented(object)
       for (place, column) in table.columns.enumerated() where column.isListed {
         var (identity, generated) = ("", "")
         if case .identity(let always, _)? = column.defaultValue { identity = always ? "a" : "d" }
@@ -166,9 +179,10 @@ enum RelationCatalog {
           // The modifier is the domain's.
           made[5] = .int4(-1)
         }
+        if object.partition != nil { made[13] = .bool(false) }
         // A dropped column is there, without a type.
         if column.isHidden { made[2] = .oid(0) }
-        rows.append(made + [input.acl(object.access.columns[column.id])])
+        rows.append(made + [input.acl(object.access.columns[column.id]), .int4(object.partition == nil ? 0 : 1)])
       }
       if object.isTable || object.partition != nil || object.sequence != nil {
         for (place, column) in systemColumns.enumerated() {
@@ -176,13 +190,13 @@ enum RelationCatalog {
           rows.append(row(object.id.rawValue, column.name, type, -1 - place, isNotNull: true))
         }
       }
-      for index in object.isTable ? input.catalog.listedIndexes(of: object) : [] {
+      for index in table.isTable ? input.catalog.listedIndexes(of: object) : [] {
         for (place, key) in index.keys.enumerated() {
-          let name = key.column.map { object.columns[$0].name } ?? "expr"
+          let name = key.column.map { table.columns[$0].name } ?? "expr"
           rows.append(row(index.oid, name, key.type, place + 1))
         }
         for (place, position) in index.includes.enumerated() {
-          let column = object.columns[position]
+          let column = table.columns[position]
           rows.append(row(index.oid, column.name, column.type, index.keys.count + place + 1))
         }
       }
@@ -212,11 +226,25 @@ enum RelationCatalog {
     }
   }
 
-  static let descriptions = VirtualTable(
+  static let descriptions = DumpedSharding.added(to: comments)
+
+  private static let comments = VirtualTable(
     "pg_description", ["objoid", "classoid", "objsubid", "description"]
   ) { input in
     input.catalog.sortedObjects.flatMap { object in
-      object.listedComments.map { [.oid($0.oid), .oid($0.relation), .int4($0.column), .text($0.text)] }
+      var listed = input.catalog.presented(object).listedComments
+      // PostgreSQL's has this from the start, and a dump would say that it was taken away.
+      if object.id == TableDescriptor.publicSchema.id, object.version == 1, listed.isEmpty {
+        listed = [ListedComment(oid: object.id.rawValue, relation: 2615, text: "standard public schema")]
+      }
+      for index in object.isTable || object.partition != nil ? input.catalog.listedIndexes(of: object) : [] {
+        let comment =
+          index.index == nil ? nil : index.comment ?? input.catalog.tables[TableID(index.oid)]?.comments[.whole]
+        if let comment { listed.append(ListedComment(oid: index.oid, relation: 1259, text: comment)) }
+      }
+      return listed.map { comment -> Row in
+        [.oid(comment.oid), .oid(comment.relation), .int4(comment.column), .text(comment.text)]
+      }
     }
   }
 
@@ -241,7 +269,7 @@ extension CatalogSnapshot {
   /// The rows of `pg_attrdef` for a table or a partition. `number` is the column's.
   func listedDefaults(of object: TableDescriptor) -> [(oid: UInt32, number: Int, value: DefaultValue)] {
     guard object.isTable || object.partition != nil else { return [] }
-    return shape(of: object).columns.enumerated().compactMap { place, column in
+    return columns(of: object).columns.enumerated().compactMap { place, column in
       guard !column.isHidden, let value = column.defaultValue, value.isListed else { return nil }
       // No id is allocated for the defaults of a partition: theirs follow from its own, in the upper half of all ids.
       let derived = 1 << 31 | (object.id.rawValue &* 1_024 &+ UInt32(place))
@@ -328,7 +356,7 @@ extension TableDescriptor {
         listed += partIDs[part].map { [ListedComment(oid: $0, relation: classes, text: text)] } ?? []
       case .policy: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: PolicyCatalog.oid, text: text))
       case .trigger: listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: TriggerCatalog.classID, text: text))
-      case .constraint:
+      case .constraint(let name) where !isTable || constraintNames.contains(name):
         listed.append(ListedComment(oid: partIDs[part] ?? 0, relation: constraints, text: text))
       default: break
       }

@@ -154,7 +154,7 @@ extension VirtualTables.Input {
     return catalog.sortedObjects.filter { rights.owns($0) || rights.has($0.accessClass.privileges, onAnyColumnOf: $0) }
   }
 
-  var visibleTables: [TableDescriptor] { visibleObjects.filter(\.isTable) }
+  var visibleTables: [TableDescriptor] { visibleObjects.map(catalog.presented).filter(\.isTable) }
 
   var visibleConstraints: [ListedConstraint] { visibleTables.flatMap { catalog.listedConstraints(of: $0) } }
 }

@@ -71,7 +71,7 @@ package enum ServerCatalog {
       "schemaname", "tablename", "tableowner", "tablespace", "hasindexes", "hasrules", "hastriggers", "rowsecurity",
     ]
   ) { input in
-    input.catalog.sortedTables.filter { !$0.isMaterializedView }.map { table in
+    input.catalog.presentedTables.filter { !$0.isMaterializedView }.map { table in
       [
         .text(table.schema), .text(table.name), input.ownerName(of: table),
         tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),

@@ -88,6 +88,10 @@ package struct ReferencingRows {
 
   /// What holds for just these rows.
   package var condition: Expression {
+    key.scope.map { .and([$0.condition(on: child), hasKey]) } ?? hasKey
+  }
+
+  private var hasKey: Expression {
     guard key.columns.count == 1 else {
       let conditions = keys.map { condition(of: $0) }
       return conditions.count == 1 ? conditions[0] : .or(conditions)
@@ -121,7 +125,7 @@ package struct ReferencingRows {
   package func path(in catalog: CatalogSnapshot) throws(SQLError) -> Path {
     let own = covered(child.userKeyPositions.map { Optional($0) })
     var best: (index: IndexDescriptor, relation: TableDescriptor, columns: [Int])?
-    for index in child.indexes where index.state.isReadable && index.predicate == nil && !index.isInverted {
+    for index in child.indexes where index.state.isReadable && !index.isInverted && hasAllRows(index) {
       guard let relation = catalog.tables[index.relation] else { continue }
       let columns = covered(index.userKeys(of: child).map(\.column))
       guard columns.count >= max(1, relation.primaryKey.hashColumnCount) else { continue }
@@ -130,7 +134,7 @@ package struct ReferencingRows {
     if own.count >= max(1, child.primaryKey.hashColumnCount), own.count >= best?.columns.count ?? 0 {
       return .ranges(try ranges(of: child, own, in: catalog))
     }
-    guard let best else { return .ranges([child.wholeRange]) }
+    guard let best else { return .ranges([child.range(of: key.scope)]) }
     let layout = best.index.layout(of: child)
     let projection = layout.primaryKeyPositions.map { Expression.column($0, layout.columns[$0].type) }
     return .index(
@@ -139,6 +143,12 @@ package struct ReferencingRows {
         selection: .ranges(try ranges(of: best.relation, best.columns, in: catalog)),
         pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false),
       of: child)
+  }
+
+  /// Whether each row that has to keep the foreign key has an entry.
+  private func hasAllRows(_ index: IndexDescriptor) -> Bool {
+    guard let scope = child.scope(of: index) else { return index.predicate == nil }
+    return child.ownPredicate(of: index) == nil && key.scope?.numbers.allSatisfy(scope.numbers.contains) ?? false
   }
 
   /// How many of some leading key columns the foreign key gives values for: for each, its place in the foreign key.
@@ -155,7 +165,8 @@ package struct ReferencingRows {
     of relation: TableDescriptor, _ places: [Int], in catalog: CatalogSnapshot
   ) throws(SQLError) -> [KeyRange] {
     // Rows with the same values may be in any partition.
-    let partitions = catalog.partitions(of: child).compactMap(\.partition).map { [Datum.int2($0.number)] }
+    let partitions = catalog.partitions(of: child).compactMap(\.partition?.number)
+      .filter { key.scope?.numbers.contains($0) ?? true }.map { [Datum.int2($0)] }
     var ranges: [KeyRange] = []
     for lead in child.partitioning == nil ? [[]] : partitions {
       for gone in keys {

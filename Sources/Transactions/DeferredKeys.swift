@@ -188,7 +188,10 @@ extension DependentWrites {
       guard let child = catalog.tables[name.table], let key = child.foreignKeys.first(where: { $0.name == name.name }),
         let table = catalog.tables[key.referencedTable]
       else { continue }
-      var keys = try ReferencedKeys(of: key, on: child, in: catalog)
+      // The values are known without their partitions. The search for rows that have them goes by the scope.
+      var unlimited = key
+      unlimited.scope = nil
+      var keys = try ReferencedKeys(of: unlimited, on: child, in: catalog)
       for value in values { try keys.add(child.row(key, value.values)) }
       guard let read = keys.read else { continue }
       let absent = try keys.absent(from: try await rows(of: read, locking: ReferencedKeys.locking))

@@ -255,7 +255,7 @@ package struct DependentWrites: Sendable {
       var keys = try ReferencedKeys(of: key, on: table, in: catalog)
       for change in changes {
         guard let new = change.new else { continue }
-        if let old = change.old, old.isEqual(to: new, at: key.columns) { continue }
+        if let old = change.old, key.isKept(from: old, to: new, of: table) { continue }
         try keys.add(new)
       }
       guard let read = keys.read else { continue }

@@ -27,6 +27,15 @@ extension GatewayTransaction {
 
   package func takeSnapshot() async throws(SQLError) { _ = try await snapshot() }
 
+  package func exportSnapshot() async throws(SQLError) -> HybridTime {
+    let (time, scope) = try await snapshot()
+    guard scope == nil else {
+      throw SQLError(
+        .featureNotSupported, "the snapshot of one region cannot be exported", hint: "Turn apus.home_region_only off.")
+    }
+    return time
+  }
+
   /// The time of a read or a search: that of the statement's snapshot, or in `REPEATABLE READ` and above the transaction's.
   /// - Parameter selections: one for each tablet.
   /// - Returns: nil where a `READ COMMITTED` statement looks at one tablet only, whose leader then chooses the time.

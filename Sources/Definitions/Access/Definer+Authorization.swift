@@ -111,7 +111,7 @@ extension Definer {
       constraints = column.constraints
     case .setType(_, let type, _, _): try requireUsage(of: type)
     case .setTablespace(let name): try requireTablespace(name)
-    case .attachPartition(let relation, _): try requireOwnership(of: relation)
+    case .attachPartition(let relation, _), .attachIndex(let relation): try requireOwnership(of: relation)
     case .skipForeignKeys where !table.foreignKeys.isEmpty || !catalog.referencing(table.id).isEmpty:
       try rights.requireSuperuser(to: "enable or disable the checks of foreign keys")
     default: break
@@ -159,7 +159,7 @@ extension Definer {
   private func named(_ relation: RelationSyntax) throws(SQLError) -> TableDescriptor? {
     let context = bindingContext()
     try context.requireUsage(ofSchema: relation.schema)
-    return context.object(relation) ?? primaryKeyTable(relation)
+    return partitionIndex(relation)?.partition ?? context.object(relation) ?? primaryKeyTable(relation)
   }
 
   private func named(_ name: FunctionNameSyntax) throws(SQLError) -> TableDescriptor? {

@@ -40,7 +40,9 @@ package struct IndexFill: Sendable {
       }
     }
     let maker = IndexEntries(of: index, on: table)
-    var scan = WholeScan(of: table, positions: index.columnsUsed(of: table), in: transaction, deadline: deadline)
+    var scan = WholeScan(
+      of: table, positions: index.columnsUsed(of: table), scope: table.scope(of: index), in: transaction,
+      deadline: deadline)
     while let count = try await scan.next({ row throws(SQLError) in
       for entry in try maker.entries(for: row) { try writer.add(entry) }
     }) {

@@ -180,6 +180,7 @@ package final class TableLoad: Sendable {
     var (checked, values): (Set<[UInt8]>, ByteWriter) = ([], ByteWriter())
     var rows: [Row] = []
     while try await scan.next({ row in
+      guard key.applies(to: row, of: table) else { return }
       values.bytes.removeAll(keepingCapacity: true)
       for position in key.columns { values.write(row[position]) }
       if checked.insert(values.bytes).inserted { rows.append(row) }

@@ -15,12 +15,16 @@ package struct WholeScan {
   private var rest: KeyRange
 
   /// - Parameter positions: of the columns; those of the primary key come with them.
-  package init(of table: TableDescriptor, positions: Set<Int>, in transaction: any Transaction, deadline: Deadline?) {
+  /// - Parameter scope: the partitions whose rows are needed; others may come with them.
+  package init(
+    of table: TableDescriptor, positions: Set<Int>, scope: PartitionScope? = nil, in transaction: any Transaction,
+    deadline: Deadline?
+  ) {
     self.table = table
     self.positions = positions.union(table.keyPositions).sorted()
     self.transaction = transaction
     self.deadline = deadline
-    rest = table.wholeRange
+    rest = table.range(of: scope)
   }
 
   /// Calls `body` with each row of the next batch. The other columns are NULL.

@@ -318,16 +318,18 @@ package struct PlanDescriber {
     let type = isIndexOnly ? "Index Only Scan" : "Index Scan"
     let selection = selection(of: path.keys, path.relation)
     let entries = deparser(verbatim: path.relation.columns.map { shownColumn($0.name, of: path) })
+    let read = PartitionsRead(of: path.table, by: path.keys, executor)
+    let index = read.name(ofIndex: path.index.name)
     var node = ExplainNode(
-      title: "\(type) using \(Deparser.quoted(path.index.name)) on \(shownName(path.table))",
+      title: "\(type) using \(Deparser.quoted(index)) on \(shownName(read.relation))",
       members: [
-        ("Node Type", type), ("Scan Direction", "Forward"), ("Index Name", path.index.name),
-        ("Relation Name", path.table.name), ("Alias", path.table.name),
+        ("Node Type", type), ("Scan Direction", "Forward"), ("Index Name", index),
+        ("Relation Name", read.relation.name), ("Alias", path.table.name),
       ],
       rows: 0, width: width(of: path.table))
     let terms = path.termCondition?.conjuncts.map { deparser(path.table.columns.map(\.name)).text($0) }
     let conditions = terms ?? (path.keys.isWhole ? [] : conditions(of: path.keys, path.relation, entries))
-    if !conditions.isEmpty { node.details.append(.init(name: "Index Cond", value: .text(conditions.shown))) }
+    node.details += read.details(conditions: conditions, areOfKey: terms == nil) { $0.shown }
     if isIndexOnly {
       node.addFilter("Storage Filter", filter, besides: conditions, entries)
     } else {
@@ -367,26 +369,28 @@ package struct PlanDescriber {
   private func scan(_ table: TableDescriptor, _ keys: KeyPlan, filter: Expression?, isOrdered: Bool = false)
     -> ExplainNode
   {
-    let name = shownName(table)
+    let read = PartitionsRead(of: table, by: keys, executor)
+    let (name, index) = (shownName(read.relation), read.name(ofIndex: table.primaryKey.constraintName))
     let selection = selection(of: keys, table)
     let deparser = self.deparser(table.columns.map(\.name))
     var node: ExplainNode
     var conditions: [String] = []
-    if !isOrdered, keys.isWhole || selection == .ranges([table.wholeRange]) {
+    if !isOrdered, keys.isWhole || read.isWhole || selection == .ranges([table.wholeRange]) {
+      if read.isWhole { conditions = self.conditions(of: keys, table, deparser) }
       node = ExplainNode(
         title: "Seq Scan on \(name)",
-        members: [("Node Type", "Seq Scan"), ("Relation Name", table.name), ("Alias", table.name)],
+        members: [("Node Type", "Seq Scan"), ("Relation Name", read.relation.name), ("Alias", table.name)],
         rows: 0, width: width(of: table))
     } else {
       conditions = self.conditions(of: keys, table, deparser)
       node = ExplainNode(
-        title: "Index Scan using \(Deparser.quoted(table.primaryKey.constraintName)) on \(name)",
+        title: "Index Scan using \(Deparser.quoted(index)) on \(name)",
         members: [
-          ("Node Type", "Index Scan"), ("Scan Direction", "Forward"), ("Index Name", table.primaryKey.constraintName),
-          ("Relation Name", table.name), ("Alias", table.name),
-        ], details: conditions.isEmpty ? [] : [.init(name: "Index Cond", value: .text(conditions.shown))],
-        rows: 0, width: width(of: table))
+          ("Node Type", "Index Scan"), ("Scan Direction", "Forward"), ("Index Name", index),
+          ("Relation Name", read.relation.name), ("Alias", table.name),
+        ], rows: 0, width: width(of: table))
     }
+    node.details += read.details(conditions: conditions) { $0.shown }
     node.addFilter("Storage Filter", filter, besides: conditions, deparser)
     addReach(of: selection, table, to: &node)
     return node

@@ -32,6 +32,7 @@ package struct Extension: Sendable {
     Extension(
       name: "citext", version: "1.6", comment: "data type for case-insensitive character strings", oids: 15_500..<15_600
     ),
+    Extension(name: "citus", version: "12.1-1", comment: "distributed and reference tables", schema: "pg_catalog"),
     Extension(
       name: "hstore", version: "1.8", comment: "data type for storing sets of (key, value) pairs", oids: 15_600..<15_700
     ),

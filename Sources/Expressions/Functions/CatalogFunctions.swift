@@ -15,7 +15,7 @@ extension BuiltinFunction {
     "pg_encoding_to_char", "pg_function_is_visible",
     "pg_get_constraintdef", "pg_get_expr", "pg_get_function_arguments", "pg_get_function_identity_arguments",
     "pg_get_function_result", "pg_get_function_sqlbody", "pg_get_functiondef", "pg_get_indexdef", "pg_get_partkeydef",
-    "pg_get_ruledef",
+    "pg_get_ruledef", "pg_get_partition_constraintdef", "pg_partition_root",
     "pg_get_serial_sequence", "pg_get_statisticsobjdef_columns", "pg_get_triggerdef", "pg_get_userbyid",
     "pg_get_viewdef",
     "pg_has_role", "pg_indexes_size", "pg_opclass_is_visible", "pg_operator_is_visible", "pg_opfamily_is_visible",

@@ -32,6 +32,10 @@ struct PartitionHash {
     case .int2(let integer): return folded(Int64(integer))
     case .int4(let integer): return folded(Int64(integer))
     case .int8(let integer): return folded(integer)
+    case .date(let days): return folded(Int64(days))
+    case .timestamp(let instant), .timestampTZ(let instant), .time(let instant): return folded(instant)
+    case .bool(let truth): return folded(truth ? 1 : 0)
+    case .bytes(let bytes): return bytes
     case .text(let text): return Array(text.utf8)
     case .uuid(let id):
       return [id.high, id.low].flatMap { half in (0..<8).map { UInt8(truncatingIfNeeded: half >> (56 - 8 * $0)) } }

@@ -53,8 +53,14 @@ extension FunctionCatalog.Tables {
           ]
         })
     }
-    // There are no partitions.
-    rows("pg_partition_ancestors") { _, _, _ in .none }
+    // The catalog gives the values of all rows in one array.
+    for (name, width) in [("pg_partition_ancestors", 1), ("pg_partition_tree", 4)] {
+      rows(Routine(name: name)) { (values, _, context) throws(SQLError) in
+        guard case .array(let array)? = try context.settings.names?.value(of: name, values) else { return .none }
+        let all = array.elements
+        return FunctionRows(stride(from: 0, to: all.count, by: width).map { Array(all[$0...].prefix(width)) })
+      }
+    }
     rows("text_to_table", "text_to_table_null") { (values, _, _) throws(SQLError) in
       FunctionRows(column: try splitText(values) ?? [])
     }

@@ -9,7 +9,7 @@ extension BindingContext {
   /// A partition as a view of its table.
   package func view(of object: TableDescriptor, _ partition: Partition) -> (TableDescriptor, ViewDefinition)? {
     guard let table = catalog.tables[partition.table] else { return nil }
-    var columns = table.visibleColumns
+    var columns = table.visiblePositions(in: object).map { table.columns[$0] }
     var items = columns.map { "t.\(Deparser.quoted($0.name))" }
     if table.column(named: "tableoid") == nil {
       items.append(partition.partitioning == nil ? "'\(object.id.rawValue)'::oid" : "t.tableoid")
@@ -66,7 +66,29 @@ extension BindingContext {
   }
 }
 
+extension StatementBinder {
+  /// What the stars of RETURNING stand for, with the columns of a partition in its own order.
+  func inWrittenOrder(_ items: [TargetSyntax], of table: TableDescriptor?, _ scopes: Scopes) -> [TargetSyntax] {
+    guard let table, writtenPartition?.partition?.columnOrder.isEmpty == false,
+      let target = scopes.list.firstIndex(where: { $0.columns.first?.tableOID == table.id.rawValue })
+    else { return items }
+    let (stored, own) = (table.visiblePositions(in: nil), table.visiblePositions(in: writtenPartition))
+    return items.map { item in
+      guard case .starColumn(target, let position, _, let at) = item.value, let place = stored.firstIndex(of: position)
+      else { return item }
+      let name = table.columns[own[place]].name
+      return TargetSyntax(
+        name: name, value: .starColumn(scope: target, position: own[place], name: name, at: at), location: at)
+    }
+  }
+}
+
 extension TableDescriptor {
+  /// The positions of what `*` stands for in the table, or in one of its partitions.
+  package func visiblePositions(in object: TableDescriptor?) -> [Int] {
+    (object?.partition?.positions(of: self) ?? Array(columns.indices)).filter { !columns[$0].isHidden }
+  }
+
   /// Has a check refuse rows that do not belong to a partition, which has those of these numbers.
   package mutating func requireRows(of object: TableDescriptor, _ numbers: [Int16]) {
     guard let position = partitionPosition else { return }

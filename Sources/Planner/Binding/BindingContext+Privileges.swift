@@ -139,7 +139,7 @@ extension BindingContext {
     case .insert(let insert):
       guard let object = target(insert.relation) else { return }
       let given = insert.source.map { $0.values.first?.count ?? $0.columnCount ?? .max } ?? 0
-      let all = catalog.shape(of: object).visibleColumns.prefix(given).map(\.name)
+      let all = catalog.columns(of: object).visibleColumns.prefix(given).map(\.name)
       authorize(.insert, on: insert.columns.isEmpty ? all : insert.columns.compactMap(\.name), of: object)
       if let set = insert.onConflict?.assignments { authorize(.update, on: set.compactMap(\.name), of: object) }
     case .update(let update):

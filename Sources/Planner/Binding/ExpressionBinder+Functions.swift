@@ -231,6 +231,7 @@ extension ExpressionBinder {
       named.arguments.insert(.cast(.constant(.string(role), at: nil), type, at: nil), at: 0)
       return try function(named)
     }
+    if let distribution = try distributionFunction(name, call) { return distribution }
     if let monitoring = try monitoringFunction(name, call) { return monitoring }
     if let fact = SessionFact(rawValue: name), count == 0 { return try slot(.fact(fact), fact.type, call) }
     switch (name, count) {
@@ -248,6 +249,7 @@ extension ExpressionBinder {
     case ("pg_my_temp_schema", 0):
       let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
       return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))
+    case ("pg_export_snapshot", 0): return try slot(.exportSnapshot, .text, call)
     case ("pg_is_in_recovery", 0): return .constant(.bool(false), .boolean)
     case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
     case ("pg_sleep", 1):

@@ -92,16 +92,19 @@ package struct GroupingBinder {
   /// - Parameters:
   ///   - offset: the place of the table's first column.
   ///   - primaryKey: positions in the table.
-  mutating func addDependentKeys(at offset: Int, primaryKey: [Int], types: [SQLType]) {
+  /// - Returns: whether the query needs the key for that.
+  mutating func addDependentKeys(at offset: Int, primaryKey: [Int], types: [SQLType]) -> Bool {
     let common = keys.indices.filter { place in sets?.sets.allSatisfy { $0.contains(place) } ?? true }
     let keyColumns = Set(common.compactMap { if case .column(let index, _) = keys[$0] { index } else { nil } })
-    guard !primaryKey.isEmpty, keyColumns.isSuperset(of: primaryKey.map { $0 + offset }) else { return }
+    guard !primaryKey.isEmpty, keyColumns.isSuperset(of: primaryKey.map { $0 + offset }) else { return false }
+    let count = keys.count
     let columns = offset..<offset + types.count
     for column in ungrouped where columns.contains(column.index) {
       if keys.contains(where: { $0.isSame(as: .column(column.index, .unknown)) }) { continue }
       keys.append(.column(column.index, types[column.index - offset]))
     }
     ungrouped.removeAll { columns.contains($0.index) }
+    return keys.count > count
   }
 
   func checkAllGrouped() throws(SQLError) {

@@ -62,11 +62,19 @@ extension StatementBinder {
   ) throws(SQLError) -> ConflictArbiter {
     let indexes = table.indexes.filter { ($0.isUnique || $0.isExclusion) && $0.state.isReadable }
     if let name = syntax.constraint {
-      if table.hasUserKey, name == table.primaryKey.constraintName {
+      let held = writtenPartition.flatMap { object in
+        context.catalog.parts(ofPartition: object).first { $0.part.name == name && $0.part.state != .missing }
+      }
+      let source = held?.part.source ?? name
+      if table.hasUserKey, source == table.primaryKey.constraintName {
         for position in table.userKeyPositions { context.authorize(reading: scope.columns[position]) }
         return ConflictArbiter(hasPrimaryKey: true, indexes: [], isNamed: true)
       }
-      guard let index = indexes.first(where: { $0.isConstraint && $0.name == name }) else {
+      let named = indexes.first { index in
+        index.name == source
+          && (held.map { $0.part.role != .index } ?? (index.isConstraint && table.scope(of: index) == nil))
+      }
+      guard let index = named else {
         throw SQLError(
           .undefinedObject, "constraint \"\(name)\" for table \"\(table.name)\" does not exist", at: nil)
       }
@@ -93,8 +101,12 @@ extension StatementBinder {
     binder.rowsAreMany = true
     var keys: [Expression] = []
     for element in elements { keys.append(try binder.bind(element)) }
-    let condition = try syntax.predicate.map { condition throws(SQLError) in try binder.bindCondition(condition) }
+    var condition = try syntax.predicate.map { condition throws(SQLError) in try binder.bindCondition(condition) }
     absorb(binder)
+    if let writtenPartition {
+      let own = PartitionScope(of: writtenPartition, in: context.catalog).condition(on: table)
+      condition = Expression.conjunction((condition?.conjuncts ?? []) + [own])
+    }
     func isMeant(_ others: [Expression]) -> Bool {
       others.allSatisfy { other in keys.contains { $0.isSame(as: other) } }
         && keys.allSatisfy { key in others.contains { $0.isSame(as: key) } }

@@ -22,7 +22,7 @@ extension StatementBinder {
     binder.rowsAreMany = true
     var expressions: [Expression] = []
     var columns: [ResultColumn] = []
-    for item in try expandStars(items, scopes) {
+    for item in inWrittenOrder(try expandStars(items, scopes), of: changed.first, scopes) {
       let bound = try binder.bind(item.value)
       expressions.append(bound)
       columns.append(resultColumn(item, bound, scopes))

@@ -125,7 +125,9 @@ extension StatementBinder {
     let shape: SelectPlan.Shape
     if var grouping = binder.grouping {
       for (offset, table) in source.keyedTables {
-        grouping.addDependentKeys(at: offset, primaryKey: table.immediateKeyPositions ?? [], types: table.types)
+        if grouping.addDependentKeys(at: offset, primaryKey: table.immediateKeyPositions ?? [], types: table.types) {
+          context.names?.note(groupedByKey: table.id)
+        }
       }
       try grouping.checkAllGrouped()
       shape = .grouped(

@@ -54,7 +54,7 @@ extension StatementBinder {
   /// The positions of the columns that are given values.
   func insertTargets(_ syntax: InsertSyntax, _ table: TableDescriptor) throws(SQLError) -> [Int] {
     if syntax.columns.isEmpty {
-      let all = table.columns.indices.filter { !table.columns[$0].isHidden }
+      let all = table.visiblePositions(in: writtenPartition)
       for position in all { context.names?.note(read: table.columns[position].name, of: table.id) }
       return all
     }

@@ -29,7 +29,7 @@ package struct StatementBinder {
   var written = WrittenRelation()
   /// The partition that an UPDATE names, in whose place its table is.
   var updatedPartition: TableDescriptor?
-  /// The partition that an INSERT or UPDATE names: its defaults apply.
+  /// The partition that a change names: its defaults and its order of columns apply.
   var writtenPartition: TableDescriptor?
   /// The view that the statement changes through an `INSTEAD OF` trigger.
   var triggeredView: TableID?
@@ -148,6 +148,8 @@ package struct StatementBinder {
       if let partition {
         delete.filter = context.condition(of: partition, and: delete.filter, on: delete.relation)
       }
+      writtenPartition = partition
+      defer { writtenPartition = nil }
       return try bindDelete(delete)
     case .unsupported(let what, let hint): throw .unsupported(what, hint: hint)
     case .merge: throw SQLError(.featureNotSupported, "MERGE not supported in WITH query")

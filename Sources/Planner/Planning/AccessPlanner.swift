@@ -64,7 +64,8 @@ struct AccessPlanner {
     let given = byAddress.isEmpty ? given : Expression.conjunction(byAddress + (given?.conjuncts ?? []))
     let condition = PartitionPruning(table: table, catalog: catalog)(given)
     let (single, merit) = best(for: condition, isSorted: isSorted, covers: covers)
-    return union(for: condition, narrowerThan: merit) ?? single
+    return union(for: condition, narrowerThan: merit) ?? union(for: byPartition(condition), narrowerThan: merit)
+      ?? single
   }
 
   /// The rows of each branch of an OR by a way of its own; nil unless every branch has a narrower way than the whole condition.
@@ -192,7 +193,8 @@ struct AccessPlanner {
   /// Whether every row that the condition lets through has an entry: the predicate's parts are parts of the condition,
   /// or say that a column is not NULL that a comparison of the condition needs.
   func impliesPredicate(of index: IndexDescriptor, _ condition: Expression?) -> Bool {
-    guard let predicate = index.predicate?.expression.withoutRecord else { return true }
+    if let scope = table.scope(of: index), !isWithin(scope, condition) { return false }
+    guard let predicate = table.ownPredicate(of: index)?.expression.withoutRecord else { return true }
     let conjuncts = condition?.conjuncts ?? []
     return predicate.conjuncts.allSatisfy { part in
       if conjuncts.contains(where: { $0.isSame(as: part) }) { return true }

@@ -87,6 +87,8 @@ package struct ReadScope {
     case .index(let path):
       keys = path.keys
       if path.others.isEmpty { indexes = [path.relation] }
+      // They may be about other partitions.
+      if table.partitioning != nil { for other in path.others { add(table, other, filter: nil) } }
     }
     let numbers = partitions(of: table, keys, filter: filter)
     for relation in [table] + indexes {

@@ -75,6 +75,7 @@ package final class NameLog: Sendable {
     /// What the text needs without a mark for it.
     fileprivate var needed: Set<TableID> = []
     fileprivate var read: [TableID: TextSet] = [:]
+    fileprivate var grouped: Set<TableID> = []
   }
   private let state = Mutex(Findings())
 
@@ -205,6 +206,11 @@ package final class NameLog: Sendable {
   }
 
   // MARK: - Dependencies
+
+  func note(groupedByKey table: TableID) { state.withLock { _ = $0.grouped.insert(table) } }
+
+  /// The tables whose primary keys let the text read columns that it does not group by.
+  package var groupedTables: [TableID] { findings.grouped.sorted() }
 
   /// The objects that the text names, with the columns that it reads.
   /// - Parameter stored: those of stored SQL that is written again. It keeps its names for columns.

@@ -92,7 +92,7 @@ extension SQLSession {
     let source: TableDescriptor? =
       switch try binder.context.relation(relation) {
       case .table(let table): table
-      case .query(let object, _) where object.partition != nil: binder.context.catalog.shape(of: object)
+      case .query(let object, _) where object.partition != nil: binder.context.catalog.columns(of: object)
       case .query, .view: nil
       }
     if let source {

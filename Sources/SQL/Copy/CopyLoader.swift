@@ -77,7 +77,8 @@ final class CopyLoader {
     table = target
     self.executor = executor
     self.activity = activity
-    let targets = try target.positions(copying: copy.columns)
+    let all = target.visiblePositions(in: partition).filter { [target] in !target.columns[$0].isGenerated }
+    let targets = copy.columns.isEmpty ? all : try target.positions(copying: copy.columns)
     fields = CopyFields(targets, of: table, executor.evaluation, options.encoding)
     try options.requireNamedColumns(among: fields.names)
 

@@ -43,6 +43,7 @@ extension SQLSession {
     }
     _ = try SystemTime.parse(text, now: transaction?.startTime ?? statementTime, settings: settings.format)
     transaction?.readTime = text
+    transaction?.importedSnapshot = nil
   }
 }
 

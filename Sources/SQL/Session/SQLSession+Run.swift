@@ -56,10 +56,14 @@ extension SQLSession {
   /// The names of catalog objects as the session sees them now.
   var names: CatalogNames {
     let (catalog, searchPath, roles) = (catalog, searchPath, (settings.role, settings.sessionRole))
-    if let known = catalogNames, known.catalog === catalog, known.searchPath == searchPath, known.roles == roles {
+    if let known = catalogNames, known.catalog === catalog, known.searchPath == searchPath, known.roles == roles,
+      known.isForDump == settings.isOfDump
+    {
       return known
     }
-    let names = CatalogNames(catalog: catalog, searchPath: searchPath, facts: facts, roles: roles) {
+    let names = CatalogNames(
+      catalog: catalog, searchPath: searchPath, facts: facts, roles: roles, isForDump: settings.isOfDump
+    ) {
       [dataPlane, facts] in
       ServerCatalog.databases(dataPlane, facts)
     }
@@ -447,6 +451,11 @@ extension SQLSession {
       try await setValue(value, of: sequence, isCalled: try await flag(isCalled))
       return .int8(value)
     case .outerColumn: return .null
+    case .exportSnapshot: return .text(try await exportSnapshot())
+    case .distribute(let arguments):
+      var values: [Datum] = []
+      for argument in arguments { values.append(try await evaluate(argument, context)) }
+      return try await distribute(values, in: function, sink: sink)
     case .fact(let fact): return value(of: fact)
     case .cancelBackend(let processID):
       return try await send(.cancel, to: processID, by: rights(in: function), context, sink)

@@ -207,7 +207,9 @@ extension SQLSession {
       isolation: characteristics.level.isolation, isReadOnly: staysReadOnly,
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
     options.isHomeRegionOnly = settings.isHomeRegionOnly
-    if let readTime {
+    if let snapshot = transaction?.importedSnapshot {
+      (options.readTime, options.isReadOnly) = (snapshot, true)
+    } else if let readTime {
       options.readTime = try SystemTime.parse(
         readTime, now: transaction?.startTime ?? statementTime, settings: settings.format)
       options.isReadOnly = true

@@ -114,6 +114,7 @@ extension SQLSession {
 
   private func runSet(_ set: SetSyntax, readTime: String?, sink: any ResultSink) async throws(SQLError) {
     switch set.change {
+    case .value(let values) where set.name == SetSyntax.snapshotName: try await importSnapshot(values.first ?? "")
     case .value(let values):
       let value = try set.text(of: values)
       if set.isLocal { try await warnOutsideBlock("SET LOCAL", sink) }

@@ -55,6 +55,8 @@ final class SessionTransaction {
   var data: (any Transaction)?
   /// `AS OF SYSTEM TIME`, as it was written.
   var readTime: String?
+  /// The same time, where it is that of another transaction's snapshot. It may be later than this one's start.
+  var importedSnapshot: HybridTime?
   /// Whether `data` reads as of a time that `apus.read_staleness` has chosen.
   var isStale = false
   /// A table is newer than that time.

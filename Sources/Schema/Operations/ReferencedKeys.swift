@@ -63,6 +63,7 @@ package struct ReferencedKeys {
   /// The key in `target` that a row refers to; nil where a column is NULL.
   /// - Throws: 23503 where there can be no such key.
   package func documentKey(referredToBy row: Row) throws(SQLError) -> [UInt8]? {
+    guard key.applies(to: row, of: table) else { return nil }
     let nullCount = key.columns.count { row[$0].isNull }
     if nullCount > 0 {
       guard !key.isMatchFull || nullCount == key.columns.count else {

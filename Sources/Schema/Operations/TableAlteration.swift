@@ -93,10 +93,12 @@ extension NewForeignKey {
     guard referencedColumns.allSatisfy(referenced.columns.indices.contains) else {
       throw SQLError(.internalError, "a foreign key names columns that table \"\(referenced.name)\" has not")
     }
-    return ForeignKey(
+    var key = ForeignKey(
       name: name, columns: columns, referencedTable: referenced.id, referencedColumns: referencedColumns,
       referencedIndex: relation, onDelete: onDelete, onUpdate: onUpdate, isMatchFull: isMatchFull,
       isValidated: isValidated, deferral: deferral)
+    key.scope = scope
+    return key
   }
 }
 

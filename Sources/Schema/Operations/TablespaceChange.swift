@@ -19,7 +19,7 @@ package enum TablespaceChange: Sendable {
     let known = catalog.tablespace(named: name)
     let isCluster = name == TablespaceDescriptor.clusterName
     if case .create(let options) = self {
-      guard !name.utf8.starts(with: "pg_".utf8) else {
+      guard !name.utf8.starts(with: "pg_".utf8) || name == TablespaceDescriptor.referenceName else {
         throw SQLError(
           "42939", "unacceptable tablespace name \"\(name)\"",
           detail: "The prefix \"pg_\" is reserved for system tablespaces.")

@@ -161,6 +161,9 @@ package protocol Transaction: AnyObject, Sendable {
   /// The statement will read more than once: all its reads are as of one time from now on.
   func takeSnapshot() async throws(SQLError)
 
+  /// The time of the snapshot, at which other transactions can read, too.
+  func exportSnapshot() async throws(SQLError) -> HybridTime
+
   /// How long each request waits for a row lock from now on, in milliseconds; 0 is no limit.
   func setLockTimeout(milliseconds: UInt64)
 
@@ -238,6 +241,9 @@ extension Transaction {
   package var seesOwnCatalog: Bool { changesSchema }
   package func suspendStatement() -> @Sendable () -> Void { {} }
   package func mayMissRows(of table: TableID) -> Bool { hasSnapshot }
+  package func exportSnapshot() async throws(SQLError) -> HybridTime {
+    throw SQLError(.featureNotSupported, "this snapshot cannot be exported")
+  }
   package func beginStatement(reading scope: @escaping @Sendable () -> [KeyRange]) { beginStatement() }
   package func readAtOnce(_ read: TableRead) -> [Row]? { nil }
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }

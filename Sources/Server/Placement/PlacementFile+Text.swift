@@ -34,7 +34,8 @@ extension PlacementFile {
   }
 
   private static func replicas(_ count: Int, _ blocks: [PlacementBlock]) -> [String] {
-    ["num_replicas: \(count)"] + (blocks.isEmpty ? [] : ["placement_blocks:"])
+    ["num_replicas: \(count == ReadReplicas.everywhere.count ? "all" : String(count))"]
+      + (blocks.isEmpty ? [] : ["placement_blocks:"])
       + blocks.map { "  - {\(fields(of: $0))}" }
   }
 

@@ -63,11 +63,12 @@ SELECT name, installed_version IS NOT NULL AS is_installed FROM pg_available_ext
 ----
 name:name|is_installed:boolean
 citext|f
+citus|f
 hstore|f
 ltree|f
 pg_stat_statements|f
 pgcrypto|f
 plpgsql|t
 uuid-ossp|f
-SELECT 7
+SELECT 8
 

@@ -7,98 +7,61 @@ CREATE TABLE trips (id int NOT NULL, zone text NOT NULL, km int) PARTITION BY LI
 ----
 CREATE TABLE
 
-CREATE TABLE reordered (zone text NOT NULL, id int NOT NULL, km int);
+CREATE TABLE north (zone text NOT NULL, id serial, km int GENERATED ALWAYS AS (id) STORED); CREATE INDEX ON trips (km);
 ----
 CREATE TABLE
-
-ALTER TABLE trips ATTACH PARTITION reordered FOR VALUES IN ('n');
-----
-ERROR: 0A000: a partition with another order of columns than its table is not supported
-HINT: Use CREATE TABLE … PARTITION OF, and copy the rows with INSERT … SELECT.
-
-CREATE TABLE north (id serial, zone text, km int NOT NULL CHECK (km > 0) REFERENCES owners, PRIMARY KEY (id, zone));
-----
-CREATE TABLE
-
-CREATE INDEX ON north (km);
-----
 CREATE INDEX
 
 ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ----
-ERROR: 0A000: attaching a table that would lose its primary key "north_pkey" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "trips" the same.
+ERROR: 0A000: attaching a table that would lose its generation expression of column "km" is not supported
+HINT: A partition cannot have that of its own.
 
-ALTER TABLE trips ADD PRIMARY KEY (id, zone);
+ALTER TABLE north ALTER km DROP EXPRESSION, ENABLE ROW LEVEL SECURITY;
 ----
 ALTER TABLE
 
 ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ----
-ERROR: 0A000: attaching a table that would lose its index "north_km_idx" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "trips" the same.
+ERROR: 0A000: attaching a table that would lose its row-level security is not supported
+HINT: A partition cannot have that of its own.
 
-CREATE INDEX ON trips (km);
-----
-CREATE INDEX
-
-ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
-----
-ERROR: 0A000: attaching a table that would lose its constraint "north_km_check" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "trips" the same.
-
-ALTER TABLE north DROP CONSTRAINT north_km_check;
+ALTER TABLE north DISABLE ROW LEVEL SECURITY, ADD UNIQUE (id); CREATE TABLE stops (trip int REFERENCES north (id));
 ----
 ALTER TABLE
+CREATE TABLE
 
 ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ----
-ERROR: 0A000: attaching a table that would lose its constraint "north_km_fkey" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "trips" the same.
+ERROR: 0A000: a foreign key that refers to a partition is not supported
+POSITION: 36
+HINT: Refer to the partitioned table.
 
-ALTER TABLE trips ADD FOREIGN KEY (km) REFERENCES owners;
+DROP TABLE stops; CREATE FUNCTION northern() RETURNS SETOF north LANGUAGE sql AS 'TABLE north';
 ----
-ALTER TABLE
-
-ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
-----
-ERROR: 0A000: attaching a table that would lose its NOT NULL of column "km" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "trips" the same.
-
-ALTER TABLE north ALTER km DROP NOT NULL;
-----
-ALTER TABLE
+DROP TABLE
+CREATE FUNCTION
 
 ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ----
-ERROR: 0A000: attaching a table that would lose its sequence "north_id_seq" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "trips" the same.
-
-ALTER SEQUENCE north_id_seq OWNED BY NONE;
-----
-ALTER SEQUENCE
-
-CREATE VIEW far AS SELECT id FROM north;
-----
-CREATE VIEW
-
-ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
-----
-ERROR: 0A000: attaching a table that view far depends on is not supported
+ERROR: 0A000: attaching or detaching a table that function northern() depends on is not supported
 HINT: Drop that first, and create it again afterwards.
 
-DROP VIEW far;
+DROP FUNCTION northern; ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ----
-DROP VIEW
-
-ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
-----
+DROP FUNCTION
 ALTER TABLE
 
-INSERT INTO north (zone) VALUES ('n') RETURNING *;
+CREATE TABLE stops (trip int REFERENCES north (id));
 ----
-id:integer|zone:text|km:integer
-1|n|∅
+ERROR: 0A000: a foreign key that refers to a partition is not supported
+POSITION: 41
+HINT: Refer to the partitioned table.
+
+INSERT INTO north VALUES ('n') RETURNING *;
+----
+zone:text|id:integer|km:integer
+n|1|∅
 INSERT 0 1
 
 DROP SEQUENCE north_id_seq;
@@ -107,26 +70,46 @@ ERROR: 2BP01: cannot drop sequence north_id_seq because other objects depend on 
 DETAIL: default value for column id of table north depends on sequence north_id_seq
 HINT: Use DROP ... CASCADE to drop the dependent objects too.
 
-DROP INDEX north_km_idx;
+# Statements go by the indexes of single partitions, also through the table.
+EXPLAIN (COSTS OFF) SELECT * FROM north WHERE id = 1;
 ----
-ERROR: 0A000: an index of the partition "north" is not supported
-HINT: Name that of the partitioned table.
+QUERY PLAN:text
+Index Scan using north_id_key on north
+  Index Cond: (id = 1)
+  Tablets: 1 of 1
+  Runs At: leader of tablet 1000
+EXPLAIN
 
-CREATE INDEX ON ONLY trips (id);
+CREATE TABLE east PARTITION OF trips FOR VALUES IN ('e'); CREATE INDEX ON east (id);
 ----
-NOTICE: 00000: the index covers all partitions of "trips", in spite of ONLY
+CREATE TABLE
 CREATE INDEX
 
-CREATE VIEW far AS SELECT id FROM north;
+EXPLAIN (COSTS OFF) SELECT * FROM trips WHERE id = 1;
 ----
-CREATE VIEW
+QUERY PLAN:text
+Bitmap Heap Scan on trips
+  Storage Filter: (id = 1)
+  Runs At: leader of tablet 1000
+  ->  BitmapOr
+        ->  Bitmap Index Scan on north_id_key
+              Index Cond: (id = 1)
+              Tablets: 1 of 1
+        ->  Bitmap Index Scan on east_id_idx
+              Index Cond: (id = 1)
+              Tablets: 1 of 1
+EXPLAIN
 
-ALTER TABLE trips DETACH PARTITION north;
+EXPLAIN (COSTS OFF) DELETE FROM east WHERE id = 1;
 ----
-ERROR: 0A000: detaching a table that view far depends on is not supported
-HINT: Drop that first, and create it again afterwards.
+QUERY PLAN:text
+Delete on trips
+  ->  Index Scan using east_id_idx on east
+        Index Cond: (id = 1)
+        Tablets: 1 of 1
+EXPLAIN
 
-# A dump of Apus has the checks with the partitioned table alone.
+# The dumps of earlier releases have the checks with the partitioned table alone.
 ALTER TABLE trips ADD CHECK (km < 100);
 ----
 ALTER TABLE
@@ -193,32 +176,4 @@ INSERT INTO numbered DEFAULT VALUES RETURNING currval('numbered_id_seq');
 ----
 ERROR: 0A000: currval or lastval in an INSERT whose defaults advance the sequence is not supported
 HINT: Use RETURNING with the column, or call nextval in the statement.
-
-# The bound has to imply a check that the partitioned table lacks.
-CREATE TABLE ranged (a int, b numeric) PARTITION BY RANGE (a); CREATE TABLE narrow (a int CHECK (a >= 0 AND a < 9), b numeric);
-CREATE TABLE listed (a int, b numeric) PARTITION BY LIST (b); CREATE TABLE spelt (a int, b numeric CHECK (b::text = '1'));
-----
-CREATE TABLE
-CREATE TABLE
-CREATE TABLE
-CREATE TABLE
-
-ALTER TABLE ranged ATTACH PARTITION narrow FOR VALUES FROM (0) TO (10);
-----
-ERROR: 0A000: attaching a table that would lose its constraint "narrow_a_check" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "ranged" the same.
-
-ALTER TABLE ranged ATTACH PARTITION narrow FOR VALUES FROM (MINVALUE) TO (9);
-----
-ERROR: 0A000: attaching a table that would lose its constraint "narrow_a_check" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "ranged" the same.
-
-ALTER TABLE listed ATTACH PARTITION spelt FOR VALUES IN (1);
-----
-ERROR: 0A000: attaching a table that would lose its constraint "spelt_b_check" is not supported
-HINT: A partition has only what its table has. Drop it first, or give "listed" the same.
-
-ALTER TABLE ranged ATTACH PARTITION narrow FOR VALUES FROM (0) TO (9);
-----
-ALTER TABLE
 

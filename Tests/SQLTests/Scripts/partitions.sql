@@ -93,8 +93,7 @@ SELECT 1
 EXPLAIN (COSTS OFF) SELECT * FROM users WHERE region = 'eu';
 ----
 QUERY PLAN:text
-Index Scan using users_pkey on users
-  Index Cond: (apus_partition = '1'::smallint)
+Seq Scan on users_eu
   Storage Filter: (region = 'eu'::text)
   Tablets: 1 of 3
   Runs At: leader of tablet 1001
@@ -103,8 +102,8 @@ EXPLAIN
 EXPLAIN (COSTS OFF) SELECT * FROM users WHERE region = 'eu' AND id = 1;
 ----
 QUERY PLAN:text
-Index Scan using users_pkey on users
-  Index Cond: ((apus_partition = '1'::smallint) AND (id = 1) AND (region = 'eu'::text))
+Index Scan using users_eu_pkey on users_eu
+  Index Cond: ((id = 1) AND (region = 'eu'::text))
   Tablets: 1 of 3
   Runs At: leader of tablet 1001
 EXPLAIN
@@ -113,7 +112,8 @@ EXPLAIN (COSTS OFF) SELECT * FROM users WHERE id = 1;
 ----
 QUERY PLAN:text
 Index Scan using users_pkey on users
-  Index Cond: ((apus_partition = ANY ('{1,2}'::smallint[])) AND (id = 1))
+  Partitions: users_eu, users_us
+  Index Cond: (id = 1)
   Tablets: 2 of 3
 EXPLAIN
 
@@ -121,7 +121,8 @@ EXPLAIN (COSTS OFF) SELECT * FROM users WHERE email = 'c@us';
 ----
 QUERY PLAN:text
 Index Only Scan using users_email_region_key on users
-  Index Cond: ((apus_partition = ANY ('{1,2}'::smallint[])) AND (email = 'c@us'::text))
+  Partitions: users_eu, users_us
+  Index Cond: (email = 'c@us'::text)
   Tablets: 2 of 3
 EXPLAIN
 
@@ -130,8 +131,7 @@ EXPLAIN (COSTS OFF) SELECT * FROM users WHERE region = 'us' ORDER BY id LIMIT 1;
 QUERY PLAN:text
 Limit
   Runs At: leader of tablet 1000
-  ->  Index Scan using users_pkey on users
-        Index Cond: (apus_partition = '2'::smallint)
+  ->  Index Scan using users_us_pkey on users_us
         Storage Filter: (region = 'us'::text)
         Tablets: 1 of 3
 EXPLAIN
@@ -139,16 +139,16 @@ EXPLAIN
 EXPLAIN (COSTS OFF) SELECT * FROM users;
 ----
 QUERY PLAN:text
-Index Scan using users_pkey on users
-  Index Cond: (apus_partition = ANY ('{1,2}'::smallint[]))
+Seq Scan on users
+  Partitions: users_eu, users_us
   Tablets: 2 of 3
 EXPLAIN
 
 EXPLAIN (COSTS OFF) SELECT * FROM users_eu WHERE id = 1;
 ----
 QUERY PLAN:text
-Index Scan using users_pkey on users
-  Index Cond: ((apus_partition = (1)::smallint) AND (id = 1))
+Index Scan using users_eu_pkey on users_eu
+  Index Cond: (id = 1)
   Tablets: 1 of 3
   Runs At: leader of tablet 1001
 EXPLAIN
@@ -157,8 +157,8 @@ EXPLAIN (COSTS OFF) UPDATE users SET email = 'a@eu' WHERE region = 'eu' AND id =
 ----
 QUERY PLAN:text
 Update on users
-  ->  Index Scan using users_pkey on users
-        Index Cond: ((apus_partition = '1'::smallint) AND (id = 1) AND (region = 'eu'::text))
+  ->  Index Scan using users_eu_pkey on users_eu
+        Index Cond: ((id = 1) AND (region = 'eu'::text))
         Tablets: 1 of 3
 EXPLAIN
 
@@ -264,9 +264,7 @@ ROLLBACK
 
 CREATE INDEX ON users_eu (email);
 ----
-ERROR: 0A000: this for the partition "users_eu" is not supported
-POSITION: 17
-HINT: Do it to the partitioned table.
+CREATE INDEX
 
 CREATE INDEX users_email ON users (lower(email));
 ----
@@ -283,19 +281,32 @@ SELECT relname, relkind, relispartition, pg_get_expr(relpartbound, oid) FROM pg_
 ----
 relname:name|relkind:"char"|relispartition:boolean|pg_get_expr:text
 users|p|f|∅
-users_email|i|f|∅
-users_email_region_key|i|f|∅
+users_email|I|f|∅
+users_email_region_key|I|f|∅
 users_eu|r|t|FOR VALUES IN ('eu', 'uk')
-users_pkey|i|f|∅
+users_eu_email_idx|i|f|∅
+users_eu_email_region_key|i|t|∅
+users_eu_lower_idx|i|t|∅
+users_eu_pkey|i|t|∅
+users_pkey|I|f|∅
 users_us|r|t|FOR VALUES IN ('us')
-SELECT 6
+users_us_email_region_key|i|t|∅
+users_us_lower_idx|i|t|∅
+users_us_pkey|i|t|∅
+SELECT 13
 
 SELECT inhrelid::regclass, inhparent::regclass FROM pg_inherits ORDER BY 1;
 ----
 inhrelid:regclass|inhparent:regclass
 users_eu|users
 users_us|users
-SELECT 2
+users_eu_pkey|users_pkey
+users_eu_email_region_key|users_email_region_key
+users_eu_lower_idx|users_email
+users_us_pkey|users_pkey
+users_us_email_region_key|users_email_region_key
+users_us_lower_idx|users_email
+SELECT 8
 
 SELECT partrelid::regclass, partstrat, partattrs, pg_get_partkeydef(partrelid) FROM pg_partitioned_table;
 ----
@@ -306,9 +317,9 @@ SELECT 1
 SELECT indexdef FROM pg_indexes WHERE tablename = 'users' ORDER BY indexname;
 ----
 indexdef:text
-CREATE INDEX users_email ON public.users USING btree (lower(email))
-CREATE UNIQUE INDEX users_email_region_key ON public.users USING btree (email, region)
-CREATE UNIQUE INDEX users_pkey ON public.users USING btree (id, region)
+CREATE INDEX users_email ON ONLY public.users USING btree (lower(email))
+CREATE UNIQUE INDEX users_email_region_key ON ONLY public.users USING btree (email, region)
+CREATE UNIQUE INDEX users_pkey ON ONLY public.users USING btree (id, region)
 SELECT 3
 
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'users'::regclass ORDER BY conname;
@@ -485,8 +496,7 @@ SELECT 4
 EXPLAIN (COSTS OFF) SELECT * FROM events WHERE at >= '2025-03-01';
 ----
 QUERY PLAN:text
-Index Scan using events_pkey on events
-  Index Cond: (apus_partition = ANY ('{NULL,2}'::smallint[]))
+Seq Scan on events_25
   Storage Filter: (at >= '2025-03-01'::date)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -495,8 +505,7 @@ EXPLAIN
 EXPLAIN (COSTS OFF) SELECT * FROM events WHERE at < '2024-06-01';
 ----
 QUERY PLAN:text
-Index Scan using events_pkey on events
-  Index Cond: (apus_partition = ANY ('{1,NULL}'::smallint[]))
+Seq Scan on events_24
   Storage Filter: (at < '2024-06-01'::date)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -505,8 +514,7 @@ EXPLAIN
 EXPLAIN (COSTS OFF) SELECT * FROM events WHERE at = '2024-06-01';
 ----
 QUERY PLAN:text
-Index Scan using events_pkey on events
-  Index Cond: (apus_partition = '1'::smallint)
+Seq Scan on events_24
   Storage Filter: (at = '2024-06-01'::date)
   Tablets: 1 of 1
   Runs At: leader of tablet 1000
@@ -760,9 +768,7 @@ DROP TABLE
 
 ALTER TABLE p DETACH PARTITION p_a;
 ----
-ERROR: 0A000: detaching a partition of a table that table "c" refers to is not supported
-POSITION: 32
-HINT: Drop its foreign key first.
+ALTER TABLE
 
 DROP TABLE p_b;
 ----

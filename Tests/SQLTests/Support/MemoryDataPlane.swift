@@ -217,6 +217,9 @@ final class MemoryDataPlane: DataPlane {
     }
     for check in table.checks {
       if case .bool(false) = try check.expression.evaluate(row: row, context()) {
+        if let position = check.notNullPosition {
+          throw SQLError(.notNullViolation, "null value in column \"\(table.columns[position].name)\"")
+        }
         throw SQLError(
           .checkViolation,
           "new row for relation \"\(table.name)\" violates check constraint \"\(check.name)\"")

@@ -1,0 +1,139 @@
+import Keys
+import PlacementRules
+import Plan
+import Planner
+import Schema
+import Syntax
+import SystemCatalog
+import Values
+
+/// `create_distributed_table` and `create_reference_table`, and the sharding that a dump brings.
+extension Definer {
+  func distribute(
+    _ found: TableDescriptor, _ distribution: DistributionSyntax, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    try requireUpgradedCluster(for: "distributed and reference tables")
+    let table = try await changes.lock(found.id)
+    let isReference = catalog.tablespaces[table.tablespace]?.name == TablespaceDescriptor.referenceName
+    guard table.keyLayout.distributionColumn == nil, !isReference else {
+      throw SQLError(.invalidTableDefinition, "table \"\(table.name)\" is already distributed")
+    }
+    guard !table.isTemporary else { throw .unsupported("distributing a temporary table") }
+    guard case .hash(let column, let tabletCount) = distribution else {
+      let tablespace = try await referenceTablespace()
+      for object in [table] + catalog.partitions(of: table) {
+        try await setTablespace(of: object, to: tablespace, changes)
+      }
+      return
+    }
+    let position = try table.requirePosition(of: column)
+    try KeyEncoder.requireOrder(of: table.columns[position].type)
+    guard table.partitioning == nil else { return try await keepTogether(position, in: table) }
+    var distributed = table
+    distributed.keyLayout.distributionColumn = position
+    let names = table.hasUserKey ? table.userKeyPositions.map { table.columns[$0].name } : [column]
+    var key = try ShardedKey(names: names, orders: [], of: distributed, in: catalog)
+    key.split = KeptSplit(tabletCount: tabletCount)
+    try await withoutForeignKeys(to: table.id, losesRows: false, changes) { [key] () async throws(SQLError) in
+      try await rekey(try changes.table(table.id), as: key, changes) { columns throws(SQLError) in
+        guard table.hasUserKey else { return table.primaryKey.led(byHashOf: position) }
+        return try TableBuilder.primaryKey(
+          name: table.primaryKey.constraintName, columns: key.names, orders: key.orders, of: &columns, isSpread: false,
+          at: nil)
+      }
+    }
+  }
+
+  /// Partitions are the shards of their table. In each of them, the rows of one value can at least lie together.
+  private func keepTogether(_ position: Int, in table: TableDescriptor) async throws(SQLError) {
+    let name = table.columns[position].name
+    guard table.keyAndIndexes.contains(where: { $0.userKeys(of: table).first?.column == position }) else {
+      throw .unsupported(
+        "distributing a partitioned table by a column that leads none of its keys",
+        hint: "Its partitions are its shards. Give it a primary key or an index that begins with \"\(name)\".")
+    }
+    try await notice(
+      SQLError(
+        "00000", "table \"\(table.name)\" stays sharded by its partitions",
+        detail: "A query for one value of \"\(name)\" reads one range of keys in each partition."), .notice)
+  }
+
+  /// Its voters are like those of the cluster's own tablespace. All other nodes have read replicas.
+  private func referenceTablespace() async throws(SQLError) -> TableID {
+    let (name, readers) = (TablespaceDescriptor.referenceName, "read_replica_placement")
+    if let known = catalog.tablespace(named: name) { return known.id }
+    var options = catalog.tablespaces[TablespaceDescriptor.clusterID]?.options.filter { $0.name != readers } ?? []
+    if options.isEmpty {
+      let count = PlacementRule.anywhere(replicationFactor: 3, nodeCount: catalog.nodes.count).replicaCount
+      options = [TablespaceOption(name: "replica_placement", value: "{\"num_replicas\": \(count)}")]
+    }
+    options.append(TablespaceOption(name: readers, value: "{\"num_replicas\": \"all\"}"))
+    do throws(SQLError) {
+      _ = try await dataPlane.change(.tablespace(name, .create(options)), deadline: executor.deadline)
+    } catch  where error.state == .duplicateObject {
+      // Another statement was first.
+    }
+    return try catalog.tablespaceID(named: name)
+  }
+
+  // MARK: - Dumps
+
+  /// - Returns: whether it is the comment by which a dump says how a table is sharded.
+  func commentWithSharding(_ comment: CommentSyntax) async throws(SQLError) -> Bool {
+    guard comment.type == .table, let parts = comment.text.map(DumpedSharding.parts), let sharding = parts.sharding,
+      let found = bindingContext().object(comment.relation), found.isTable, found.syntaxType == .table,
+      found.partitioning == nil, let script = try? SQLParser.parse(sharding)
+    else { return false }
+    try requireUpgradedCluster(for: "dumps of sharded tables")
+    let changes = try schemaChanges("COMMENT", isOneStep: false)
+    try await changes.redefine(found.id) {
+      ($0.comments[.whole], $0.keyLayout.dumpedSharding) = (parts.comment, sharding)
+    }
+    for statement in script.statements {
+      let table = try changes.table(found.id)
+      if let distribution = DistributionSyntax(dumped: statement.syntax) {
+        try await distribute(table, distribution, changes)
+      }
+      guard case .createTable(let dumped) = statement.syntax, dumped.constraints.isEmpty, !table.hasUserKey,
+        !table.isHashSharded
+      else { continue }
+      var key = ShardedKey(without: table, in: catalog)
+      key.split = KeptSplit(split: dumped.split)
+      try await rekey(table, as: key, changes) { _ in
+        PrimaryKey(
+          constraintName: table.primaryKey.constraintName, hashColumnCount: 1, columns: table.primaryKey.columns)
+      }
+    }
+    return true
+  }
+
+  /// A new index with the hash and the splits that the dump of its table has for one of its name.
+  func shardedAsDumped(_ new: NewIndex, on table: TableDescriptor) throws(SQLError) -> NewIndex {
+    guard case .range(let splits) = new.sharding, splits.isEmpty else { return new }
+    var new = new
+    for case .createIndex(let dumped) in table.dumpedStatements
+    where dumped.name == new.name && dumped.keys.count == new.keys.count {
+      new.hashColumnCount = dumped.keys.prefix(while: \.isHashed).count
+      let relation = new.relation(TableID(0), of: table, storage: table.storage)
+      new.sharding = try KeptSplit(split: dumped.split, rows: dumped.splitRows)
+        .sharding(of: relation.primaryKey, relation.columns, bindingContext())
+    }
+    return new
+  }
+}
+
+extension DistributionSyntax {
+  /// Nil unless it is a call as `DumpedSharding` writes it.
+  fileprivate init?(dumped statement: StatementSyntax) {
+    guard case .select(let select) = statement, case .call(let call)? = select.items.first?.value else { return nil }
+    if call.name == ["create_reference_table"] {
+      self = .reference
+      return
+    }
+    guard call.name == ["create_distributed_table"], call.arguments.count == 3,
+      case .constant(.string(let column), _) = call.arguments[1],
+      case .constant(.integer(let count), _) = call.arguments[2]
+    else { return nil }
+    self = .hash(column: column, tabletCount: Int(count))
+  }
+}

@@ -1,0 +1,210 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import SystemCatalog
+import Values
+
+/// A table becomes a partition, or a partition a table, with all partitions below it.
+///
+/// Each object makes way for a successor of its name. The rows are copied, and views and sequences turn to the successors. When the
+/// former objects are gone, the successors get their indexes and constraints (`Succession+Parts.swift`).
+struct Succession {
+  struct Member {
+    /// As the catalog held it.
+    var object: TableDescriptor
+    /// As users saw it.
+    var shown: TableDescriptor
+    var indexComments: TextMap<String> = [:]
+  }
+
+  let definer: Definer
+  let changes: SchemaChanges
+  /// Each before those below it.
+  let members: [Member]
+
+  private static func formerName(of object: TableDescriptor) -> String { "apus_former_\(object.id.rawValue)" }
+
+  /// Takes the names from the objects.
+  init(of top: TableDescriptor, by definer: Definer, _ changes: SchemaChanges) async throws(SQLError) {
+    (self.definer, self.changes) = (definer, changes)
+    let catalog = changes.catalog
+    members = ([top] + catalog.partitions(below: top)).map { object in
+      var member = Member(object: object, shown: catalog.presented(object))
+      member.indexComments[member.shown.primaryKey.constraintName] = member.shown.comments[.primaryKeyIndex]
+      for index in object.indexes {
+        member.indexComments[index.name] = catalog.tables[index.relation]?.comments[.whole]
+      }
+      for held in catalog.parts(ofPartition: object) where held.part.role.isIndex {
+        member.indexComments[held.part.name] = held.part.indexComment
+      }
+      return member
+    }
+    for member in members { try await changes.redefine(member.object.id) { $0.name = Self.formerName(of: $0) } }
+  }
+
+  func attach(to parent: TableDescriptor, within bound: Partition.Bound) async throws(SQLError) {
+    try await createPartition(for: members[0], below: parent, within: bound)
+    try await finish()
+  }
+
+  func detach() async throws(SQLError) {
+    let top = members[0]
+    func list(_ names: [String]) -> String { names.map(Deparser.quoted).joined(separator: ", ") }
+    var sql =
+      "CREATE TABLE \(Self.quoted(top.object.name, of: top)) (LIKE \(Self.quoted(Self.formerName(of: top.object), of: top))"
+    sql += " INCLUDING DEFAULTS INCLUDING GENERATED"
+    if let key = top.shown.keyAndIndexes.first(where: { $0.isPrimaryKey && !$0.deferral.isDeferrable }) {
+      let names = key.keys.compactMap(\.column).map { top.shown.columns[$0].name }
+      sql += ", CONSTRAINT \(Deparser.quoted(key.name)) PRIMARY KEY (\(list(names)))"
+    }
+    sql += ")"
+    if let key = top.partitioning { sql += " PARTITION BY \(key.strategy) (\(list(key.columns)))" }
+    let tablespace = changes.catalog.tablespaces[top.object.tablespace]?.name ?? TablespaceDescriptor.clusterName
+    try await definer.session.runPart(sql + " TABLESPACE \(Deparser.quoted(tablespace))")
+    try await finish()
+  }
+
+  /// - Precondition: the first member has its successor.
+  private func finish() async throws(SQLError) {
+    for member in members.dropFirst() {
+      guard let partition = member.object.partition,
+        let parent = members.first(where: { $0.object.id == partition.parent ?? partition.table })
+      else { continue }
+      try await createPartition(for: member, below: try successor(of: parent), within: partition.bound)
+    }
+    let top = members[0]
+    let columns = changes.catalog.shape(of: try successor(of: top)).visibleColumns.filter { !$0.isGenerated }
+    let list = columns.map { Deparser.quoted($0.name) }.joined(separator: ", ")
+    try await definer.session.runPart(
+      """
+      INSERT INTO \(Self.quoted(top.object.name, of: top)) (\(list)) OVERRIDING SYSTEM VALUE
+        SELECT \(list) FROM \(Self.quoted(Self.formerName(of: top.object), of: top))
+      """)
+    for member in members {
+      try await passOnAccessAndComments(of: member)
+      try await passOnSequences(of: member)
+    }
+    try await passOnReaders()
+    if let dependent = Dependents(of: [top.object.id], in: changes.catalog).names.first {
+      throw .unsupported(
+        "attaching or detaching a table that \(dependent) depends on",
+        hint: "Drop that first, and create it again afterwards.")
+    }
+    try await definer.drop([top.object.id], cascade: false, by: "ALTER TABLE")
+    for member in members { try await passOnParts(of: member) }
+  }
+
+  func successor(of member: Member) throws(SQLError) -> TableDescriptor {
+    guard let made = changes.catalog.relation(schema: member.object.schema, name: member.object.name) else {
+      throw SQLError(.undefinedTable, "relation \"\(member.object.name)\" was dropped by another statement")
+    }
+    return made
+  }
+
+  private static func quoted(_ name: String, of member: Member) -> String {
+    "\(Deparser.quoted(member.object.schema)).\(Deparser.quoted(name))"
+  }
+
+  private func createPartition(
+    for member: Member, below parent: TableDescriptor, within bound: Partition.Bound
+  ) async throws(SQLError) {
+    let table = try changes.table(of: parent)
+    let builder = PartitionBuilder(
+      context: definer.bindingContext(), table: table, parent: parent.partition == nil ? nil : parent,
+      name: member.object.name)
+    var partition = try builder.partition(within: bound)
+    if let key = member.partitioning { partition.partitioning = try definer.partitioning(key, below: parent) }
+    var order: [Int] = []
+    for own in member.shown.visibleColumns {
+      let position = try table.requirePosition(of: own.name)
+      let column = table.columns[position]
+      order.append(position)
+      // Rows that name the partition take their numbers from the table's identity, too.
+      if column.isGenerated || column.defaultValue?.isIdentity ?? false && own.defaultValue == nil { continue }
+      // An identity that is not the partition's own stays with the table that it leaves.
+      let isForeign = own.defaultValue?.isIdentity ?? false && !owns(own.defaultValue?.sequence, member)
+      partition.setDefault(isForeign ? nil : own.defaultValue, of: column)
+    }
+    if order != order.sorted() {
+      try definer.requireUpgradedCluster(for: "partitions with their own order of columns")
+      partition.columnOrder = order
+    }
+    var object = TableDescriptor(.partition(partition), schema: member.object.schema, name: member.object.name)
+    object.tablespace = member.object.tablespace
+    try await definer.create(partition: object, besides: builder.siblings, changes)
+  }
+
+  private func owns(_ sequence: TableID?, _ member: Member) -> Bool {
+    sequence.flatMap { changes.catalog.tables[$0] }?.sequenceOwner?.table == member.object.id
+  }
+
+  // MARK: - What belongs to the objects, or refers to them
+
+  private func passOnAccessAndComments(of member: Member) async throws(SQLError) {
+    let made = try successor(of: member)
+    var access = member.object.access
+    var comments: [ObjectPart: String] = [:]
+    (access.columns, comments[.whole]) = ([:], member.object.comments[.whole])
+    for column in member.shown.visibleColumns {
+      guard let own = changes.catalog.shape(of: made).column(named: column.name) else { continue }
+      access.columns[own.id] = member.object.access.columns[column.id]
+      comments[.column(own.id)] = member.object.comments[.column(column.id)]
+    }
+    try await changes.redefine(made.id) { [access, comments] in ($0.access, $0.comments) = (access, comments) }
+  }
+
+  private func passOnSequences(of member: Member) async throws(SQLError) {
+    let made = try successor(of: member)
+    let shape = changes.catalog.shape(of: made)
+    for sequence in changes.catalog.sequences(of: member.object.id) {
+      guard let owner = sequence.sequenceOwner, let column = member.shown.column(id: owner.column),
+        let position = shape.position(ofColumnNamed: column.name)
+      else { continue }
+      if owner.isIdentity, made.isTable {
+        try await changes.redefine(made.id) { $0.columns[position].defaultValue = column.defaultValue }
+      }
+      let new = SequenceOwner(table: made.id, column: shape.columns[position].id, isIdentity: owner.isIdentity)
+      try await changes.redefine(sequence.id) { $0.kind = .sequence(owner: new) }
+    }
+  }
+
+  /// Stored SQL names relations by their ids.
+  private func passOnReaders() async throws(SQLError) {
+    var successors: [TableID: TableID] = [:]
+    for member in members {
+      successors[member.object.id] = try successor(of: member).id
+      try await definer.protectOldViews(reading: try changes.table(member.object.id), changes)
+    }
+    let readers = changes.catalog.tables.values.filter { $0.dependencies.contains { successors[$0.relation] != nil } }
+    for id in readers.map(\.id).sorted() {
+      try await changes.redefine(id) { [successors] reader throws(SQLError) in
+        func turned(_ sql: String) -> String {
+          successors.reduce(sql) { $0.replacing("\"#\($1.key.rawValue)\"", with: "\"#\($1.value.rawValue)\"") }
+        }
+        if let view = reader.view { reader.view?.sql = turned(view.sql) }
+        if var function = reader.function {
+          function.body = turned(function.body)
+          reader.kind = .function(function)
+        }
+        reader.dependencies = reader.dependencies.map {
+          ViewDefinition.Dependency(relation: successors[$0.relation] ?? $0.relation, columns: [], names: $0.names)
+        }
+        let (names, context) = (NameLog(), definer.bindingContext())
+        _ = try StoredQuery.bind(reader, in: context, noting: names)
+        reader.dependencies = names.dependencies(in: context.catalog, keeping: reader.dependencies)
+      }
+    }
+  }
+}
+
+extension Succession.Member {
+  fileprivate var partitioning: PartitioningSyntax? {
+    (object.partition?.partitioning ?? object.partitioning).map { key in
+      PartitioningSyntax(
+        strategy: key.strategy, columns: shown.positions(of: key).map { shown.columns[$0].name }, location: nil)
+    }
+  }
+}

@@ -1,0 +1,36 @@
+import Expressions
+import Plan
+import Syntax
+import Values
+
+extension ExpressionBinder {
+  /// The functions by which Citus schemas spread their tables; nil for any other name.
+  mutating func distributionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    guard name == "create_distributed_table" || name == "create_reference_table" else { return nil }
+    // Schemas that also run without Citus bring functions of these names.
+    guard context.ownFunctions(named: call.name).isEmpty else { return nil }
+    var parameters: [(name: String, type: SQLType, value: Datum?)] = [("table_name", SQLType(.regclass), nil)]
+    if name == "create_distributed_table" {
+      parameters.append(("distribution_column", .text, nil))
+      parameters.append(("distribution_type", .text, .text("hash")))
+      parameters.append(("colocate_with", .text, .text("default")))
+      parameters.append(("shard_count", .int4, .null))
+    }
+    var given: [Int: Expression] = [:]
+    for index in call.arguments.indices {
+      let label = call.argumentNames.isEmpty ? "" : call.argumentNames[index]
+      guard let place = label.isEmpty ? index : parameters.firstIndex(where: { $0.name == label }),
+        place < parameters.count, given[place] == nil
+      else { throw try undefinedFunction(call) }
+      given[place] = try argument(call, index, parameters[place].type)
+    }
+    var arguments: [Expression] = []
+    for (place, parameter) in parameters.enumerated() {
+      guard let value = given[place] ?? parameter.value.map({ Expression.constant($0, parameter.type) }) else {
+        throw try undefinedFunction(call)
+      }
+      arguments.append(value)
+    }
+    return try slot(.distribute(arguments), SQLType(.void), call)
+  }
+}

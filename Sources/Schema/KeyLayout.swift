@@ -1,0 +1,44 @@
+import Coding
+
+/// What is said of a table's keys beside their definitions.
+package struct KeyLayout: Hashable, Sendable {
+  /// The position of the column whose hash leads the key of the rows, whichever primary key the table has
+  /// (`create_distributed_table`).
+  package var distributionColumn: Int?
+  /// The positions of the primary key's columns as they were declared, where the rows lie in another order of them.
+  package var declaredKey: [Int] = []
+  /// How keys and indexes are to be sharded that a dump adds later: SQL that is read, and never executed.
+  package var dumpedSharding = ""
+
+  package init() {}
+}
+
+extension TableDescriptor {
+  /// The positions of the primary key's columns, in the order in which the user named them.
+  package var declaredKeyPositions: [Int] { keyLayout.declaredKey.isEmpty ? userKeyPositions : keyLayout.declaredKey }
+
+  /// Whether its bytes have `partitionParts` and `keyLayout`.
+  var hasLayout: Bool { !partitionParts.isEmpty || keyLayout != KeyLayout() }
+}
+
+extension ByteWriter {
+  mutating func writeLayout(of table: TableDescriptor) {
+    writeArray(table.partitionParts) { $0.write($1) }
+    writeOptional(table.keyLayout.distributionColumn) { $0.writeCount($1) }
+    writeArray(table.keyLayout.declaredKey) { $0.writeCount($1) }
+    write(table.keyLayout.dumpedSharding)
+  }
+}
+
+extension ByteReader {
+  mutating func readLayout(of table: inout TableDescriptor) throws(CodingError) {
+    table.partitionParts = try readArray { reader throws(CodingError) in try reader.readPartitionPart() }
+    var layout = KeyLayout()
+    layout.distributionColumn = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
+    layout.declaredKey = try readArray { reader throws(CodingError) in try reader.readNarrow() }
+    layout.dumpedSharding = try readString()
+    let positions = layout.declaredKey + (layout.distributionColumn.map { [$0] } ?? [])
+    guard positions.allSatisfy(table.columns.indices.contains) else { throw .malformed(what: "layout of a key") }
+    table.keyLayout = layout
+  }
+}

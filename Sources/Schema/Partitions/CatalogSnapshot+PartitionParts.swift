@@ -1,0 +1,119 @@
+import Keys
+import Values
+
+/// An index or a constraint that a partition has.
+package struct HeldPart: Sendable {
+  package var part: PartitionPart
+  /// Whether the table keeps it for the sake of this partition. Else it serves the table, or a partition above, too.
+  package var isOwn: Bool
+  /// In `pg_class` and in `pg_constraint`.
+  package var indexOID: UInt32
+  package var constraintOID: UInt32
+}
+
+extension CatalogSnapshot {
+  /// With the indexes that it could have and does not list (`missing`).
+  package func parts(ofPartition object: TableDescriptor) -> [HeldPart] {
+    guard let table = object.partition.flatMap({ tables[$0.table] }) else { return [] }
+    return heldParts(of: table.id) { derivedParts(of: table) }[object.id] ?? []
+  }
+
+  /// The index of a partition that has this name in a schema.
+  package func partitionIndex(schema: String, name: String) -> (partition: TableDescriptor, held: HeldPart)? {
+    for (_, partitions) in partitionsByTable.sorted(by: { $0.key < $1.key }) {
+      for object in partitions where object.schema == schema {
+        let found = parts(ofPartition: object).first { held in
+          held.part.role.isIndex && held.part.state != .missing && held.part.name.utf8.elementsEqual(name.utf8)
+        }
+        if let found { return (object, found) }
+      }
+    }
+    return nil
+  }
+
+  /// An index or a constraint as the table keeps it.
+  private struct Source {
+    var name: String
+    var role: PartitionPart.Role
+    var scope: PartitionScope?
+    var indexOID: UInt32 = 0
+    /// What PostgreSQL names the index of a partition after.
+    var columns: [String] = []
+  }
+
+  private func sources(in table: TableDescriptor) -> [Source] {
+    var all: [Source] = table.keyAndIndexes.map { index in
+      let keys: [String] = index.userKeys(of: table).map { key in
+        if let position = key.column { return table.columns[position].name }
+        let function = key.sql.prefix { $0.isLetter || $0.isNumber || $0 == "_" }
+        return !function.isEmpty && key.sql.dropFirst(function.count).first == "(" ? String(function) : "expr"
+      }
+      return Source(
+        name: index.name, role: index.role, scope: table.scope(of: index), indexOID: index.relation.rawValue,
+        columns: index.isPrimaryKey ? [] : keys + index.includes.map { table.columns[$0].name })
+    }
+    for check in table.checks where check.notNullPosition == nil {
+      all.append(Source(name: check.name, role: .check, scope: table.scope(of: check)))
+    }
+    return all + table.foreignKeys.map { Source(name: $0.name, role: .foreignKey, scope: $0.scope) }
+  }
+
+  private func derivedParts(of table: TableDescriptor) -> [TableID: [HeldPart]] {
+    let sources = sources(in: table)
+    let stored = Dictionary(grouping: table.partitionParts, by: \.partition)
+    var taken = TextSet(table.partitionParts.filter { $0.role.isIndex && $0.state != .missing }.map(\.name))
+    var all: [TableID: [HeldPart]] = [:]
+    for object in partitions(of: table) {
+      guard let number = object.partition?.number else { continue }
+      // No ids are allocated for what a partition has from above: they follow from its own.
+      var oid: UInt32 = 1 << 30 | (object.id.rawValue % (1 << 20)) << 10
+      for source in sources where source.scope?.numbers.contains(number) ?? true {
+        let isOwn = source.scope?.isOwned(by: object) ?? false
+        var part = PartitionPart(
+          partition: object.id, source: source.name, name: source.name, role: source.role,
+          state: isOwn ? .separate : .attached)
+        if let known = stored[object.id]?.first(where: part.hasSource) {
+          part = known
+        } else if !isOwn {
+          if let above = object.partition?.parent.flatMap({ all[$0] })?.first(where: { $0.part.hasSource(of: part) }) {
+            (part.name, part.role) = (above.part.name, above.part.role)
+            if above.part.state == .missing { part.state = .missing }
+          }
+          if source.role.isIndex {
+            part.name = Self.indexName(of: object.name, source.columns, part.role) { name in
+              taken.contains(name) || relation(schema: object.schema, name: name) != nil
+            }
+            taken.insert(part.name)
+          }
+        }
+        let constraint = isOwn ? table.partIDs[.constraint(source.name)] : nil
+        all[object.id, default: []].append(
+          HeldPart(
+            part: part, isOwn: isOwn, indexOID: isOwn ? source.indexOID : oid, constraintOID: constraint ?? oid + 1))
+        oid += 2
+      }
+    }
+    return all
+  }
+
+  /// As PostgreSQL chooses it: the longer of table and columns is shortened, and a number makes it unique.
+  private static func indexName(
+    of table: String, _ columns: [String], _ role: PartitionPart.Role, isTaken: (String) -> Bool
+  ) -> String {
+    let suffix = role == .primaryKey ? "pkey" : role == .unique ? "key" : "idx"
+    var number = 0
+    while true {
+      let end = "_\(suffix)\(number == 0 ? "" : String(number))"
+      var (front, middle) = (table, role == .primaryKey ? "" : "_" + columns.joined(separator: "_"))
+      while front.utf8.count + middle.utf8.count + end.utf8.count > 63 {
+        if front.utf8.count >= middle.utf8.count {
+          front.unicodeScalars.removeLast()
+        } else {
+          middle.unicodeScalars.removeLast()
+        }
+      }
+      if !isTaken(front + middle + end) { return front + middle + end }
+      number += 1
+    }
+  }
+}

@@ -1,0 +1,125 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// The rows of `pg_depend` by which `pg_dump` puts an object behind the types, functions and relations that it needs.
+struct Dependencies {
+  private enum Class: UInt32 {
+    case type = 1247
+    case function = 1255
+    case relation = 1259
+    case columnDefault = 2604
+    case constraint = 2606
+    case schema = 2615
+    case rule = 2618
+  }
+  private typealias Object = (kind: Class, oid: UInt32)
+
+  private let catalog: CatalogSnapshot
+  private(set) var rows: [Row] = []
+
+  init(of object: TableDescriptor, _ input: VirtualTables.Input) {
+    catalog = input.catalog
+    // `TypeObjectCatalog` has those of composite types, collations and extensions.
+    guard object.isRelation || object.isType || object.function != nil, !object.isComposite else { return }
+    let whole = Self.entry(of: object)
+    add(whole, on: (.schema, RelationCatalog.schemaOID(object.schema, in: catalog)))
+    addTypes(of: object)
+    if object.view != nil { addQuery(of: object, input) }
+    if object.isTable || object.partition != nil {
+      addParts(of: object)
+    } else if object.view == nil, object.sequence == nil {
+      for target in Set(catalog.references(of: object).map(\.target)).sorted() { add(whole, on: target) }
+    }
+    for (place, column) in catalog.columns(of: object).columns.enumerated() where !column.isHidden {
+      guard let type = column.domain?.id ?? column.type.ownObject.map({ TableID($0) }) else { continue }
+      add(whole, part: place + 1, on: type)
+    }
+    for check in object.domain?.checks ?? [] {
+      let own: Object = (.constraint, object.partIDs[.constraint(check.name)] ?? 0)
+      add(own, on: whole, "a")
+      for function in check.expression.recordedFunctions { add(own, on: function) }
+    }
+    if case .expression(let value, _)? = object.domain?.defaultValue {
+      for function in value.recordedFunctions { add(whole, on: function) }
+    }
+  }
+
+  private static func entry(of object: TableDescriptor) -> Object {
+    if object.isComposite { return (.type, SQLType(composite: object.id.rawValue).oid) }
+    if object.labels != nil { return (.type, object.ownType.oid) }
+    return (object.function != nil ? .function : object.isType ? .type : .relation, object.id.rawValue)
+  }
+
+  private mutating func add(_ user: Object, part: Int = 0, on target: Object, column: Int = 0, _ type: String = "n") {
+    let own: Row = [.oid(user.kind.rawValue), .oid(user.oid), .int4(Int32(part))]
+    rows.append(own + [.oid(target.kind.rawValue), .oid(target.oid), .int4(Int32(column)), .text(type)])
+  }
+
+  private mutating func add(_ user: Object, part: Int = 0, on target: TableID) {
+    if let object = catalog.tables[target] { add(user, part: part, on: Self.entry(of: object)) }
+  }
+
+  private mutating func addTypes(of object: TableDescriptor) {
+    guard object.domain != nil || object.hasRowType else { return }
+    let own: Object = (.type, catalog.oid(of: DeclaredType(object.id)))
+    if object.hasRowType { add(own, on: Self.entry(of: object), "i") }
+    add((.type, catalog.oid(of: DeclaredType(object.id, isArray: true))), on: own, "i")
+  }
+
+  /// The columns that a view reads have their rows already.
+  private mutating func addQuery(of view: TableDescriptor, _ input: VirtualTables.Input) {
+    let rule: Object = (.rule, view.partIDs[.viewRule] ?? 0)
+    for dependency in view.dependencies where dependency.columns.isEmpty { add(rule, on: dependency.relation) }
+    guard view.view?.sql.utf8.firstRange(of: "GROUP BY".utf8) != nil else { return }
+    let names = NameLog()
+    let context = CatalogNames(catalog: catalog, searchPath: [], facts: input.facts).bindingContext
+    _ = try? StoredQuery.bind(view, in: context, noting: names)
+    for table in names.groupedTables.compactMap({ catalog.tables[$0] }) {
+      for key in catalog.listedConstraints(of: table) where key.kind == .primaryKey {
+        add(rule, on: (.constraint, key.oid))
+      }
+    }
+  }
+
+  private mutating func addParts(of object: TableDescriptor) {
+    let (table, oid) = (catalog.presented(object), object.id.rawValue)
+    if let parent = catalog.parent(of: object) { add((.relation, oid), on: (.relation, parent.id.rawValue), "a") }
+    for own in catalog.listedDefaults(of: object) {
+      switch own.value {
+      case .expression(let value, _), .generated(let value, _):
+        for function in value.recordedFunctions { add((.columnDefault, own.oid), on: function) }
+      default: break
+      }
+    }
+    for check in table.checks {
+      let own: Object = (.constraint, table.partIDs[.constraint(check.name)] ?? 0)
+      for function in check.expression.recordedFunctions { add(own, on: function) }
+    }
+    for listed in catalog.listedIndexes(of: object) {
+      let own: Object = (.relation, listed.oid)
+      if let parent = listed.parent {
+        add(own, on: (.relation, parent), "P")
+        add(own, on: (.relation, oid), "S")
+      }
+      guard let index = listed.index else { continue }
+      for function in index.recordedFunctions { add(own, on: function) }
+      if index.isConstraint { continue }
+      for key in listed.keys { add(own, on: (.relation, oid), column: (key.column ?? -1) + 1, "a") }
+    }
+    for listed in catalog.listedConstraints(of: object) {
+      let own: Object = (.constraint, listed.oid)
+      if let parent = listed.parent, listed.kind != .check {
+        add(own, on: (.constraint, parent), "P")
+        add(own, on: (.relation, oid), "S")
+      }
+      guard let key = listed.foreignKey else { continue }
+      for position in key.referencedColumns {
+        add(own, on: (.relation, key.referencedTable.rawValue), column: position + 1)
+      }
+    }
+  }
+}

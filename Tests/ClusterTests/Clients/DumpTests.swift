@@ -1,0 +1,69 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+extension ClusterTests {
+  @Suite("Dumps")
+  struct DumpTests {
+    private static let files = SharedCluster.repository.appending(path: "Tests/ClusterTests/Fixtures/dump").path
+
+    private func servers() throws -> (postgres: String, apus: String) {
+      (
+        "host=\(try ReferenceServer.running().host) user=apus dbname=postgres",
+        "host=127.0.0.1 port=\(try SharedCluster.running().sqlPort) user=apus dbname=apus"
+      )
+    }
+
+    /// PostgreSQL cannot `--clean` the keys of partitions either.
+    @Test(
+      "go from PostgreSQL to Apus, to Apus again and back, with equal definitions and rows",
+      arguments: [
+        ("partitions", "inserts"), ("partitions", "parallel"), ("partitions", "sections"), ("tables", "clean"),
+      ])
+    func roundTrip(schema: String, form: String) throws {
+      let (postgres, apus) = try servers()
+      let done = try Program.run("\(Self.files)/round-trip", [postgres, apus, "\(Self.files)/\(schema).sql", form])
+      #expect(done.status == 0, "\(done.text)")
+    }
+
+    @Test("keep hash keys and split points, also on the way through PostgreSQL")
+    func sharding() throws {
+      let (postgres, apus) = try servers()
+      let script = """
+        set -e
+        sql() { psql -X -q -v ON_ERROR_STOP=1 "$@"; }
+        sql "$1" -c 'CREATE DATABASE sharded'
+        sql "$2" -c 'CREATE DATABASE sharded' -c 'CREATE DATABASE restored'
+        sql "$2 dbname=sharded" -f "$3/sharding.sql" >/dev/null
+        pg_dump "$2 dbname=sharded" | sql "$1 dbname=sharded" >/dev/null
+        pg_dump "$1 dbname=sharded" | sql "$2 dbname=restored" >/dev/null
+        diff <(pg_dump -s "$2 dbname=sharded" | grep -v restrict) <(pg_dump -s "$2 dbname=restored" | grep -v restrict)
+        pg_dump -s "$2 dbname=restored"
+        sql "$1" -c 'DROP DATABASE sharded'
+        sql "$2" -c 'DROP DATABASE sharded' -c 'DROP DATABASE restored'
+        """
+      let done = try Program.run("/bin/bash", ["-c", script, "sharding", postgres, apus, Self.files])
+      #expect(done.status == 0, "\(done.text)")
+      for text in ["(device HASH, at DESC)) SPLIT INTO 4", "SPLIT AT VALUES ((10), (20,", "shard_count => 3"] {
+        #expect(done.text.contains(text), "\(done.text)")
+      }
+    }
+
+    @Test("read at one snapshot on all nodes")
+    func snapshots() throws {
+      let sessions = try SharedCluster.running().targets.map { try PostgresConnection($0) }
+      let (exporter, importer, writer) = (sessions[0], sessions[1], sessions[2])
+      defer { _ = try? writer.execute("DROP TABLE exported") }
+      try writer.execute("CREATE TABLE exported AS SELECT 1 AS n")
+      for session in [exporter, importer] { try session.execute("BEGIN ISOLATION LEVEL REPEATABLE READ") }
+      let snapshot = try #require(try exporter.execute("SELECT pg_export_snapshot()").rows[0][0])
+      try writer.execute("UPDATE exported SET n = 2")
+      try importer.execute("SET TRANSACTION SNAPSHOT '\(snapshot)'")
+      for session in [exporter, importer] {
+        #expect(try session.execute("TABLE exported").rows == [["1"]])
+        try session.execute("COMMIT")
+      }
+    }
+  }
+}

@@ -1,0 +1,14 @@
+CREATE TABLE events (device int, at int, PRIMARY KEY ((device) HASH, at DESC)) SPLIT INTO 4 TABLETS;
+COMMENT ON TABLE events IS 'What devices report';
+CREATE INDEX events_at ON events (at HASH, device DESC) SPLIT INTO 2 TABLETS;
+CREATE TABLE ranges (k int, v text, PRIMARY KEY (k, v)) SPLIT AT VALUES ((10), (20, 'it''s'));
+CREATE INDEX ranges_v ON ranges (lower(v)) SPLIT AT VALUES (('m'));
+CREATE TABLE keyless (v int) SPLIT INTO 2 TABLETS;
+CREATE TABLE tenants (id int PRIMARY KEY);
+CREATE TABLE orders (id int, tenant int REFERENCES tenants, PRIMARY KEY (id, tenant));
+SELECT create_reference_table('tenants'), create_distributed_table('orders', 'tenant', shard_count => 3);
+INSERT INTO events SELECT n, n FROM generate_series(1, 20) n;
+INSERT INTO ranges SELECT n * 3, chr(96 + n) FROM generate_series(1, 20) n;
+INSERT INTO keyless VALUES (1), (1);
+INSERT INTO tenants VALUES (1), (2);
+INSERT INTO orders VALUES (1, 1), (1, 2);
