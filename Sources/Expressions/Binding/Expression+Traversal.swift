@@ -106,6 +106,10 @@ extension Expression {
     // A function that this node does not know may be anything.
     case .call(let id, _, _), .quantified(let id, _, _, _): FunctionCatalog.function(id)?.volatility ?? .volatile
     case .cast(let operand, let type, _) where type.composite != nil || operand.type.composite != nil: .stable
+    // A row is written field by field.
+    case .cast(let row, let type, _) where (row.type.kind.element ?? row.type.kind) == .record && type.kind.isText:
+      row.contains { $0.type.composite != nil || Cast.volatility(from: $0.type.kind, to: .text) == .stable }
+        ? .stable : .immutable
     case .cast(let operand, let type, _): Cast.volatility(from: operand.type.kind, to: type.kind)
     case .parameter: .stable
     default: .immutable

@@ -37,3 +37,7 @@ SELECT p, n FROM d;
 SELECT column_name, domain_name, is_nullable FROM information_schema.columns WHERE table_name = 'd' AND table_schema = current_schema;
 DROP DOMAIN few; -- fails
 SELECT '+(int4,int4)'::regoperator, '-(NONE,int8)'::regoperator, '||/'::regoper;
+CREATE TYPE shown_mood AS ENUM ('calm', 'cross')
+CREATE TABLE shown_moods (k int PRIMARY KEY, m shown_mood, ms shown_mood[])
+INSERT INTO shown_moods VALUES (1, 'cross', '{calm}')
+SELECT ROW(k, m)::text, ROW(ms)::text FROM shown_moods
