@@ -96,6 +96,8 @@ extension TabletHost {
     let goal = goal(of: replica)
     if goal != 0 {
       await forgetPast(of: replica)
+      // The flush records it, so that a backup knows after a restart too which deletions are gone.
+      if id == .catalog { replica.historyCutoff = max(replica.historyCutoff, replica.appliedTime) }
       guard await flushAndWait(replica, store), await rewrite(store, of: replica, for: goal) else { return }
     }
     guard mayErase(replica), replica.store === store, replica.unwritten == nil else { return }
@@ -179,12 +181,12 @@ extension Store {
     try compactIntents()
   }
 
-  /// Leaves only the newest flushed version of each document: the catalog is never read as of an earlier time. Blocks.
+  /// Collects all history before the cutoff that the store has recorded. Blocks.
   fileprivate func eraseHistory() throws(StorageError) {
     guard let bytes = try get(.regular, TabletMeta.key), let meta = try? TabletMeta(decoding: bytes) else { return }
     // The log behind the record is applied again after a crash, so the record has to be on the disk.
     try flush()
-    setHistoryCutoff(meta.time)
+    setHistoryCutoff(meta.historyCutoff)
     try compact()
   }
 }

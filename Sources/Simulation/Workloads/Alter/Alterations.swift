@@ -215,7 +215,7 @@ struct Alterations {
 
   // MARK: Drawing
 
-  private var objects: [TableDescriptor] { catalog.tables.values.sorted { $0.id < $1.id } }
+  private var objects: [TableDescriptor] { CatalogFacts.objects(of: catalog) }
   private var tablespaces: [String] { catalog.tablespaces.values.map(\.name).filter { $0.hasPrefix("s") }.sorted() }
   private var anyTablespace: String { pick(tablespaces + [TablespaceDescriptor.clusterName]) ?? "" }
 

@@ -1,5 +1,6 @@
 import Keys
 import Schema
+import SessionState
 import Values
 
 /// One thing that statements of `AlterWorkload` set, such as a table's tablespace or whether it has some index.
@@ -27,9 +28,14 @@ struct CatalogFacts {
   /// What no order of the statements explains.
   private(set) var problem: String?
 
+  /// Without those of the databases that restores made.
+  static func objects(of catalog: CatalogSnapshot) -> [TableDescriptor] {
+    catalog.tables.values.filter { !$0.isOfOtherDatabase }.sorted { $0.id < $1.id }
+  }
+
   init(_ catalog: CatalogSnapshot) {
     for tablespace in catalog.tablespaces.values { values[tablespace.name] = Self.present }
-    for object in catalog.tables.values.sorted(by: { $0.id < $1.id }) {
+    for object in Self.objects(of: catalog) {
       switch object.kind {
       case .table:
         guard let number = Self.number(ofTable: object.name), !object.isIndex else { continue }
