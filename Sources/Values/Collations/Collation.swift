@@ -108,7 +108,8 @@ extension ByteReader {
   package mutating func readCollation() throws(CodingError) -> Collation.Definition {
     guard let oid = UInt32(exactly: try readVarint()) else { throw .malformed(what: "collation") }
     return Collation.Definition(
-      oid: renumbering?.id(oid) ?? oid, locale: try readOptional { reader throws(CodingError) in try reader.readString() },
+      oid: renumbering?.id(oid) ?? oid,
+      locale: try readOptional { reader throws(CodingError) in try reader.readString() },
       isDeterministic: try readBool(), version: try readString())
   }
 }
