@@ -62,13 +62,17 @@ SELECT 1
 SELECT name, installed_version IS NOT NULL AS is_installed FROM pg_available_extensions ORDER BY name;
 ----
 name:name|is_installed:boolean
+btree_gin|f
+btree_gist|f
 citext|f
 citus|f
 hstore|f
 ltree|f
 pg_stat_statements|f
+pg_trgm|f
 pgcrypto|f
 plpgsql|t
+unaccent|f
 uuid-ossp|f
-SELECT 8
+SELECT 12
 

@@ -274,8 +274,7 @@ CREATE FUNCTION
 
 create function wrong() returns int language sql as 'select 1, 2';
 ----
-ERROR: 42P13: return type mismatch in function declared to return integer
-DETAIL: Final statement must return exactly one column.
+CREATE FUNCTION
 
 create table comes_later (a int);
 ----

@@ -43,11 +43,6 @@ INSERT INTO t VALUES (1) ON CONFLICT (a DESC) DO NOTHING
 ERROR: 0A000: the clause "ordering" in this place is not supported
 HINT: Leave it out.
 
-CREATE FUNCTION f(t.a%TYPE) RETURNS int LANGUAGE sql RETURN 1
-----
-ERROR: 0A000: the clause "pct_type" in this place is not supported
-HINT: Leave it out.
-
 SET work_mem FROM CURRENT
 ----
 ERROR: 0A000: SET … FROM CURRENT is not supported

@@ -170,6 +170,14 @@ final class MemoryTransaction: Transaction, RequestCarrier {
       }
       if locking.policy == .skipLocked { read.selection = .points(keys.filter { !others.contains($0) }) }
     }
+    if let order = locking?.order, !order.isEmpty, case .rows(_, let limit?) = read.pipeline.output {
+      var free: [[UInt8]] = []
+      for key in order where free.count < limit && !others.contains(key) {
+        read.selection = .points([key])
+        if try await view.read(read, deadline: deadline).next()?.isEmpty == false { free.append(key) }
+      }
+      read.selection = .points(free)
+    }
     return try await view.read(read, deadline: deadline)
   }
 
