@@ -26,7 +26,8 @@ extension Sample {
       let digits = Array(digits)
       let bytes = stride(from: 0, to: digits.count, by: 2).compactMap { UInt8(String(digits[$0...$0 + 1]), radix: 16) }
       return Sample(what, bytes: bytes) { bytes in
-        #expect(try Envelope.open(bytes, as: "data/a", shown: what, key: key) == [1, 2, 3])
+        let content = try Envelope.open(bytes, as: "data/a", shown: what, key: key)
+        #expect(content == [1, 2, 3])
         return bytes
       }
     }

@@ -1,0 +1,85 @@
+import Catalog
+import Keys
+import Schema
+import Values
+
+/// The definitions that need `ClusterVersion.applications`.
+extension Sample {
+  static func applicationObjects() -> [(String, CatalogRecord)] {
+    func object(_ kind: ObjectKind) -> TableDescriptor {
+      TableDescriptor(kind, id: TableID(16_500), schema: "s", name: "o")
+    }
+    let view = ViewDefinition(
+      sql: "SELECT 1", dependencies: [ViewDefinition.Dependency(relation: TableID(62), columns: [1, 3])])
+    var function = FunctionDescriptor(
+      name: "f", parameters: [FunctionDescriptor.Parameter(name: "a", type: .int4)], result: .int4, returnsSet: false,
+      columns: [], body: "BEGIN END", isStrict: false, volatility: .stable)
+    var aggregate = object(.function(function))
+    aggregate.traits.aggregate = AggregateDefinition(step: 81, final: 82, state: .int8, initial: "0")
+    (function.traits.language, function.traits.isProcedure, function.traits.modes) = (.plpgsql, true, [.both])
+    function.traits.settings = [.init(name: "work_mem", value: "1MB")]
+    function.traits.hints = [.init(name: "cost", value: "5")]
+
+    var options = object(.view(view))
+    (options.traits.isSecurityInvoker, options.traits.isSecurityBarrier) = (true, false)
+    options.traits.checkOption = .cascaded
+    var composite = object(.composite)
+    composite.columns = Example.table([.int4, .text]).columns
+    let collation = CollationDescriptor(
+      .init(oid: 16_500, locale: "und-u-ks-level2", isDeterministic: false, version: "153.120"), provider: .icu,
+      localeName: "und-u-ks-level2")
+    var ordered = Partition(table: TableID(61), number: 2, bound: .others, condition: Example.condition)
+    ordered.columnOrder = [1, 0]
+
+    let objects: KeyValuePairs<String, TableDescriptor> = [
+      "procedure": object(.function(function)), "aggregate": aggregate, "view with options": options,
+      "composite type": composite, "collation": object(.collation(collation)),
+      "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
+      "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
+      "table with an index method": withIndexMethod, "table with a layout": withLayout,
+    ]
+    return objects.map { ($0, .table($1)) }
+  }
+
+  private static var withTrigger: TableDescriptor {
+    var trigger = TriggerDescriptor(
+      name: "t", function: TableID(83), timing: .after, operations: [.insert, .update], isForEachRow: true)
+    (trigger.columns, trigger.arguments, trigger.oldTable, trigger.newTable) = ([2], ["x"], "was", "is")
+    (trigger.condition, trigger.conditionColumns, trigger.conditionFunctions) = ("f(new.c0)", [1], [TableID(84)])
+    (trigger.deferral, trigger.enabling) = (.initially, .always)
+    var table = Example.table([.int4, .text])
+    (table.triggers, table.partIDs) = ([trigger], [.trigger("t"): 85])
+    return table
+  }
+
+  private static func withPolicy(_ condition: ViewDefinition) -> TableDescriptor {
+    var policy = Policy(name: "p", command: .update, isPermissive: false, roles: [RoleID(70)])
+    (policy.using, policy.check) = (condition, ViewDefinition(sql: "SELECT true", dependencies: []))
+    var table = Example.table([.int4])
+    (table.traits.hasRowSecurity, table.traits.policies, table.traits.replicaIdentity) = (true, [policy], .index(86))
+    table.partIDs = [.policy("p"): 87]
+    return table
+  }
+
+  private static var withIndexMethod: TableDescriptor {
+    var index = IndexDescriptor(
+      relation: TableID(16_400), name: "i", isUnique: false, nullsAreEqual: false, isConstraint: true,
+      keys: [IndexKey(expression: Example.number, sql: "c0", isDescending: false)], includes: [], predicate: nil,
+      state: .ready, readableFrom: Example.later)
+    let key = IndexMethod.Key(operatorClass: 88, options: ["siglen=8"], terms: .interval, exclusionOperator: "&&")
+    index.method = IndexMethod(name: .gist, keys: [key], options: ["fillfactor=50"])
+    var table = Example.table([.int4])
+    table.indexes = [index]
+    return table
+  }
+
+  private static var withLayout: TableDescriptor {
+    var part = PartitionPart(partition: TableID(89), source: "i", name: "j", role: .unique, state: .attached)
+    (part.indexComment, part.constraintComment) = ("an index", "a constraint")
+    var table = Example.table([.int4, .int8])
+    table.partitionParts = [part]
+    (table.keyLayout.distributionColumn, table.keyLayout.declaredKey) = (1, [1, 0])
+    table.keyLayout.dumpedSharding = "hash"
+    return table
+  }
+}
