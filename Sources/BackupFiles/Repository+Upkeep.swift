@@ -61,14 +61,34 @@ extension Repository {
   ///
   /// The newest goes first, and its manifest before its files. So what an interruption leaves can still be restored.
   /// - Returns: them, newest first.
+  /// - Throws: before it deletes any, where the newest backup lacks a file.
   package func prune(before start: HybridTime, isDryRun: Bool = false) throws -> [BackupName] {
-    let expired = try names().expired(before: start)
+    let chains = try names()
+    let expired = chains.expired(before: start)
+    if !expired.isEmpty, let tip = chains.tip { try requireFiles(of: try chains.chain(of: tip)) }
     for name in expired where !isDryRun {
-      let files = try manifest(name).files
+      // Without its manifest, only the files in the repository's own place are known.
+      let files =
+        try soundManifest(name)?.files.map { ($0.name, $0.location) }
+        ?? (dataFiles(at: nil)[name] ?? []).map { ($0, nil) }
       try destination(nil).delete("manifests/\(name)")
-      for file in files { try delete(dataFile: file.name, at: file.location) }
+      for (file, location) in files { try delete(dataFile: file, at: location) }
     }
     return expired
+  }
+
+  /// Reads the manifests, and looks for their data files without reading these.
+  private func requireFiles(of backups: [BackupName]) throws {
+    var listed: [String?: Set<String>] = [:]
+    for name in backups {
+      for file in try manifest(name).files {
+        if listed[file.location] == nil { listed[file.location] = Set(try destination(file.location).list("data")) }
+        guard listed[file.location]?.contains(file.name) == true else {
+          throw SQLError(
+            "58P01", "the newest backup lacks data/\(file.name), so the older ones stay", hint: "Make a full backup.")
+        }
+      }
+    }
   }
 
   package var noBackups: SQLError { SQLError("58P01", "there is no backup in \(access.location)") }

@@ -42,6 +42,24 @@ package final class Repository: @unchecked Sendable {
     return manifest
   }
 
+  /// - Returns: nil where it is damaged.
+  package func soundManifest(_ name: BackupName) throws -> Manifest? {
+    do {
+      return try manifest(name)
+    } catch {
+      guard (error as? SQLError)?.state == .dataCorrupted else { throw error }
+      return nil
+    }
+  }
+
+  /// That of the tip, or else the newest one that is not damaged.
+  package func newestSoundManifest(of chains: BackupChains) throws -> Manifest? {
+    for name in [chains.tip].compactMap({ $0 }) + chains.all.reversed() {
+      if let manifest = try soundManifest(name) { return manifest }
+    }
+    return nil
+  }
+
   package func put(_ manifest: Manifest) throws {
     _ = try write(manifest.encoded(), as: "manifests/\(manifest.name)", at: nil)
   }

@@ -58,8 +58,7 @@ extension BackupService {
   /// - Throws: where the destination has backups of another cluster or database, or with another key.
   func parent(for order: BackupOrder, in repository: Repository, _ job: Job) async throws -> Manifest? {
     let chains = try await job.perform { try repository.names() }
-    guard let name = chains.tip ?? chains.all.last else { return nil }
-    let newest = try await job.perform { try repository.manifest(name) }
+    guard let newest = try await job.perform({ try repository.newestSoundManifest(of: chains) }) else { return nil }
     func refusal(_ what: String) -> SQLError {
       SQLError(
         .objectNotInPrerequisiteState, "\(order.access.location) has backups of \(what)", hint: "Choose another path.")
@@ -69,8 +68,9 @@ extension BackupService {
       throw refusal(newest.database.map { "database \"\($0)\"" } ?? "the whole cluster")
     }
     // A cluster whose disks were all set back has another history than this backup.
-    let isOwnHistory = name.time.rawValue <= record.attempted ?? 0
-    return order.isFull || chains.tip == nil || !isOwnHistory ? nil : newest
+    let isOwnHistory = newest.name.time.rawValue <= record.attempted ?? 0
+    guard !order.isFull, newest.name == chains.tip, isOwnHistory, let full = chains.newestFull else { return nil }
+    return try await job.perform { try repository.soundManifest(full) } == nil ? nil : newest
   }
 
   private func write(

@@ -177,11 +177,9 @@ struct Selection {
       object.space = target?.outer(plain) ?? plain
     }
     if let own = live.relation(schema: object.schema, name: object.name) {
-      // Rows hold the numbers of labels, and the fields of composite values.
-      guard !object.isComposite || object.visibleColumns.map(\.name) == own.visibleColumns.map(\.name),
-        Set((object.labels ?? []).map(\.number)).isSubset(of: (own.labels ?? []).map(\.number)),
-        (object.labels == nil) == (own.labels == nil)
-      else { throw needsDatabase(object, "it is another one now") }
+      guard own.canStandIn(for: object, in: live, and: image.catalog) else {
+        throw needsDatabase(object, "it is another one now")
+      }
       adoption.known[id] = own.id
     } else if object.isStored || object.sequenceOwner != nil
       || !object.isShared && live.schema(named: object.schema) == nil
@@ -197,6 +195,38 @@ struct Selection {
     SQLError(
       .objectNotInPrerequisiteState, "the table needs \"\(object.name)\", and \(reason)",
       hint: "Restore the whole database under a new name.")
+  }
+}
+
+extension TableDescriptor {
+  /// Whether rows that were written with the other type or collation mean the same with this one. They hold the numbers of
+  /// labels and the fields of composite values, and were checked and sorted by the old rules.
+  fileprivate func canStandIn(for old: TableDescriptor, in catalog: CatalogSnapshot, and oldCatalog: CatalogSnapshot)
+    -> Bool
+  {
+    func shape(_ type: SQLType) -> String { type.kind.oid < 16_384 ? TypeCatalog.format(type) : "" }
+    func facts(_ object: TableDescriptor) -> [String] {
+      if let domain = object.domain {
+        return ["domain", shape(domain.type), "\(domain.isNotNull)"] + domain.checks.map(\.sql)
+      }
+      if let rules = object.collation?.definition {
+        return ["collation", rules.locale ?? "", "\(rules.isDeterministic)"]
+      }
+      if object.isComposite { return ["composite"] + object.visibleColumns.flatMap { [$0.name, shape($0.type)] } }
+      return object.labels == nil ? [] : ["enum"]
+    }
+    let names = Dictionary((labels ?? []).map { ($0.number, $0.name) }) { $1 }
+    guard facts(self) == facts(old), (old.labels ?? []).allSatisfy({ names[$0.number] == $0.name }) else {
+      return false
+    }
+    func definition(of column: ColumnDescriptor, in catalog: CatalogSnapshot) -> TableDescriptor? {
+      catalog.tables[TableID((column.type.kind.element ?? column.type.kind).oid)]
+    }
+    return !isComposite
+      || zip(visibleColumns, old.visibleColumns).allSatisfy { field, oldField in
+        guard let oldType = definition(of: oldField, in: oldCatalog) else { return true }
+        return definition(of: field, in: catalog)?.canStandIn(for: oldType, in: catalog, and: oldCatalog) == true
+      }
   }
 }
 

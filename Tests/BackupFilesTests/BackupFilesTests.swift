@@ -137,6 +137,23 @@ struct BackupFilesTests {
     #expect(verdict.backupCount == 3 && verdict.problems == [] && verdict.notes == [])
   }
 
+  @Test("stay while the newest backup lacks a file, and go although their manifest is damaged")
+  func pruningAfterDamage() throws {
+    let history = history(seed: 3)
+    try backUp(history, since: nil, at: 1)
+    let old = try #require(files.list("manifests").first)
+    try backUp(history, since: nil, at: 4)
+    files.delete("data/" + (try #require(files.list("data").first { !$0.hasPrefix(old) })))
+    #expect(failure { try repository().prune(before: time(9)) }.hasPrefix("the newest backup lacks"))
+    #expect(files.list("manifests").count == 2)
+
+    try backUp(history, since: nil, at: 6)
+    files.put("manifests/\(old)", Array(try #require(files.get("manifests/\(old)")).dropLast()))
+    #expect(try repository().prune(before: time(9)).map(\.time) == [4, 1].map(time))
+    let verdict = try repository().verify()
+    #expect(verdict.backupCount == 1 && verdict.problems == [] && verdict.notes == [])
+  }
+
   @Test("take a key as editors save it")
   func keys() {
     #expect(BackupKey(text: "\u{feff}\(Self.secret.uppercased())\r\n") == BackupKey(text: Self.secret))
