@@ -72,11 +72,6 @@ enum InformationSchema {
       return Row(parts.joined())
     }
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    func relation(_ oid: UInt32) -> String {
-      input.catalog.tables[TableID(oid)].map {
-        ($0.schema == "public" ? "" : "\(Deparser.quoted($0.schema)).") + Deparser.quoted($0.name)
-      } ?? "?"
-    }
     var rows: [Row] = []
     let rights = input.rights
     for object in input.visibleObjects where object.isInInformationSchema {
@@ -90,7 +85,7 @@ enum InformationSchema {
           (identity, defaults[2]) = (
             input.catalog.tables[sequence]?.sequence, .text(always ? "ALWAYS" : "BY DEFAULT")
           )
-        case let other: defaults[0] = text(other?.stored.map { names.naming(DefaultValue.shown($0, relation)) })
+        case let other: defaults[0] = text(input.shown(other))
         }
         let domain = column.domain.flatMap { $0.type.isArray ? nil : input.catalog.tables[$0.id] }
         rows.append(
@@ -224,5 +219,18 @@ extension TableDescriptor {
   /// Whether `information_schema` lists it and its columns. Materialized views are not in the standard.
   var isInInformationSchema: Bool {
     (isTable || view != nil || partition != nil) && !isMaterializedView
+  }
+}
+
+extension VirtualTables.Input {
+  /// A default as SQL.
+  func shown(_ value: DefaultValue?) -> String? {
+    guard let stored = value?.stored else { return nil }
+    let sql = DefaultValue.shown(stored) { oid in
+      catalog.tables[TableID(oid)].map {
+        ($0.schema == "public" ? "" : "\(Deparser.quoted($0.schema)).") + Deparser.quoted($0.name)
+      } ?? "?"
+    }
+    return CatalogNames(catalog: catalog, searchPath: settings.searchPath, facts: facts).naming(sql)
   }
 }

@@ -87,7 +87,7 @@ enum InformationSchemaObjects {
       guard let domain = object.domain else { return [] }
       return [
         [
-          input.name(of: object), Base.typeNames(domain.type, input), texts(domain.defaultValue?.stored, "1"),
+          input.name(of: object), Base.typeNames(domain.type, input), texts(input.shown(domain.defaultValue), "1"),
           Base.lengths(domain.type),
         ]
       ]

@@ -9,7 +9,7 @@ import Values
 enum OwnCatalog {
   static let all = [ranges] + TriggerCatalog.all
 
-  /// The row of `pg_type` of a domain, in the order of `ProgramCatalog.types`.
+  /// The row of `pg_type` of a domain, in the order of `ProgramCatalog.types`, up to `typdefaultbin`.
   static func type(
     _ object: TableDescriptor, _ domain: DomainDescriptor, in catalog: CatalogSnapshot, _ function: (String) -> Datum
   ) -> Row {

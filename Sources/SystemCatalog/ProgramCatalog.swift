@@ -27,10 +27,10 @@ enum ProgramCatalog {
       "oid", "typname", "typnamespace", "typtype", "typcategory", "typrelid", "typelem", "typarray", "typalign",
       "typstorage", "typsubscript", "typinput", "typoutput", "typreceive", "typsend", "typlen", "typbyval",
       "typispreferred", "typdelim", "typbasetype", "typcollation", "typowner", "typisdefined", "typtypmod",
-      "typnotnull", "typdefault", "typacl",
+      "typnotnull", "typdefaultbin", "typdefault", "typacl",
     ]
   ) { input in
-    let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null]
+    let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null, .null]
     var rows: [Row] = TypeCatalog.all.compactMap { entry in
       guard let place = input.catalog.schema(ofBuiltIn: entry.oid) else { return nil }
       let schema = Datum.oid(RelationCatalog.schemaOID(place, in: input.catalog))
@@ -61,7 +61,10 @@ enum ProgramCatalog {
           enumeration(object, in: input.catalog) + end, enumeration(object, isArray: true, in: input.catalog) + end,
         ]
       }
-      if let domain = object.domain { rows.append(OwnCatalog.type(object, domain, in: input.catalog, function)) }
+      if let domain = object.domain {
+        let shown = input.shown(domain.defaultValue).map(Datum.text) ?? .null
+        rows.append(OwnCatalog.type(object, domain, in: input.catalog, function) + [shown])
+      }
       guard object.domain != nil || object.hasRowType else { continue }
       let array = input.catalog.oid(of: DeclaredType(object.id, isArray: true))
       let type = input.catalog.oid(of: DeclaredType(object.id))

@@ -91,8 +91,11 @@ extension ExpressionBinder {
     var function = context.shaped(chosen.function)
     var (values, declared, places) = (given, chosen.types, chosen.places)
     for (place, parameter) in function.parameters.enumerated() where !places.contains(place) {
-      var binder = ExpressionBinder(context: inner, parameters: ParameterTypes(count: 0, given: []))
+      // The calling statement computes a default such as `nextval`, perhaps for each of its rows.
+      var binder = ExpressionBinder(context: inner, parameters: parameters)
+      (binder.clause, binder.rowsAreMany, binder.subqueries) = (clause, rowsAreMany, subqueries)
       values.append(try binder.bindUnsettled(try inner.syntax(of: parameter.defaultValue ?? "NULL")))
+      (parameters, subqueries) = (binder.parameters, binder.subqueries)
       declared.append(parameter.type.kind)
       places.append(place)
     }

@@ -221,3 +221,40 @@ drop table notes;
 ----
 DROP TABLE
 
+create sequence tickets;
+----
+CREATE SEQUENCE
+
+create function ticket(a bigint default nextval('tickets')) returns bigint language sql as 'select a';
+----
+CREATE FUNCTION
+
+select nextval('tickets'), ticket(), ticket(7), ticket();
+----
+nextval:bigint|ticket:bigint|ticket:bigint|ticket:bigint
+1|2|7|3
+SELECT 1
+
+select ticket() from generate_series(1, 2);
+----
+ticket:bigint
+4
+5
+SELECT 2
+
+create domain numbered as bigint default nextval('tickets');
+----
+CREATE DOMAIN
+
+create domain named as text default 'it''s';
+----
+CREATE DOMAIN
+
+# pg_dump takes typdefault for a literal where typdefaultbin is NULL.
+select typdefault, pg_get_expr(typdefaultbin, 0) from pg_type where typname in ('named', 'numbered') order by typname;
+----
+typdefault:text|pg_get_expr:text
+'it''s'::text|'it''s'::text
+nextval('tickets'::regclass)|nextval('tickets'::regclass)
+SELECT 2
+
