@@ -139,7 +139,7 @@ struct ExtremeValues {
     case .boolean: return .bool(small > 30)
     case .int2: return .int2(Int16(clamping: integer))
     case .int4: return .int4(Int32(clamping: integer))
-    case .int8: return .int8(integer)
+    case .int8, .money: return .int8(integer)
     case .float4:
       return .float4(
         random.pick([0, -0.0, 1.5, .nan, .infinity, -.infinity, .greatestFiniteMagnitude, .leastNonzeroMagnitude]))
@@ -183,6 +183,9 @@ struct ExtremeValues {
         ? ["0.0.0.0/0", "10.0.0.0/8", "255.255.255.255", "::", "::1", "ff00::/8"]
         : kind == .macaddr ? ["00:00:00:00:00:00", "ff:ff:ff:ff:ff:ff"] : ["08:00:2b:01:02:03:04:05"]
       return (try? TextFormat.parse(random.pick(texts), as: SQLType(kind), now: 0)) ?? .null
+    case .jsonpath:
+      let path = random.pick(["$", "strict $.a[*]", "$.**", "$[0 to last] ? (@ > $x)", "$.a.b.size() / 0"])
+      return (try? TextFormat.parse(path, as: SQLType(kind), now: 0)) ?? .null
     case .timeTZ:
       return .bytes(
         ZonedTime(time: random.pick([0, 86_400_000_000]), secondsEast: random.pick([0, 57_599, -57_599])).held)
