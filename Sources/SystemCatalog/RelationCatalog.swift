@@ -234,7 +234,7 @@ enum RelationCatalog {
     input.catalog.sortedObjects.flatMap { object in
       var listed = input.catalog.presented(object).listedComments
       // PostgreSQL's has this from the start, and a dump would say that it was taken away.
-      if object.id == TableDescriptor.publicSchema.id, object.version == 1, listed.isEmpty {
+      if object.isSchema, object.name == TableDescriptor.publicSchema.name, object.version == 1, listed.isEmpty {
         listed = [ListedComment(oid: object.id.rawValue, relation: 2615, text: "standard public schema")]
       }
       for index in object.isTable || object.partition != nil ? input.catalog.listedIndexes(of: object) : [] {

@@ -27,7 +27,7 @@ INSERT INTO adults VALUES (30, 'ann') RETURNING *
 INSERT INTO adults (who, years) VALUES ('bob', 10), ('cy', 70)
 INSERT INTO adults (who, loud) VALUES ('x', 'X') -- fails
 INSERT INTO adults (name) VALUES ('x') -- fails
-UPDATE adults SET years = years + 1 WHERE loud <> 'CY' RETURNING loud, years, adults
+UPDATE adults SET years = years + 1 WHERE loud <> 'CY' RETURNING loud, years, adults::text
 UPDATE adults a SET who = p.name || a.loud FROM people p WHERE p.id = a.number + 1 RETURNING a.*, p.id
 UPDATE adults SET years = (SELECT max(age) FROM people WHERE id <> number) WHERE city = 'Bern' -- fails
 UPDATE adults SET years = (SELECT max(age) FROM people WHERE id < number) WHERE number = 3
