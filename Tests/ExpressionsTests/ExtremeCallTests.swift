@@ -13,7 +13,11 @@ struct ExtremeCallTests {
   @Test("Every function answers or refuses, soon, with a value of its type", arguments: UInt64(1)...2)
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
-    for function in FunctionCatalog.functions.filter({ $0.isImplemented && $0.kind == .function }).sorted(by: {
+    // Only the planner calls these, with a collation or the step of an aggregate.
+    let planned: Set<UInt32> = [9146, 9147, 9148, 9181]
+    for function in FunctionCatalog.functions.filter({
+      $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue)
+    }).sorted(by: {
       $0.id.rawValue < $1.id.rawValue
     }) {
       for _ in 0..<12 {
@@ -67,7 +71,9 @@ struct ExtremeCallTests {
     let result = outcome(body)
     let taken = Self.cpuTime - start
     #expect(taken < Self.longest, "\(what) took \(taken): \("\(over)".prefix(300))")
-    #expect(!result.hasPrefix("!! XX000"), "\(what): \(result.prefix(200)) for \("\(over)".prefix(300))")
+    // PostgreSQL has no other code for a wrong weight.
+    let isInternal = result.hasPrefix("!! XX000") && !result.hasPrefix("!! XX000 unrecognized weight")
+    #expect(!isInternal, "\(what): \(result.prefix(200)) for \("\(over)".prefix(300))")
   }
 }
 
@@ -110,6 +116,12 @@ struct ExtremeValues {
     "%1$s %2$-10s %%", "%*s", "YYYY-MM-DD HH24:MI:SS.US TZ", "FM999999999999999999999D99999", "9.99EEEE", "RN",
     "Day, DDth",
     "SL99G999V99PR", "\\x00ff", "UTF8", "base64", "==", "\\000", "%_%_%_%_%a", "2147483647", "J", "IYYY-IW-ID", "TH",
+  ]
+  /// Of the types that are held as bytes: bits, paths, search vectors and queries, and those of extensions.
+  private static let literals = [
+    "", "0", "101", String(repeating: "1", count: 67), "$", "strict $.a[*]", "$.**", "$[0 to last] ? (@ > $x)",
+    "a:1A b:16383", "a <16384> !b:*", "a & (b | !c)", "a=>1, b=>NULL", "a.b.c", "*{1,}.a@|b", "FFFFFFFF/FFFFFFFF",
+    "18446744073709551615",
   ]
   private static let long = [
     String(repeating: "a", count: 200_000), String(repeating: "ab ", count: 50_000) + "c",
@@ -183,9 +195,6 @@ struct ExtremeValues {
         ? ["0.0.0.0/0", "10.0.0.0/8", "255.255.255.255", "::", "::1", "ff00::/8"]
         : kind == .macaddr ? ["00:00:00:00:00:00", "ff:ff:ff:ff:ff:ff"] : ["08:00:2b:01:02:03:04:05"]
       return (try? TextFormat.parse(random.pick(texts), as: SQLType(kind), now: 0)) ?? .null
-    case .jsonpath:
-      let path = random.pick(["$", "strict $.a[*]", "$.**", "$[0 to last] ? (@ > $x)", "$.a.b.size() / 0"])
-      return (try? TextFormat.parse(path, as: SQLType(kind), now: 0)) ?? .null
     case .timeTZ:
       return .bytes(
         ZonedTime(time: random.pick([0, 86_400_000_000]), secondsEast: random.pick([0, 57_599, -57_599])).held)
@@ -201,6 +210,9 @@ struct ExtremeValues {
         RecordValue([value(.int4), .null], fields: [.init(name: "", type: .int4), .init(name: "a", type: .text)]))
     case _ where kind.representation == .oid: return .oid(UInt32(truncatingIfNeeded: integer))
     case _ where kind.representation == .array: return .array(array(of: kind.element ?? .text))
+    case _ where kind.representation == .bytes:
+      let values = Self.literals.compactMap { try? TextFormat.parse($0, as: SQLType(kind), now: 0) }
+      return random.pick(values + [.null])
     default: return .text(text())
     }
   }

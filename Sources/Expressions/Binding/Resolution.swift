@@ -44,7 +44,7 @@ extension FunctionCatalog {
   /// Finds the operator for operands of these types; `left` is nil for a prefix operator.
   /// - Throws: 42883 where none fits, 42725 where several fit equally, 0A000 for one that PostgreSQL has alone.
   package static func resolveOperator(
-    _ name: String, left: SQLType?, right: SQLType
+    _ name: String, left: SQLType?, right: SQLType, where isThere: (FunctionID) -> Bool = { _ in true }
   ) throws(SQLError) -> ResolvedCall {
     let name = name == "!=" ? "<>" : name
     let operands = (left.map { [$0] } ?? []) + [right]
@@ -67,7 +67,8 @@ extension FunctionCatalog {
       guard let candidate = Candidate(exact) else { throw .lost }
       return try candidate.call(operands, "operator \(described())")
     }
-    switch selectOverload(named.compactMap { Candidate($0) }, for: operands.map(\.kind)) {
+    switch selectOverload(named.filter { isThere($0.function) }.compactMap { Candidate($0) }, for: operands.map(\.kind))
+    {
     case .one(let winner): return try winner.call(operands, "operator \(described())")
     case .none:
       throw SQLError(

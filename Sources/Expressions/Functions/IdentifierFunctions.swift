@@ -78,6 +78,7 @@ private func grants(in list: Datum, _ context: EvaluationContext) throws(SQLErro
   }
   var rows: [Row] = []
   for item in try list.array().elements {
+    if item.isNull { throw SQLError("22004", "ACL arrays must not contain null values") }
     let bytes = Array(try item.string().utf8)
     var isQuoted = false
     let marks = bytes.indices.filter { place in

@@ -86,12 +86,20 @@ package struct Trigram: Hashable, Sendable {
     // The units that an extent is made of.
     let units = isStrict ? words : words.joined().map { [$0] }
     var (best, start): (Float, Int?) = (0, isStrict ? 0 : nil)
-    for end in units.indices where isStrict || wanted.contains(units[end][0]) {
+    // The last unit of each trigram since the start, in order. The similarity changes only at these, however long the extent is.
+    var lasts: [(unit: Int, trigram: Trigram, isWanted: Bool)] = []
+    for end in units.indices where start != nil || wanted.contains(units[end][0]) {
       try context.checkCancellation()
-      var (seen, shared, greatest): (Set<Trigram>, Int, Float) = ([], 0, 0)
-      for first in ((start ?? end)...end).reversed() {
-        for trigram in units[first] where seen.insert(trigram).inserted && wanted.contains(trigram) { shared += 1 }
-        let similarity = ratio(shared: shared, wanted.count, seen.count)
+      let (lowest, own) = (start ?? end, Set(units[end]))
+      lasts.removeAll { $0.unit < lowest || own.contains($0.trigram) }
+      lasts += own.map { (end, $0, wanted.contains($0)) }
+      guard isStrict || wanted.contains(units[end][0]) else { continue }
+      var (shared, greatest): (Int, Float) = (0, 0)
+      for place in lasts.indices.reversed() {
+        if lasts[place].isWanted { shared += 1 }
+        let first = place == 0 ? lowest : lasts[place - 1].unit + 1
+        guard first <= lasts[place].unit else { continue }
+        let similarity = ratio(shared: shared, wanted.count, lasts.count - place)
         if similarity >= greatest { (greatest, start) = (similarity, first) }
       }
       best = max(best, greatest)

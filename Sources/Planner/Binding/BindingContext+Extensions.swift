@@ -49,7 +49,11 @@ extension BindingContext {
   {
     let plain = name.withoutSchema
     let call: ResolvedCall
-    do { call = try FunctionCatalog.resolveOperator(plain, left: left, right: right) } catch {
+    do {
+      call = try FunctionCatalog.resolveOperator(plain, left: left, right: right) { function in
+        Extension.owning(function.rawValue).map { catalog.installed(extension: $0.name) != nil } ?? true
+      }
+    } catch {
       throw error.at(location)
     }
     let owner = call.function.flatMap { Extension.owning($0.rawValue) }

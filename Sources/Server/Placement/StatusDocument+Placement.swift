@@ -36,16 +36,17 @@ extension StatusDocument {
     return placement
   }
 
-  /// The placement file that describes the cluster as it is.
+  /// The placement file that describes the cluster as it is, but for reference tables: SQL places these.
   package var file: PlacementFile {
-    PlacementFile(
-      tablespaces: tablespaces.compactMap { tablespace in
+    let unlisted = [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName]
+    return PlacementFile(
+      tablespaces: tablespaces.filter { $0.name != TablespaceDescriptor.referenceName }.compactMap { tablespace in
         let options = tablespace.options.map { TablespaceOption(name: $0.name, value: $0.value) }
         // The catalog has no rule that cannot be read.
         let known = try? TablespaceDescriptor(id: TableID(0), name: tablespace.name, options: options)
         return known.map { PlacementFile.Tablespace(name: $0.name, options: $0.options, rule: $0.rule) }
       },
-      tables: tables.filter { $0.indexOf == nil && $0.tablespace != TablespaceDescriptor.clusterName }.map {
+      tables: tables.filter { $0.indexOf == nil && !unlisted.contains($0.tablespace) }.map {
         PlacementFile.Table(name: $0.qualifiedName, tablespace: $0.tablespace)
       }.sorted { $0.name < $1.name })
   }

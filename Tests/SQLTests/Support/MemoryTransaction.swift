@@ -161,22 +161,24 @@ final class MemoryTransaction: Transaction, RequestCarrier {
   ) async throws(SQLError) -> any RowBatches {
     plane.note(locking.map { "read locking \($0.strength) \($0.policy)" } ?? "read")
     try plane.failIfAsked(.read)
-    if let locking { plane.state.withLock { $0.locks.append((read.selection, locking)) } }
     var read = read
     let others = plane.state.withLock { $0.lockedElsewhere }
+    if let order = locking?.order, !order.isEmpty, case .rows(_, let limit?) = read.pipeline.output {
+      // A leader tries the keys in this order until it has enough rows.
+      var (tried, found): ([[UInt8]], Int) = ([], 0)
+      for key in order where found < limit {
+        tried.append(key)
+        read.selection = .points([key])
+        if !others.contains(key), try await view.read(read, deadline: deadline).next() != nil { found += 1 }
+      }
+      read.selection = .points(tried)
+    }
+    if let locking { plane.state.withLock { [read] in $0.locks.append((read.selection, locking)) } }
     if let locking, !others.isEmpty, case .points(let keys) = read.selection {
       if locking.policy == .noWait, keys.contains(where: others.contains) {
         throw SQLError(.lockNotAvailable, "could not obtain lock on row")
       }
       if locking.policy == .skipLocked { read.selection = .points(keys.filter { !others.contains($0) }) }
-    }
-    if let order = locking?.order, !order.isEmpty, case .rows(_, let limit?) = read.pipeline.output {
-      var free: [[UInt8]] = []
-      for key in order where free.count < limit && !others.contains(key) {
-        read.selection = .points([key])
-        if try await view.read(read, deadline: deadline).next()?.isEmpty == false { free.append(key) }
-      }
-      read.selection = .points(free)
     }
     return try await view.read(read, deadline: deadline)
   }
