@@ -166,10 +166,12 @@ struct MonitoringTests {
     }
 
     let rules = try String(contentsOf: Self.files.appendingPathComponent("alerts.yml"), encoding: .utf8)
-    let ofSecureNodes = [
+    // This cluster is not secure, and has no backup.
+    let absent = [
       "apus_certificate_expiry_timestamp_seconds", "apus_security_files_invalid", "apus_logins_refused_total",
+      "apus_backup_age_seconds",
     ]
-    for name in Set(rules.matches(of: /(?:apus|process)_[a-z_]+/).map { String($0.0) }).subtracting(ofSecureNodes) {
+    for name in Set(rules.matches(of: /(?:apus|process)_[a-z_]+/).map { String($0.0) }).subtracting(absent) {
       #expect(try hasData(name), "\(name)")
     }
     try Wait.until("all alerts are evaluated") {
