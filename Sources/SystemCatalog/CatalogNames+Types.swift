@@ -16,7 +16,7 @@ extension CatalogNames {
       do throws(SQLError) {
         try domain.check(value, EvaluationContext(statementTime: 0, transactionTime: 0))
       } catch var error {
-        // A parameter is read before its statement runs, where nobody else puts names in the place of marks.
+        // The session reads a parameter before its statement runs, so the statement cannot put the name in place of the mark.
         let name = catalog.tables[domain.id]?.name ?? ""
         error.message = error.message.replacing("\"#\(domain.id.rawValue)\"", with: SQLText.identifier(name))
         throw error
