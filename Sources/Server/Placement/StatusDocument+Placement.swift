@@ -15,7 +15,7 @@ extension StatusDocument {
       TablespaceDescriptor.clusterName: PlacementRule.anywhere(
         replicationFactor: replicationFactor, nodeCount: nodes.count)
     ]
-    for tablespace in file.tablespaces { rules[tablespace.name] = tablespace.rule }
+    for tablespace in ruledTablespaces { rules[tablespace.name] = tablespace.rule }
     var placement = ClusterPlacement(
       nodes: nodes, rules: rules,
       tablets: tablets.map { tablet in
@@ -40,15 +40,19 @@ extension StatusDocument {
   package var file: PlacementFile {
     let unlisted = [TablespaceDescriptor.clusterName, TablespaceDescriptor.referenceName]
     return PlacementFile(
-      tablespaces: tablespaces.filter { $0.name != TablespaceDescriptor.referenceName }.compactMap { tablespace in
-        let options = tablespace.options.map { TablespaceOption(name: $0.name, value: $0.value) }
-        // The catalog has no rule that cannot be read.
-        let known = try? TablespaceDescriptor(id: TableID(0), name: tablespace.name, options: options)
-        return known.map { PlacementFile.Tablespace(name: $0.name, options: $0.options, rule: $0.rule) }
-      },
+      tablespaces: ruledTablespaces.filter { $0.name != TablespaceDescriptor.referenceName },
       tables: tables.filter { $0.indexOf == nil && !unlisted.contains($0.tablespace) }.map {
         PlacementFile.Table(name: $0.qualifiedName, tablespace: $0.tablespace)
       }.sorted { $0.name < $1.name })
+  }
+
+  private var ruledTablespaces: [PlacementFile.Tablespace] {
+    tablespaces.compactMap { tablespace in
+      let options = tablespace.options.map { TablespaceOption(name: $0.name, value: $0.value) }
+      // The catalog has no rule that cannot be read.
+      let known = try? TablespaceDescriptor(id: TableID(0), name: tablespace.name, options: options)
+      return known.map { PlacementFile.Tablespace(name: $0.name, options: $0.options, rule: $0.rule) }
+    }
   }
 
   /// A table or index by its name; its schema may be left out where it is `public`.
