@@ -84,7 +84,7 @@ let package = Package(
     // Floor 3
     .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
     .target(
-      name: "Storage", dependencies: ["Mutants", "Keys", "CRocksDB", "CRocksDBFiles", "CXXHash"],
+      name: "Storage", dependencies: ["Mutants", "Coding", "Keys", "CRocksDB", "CRocksDBFiles", "CXXHash"],
       swiftSettings: strictMemory),
     .target(
       name: "WriteAheadLog", dependencies: ["Runtime", "Coding", "CISAL", deque, logging],

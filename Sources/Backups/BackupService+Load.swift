@@ -60,7 +60,9 @@ extension BackupService {
       let view = transaction.catalog
       for object in adoption.objects { ids[object.id] = view.relation(schema: object.schema, name: object.name)?.id }
       let relations = adoption.objects.compactMap { old.tables[$0.id] }.filter(\.isStored)
-      for (tablespace, ranges) in selection.ranges {
+      if !adoption.linked.isEmpty { try await link(selection, ids: ids) }
+      for (tablespace, all) in selection.ranges {
+        let ranges = all.subtracting(adoption.linked.merged)
         let storages = Set(ranges.map { StorageID(startOf: $0.lower) })
         let task = LoadTask(
           catalogVersion: view.version,

@@ -91,14 +91,23 @@ extension BackupService {
       let originName = origin?.name ?? DatabaseDescriptor.ownName
       var record = record ?? image.catalog.databaseObject(named: originName)
       record.database?.origin = (originName, time)
-      let selection = try Selection(database: origin, of: image, as: target, record: record, into: gateway.catalog)
+      var selection = try Selection(database: origin, of: image, as: target, record: record, into: gateway.catalog)
       try await requireRows(of: selection)
-      job.begin("copying")
-      return try await adopt(selection) { task, tablespace in
-        let byteCount = try await load(task, for: tablespace, in: job)
-        try await requireRows(of: selection)
-        return byteCount
+      job.begin("branching")
+      selection.adoption.linked = await rangesToLink(of: selection)
+      do { return try await branch(selection, in: job) } catch is LinkFailure {
+        runtime.faults.probe("a branch copies what it could not link")
+        selection.adoption.linked = []
+        return try await branch(selection, in: job)
       }
+    }
+  }
+
+  private func branch(_ selection: Selection, in job: Job) async throws -> RestoreOutcome {
+    try await adopt(selection) { task, tablespace in
+      let byteCount = try await load(task, for: tablespace, in: job)
+      try await requireRows(of: selection)
+      return byteCount
     }
   }
 

@@ -14,6 +14,8 @@ enum BackupTask: Sendable {
   case load(LoadTask)
   /// Asks for the backups that the node is writing.
   case running
+  /// Asks for the bytes that ranges take in the node's replica of a tablet.
+  case measure(TabletID, [KeyRange])
 }
 
 extension BackupService {
@@ -71,6 +73,10 @@ extension BackupService {
       }
     case .load(let task): answer.writeCount(try await load(task, from: rows(of: task, in: job), in: job))
     case .running: answer.writeArray(progress.compactMap(\.backup)) { $0.write($1) }
+    case .measure(let tablet, let ranges):
+      answer.writeArray(await node.tablets.host(of: tablet).fileBytes(of: ranges, in: tablet) ?? []) {
+        $0.writeCount($1)
+      }
     }
     return answer.bytes
   }
@@ -106,6 +112,10 @@ extension ByteWriter {
         files.write(to: &self)
       }
     case .running: write(UInt8(4))
+    case .measure(let tablet, let ranges):
+      write(UInt8(5))
+      writeVarint(tablet.rawValue)
+      writeArray(ranges) { $0.write($1) }
     }
   }
 }
@@ -132,6 +142,7 @@ extension ByteReader {
             ? .files(try BackupAccess(json: try readBytes()), try FileSet(from: &self))
             : .cluster(HybridTime(rawValue: try readFixed()))))
     case 4: return .running
+    case 5: return .measure(TabletID(try readVarint()), try readKeyRanges())
     default: throw CodingError.malformed(what: "kind of a task")
     }
   }

@@ -20,7 +20,7 @@ struct Rekeyer: Sendable {
 
   /// - Parameter catalog: has the copies, under their new ids.
   init(_ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot) throws(SQLError) {
-    renumbering = Renumbering(changesStrings: false) { ids[TableID($0)]?.rawValue ?? $0 }
+    renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     for old in relations {
       guard let new = ids[old.id].flatMap(catalog.anyTable), new.columns.count == old.columns.count else {
         throw .transactionLost
@@ -37,6 +37,19 @@ struct Rekeyer: Sendable {
         target.tie = (position, table.storage.keyPrefix)
       }
       targets[old.storage] = target
+    }
+  }
+
+  /// Whether a copy of a relation surely has the same bytes, but for its storage id.
+  static func keepsRows(of relation: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
+    if let table = relation.indexedTable.flatMap(catalog.anyTable),
+      table.index(relation: relation.id)?.layout(of: table).tiePosition != nil
+    {
+      return false
+    }
+    return relation.columns.map(\.type).allSatisfy { type in
+      if case .composite = type.modifier { return false }
+      return type.representation != .array || type.kind.ownEnumeration == nil && type.kind.collation == nil
     }
   }
 

@@ -131,7 +131,7 @@ struct Selection {
     let (old, new) = (TableDescriptor.publicSchema.id, drawID())
     let renumbering = Renumbering { $0 == old.rawValue ? new.rawValue : $0 }
     try image.edit { tables in
-      for object in tables.values where object.id == old || object.database != nil {
+      for object in tables.values {
         let copy = try object.renumbered(by: renumbering)
         tables[copy.id] = copy
       }

@@ -8,7 +8,7 @@ import Values
 extension CatalogPlanner {
   func adopt(_ adoption: Adoption, counters: inout CatalogCounters) throws(SQLError) -> Plan {
     guard catalog.clusterVersion >= ClusterVersion.backups else { throw .backupsNeedUpgrade }
-    let (ids, keepsIDs) = drawIDs(for: adoption, counters: &counters)
+    let ids = drawIDs(for: adoption, counters: &counters)
     let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     var plan = Plan()
     for old in adoption.tablespaces {
@@ -26,7 +26,6 @@ extension CatalogPlanner {
       guard var object = try? old.renumbered(by: renumbering) else {
         throw SQLError(.dataCorrupted, "the definition of \"\(old.name)\" cannot be read")
       }
-      if !keepsIDs { object.partIDs = [:] }
       // Also that of a sequence, which names its counter.
       object.storage = StorageID(table: 0)
       if case .shared(.tablespace(let id)) = object.kind { object.name = String(id.rawValue) }
@@ -43,16 +42,22 @@ extension CatalogPlanner {
     }
     let splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
     var storages: [TableID: StorageID] = [:]
+    var linked: [TableID: [KeyRange]] = [:]
+    for old in adoption.objects where old.isStored {
+      linked[ids[old.id] ?? old.id] = adoption.linked.filter { old.wholeRange.contains($0.lower) }
+    }
     for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
       if object.isStored {
         let table = object.indexedTable.flatMap { planner.catalog.tables[$0] } ?? object
-        let own = adoption.defersPlacement ? nil : splits[object.id]
+        let links = linked[object.id] ?? []
+        let own = adoption.defersPlacement ? nil : links.isEmpty ? splits[object.id] : []
         let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
         object.storage = counters.drawStorage(
           sharing: shares ? object.tablespace : nil, behind: object.indexedTable.flatMap { storages[$0] })
         storages[object.id] = object.storage
         try planner.addTablets(
           for: object, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)
+        for range in links { link(object, to: range, in: &plan, counters: &counters) }
       }
       plan.puts.append(.table(object))
     }
@@ -60,20 +65,20 @@ extension CatalogPlanner {
   }
 
   /// The new id of each old one. Built-in objects have the same id in every cluster.
-  private func drawIDs(for adoption: Adoption, counters: inout CatalogCounters) -> ([TableID: TableID], areKept: Bool) {
-    let own = (adoption.objects.map(\.id) + adoption.tablespaces.map(\.id)).filter {
+  private func drawIDs(for adoption: Adoption, counters: inout CatalogCounters) -> [TableID: TableID] {
+    let parts = adoption.objects.flatMap(\.partIDs.values).map { TableID($0) }
+    let own = Set(adoption.objects.map(\.id) + adoption.tablespaces.map(\.id) + parts).filter {
       $0.rawValue > CatalogCounters.initial.table && adoption.known[$0] == nil
     }.sorted()
-    let all = own.map(\.rawValue) + adoption.objects.flatMap(\.partIDs.values)
     var ids = adoption.known
-    if all.allSatisfy({ $0 > counters.table }) {
-      counters.table = all.max() ?? counters.table
-      return (ids, true)
+    if own.allSatisfy({ $0.rawValue > counters.table }) {
+      counters.table = own.last?.rawValue ?? counters.table
+      return ids
     }
     for id in own {
       counters.table += 1
       ids[id] = TableID(counters.table)
     }
-    return (ids, false)
+    return ids
   }
 }

@@ -85,6 +85,7 @@ package struct CatalogPlanner: Sendable {
     case .describe(let id, let statistics): plan = describe(id, statistics)
     case .setAccess(let objects): plan = try setAccess(objects)
     case .adopt(let adoption): plan = try adopt(adoption, counters: &counters)
+    case .openLinked(let tablets): plan = try open(linked: tablets)
     case .note(let note, let bytes): return bytes.map { Plan(puts: [.note(note, $0)]) } ?? Plan(removals: [.note(note)])
     case .made(let change, _): return try self.plan(change)
     case .balance(let isOn): plan = Plan(puts: [.balance(isOn: isOn)])

@@ -89,10 +89,15 @@ package actor TabletAssignments {
     }
     if isCurrent { await discardForgotten { own(catalog.tablets[$0])?.replica } }
     if isCurrent { await discardUnopenedForks(in: catalog) }
+    // A catalog that has not drawn a tablet's number yet says nothing about it.
+    if isCurrent {
+      await directory.discardLinks { $0.rawValue <= catalog.drawn.tablet && own(catalog.tablets[$0]) == nil }
+    }
     let early = isCurrent && mayMissReplicas ? [] : await tooEarly(in: catalog)
     if !early.isEmpty { lookAgain() }
     let missing = catalog.tablets.values.filter { tablet in
-      guard open[tablet.id] == nil, !failed.contains(tablet.id), !early.contains(tablet.id), let own = own(tablet)
+      guard open[tablet.id] == nil, !failed.contains(tablet.id), !early.contains(tablet.id), !tablet.awaitsLink,
+        let own = own(tablet)
       else { return false }
       // An old catalog may name a replica that was replaced here since: what the new one has promised is not for the old one.
       if let found = recovered[tablet.id.rawValue] { return found.replica == nil || found.replica == own.replica }
@@ -107,7 +112,7 @@ package actor TabletAssignments {
         let host = directory.host(of: tablet.id)
         let found = recovered[tablet.id.rawValue]
         let first = tablet.replicas.first
-        let leads = first?.node == node && (tablet.founders.first == first?.replica || tablet.parent != nil)
+        let leads = first?.node == node && (tablet.founders.first == first?.replica || tablet.beginsWithFiles)
         group.addTask {
           do {
             try await host.open(tablet, recovered: found, mayBeLost: mayBeLost, leads: leads, observer: nil)

@@ -88,8 +88,7 @@ public struct ByteReader: Sendable {
     defer { position += count }
     // Several times as fast as `String(validating:)`, which is generic.
     do {
-      let text = String(copying: try UTF8Span(validating: bytes.span.extracting(position..<position + count)))
-      return renumbering?.applied(to: text) ?? text
+      return String(copying: try UTF8Span(validating: bytes.span.extracting(position..<position + count)))
     } catch {
       throw .malformed(what: "UTF-8 text")
     }

@@ -18,6 +18,8 @@ public enum Format: String, CaseIterable, Sendable {
   case logCommand
   /// What a replica saves in its store before a flush, with its retry table and its transaction ledger.
   case tabletMeta
+  /// Which rows of another store's files the store of a branch shows.
+  case link
   /// The keys of rows and index entries, and their versions. They do not carry their version.
   case key
   /// A packed row.
@@ -51,6 +53,7 @@ public enum Format: String, CaseIterable, Sendable {
     case .raftRecord: 1
     case .logCommand: 4
     case .tabletMeta: 5
+    case .link: 1
     case .key: 1
     case .row: 1
     case .descriptor: 8
@@ -67,7 +70,7 @@ public enum Format: String, CaseIterable, Sendable {
   /// Whether it reaches a disk. Then every later release has to read it.
   public var isStored: Bool {
     switch self {
-    case .directory, .folderRecord, .reachedTime, .logSegment, .raftRecord, .logCommand, .tabletMeta, .key, .row,
+    case .directory, .folderRecord, .reachedTime, .logSegment, .raftRecord, .logCommand, .tabletMeta, .link, .key, .row,
       .descriptor, .operation, .backup:
       true
     case .nodeProtocol, .raftFrame, .pipeline, .aggregateState, .resumeToken: false

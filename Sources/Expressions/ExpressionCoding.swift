@@ -108,23 +108,14 @@ extension ByteReader {
     switch try readByte() {
     case 1:
       let (value, type) = (try readDatum(), try readType())
-      let namesObject = renumbering != nil && type.kind.isObjectName && type.kind.enumeration == nil
+      let namesObject = renumbering != nil && (type.kind.element ?? type.kind).namesObject
       return .constant(namesObject ? renumbered(value) : value, type)
     case 2: return .column(try readPosition(), try readType())
     case 3: return .parameter(try readPosition(), try readType())
     case 4:
       guard let id = UInt32(exactly: try readVarint()) else { throw .malformed(what: "function id") }
       var operands = try readExpressions(depth: depth)
-      if FunctionID(id) == .withFunctions {
-        for place in operands.indices.dropFirst() {
-          if case .constant(let value, let type) = operands[place] {
-            operands[place] = .constant(renumbered(value), type)
-          }
-        }
-      }
-      if FunctionID(id) == .routine, case .constant(let value, let type)? = operands.first {
-        operands[0] = .constant(renumbered(value), type)
-      }
+      if renumbering != nil { try renumber(&operands, of: FunctionID(id)) }
       let type = try readType()
       // The last operand repeats the field's type.
       if renumbering != nil, FunctionID(id) == .field, operands.count == 3 {
@@ -160,8 +151,30 @@ extension ByteReader {
   }
 
   private func renumbered(_ value: Datum) -> Datum {
-    guard let renumbering, case .oid(let id) = value else { return value }
-    return .oid(renumbering.id(id))
+    switch value {
+    case .oid(let id): .oid(renumbering?.oid(id) ?? id)
+    case .array(let array):
+      .array(ArrayValue(array.elements.map(renumbered), of: array.elementType, dimensions: array.dimensions))
+    default: value
+    }
+  }
+
+  /// Some functions that the binder calls take objects as plain numbers.
+  private func renumber(_ operands: inout [Expression], of function: FunctionID) throws(CodingError) {
+    for place in operands.indices {
+      guard case .constant(var value, let type) = operands[place] else { continue }
+      switch (function, place, value) {
+      case (.withFunctions, 1..., _), (.routine, 0, _), (.domainViolation, 0, _), (.domainRule, 1, _):
+        value = renumbered(value)
+      case (.domainRule, 3, .bytes(let test)):
+        var (reader, writer) = (ByteReader(test), ByteWriter())
+        reader.renumbering = renumbering
+        writer.write(try reader.readExpression())
+        value = .bytes(writer.bytes)
+      default: continue
+      }
+      operands[place] = .constant(value, type)
+    }
   }
 
   /// A type whose modifier is one that the type can have.

@@ -92,7 +92,7 @@ extension ByteReader {
     try readArray { reader throws(CodingError) in
       FunctionDescriptor.Parameter(
         name: try reader.readString(), type: try reader.readSQLType(),
-        defaultValue: try reader.readOptional { reader throws(CodingError) in try reader.readString() },
+        defaultValue: try reader.readOptional { reader throws(CodingError) in try reader.readStoredSQL() },
         declared: try reader.readOptional { reader throws(CodingError) in try reader.readDeclaredType() })
     }
   }

@@ -65,6 +65,7 @@ package struct ErasureGoals: Sendable {
 
   /// Such tablets get no foreign values later, so they are erased once.
   private static let (ofOneRelation, withoutKeys): (UInt64, UInt64) = (1, 2)
+  package static let ofLinkedStore: UInt64 = 3
 
   /// FNV-1a over the numbers, above the goals that have names.
   private static func goal(_ numbers: [UInt64]) -> UInt64 {

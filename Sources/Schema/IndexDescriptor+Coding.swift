@@ -56,12 +56,12 @@ extension ByteReader {
       isConstraint: try readBool(),
       keys: try readArray(minimumSize: 3) { reader throws(CodingError) in
         IndexKey(
-          expression: try reader.readExpression(), sql: try reader.readString(), isDescending: try reader.readBool(),
+          expression: try reader.readExpression(), sql: try reader.readStoredSQL(), isDescending: try reader.readBool(),
           nullsFirst: try reader.readBool())
       },
       includes: try readArray { reader throws(CodingError) in try reader.readNarrow() },
       predicate: try readOptional { reader throws(CodingError) in
-        IndexPredicate(expression: try reader.readExpression(), sql: try reader.readString())
+        IndexPredicate(expression: try reader.readExpression(), sql: try reader.readStoredSQL())
       },
       state: try readCase("index state"), readableFrom: HybridTime(rawValue: try readFixed()))
     let bits = try readByte()

@@ -161,14 +161,11 @@ extension ByteReader {
     case 10: return .view(try readViewDefinition(hasNames: true))
     case 11: return .materializedView(try readViewDefinition(hasNames: true), isPopulated: try readBool())
     case 12:
-      var function = try readFunctionDescriptor()
-      function.dependencies = try readDependencies(hasNames: true)
-      return .function(function)
+      return .function(try readStandardFunction())
     case 20: return .shared(try readSharedObject())
     // 9 and 12 with the function's own role or search path.
     case let tag where tag == 21 || tag == 22:
-      var function = try readFunctionDescriptor()
-      if tag == 22 { function.dependencies = try readDependencies(hasNames: true) }
+      var function = try tag == 22 ? readStandardFunction() : readFunctionDescriptor()
       function.isSecurityDefiner = try readBool()
       function.searchPath = try readOptional { reader throws(CodingError) in
         try reader.readArray { reader throws(CodingError) in try reader.readString() }
@@ -178,8 +175,16 @@ extension ByteReader {
     }
   }
 
+  /// One whose body is stored SQL. Any other body is its author's text.
+  private mutating func readStandardFunction() throws(CodingError) -> FunctionDescriptor {
+    var function = try readFunctionDescriptor()
+    function.body = renumbering?.applied(to: function.body) ?? function.body
+    function.dependencies = try readDependencies(hasNames: true)
+    return function
+  }
+
   private mutating func readViewDefinition(hasNames: Bool) throws(CodingError) -> ViewDefinition {
-    ViewDefinition(sql: try readString(), dependencies: try readDependencies(hasNames: hasNames))
+    ViewDefinition(sql: try readStoredSQL(), dependencies: try readDependencies(hasNames: hasNames))
   }
 
   private mutating func readDependencies(hasNames: Bool) throws(CodingError) -> [ViewDefinition.Dependency] {

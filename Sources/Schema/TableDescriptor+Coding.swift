@@ -136,6 +136,7 @@ extension ByteReader {
     table.tablespace = try readTableID()
     table.kind = try readObjectKind()
     table.partIDs = try readParts { reader throws(CodingError) in try reader.readFixed() }
+    if let renumbering { table.partIDs = table.partIDs.mapValues(renumbering.id) }
     table.comments = try readParts { reader throws(CodingError) in try reader.readString() }
     table.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
     let flags = try readByte()
@@ -196,11 +197,11 @@ extension ByteReader {
 
   mutating func readDefaultValue() throws(CodingError) -> DefaultValue {
     switch try readByte() {
-    case 1: .expression(try readExpression(), sql: try readString())
+    case 1: .expression(try readExpression(), sql: try readStoredSQL())
     case 2: .nextValue(of: try readTableID())
     case 3: .identity(always: try readBool(), sequence: try readTableID())
     case 4: .rowID
-    case 5: .generated(try readExpression(), sql: try readString())
+    case 5: .generated(try readExpression(), sql: try readStoredSQL())
     default: throw .malformed(what: "default value")
     }
   }
@@ -215,7 +216,7 @@ extension ByteReader {
 
   package mutating func readCheckConstraint() throws(CodingError) -> CheckConstraint {
     CheckConstraint(
-      name: try readString(), expression: try readExpression(), sql: try readString(), isValidated: try readBool())
+      name: try readString(), expression: try readExpression(), sql: try readStoredSQL(), isValidated: try readBool())
   }
 
   package mutating func readSequenceDescriptor() throws(CodingError) -> SequenceDescriptor {

@@ -14,7 +14,7 @@ extension ByteWriter {
       writer.write(UInt8((replica.isJoining ? 1 : 0) | (replica.isReader ? 2 : 0)))
     }
     writeArray(tablet.founders) { $0.writeVarint($1) }
-    let flags = [tablet.parent != nil, tablet.hasAutomaticStart, tablet.split?.isAutomatic == true]
+    let flags = [tablet.parent != nil, tablet.hasAutomaticStart, tablet.split?.isAutomatic == true, tablet.awaitsLink]
     write(flags.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
     if let parent = tablet.parent { writeVarint(parent.rawValue) }
     writeOptional(tablet.split) { writer, split in
@@ -63,9 +63,10 @@ extension ByteReader {
         return replica
       }, founders: try readArray { reader throws(CodingError) in try reader.readVarint() })
     let flags = try readByte()
-    guard flags < 8 else { throw .malformed(what: "flags of a tablet") }
+    guard flags < 16 else { throw .malformed(what: "flags of a tablet") }
     if flags & 1 != 0 { tablet.parent = TabletID(try readVarint()) }
     tablet.hasAutomaticStart = flags & 2 != 0
+    tablet.awaitsLink = flags & 8 != 0
     tablet.split = try readOptional { reader throws(CodingError) in
       PlannedSplit(key: try reader.readBytes(), child: TabletID(try reader.readVarint()), isAutomatic: flags & 4 != 0)
     }

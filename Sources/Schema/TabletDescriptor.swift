@@ -21,6 +21,8 @@ package struct TabletDescriptor: Sendable, Hashable {
   package var split: PlannedSplit?
   /// Whether the cluster has chosen where it begins, and may merge it with the tablet before it. A user's split stays.
   package var hasAutomaticStart = false
+  /// Its replicas are being linked to the files of another tablet, for a branch. No node opens one until that is done.
+  package var awaitsLink = false
 
   /// - Parameter founders: nil for a new tablet, whose replicas found it.
   package init(
@@ -34,6 +36,9 @@ package struct TabletDescriptor: Sendable, Hashable {
     self.upper = upper
     self.replicas = replicas
   }
+
+  /// Whether its first replicas were made of another tablet's files, by a split or for a branch. They name the first voters.
+  package var beginsWithFiles: Bool { parent != nil || founders.isEmpty && table != nil }
 
   /// The nodes of those replicas that may lead it, now or soon: one of them is asked for whatever needs the leader.
   package var members: [NodeID] { replicas.lazy.filter { !$0.isReader }.map(\.node) }

@@ -5,10 +5,11 @@ import Keys
 ///
 /// Every move throws `corrupt` where bytes cannot be read back: damage never looks like the end. Use it on one thread.
 package struct Cursor: ~Copyable {
-  /// One of two classes rather than a protocol: calls stay direct.
+  /// One of three classes rather than a protocol: calls stay direct.
   enum Position {
     case rocksDB(RocksDBIterator)
     case memory(MemoryIterator)
+    case linked(LinkedIterator)
   }
   private let position: Position
   /// Whether the cursor stands on a key. False once it has run out of keys on either side.
@@ -20,6 +21,7 @@ package struct Cursor: ~Copyable {
       switch position {
       case .rocksDB(let iterator): iterator.isValid
       case .memory(let iterator): iterator.isValid
+      case .linked(let iterator): iterator.isValid
       }
   }
 
@@ -40,6 +42,7 @@ package struct Cursor: ~Copyable {
     switch position {
     case .rocksDB(let iterator): isValid = try iterator.seek(to: key)
     case .memory(let iterator): isValid = try iterator.seek(to: key)
+    case .linked(let iterator): isValid = try iterator.seek(to: key)
     }
   }
 
@@ -67,6 +70,7 @@ package struct Cursor: ~Copyable {
     switch position {
     case .rocksDB(let iterator): isValid = try iterator.seek(before: key)
     case .memory(let iterator): isValid = try iterator.seek(before: key)
+    case .linked(let iterator): isValid = try iterator.seek(before: key)
     }
   }
 
@@ -76,6 +80,7 @@ package struct Cursor: ~Copyable {
     switch position {
     case .rocksDB(let iterator): isValid = try iterator.seekToLast()
     case .memory(let iterator): isValid = try iterator.seekToLast()
+    case .linked(let iterator): isValid = try iterator.seek(before: nil)
     }
   }
 
@@ -86,6 +91,7 @@ package struct Cursor: ~Copyable {
     switch position {
     case .rocksDB(let iterator): isValid = try iterator.next()
     case .memory(let iterator): isValid = try iterator.next()
+    case .linked(let iterator): isValid = try iterator.next()
     }
   }
 
@@ -96,6 +102,7 @@ package struct Cursor: ~Copyable {
     switch position {
     case .rocksDB(let iterator): isValid = try iterator.previous()
     case .memory(let iterator): isValid = try iterator.previous()
+    case .linked(let iterator): isValid = try iterator.previous()
     }
   }
 
@@ -107,6 +114,7 @@ package struct Cursor: ~Copyable {
       switch position {
       case .rocksDB(let iterator): return unsafe _overrideLifetime(iterator.key, borrowing: self)
       case .memory(let iterator): return unsafe _overrideLifetime(iterator.key, borrowing: self)
+      case .linked(let iterator): return unsafe _overrideLifetime(iterator.key, borrowing: self)
       }
     }
   }
@@ -119,6 +127,7 @@ package struct Cursor: ~Copyable {
       switch position {
       case .rocksDB(let iterator): return unsafe _overrideLifetime(iterator.value, borrowing: self)
       case .memory(let iterator): return unsafe _overrideLifetime(iterator.value, borrowing: self)
+      case .linked(let iterator): return unsafe _overrideLifetime(iterator.value, borrowing: self)
       }
     }
   }

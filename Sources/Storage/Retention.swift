@@ -11,6 +11,8 @@ struct Retention: Sendable {
   var upper: [UInt8]?
   /// Nil where all relations stay.
   var relations: KeptRelations?
+  /// Older versions may lie in the files of a link.
+  var keepsTombstones = false
 }
 
 /// The rule of history collection, stepped over the keys of one family in ascending order: for each one, whether it stays.
@@ -34,7 +36,7 @@ struct RetentionPass {
 
   init(_ retention: Retention, isFull: Bool) {
     self.retention = retention
-    self.isFull = isFull
+    self.isFull = isFull && !retention.keepsTombstones
     coveredDocument.reserveCapacity(128)
   }
 

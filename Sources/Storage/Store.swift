@@ -43,8 +43,16 @@ package struct StoreOptions: Sendable {
   package var arenaBlockBytes = 16 << 10
   /// Bits for each document key in the bloom filters; 10 gives about 1 % false positives.
   package var bloomBitsPerKey = 10.0
+  /// The store has to exist, and no compaction rewrites its files, since another store shares them.
+  var isFrozen = false
 
   package init() {}
+
+  static var frozen: StoreOptions {
+    var options = StoreOptions()
+    options.isFrozen = true
+    return options
+  }
 }
 
 /// The ordered key-value store of one tablet replica: two maps (`ColumnFamily`), multi-version keys (`VersionedKey`),
@@ -126,6 +134,13 @@ package protocol Store: AnyObject, Sendable {
   /// Rewrites the files that have intents, deleted ones included. Blocks.
   func compactIntents() throws(StorageError)
 
+  /// Whether it shows rows of another store's files (`Link`). A compaction that is asked for ends that.
+  var isLinked: Bool { get }
+  /// Copies the linked rows within its bounds, and lets go of the other store's files. Blocks, for long.
+  func detach() throws(StorageError)
+  /// Deletes files that have only documents outside of a range, or intents. What it shows there afterwards is undefined. Blocks.
+  func dropFiles(outside range: Keys.KeyRange) throws(StorageError)
+
   /// Refuses further calls and lets go of the files, without a flush. If cursors are alive, the last of them takes the
   /// files with it; they throw `closed` at their next move.
   func close()
@@ -138,6 +153,9 @@ extension Store {
     try cursor(.regular, lower: lower, upper: upper, pointPrefix: nil)
   }
   package func compactIntents() throws(StorageError) { try compact() }
+  package var isLinked: Bool { false }
+  package func detach() throws(StorageError) {}
+  package func dropFiles(outside range: Keys.KeyRange) throws(StorageError) {}
 
   /// Reads everything once. Blocks, for long.
   /// - Throws: `corrupt` where bytes on the disk are not what was written.

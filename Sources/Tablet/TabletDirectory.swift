@@ -78,6 +78,9 @@ package struct TabletDirectory: Sendable {
       let request = try ExportRequest(decoding: bytes)
       return await self.host(of: request.tablet).export(request).encoded { $1.write(to: &$0) }
     }
+    transport.handle(NodeService.link.rawValue, on: loop) { _, bytes, _ in
+      [await self.link(try LinkRequest(decoding: bytes)) ? 1 : 0]
+    }
     transport.handle(NodeService.closedTime.rawValue, on: loop) { _, bytes, _ in
       var reader = ByteReader(bytes)
       let tablet = TabletID(try reader.readVarint())

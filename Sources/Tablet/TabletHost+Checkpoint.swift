@@ -51,17 +51,19 @@ extension TabletHost {
       replica.checkpoints[key.follower] = mark.position.index
       let engine = environment.engine
       let directory = outgoing.directory
-      let bounds = replica.boundsToTrimTo
+      let (bounds, isLinked) = (replica.boundsToTrimTo, store.isLinked)
       try await work(on: flusher) {
         try engine.destroyStore(at: directory)
         try store.checkpoint(to: directory)
       }
-      if let bounds {
-        replica.probe("a checkpoint leaves out the rows of other tablets")
+      if bounds != nil { replica.probe("a checkpoint leaves out the rows of other tablets") }
+      if isLinked { replica.probe("a checkpoint gets a copy of the linked rows") }
+      if bounds != nil || isLinked {
         try await work(on: environment.compactor.worker) {
           let copy = try engine.openStore(at: directory, options: StoreOptions())
           defer { copy.close() }
-          try copy.trim(to: bounds)
+          if let bounds { try copy.trim(to: bounds) }
+          try copy.detach()
         }
       }
       let files = try await work(on: flusher) { try engine.files(at: directory) }

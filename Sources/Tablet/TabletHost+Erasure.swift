@@ -65,6 +65,8 @@ extension TabletHost {
   private func goal(of replica: TabletReplica) -> UInt64 {
     let catalog = environment.catalog.current
     if erasure.goals.catalog.version != catalog.version { erasure.goals = ErasureGoals(catalog) }
+    // Linked files have rows of other relations, and nothing says of which.
+    if catalog.hasConfiningRule, replica.store?.isLinked == true { return ErasureGoals.ofLinkedStore }
     // A replica that has applied nothing has nothing.
     return replica.raft.appliedIndex.raw == 0 ? 0 : erasure.goals.goal(of: replica.id)
   }

@@ -24,6 +24,7 @@ extension TabletHost {
     _ descriptor: TabletDescriptor, learners: Set<UInt64> = [], recovered: Recovered?, mayBeLost: Bool = false,
     leads: Bool, observer: (any ApplyObserver)?
   ) async throws {
+    await awaitLink(of: descriptor.id)
     guard replicas[descriptor.id] == nil, rebuilds[descriptor.id] == nil, !opening.contains(descriptor.id), !isStopped
     else { return }
     guard let own = descriptor.replicas.first(where: { $0.node == environment.node }) else { return }
@@ -31,7 +32,8 @@ extension TabletHost {
       return try beginRebuild(of: descriptor, own: own, observer: observer, because: "the log lost records of it")
     }
     let directory = directory(of: descriptor.id)
-    if recovered == nil, descriptor.parent != nil, !environment.runtime.files.exists("\(directory)/\(Self.currentFile)")
+    if recovered == nil, descriptor.beginsWithFiles,
+      !environment.runtime.files.exists("\(directory)/\(Self.currentFile)")
     {
       // What a replica had begun to make of the tablet before it was rebuilt is none of its own.
       await discardFork(descriptor.id)
@@ -51,7 +53,7 @@ extension TabletHost {
     do {
       let replica = try await reopen(
         descriptor, own: own, learners: learners, recovered: recovered, observer: observer)
-      install(replica, leads: leads && recovered == nil && descriptor.parent != nil)
+      install(replica, leads: leads && recovered == nil && descriptor.beginsWithFiles)
     } catch {
       guard StoreDamage.isShown(by: error) else { throw error }
       try beginRebuild(of: descriptor, own: own, observer: observer, because: "\(error)")
@@ -158,6 +160,10 @@ extension TabletHost {
   static var firstStoreName: String { "store-1" }
   static var currentFile: String { "CURRENT" }
 
+  var dataDirectory: String {
+    environment.directory.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/")
+  }
+
   func directory(of tablet: TabletID) -> String { "\(environment.directory)/\(tablet)" }
 
   /// Who votes where the log begins. A replica that came later knows nobody, and so elects nobody, until the leader lets it in.
@@ -225,7 +231,7 @@ extension TabletHost {
       hardState: hardState, snapshot: base,
       configuration: meta?.configuration ?? Self.configuration(of: descriptor, own: own, learners: learners),
       entries: entries, applied: base.index)
-    state.isFresh = recovered == nil && descriptor.parent != nil
+    state.isFresh = recovered == nil && descriptor.beginsWithFiles
     return (state, goesOn)
   }
 

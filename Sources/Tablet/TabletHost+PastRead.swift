@@ -33,7 +33,7 @@ extension TabletHost {
     return begun.map { Served(time: $0, applied: replica.raft.appliedIndex) }
   }
 
-  private func askClosedTime(for replica: TabletReplica) {
+  func askClosedTime(for replica: TabletReplica) {
     guard let leader = replica.leaderNode, leader != environment.node else { return }
     replica.closedTimes.isAsking = true
     let tablet = replica.id

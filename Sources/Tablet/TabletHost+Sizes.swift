@@ -22,6 +22,12 @@ extension TabletHost {
     guard let replica = replicas[tablet], replica.raft.role == .leader, let store = replica.store else { return nil }
     return ranges.map { UInt64(clamping: store.size(of: $0)) }
   }
+
+  /// The bytes of ranges in the files of this node's replica; nil where it has none.
+  package func fileBytes(of ranges: [KeyRange], in tablet: TabletID) async -> [Int]? {
+    guard let store = replicas[tablet]?.store else { return nil }
+    return try? await workOnReader { ranges.map { store.approximateSize(lower: $0.lower, upper: $0.upper) } }
+  }
 }
 
 extension Store {

@@ -11,10 +11,7 @@ extension TabletHost {
   /// The oldest stores beyond this number are deleted.
   private static let trashStoresMax = 1_000
 
-  private var trash: String {
-    environment.directory.split(separator: "/", omittingEmptySubsequences: false).dropLast().joined(separator: "/")
-      + "/trash"
-  }
+  private var trash: String { "\(dataDirectory)/trash" }
 
   /// Puts the files of an open replica's store into the trash, by hard links. Where that fails they go with the replica.
   /// - Parameter home: the tablespace in whose part of the key space the tablet lies.

@@ -25,6 +25,8 @@ package actor TabletHost {
   var replicas: [TabletID: TabletReplica] = [:]
   /// Tablets that are being opened or removed, and what arrived for them meanwhile.
   var opening: Set<TabletID> = []
+  /// Tablets whose first store is being linked to the files of another one.
+  var linking: Set<TabletID> = []
   var early: [TabletID: [TurnOutput.Envelope]] = [:]
   let turns: TurnQueue
   /// The tasks that wait for answers of replicas.

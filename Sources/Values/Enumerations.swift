@@ -22,14 +22,23 @@ extension TypeKind {
 
   /// The type of the copy of its object.
   package func renumbered(by renumbering: Renumbering) -> TypeKind {
-    guard let object = ownEnumeration else { return self }
-    return TypeKind(oid &- 2 &* object &+ 2 &* renumbering.id(object), representation)
+    ownEnumeration == nil ? self : TypeKind(renumbering.oid(oid), representation)
   }
 
   /// The type with an object id, if that is one of those.
   static func made(oid: UInt32) -> TypeKind? {
     guard oid >= enumerationBase, oid < enumerationBase << 1 else { return nil }
     return TypeKind(oid, oid & 1 == 0 ? .oid : .array)
+  }
+}
+
+extension Renumbering {
+  /// The same as `id`, also for the object ids of such types, of composite types, and of their arrays.
+  package func oid(_ oid: UInt32) -> UInt32 {
+    guard let base = [TypeKind.enumerationBase, SQLType.compositeBase].first(where: { oid / $0 == 1 }) else {
+      return id(oid)
+    }
+    return base &+ 2 &* id((oid - base) / 2) &+ oid % 2
   }
 }
 

@@ -280,11 +280,14 @@ extension TypeKind {
   package var isVector: Bool { self == .int2Vector || self == .oidVector }
 
   /// Whether its values are numbers that are shown as names of the catalog.
-  package var isObjectName: Bool {
+  package var isObjectName: Bool { namesObject || enumeration != nil }
+
+  /// Whether its values are object ids, as those of `regclass` are.
+  package var namesObject: Bool {
     switch self {
     case .regproc, .regprocedure, .regoper, .regoperator, .regclass, .regtype, .regnamespace, .regrole, .regcollation:
       true
-    default: enumeration != nil || isSearchName
+    default: isSearchName
     }
   }
 }

@@ -126,7 +126,8 @@ extension Sample {
       lastVersion: 4)
     pending.hiddenIndexes = [TableID(16_400)]
     pending.formerValues = [PendingTable.FormerValue(position: .before(5), statement: 6)]
-    var splitting = Example.tablet
+    var (splitting, linking) = (Example.tablet, Example.tablet)
+    (linking.founders, linking.awaitsLink) = ([], true)
     splitting.parent = TabletID(1_001)
     splitting.split = PlannedSplit(key: [0, 0, 0, 5, 9], child: TabletID(1_009), isAutomatic: true)
     let column = ColumnStatistics(
@@ -147,6 +148,7 @@ extension Sample {
       ),
       ("balance", .balance(isOn: false)), ("cluster version", .clusterVersion(11)),
       ("spent token", .spentToken(7, by: [1, 2])), ("backup note", .note(.status, [1, 2])),
+      ("tablet that awaits a link", .tablet(linking)),
     ]
   }
 }

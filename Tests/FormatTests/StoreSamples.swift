@@ -84,6 +84,12 @@ extension Sample {
     return [Sample("with transactions", bytes: meta.encoded()) { try TabletMeta(decoding: $0).encoded() }]
   }
 
+  static func links() -> [Sample] {
+    let range = Keys.KeyRange(lower: [0, 0, 0, 5, 0, 0, 0, 0, 9], upper: [0, 0, 0, 5, 0, 0, 0, 1])
+    let link = Link(range: range, prefix: [0, 0, 0, 8, 0, 0, 0, 0], sourceTime: Example.time, time: Example.later)
+    return [Sample("a part of a table", bytes: link.encoded) { try Link(decoding: $0).encoded }]
+  }
+
   static func keys() throws -> [Sample] {
     func key(_ name: String, _ value: Datum, in table: TableDescriptor) throws -> Sample {
       Sample(name, bytes: try table.documentKey(keyValues: [value])) {

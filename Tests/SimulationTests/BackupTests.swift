@@ -12,6 +12,7 @@ struct BackupTests {
       return try (1...2).map { try SimulationRun.run(seed: $0, settings: settings) }
     }.joined()
     #expect(reports.hits("a restore is compared") >= 4)
+    #expect(reports.hits("a branch links files") >= 2)
     #expect(reports.hits("a copy is compared") > reports.hits("a restore is compared"))
   }
 }

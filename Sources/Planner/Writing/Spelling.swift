@@ -194,7 +194,7 @@ struct Spelling {
   }
 
   /// A string constant. One whose value depends on settings, the time or names in the catalog is written as that value.
-  /// - Returns: also its type, where that is to be shown.
+  /// - Returns: also its type, where that is to be shown. A copy of the database finds the ids of objects by it.
   func literal(_ text: String, at location: Int?) -> (sql: String, type: SQLType?) {
     guard let location, case let literal?? = findings.literals[location], literal.text == text else {
       return (SQLText.literal(text), nil)
@@ -209,7 +209,7 @@ struct Spelling {
       let type = reader == nil && literal.type.kind == .regtype ? SQLType(.oid) : literal.type
       value = TextFormat.text(literal.value, as: type, settings: format)
     }
-    return (SQLText.literal(value), showsTypes ? literal.type : nil)
+    return (SQLText.literal(value), showsTypes || kind.namesObject ? literal.type : nil)
   }
 
   /// The type that an argument has to be cast to, so that no other function of that name fits better.

@@ -2,7 +2,7 @@ import Coding
 import Keys
 import Values
 
-/// Objects of a backup or of another database, for the catalog to take in as new ones. Their relations are empty.
+/// Objects of a backup or of another database, for the catalog to take in as new ones. Their relations are empty, or linked.
 package struct Adoption: Sendable {
   /// With their new names and their old ids.
   package var objects: [TableDescriptor] = []
@@ -13,6 +13,8 @@ package struct Adoption: Sendable {
   package var positions: [TableID: SequencePosition] = [:]
   /// Where the tablets of a relation's own begin, without the storage id.
   package var splits: [TableID: [[UInt8]]] = [:]
+  /// Old keys of relations and partitions whose new tablets are linked to the tablets that have these keys now.
+  package var linked: [KeyRange] = []
   /// Whether all relations begin in the cluster's shared tablets, and follow their rules once there are nodes for these.
   package var defersPlacement = false
 
@@ -32,9 +34,7 @@ extension TableDescriptor {
     writer.write(self)
     var reader = ByteReader(writer.bytes)
     reader.renumbering = renumbering
-    var copy = try reader.readTableDescriptor()
-    (copy.schema, copy.name, copy.comments) = (schema, name, comments)
-    return copy
+    return try reader.readTableDescriptor()
   }
 }
 
@@ -53,6 +53,7 @@ extension ByteWriter {
     write(adoption.positions) { $0.write($1) }
     write(adoption.splits) { $0.writeArray($1) { $0.write($1) } }
     write(adoption.defersPlacement)
+    writeArray(adoption.linked) { $0.write($1) }
   }
 }
 
@@ -74,6 +75,7 @@ extension ByteReader {
       try reader.readArray { reader throws(CodingError) in try reader.readBytes() }
     }
     adoption.defersPlacement = try readBool()
+    adoption.linked = try readArray { reader throws(CodingError) in try reader.readKeyRange() }
     return adoption
   }
 }
@@ -83,5 +85,15 @@ extension SQLError {
     SQLError(
       .objectNotInPrerequisiteState, "backups and branches need cluster version \(ClusterVersion.backups)",
       hint: "Upgrade all nodes, then run apus upgrade finalize.")
+  }
+}
+
+extension KeyRange {
+  /// The same keys in another relation. They have to be of one relation.
+  package func moved(to relation: TableDescriptor) -> KeyRange {
+    let (old, new) = (lower.prefix(PrimaryKey.storageIDSize), relation.storage.keyPrefix)
+    return KeyRange(
+      lower: new + lower.dropFirst(old.count),
+      upper: upper.starts(with: old) ? new + upper.dropFirst(old.count) : relation.wholeRange.upper)
   }
 }

@@ -117,6 +117,9 @@ extension ByteWriter {
     case .adopt(let adoption):
       write(UInt8(200))
       write(adoption)
+    case .openLinked(let tablets):
+      write(UInt8(202))
+      writeArray(tablets) { $0.writeVarint($1.rawValue) }
     case .note(let note, let bytes):
       write(UInt8(201))
       write(note.rawValue)
@@ -242,6 +245,7 @@ extension ByteReader {
     case 24: return .mergeTablets(.finish(TabletID(try readVarint())))
     case 25: return .mergeTablets(.giveUp(TabletID(try readVarint())))
     case 200: return .adopt(try readAdoption())
+    case 202: return .openLinked(try readArray { reader throws(CodingError) in TabletID(try reader.readVarint()) })
     case 201:
       guard let note = BackupNote(rawValue: try readByte()) else { throw .malformed(what: "kind of a note") }
       return .note(note, try readOptional { reader throws(CodingError) in try reader.readBytes() })

@@ -57,6 +57,8 @@ package enum CatalogChange: Sendable {
   case setAccess([TableID: ObjectAccess])
   /// Takes in objects from elsewhere, all of them or none. They keep their ids unless one of these was drawn here.
   case adopt(Adoption)
+  /// Has the nodes open tablets that have awaited their links: most replicas of each are made.
+  case openLinked([TabletID])
   /// Sets a note, or with nil removes it.
   case note(BackupNote, [UInt8]?)
   /// A change that a statement made from a version of the catalog. Refused (`SQLError.staleChange`) where an object that it
@@ -76,7 +78,8 @@ package enum CatalogChange: Sendable {
     case .made(let change, _): change.changedTable
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
-      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .note:
+      .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .openLinked,
+      .note:
       nil
     }
   }

@@ -164,7 +164,7 @@ extension ByteReader {
       name: try readString(), function: try readTableID(), timing: try readCase(),
       operations: try readArray { reader throws(CodingError) in try reader.readCase() }, isForEachRow: try readBool())
     trigger.columns = try readArray { reader throws(CodingError) in try reader.readNarrow() }
-    trigger.condition = try readOptional { reader throws(CodingError) in try reader.readString() }
+    trigger.condition = try readOptional { reader throws(CodingError) in try reader.readStoredSQL() }
     trigger.conditionColumns = try readArray { reader throws(CodingError) in try reader.readNarrow() }
     trigger.conditionFunctions = try readArray { reader throws(CodingError) in try reader.readTableID() }
     trigger.arguments = try readArray { reader throws(CodingError) in try reader.readString() }

@@ -133,6 +133,7 @@ final class BackupWatch: Sendable {
   private func service(on core: NodeCore) -> BackupService {
     var settings = BackupService.Settings()
     (settings.fileBytes, settings.runBytes, settings.changeBytes) = (500, 700, 2_000)
+    settings.copiedBytes = 0
     func own(_ core: NodeCore) -> BackupService {
       state.withLock { state in
         let service =
@@ -152,13 +153,12 @@ final class BackupWatch: Sendable {
     catalog.objects(in: database?.outer("public") ?? "public").filter(\.isTable)
   }
 
-  /// - Returns: nil where a table has changed meanwhile, so that the rows may not be of its definition at that time.
+  /// - Returns: nil where an object has changed meanwhile, so that the tables may not be those of that time.
   private static func sample(of database: DatabaseName?, at core: NodeCore) async throws(SQLError) -> Sample? {
-    func versions() async throws(SQLError) -> [TableID: UInt32] {
-      let catalog = try await core.catalog(asNewAs: try await core.gateway.timeForBackup())
-      return Dictionary(uniqueKeysWithValues: tables(of: database, in: catalog).map { ($0.id, $0.version) })
+    func lastChange() async throws(SQLError) -> HybridTime {
+      try await core.catalog(asNewAs: try await core.gateway.timeForBackup()).revisions.latest
     }
-    let before = try await versions()
+    let before = try await lastChange()
     let now = try await core.gateway.timeForBackup()
     var sample = Sample(time: HybridTime(microseconds: now.microseconds, logical: 0xfff), tables: [:])
     await core.runtime.sleep(nanoseconds: 1_000_000)
@@ -180,12 +180,15 @@ final class BackupWatch: Sendable {
       throw error
     }
     await transaction.rollback()
-    return try await versions() == before ? sample : nil
+    return try await lastChange() == before ? sample : nil
   }
 }
 
 extension SQLError {
-  fileprivate var mayPass: Bool { state == .serializationFailure || state == .objectNotInPrerequisiteState }
+  /// A gateway may still stop in a commit, as the faults have told it to.
+  fileprivate var mayPass: Bool {
+    [.serializationFailure, .objectNotInPrerequisiteState, .statementCompletionUnknown].contains(state)
+  }
 }
 
 /// A store that no fault reaches.

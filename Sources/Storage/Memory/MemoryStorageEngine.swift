@@ -26,8 +26,9 @@ package final class MemoryStorageEngine: StorageEngine {
   package init() {}
 
   package func openStore(at directory: String, options: StoreOptions) throws(StorageError) -> any Store {
-    try state.withLock { (state) throws(StorageError) in
+    let store = try state.withLock { (state) throws(StorageError) in
       if state.open[directory] != nil { throw .busy(directory) }
+      if options.isFrozen, state.images[directory] == nil { throw .missing(directory) }
       if state.isFull && state.images[directory] == nil || state.hindered.remove(directory) != nil {
         throw .noSpace(directory)
       }
@@ -37,6 +38,7 @@ package final class MemoryStorageEngine: StorageEngine {
       state.open[directory] = store
       return store
     }
+    return try LinkedStore.around(store, at: directory, in: self)
   }
 
   package func destroyStore(at directory: String) throws(StorageError) {
@@ -45,6 +47,8 @@ package final class MemoryStorageEngine: StorageEngine {
       state.images[directory] = nil
       state.incoming[directory] = nil
     }
+    let source = LinkedStore.sourceDirectory(in: directory)
+    if state.withLock({ $0.images[source] != nil }) { try destroyStore(at: source) }
   }
 
   /// The node's process dies: its stores forget what they did not flush, their handles throw `closed` from now on, and

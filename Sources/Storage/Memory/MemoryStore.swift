@@ -2,7 +2,7 @@ import Keys
 import Synchronization
 
 /// A store of the in-memory twin.
-final class MemoryStore: Store {
+final class MemoryStore: PlainStore {
   private struct State {
     var contents: SortedMap
     var applied: Frontier?
@@ -56,6 +56,11 @@ final class MemoryStore: Store {
   }
 
   func ingest(_ batch: borrowing WriteBatch) throws(StorageError) {
+    try addFile(batch)
+    rows.wrote(batch)
+  }
+
+  func addFile(_ batch: borrowing WriteBatch) throws(StorageError) {
     let bytes = batch.bytes
     let entries = batch.changes.map { change in
       let valueStart = change.start + change.keyCount
@@ -70,7 +75,6 @@ final class MemoryStore: Store {
       for entry in entries { state.contents.set(entry.key, to: entry.value) }
       state.diskBytes += bytes.count
     }
-    rows.wrote(batch)
   }
 
   var appliedFrontier: Frontier? { state.withLock(\.applied) }
@@ -130,6 +134,8 @@ final class MemoryStore: Store {
   func setRelations(_ kept: KeptRelations) {
     state.withLock { $0.retention.relations = kept }
   }
+
+  func keepTombstones(_ keeps: Bool) { state.withLock { $0.retention.keepsTombstones = keeps } }
 
   func compact() throws(StorageError) {
     try withOpen { state throws(StorageError) in

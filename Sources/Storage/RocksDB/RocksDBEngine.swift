@@ -53,16 +53,19 @@ import CRocksDB
     defer { unsafe rocksdb_options_destroy(native) }
     unsafe rocksdb_options_set_compaction_filter_factory(native, makeCompactionFilterFactory(retention))
     let isNew = !StoreDirectory(directory).hasStore
+    if isNew, options.isFrozen { throw .missing(directory) }
     if isNew { try StoreDirectory(directory).requireRoom(bytes: settings.freeBytesMin) }
     let store = try RocksDBStore(
       unsafe RocksDBHandle(open: directory, options: native), retention: retention, rows: rows.part(),
       filterBytes: Int(Double(options.writeBufferBytes) * Self.memtableFilterShare))
     if isNew { try StoreDirectory(directory).syncName() }
-    return store
+    return try LinkedStore.around(store, at: directory, in: self)
   }
 
   package func destroyStore(at directory: String) throws(StorageError) {
     guard StoreDirectory(directory).exists else { return }
+    // RocksDB makes a checkpoint under the second name, which a crash may leave.
+    for suffix in ["", ".tmp"] { try destroyStore(at: LinkedStore.sourceDirectory(in: directory) + suffix) }
     let native = unsafe rocksdb_options_create()
     defer { unsafe rocksdb_options_destroy(native) }
     unsafe rocksdb_options_set_env(native, environment)
@@ -106,6 +109,7 @@ import CRocksDB
 
     // Shape: one compaction of a small store takes all of it, so tombstones can go. Writes are never slowed down.
     unsafe rocksdb_options_set_level_compaction_dynamic_level_bytes(base, 1)
+    unsafe rocksdb_options_set_disable_auto_compactions(base, options.isFrozen ? 1 : 0)
     unsafe rocksdb_options_set_level0_file_num_compaction_trigger(base, 4)
     unsafe rocksdb_options_set_level0_slowdown_writes_trigger(base, 1_000)
     unsafe rocksdb_options_set_level0_stop_writes_trigger(base, 2_000)

@@ -4,7 +4,7 @@ import Synchronization
 
 /// A store on RocksDB. Both families lie in one RocksDB column family, behind a byte that names them: RocksDB 7.8's C
 /// interface cannot flush two column families together, and with one there is nothing to keep together.
-final class RocksDBStore: Store {
+final class RocksDBStore: PlainStore {
   /// Where the frontier lies: before all stored keys, so that no cursor sees it.
   private static let frontierKey: [UInt8] = [0]
 
@@ -95,6 +95,11 @@ final class RocksDBStore: Store {
   }
 
   func ingest(_ batch: borrowing WriteBatch) throws(StorageError) {
+    try addFile(batch)
+    rows.wrote(batch)
+  }
+
+  func addFile(_ batch: borrowing WriteBatch) throws(StorageError) {
     if batch.isEmpty { return }
     let database = try openDatabase()
     try StoreDirectory("\(database.directory)/CURRENT").requireRoom(
@@ -105,7 +110,6 @@ final class RocksDBStore: Store {
       state.writeCount += 1
       return state.spare.take()
     }
-    rows.wrote(batch)
   }
 
   var appliedFrontier: Frontier? { state.withLock(\.applied) }
@@ -221,6 +225,21 @@ final class RocksDBStore: Store {
 
   func setRelations(_ kept: KeptRelations) {
     retention.update { $0.relations = kept }
+  }
+
+  func keepTombstones(_ keeps: Bool) { retention.update { $0.keepsTombstones = keeps } }
+
+  func dropFiles(outside range: Keys.KeyRange) throws(StorageError) {
+    let (database, regular) = (try openDatabase(), ColumnFamily.regular)
+    // The reserved keys stay. No version's key is an end of the range, so it does no harm that RocksDB includes both ends.
+    let before = (regular.stored([0, 0, 0, 1]), regular.stored(range.lower))
+    for (lower, upper) in [before, (regular.stored(range.upper), [ColumnFamily.intents.rawValue + 1])] {
+      try StorageError.check { message in
+        unsafe withStoredKeys(lower, upper) {
+          unsafe rocksdb_delete_file_in_range(database.pointer, $0, $1, $2, $3, message)
+        }
+      }
+    }
   }
 
   func compact() throws(StorageError) { try compact(within: nil) }

@@ -4,7 +4,7 @@
 /// input by way of ``ObjectNames``. Only clients and the system catalogs see an object id of the type's own.
 extension SQLType {
   /// Where these object ids begin. The id follows from that of the catalog's object, and that of the arrays comes behind it.
-  private static let compositeBase: UInt32 = 1 << 29
+  static let compositeBase: UInt32 = 1 << 29
 
   package init(composite object: UInt32, isArray: Bool = false) {
     self.init(isArray ? TypeKind(2287, .array) : .record, .composite(object))

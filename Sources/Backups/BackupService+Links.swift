@@ -1,0 +1,114 @@
+import Coding
+import Keys
+import Schema
+import Storage
+import Tablet
+import Transactions
+import Transport
+import Values
+
+/// Too few replicas of a branch's tablet could share the files of its origin.
+struct LinkFailure: Error {}
+
+/// A branch links its large relations and partitions ("A link" on the page of `Tablet`). It copies the small ones, so that
+/// these go on sharing a tablet.
+extension BackupService {
+  /// The old keys of those that are to be linked.
+  func rangesToLink(of selection: Selection) async -> [KeyRange] {
+    let (old, live) = (selection.image.catalog, gateway.catalog)
+    // Linked files have rows of other relations, which a rule may forbid on the branch's nodes.
+    if live.hasConfiningRule { return [] }
+    let placed = selection.adoption.objects.compactMap { old.tables[$0.id] }.flatMap(old.placedRanges)
+    let ranges = placed.filter { old.tables[$0.relation].map { Rekeyer.keepsRows(of: $0, in: old) } == true }.map(
+      \.range)
+    var parts: [TabletID: [(place: Int, range: KeyRange)]] = [:]
+    for (place, range) in ranges.enumerated() {
+      for part in live.map.parts(of: range) { parts[part.tablet, default: []].append((place, part.range)) }
+    }
+    var sizes = [Int](repeating: 0, count: ranges.count)
+    for (tablet, parts) in parts.sorted(by: { $0.key < $1.key }) {
+      let measured = await fileBytes(of: parts.map(\.range), in: live.tablets[tablet])
+      for (part, size) in zip(parts, measured) { sizes[part.place] += size }
+    }
+    var rest = sizes.reduce(0, +)
+    let copiedMax = max(settings.copiedBytes, rest / 100)
+    var linked: [KeyRange] = []
+    for place in sizes.indices.sorted(by: { (sizes[$1], $0) < (sizes[$0], $1) }).prefix(Self.linksMax)
+    where rest > copiedMax && sizes[place] > settings.copiedBytes / 16 {
+      linked.append(ranges[place])
+      rest -= sizes[place]
+    }
+    return linked
+  }
+
+  /// Each link costs a tablet.
+  private static var linksMax: Int { 256 }
+
+  /// Empty where no replica answers.
+  private func fileBytes(of ranges: [KeyRange], in tablet: TabletDescriptor?) async -> [Int] {
+    guard let tablet else { return [] }
+    if let own = await node.tablets.host(of: tablet.id).fileBytes(of: ranges, in: tablet.id) { return own }
+    for other in tablet.members where other != node.configuration.node {
+      guard let answer = try? await send(.measure(tablet.id, ranges), to: other, timeoutSeconds: 2) else { continue }
+      var reader = ByteReader(answer)
+      let sizes: [Int]? = try? reader.readArray { reader throws(CodingError) in try reader.readNarrow() }
+      if let sizes, !sizes.isEmpty { return sizes }
+    }
+    return []
+  }
+
+  /// Has the nodes link the tablets that an adoption has made, and returns when these serve.
+  /// - Parameter ids: the new id of each old one.
+  func link(_ selection: Selection, ids: [TableID: TableID]) async throws {
+    let time = max(try await gateway.timeForBackup(), selection.image.time.adding(microseconds: 1))
+    // The commit has to come later.
+    node.clock.raise(to: time)
+    let catalog = gateway.catalog
+    var (requests, tablets): ([NodeID: [LinkRequest]], [TabletDescriptor]) = ([:], [])
+    for range in selection.adoption.linked {
+      guard let old = selection.image.catalog.relation(of: range.lower), let new = ids[old.id].flatMap(catalog.anyTable)
+      else { throw SQLError.transactionLost }
+      for tablet in catalog.tablets(in: range.moved(to: new)) {
+        let link = Link(
+          range: tablet.bounds.moved(to: old), prefix: new.storage.keyPrefix, sourceTime: selection.image.time,
+          time: time)
+        guard tablet.awaitsLink, let source = catalog.map.tablet(of: link.range.lower) else { throw LinkFailure() }
+        let request = LinkRequest(tablet: tablet.id, source: source, link: link)
+        for member in tablet.members { requests[member, default: []].append(request) }
+        tablets.append(tablet)
+      }
+    }
+    var counts: [TabletID: Int] = [:]
+    await withTaskGroup(of: [TabletID].self) { group in
+      for (member, requests) in requests.sorted(by: { $0.key < $1.key }) {
+        group.addTask { await self.link(requests, at: member) }
+      }
+      for await made in group { for id in made { counts[id, default: 0] += 1 } }
+    }
+    guard tablets.allSatisfy({ counts[$0.id, default: 0] > $0.members.count / 2 }) else { throw LinkFailure() }
+    _ = try await gateway.change(.openLinked(tablets.map(\.id)), deadline: nil)
+    for tablet in tablets {
+      var first = [KeyRange(lower: tablet.lower, upper: tablet.lower + [0])]
+      _ = try await gateway.export(firstOf: &first, since: nil, at: time)
+    }
+    runtime.faults.probe("a branch links files")
+  }
+
+  /// - Returns: the tablets of which the node has made its replica.
+  private func link(_ requests: [LinkRequest], at member: NodeID) async -> [TabletID] {
+    var (made, unfit): ([TabletID], Set<TabletID>) = ([], [])
+    for request in requests where !unfit.contains(request.source) {
+      let isMade: Bool
+      if member == node.configuration.node {
+        isMade = await node.tablets.link(request)
+      } else {
+        let answer = try? await node.transport.call(
+          NodeService.link.rawValue, request.encoded(), to: member, timeoutNanoseconds: 10_000_000_000)
+        guard let answer else { break }
+        isMade = answer == [1]
+      }
+      if isMade { made.append(request.tablet) } else { unfit.insert(request.source) }
+    }
+    return made
+  }
+}

@@ -1,0 +1,40 @@
+import Keys
+import Schema
+import Values
+
+/// The tablets of a branch that share the files of its origin ("A link" on the page of `Tablet`).
+extension CatalogPlanner {
+  /// Gives a new relation one tablet for each that has some of an old range, on the same nodes.
+  func link(_ relation: TableDescriptor, to range: KeyRange, in plan: inout Plan, counters: inout CatalogCounters) {
+    let new = range.moved(to: relation)
+    // A partition may have got an empty one.
+    plan.puts.removeAll {
+      if case .tablet(let made) = $0 { made.table != nil && new.contains(made.lower) } else { false }
+    }
+    for part in catalog.map.parts(of: range) {
+      guard let source = catalog.tablets[part.tablet] else { continue }
+      var replicas: [ReplicaDescriptor] = []
+      for replica in source.replicas where replica.isVoter {
+        counters.replica += 1
+        replicas.append(ReplicaDescriptor(number: counters.replica, on: replica.node))
+      }
+      counters.tablet += 1
+      let bounds = part.range.moved(to: relation)
+      var tablet = TabletDescriptor(
+        id: TabletID(counters.tablet), table: relation.id, lower: bounds.lower, upper: bounds.upper, replicas: replicas,
+        founders: [])
+      (tablet.awaitsLink, tablet.hasAutomaticStart) = (true, bounds.lower != new.lower && source.hasAutomaticStart)
+      plan.puts.append(.tablet(tablet))
+    }
+  }
+
+  func open(linked ids: [TabletID]) throws(SQLError) -> Plan {
+    var plan = Plan()
+    for id in ids {
+      guard var tablet = catalog.tablets[id] else { throw .transactionLost }
+      tablet.awaitsLink = false
+      plan.puts.append(.tablet(tablet))
+    }
+    return plan
+  }
+}

@@ -1,0 +1,148 @@
+import Coding
+import Keys
+import Logging
+import Raft
+import Runtime
+import Schema
+import Storage
+
+/// Asks a node to make its replica of a new tablet out of its replica of another one.
+package struct LinkRequest: Sendable {
+  package var tablet: TabletID
+  package var source: TabletID
+  package var link: Link
+
+  package init(tablet: TabletID, source: TabletID, link: Link) {
+    (self.tablet, self.source, self.link) = (tablet, source, link)
+  }
+
+  package func encoded() -> [UInt8] {
+    var writer = ByteWriter()
+    writer.writeVarint(tablet.rawValue)
+    writer.writeVarint(source.rawValue)
+    writer.write(link.encoded)
+    return writer.bytes
+  }
+
+  package init(decoding bytes: [UInt8]) throws {
+    var reader = ByteReader(bytes)
+    self.init(
+      tablet: TabletID(try reader.readVarint()), source: TabletID(try reader.readVarint()),
+      link: try Link(decoding: try reader.readBytes()))
+  }
+}
+
+extension TabletDirectory {
+  /// - Returns: whether the replica is made, and durable.
+  package func link(_ request: LinkRequest) async -> Bool {
+    await host(of: request.tablet).link(request, from: host(of: request.source))
+  }
+
+  /// Removes the replicas that were linked and are not wanted any more, also those that were never opened.
+  package func discardLinks(where isUnwanted: (TabletID) -> Bool) async {
+    for tablet in await hosts[0].linkedTablets where isUnwanted(tablet) { await host(of: tablet).discardLink(tablet) }
+  }
+}
+
+/// "A link" on the module's page.
+extension TabletHost {
+  /// Has an empty file for each replica that was linked. The log knows nothing of one that was never opened.
+  private var linksDirectory: String { "\(dataDirectory)/links" }
+
+  fileprivate var linkedTablets: [TabletID] {
+    let files = environment.runtime.files
+    let names = files.exists(linksDirectory) ? try? files.list(linksDirectory) : nil
+    return (names ?? []).compactMap { UInt64($0).map(TabletID.init) }.sorted()
+  }
+
+  fileprivate func discardLink(_ tablet: TabletID) async {
+    await awaitLink(of: tablet)
+    await discardFork(tablet)
+    let files = environment.runtime.files
+    if !files.exists(directory(of: tablet)) { try? files.remove("\(linksDirectory)/\(tablet.rawValue)") }
+  }
+
+  func awaitLink(of tablet: TabletID) async {
+    while linking.contains(tablet), !isStopped { await loop.sleep(nanoseconds: 10_000_000) }
+  }
+
+  fileprivate func link(_ request: LinkRequest, from source: TabletHost) async -> Bool {
+    guard let tablet = environment.catalog.current.tablets[request.tablet], tablet.awaitsLink,
+      tablet.members.contains(environment.node), !isStopped, linking.insert(tablet.id).inserted
+    else { return false }
+    defer { linking.remove(tablet.id) }
+    let (engine, files, reachedTime) = (environment.engine, environment.runtime.files, environment.reachedTime)
+    let (data, parent, links) = (dataDirectory, environment.directory, linksDirectory)
+    let directory = directory(of: tablet.id)
+    let (path, current) = ("\(directory)/\(Self.firstStoreName)", "\(directory)/\(Self.currentFile)")
+    if files.exists(current) { return true }
+    // As after a first entry, so that a replica which was not linked has to begin with a checkpoint.
+    let meta = TabletMeta(
+      position: LogPosition(term: Term(1), index: LogIndex(1)), time: request.link.time,
+      configuration: Configuration(voters: tablet.replicas.map { ReplicaID($0.replica) }, learners: []),
+      retries: RetryTable(), ledger: TransactionLedger(), cuts: [], historyCutoff: .zero, handedOver: nil)
+    do {
+      guard let store = await source.awaitRows(for: request) else { return false }
+      try await work(on: flusher) {
+        try files.createDirectory(links)
+        try files.syncDirectory(data)
+        try files.replace("\(links)/\(tablet.id.rawValue)", with: [])
+        try files.createDirectory(directory)
+        try files.syncDirectory(parent)
+        try engine.makeStore(at: path, linkedTo: store, by: request.link)
+      }
+      // The source may have collected history or given the keys away before its files were linked.
+      guard await source.store(for: request) === store else { return false }
+      try await work(on: flusher) {
+        let new = try engine.openStore(at: path, options: StoreOptions())
+        defer { new.close() }
+        var batch = WriteBatch()
+        batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
+        try new.write(batch, frontier: Frontier(index: 1, term: 1, hybridTime: meta.time))
+        try new.flush()
+        try reachedTime.save(meta.time)
+        try files.replace(current, with: Array(Self.firstStoreName.utf8))
+      }
+      return true
+    } catch {
+      environment.logger.warning(
+        "a replica of a branch was not linked", metadata: ["tablet": "\(tablet.id)", "error": "\(error)"])
+      return false
+    }
+  }
+
+  // MARK: At the source
+
+  /// The source's store, once it has every version up to the link's time. Nil where it will not have them soon.
+  private func awaitRows(for request: LinkRequest) async -> (any Store)? {
+    let end = environment.runtime.clock.monotonicNanoseconds() + Self.linkPatience
+    let time = request.link.sourceTime
+    while let replica = replicas[request.source], replica.now < end, !isStopped {
+      if replica.closedTimes.closed(at: time, applied: replica.raft.appliedIndex) != nil {
+        // Transactions that were prepared by then have to be resolved, too.
+        if replica.committedIntents(in: .ranges([request.link.range]), at: time, except: nil)?.isEmpty == true {
+          return store(for: request)
+        }
+      } else if replica.leads {
+        if case .done(let closed) = await closedTime(of: replica.id) { replica.closedTimes.heard(closed) }
+      } else if !replica.closedTimes.isAsking {
+        askClosedTime(for: replica)
+      }
+      await loop.sleep(nanoseconds: 5_000_000)
+    }
+    return nil
+  }
+
+  private static var linkPatience: UInt64 { 3_000_000_000 }
+
+  /// Nil where the source has not got the keys, or their history.
+  private func store(for request: LinkRequest) -> (any Store)? {
+    let range = request.link.range
+    guard let replica = replicas[request.source], let store = replica.store, !replica.isInstalling,
+      max(replica.historyCutoff, store.historyCutoff) <= request.link.sourceTime,
+      !replica.hasGivenAway(.ranges([range])),
+      environment.catalog.current.map.parts(of: range) == [TabletMap.Part(range: range, tablet: replica.id)]
+    else { return nil }
+    return store
+  }
+}

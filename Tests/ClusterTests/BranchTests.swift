@@ -1,0 +1,116 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+@Suite("Branches, on real processes", .serialized)
+struct BranchTests {
+  private static func connect(to database: String, of cluster: LocalCluster, node: Int = 1) throws -> PostgresConnection
+  {
+    var target = cluster.targets[node - 1]
+    target.database = database
+    return try PostgresConnection(target)
+  }
+
+  /// Files that are linked count once.
+  private static func diskBytes(of cluster: LocalCluster) throws -> Int {
+    let stores = (1...3).map { "\(cluster.directory.path)/node\($0)/tablets" }
+    let total = try Program.run("/usr/bin/du", ["-sbc"] + stores).text.split(separator: "\n").last
+    return try #require(total.flatMap { Int($0.prefix { $0.isNumber }) })
+  }
+
+  @Test(
+    "A branch shares the files of large tables, and keeps its rows through crashes, splits and the loss of its origin")
+  func sharesFiles() throws {
+    let cluster = try SharedCluster.scratch("branches", sqlPort: 27_000 + Int(getpid()) % 900)
+    try cluster.start()
+    defer { _ = try? cluster.destroy() }
+    func run(_ sql: String, in database: String, node: Int = 1) throws -> [[String?]] {
+      try Self.connect(to: database, of: cluster, node: node).execute(sql, timeout: .seconds(120)).rows
+    }
+    let digest = """
+      SELECT count(*), md5(string_agg(md5(r::text), '' ORDER BY id DESC)), (SELECT sum(id) FROM big WHERE code < '8'),
+        (SELECT count(*) FROM parts WHERE id < 9000) FROM big r
+      """
+    let change = """
+      DELETE FROM big WHERE id % 10 = 3; UPDATE big SET code = md5(code) WHERE id % 100 = 7; INSERT INTO big VALUES (0, 'a', 'b');
+      DELETE FROM parts WHERE id % 7 = 0
+      """
+    _ = try run("CREATE DATABASE origin", in: "apus")
+    for sql in [
+      "CREATE EXTENSION pgcrypto",
+      "CREATE TABLE big (id int PRIMARY KEY, code text NOT NULL UNIQUE, noise bytea)",
+      "INSERT INTO big SELECT i, md5(i::text), gen_random_bytes(1000) FROM generate_series(1, 20000) i",
+      "CREATE TABLE parts (id int PRIMARY KEY, noise bytea) PARTITION BY RANGE (id)",
+      "CREATE TABLE early PARTITION OF parts FOR VALUES FROM (0) TO (9990)",
+      "CREATE TABLE late PARTITION OF parts DEFAULT",
+      "INSERT INTO parts SELECT i, gen_random_bytes(1000) FROM generate_series(1, 10000) i",
+      // A first branch has the origin write its rows to files.
+      "CREATE DATABASE first TEMPLATE origin",
+    ] { _ = try run(sql, in: "origin") }
+    let (before, rows) = (try Self.diskBytes(of: cluster), try run(digest, in: "origin"))
+    _ = try run("CREATE DATABASE trial TEMPLATE origin", in: "apus")
+    #expect(try Self.diskBytes(of: cluster) - before < 3 * 3_000_000, "each of three nodes has 30 MB of rows")
+    #expect(try run(digest, in: "trial", node: 2) == rows)
+
+    _ = try run(change, in: "origin")
+    let changed = try run(digest, in: "origin")
+    #expect(try run(digest, in: "trial") == rows)
+    #expect(throws: (any Error).self) { try run("INSERT INTO big VALUES (-1, md5('5'))", in: "trial") }
+    _ = try run(change, in: "trial")
+    _ = try run("DROP DATABASE origin", in: "apus")
+    // The third node misses this one, and gets copies.
+    try cluster.node(3, "kill")
+    _ = try run("CREATE DATABASE second TEMPLATE trial", in: "apus")
+    cluster.killAll()
+    try cluster.start()
+    _ = try run("ALTER TABLE big SPLIT AT VALUES ((10000))", in: "trial")
+    for database in ["trial", "second"] {
+      #expect(try run(digest, in: database, node: 3) == changed)
+      try Wait.until("all replicas of \(database) agree", seconds: 60) {
+        try run("SELECT apus_check('big'), apus_check('parts')", in: database) == [["{}", "{}"]]
+      }
+    }
+  }
+
+  @Test("Constants that name objects name those of the branch, and users' text stays")
+  func renumbers() throws {
+    let cluster = try SharedCluster.running()
+    let own = try PostgresConnection(cluster.targets[0])
+    _ = try own.execute("CREATE DATABASE numbered")
+    defer { for name in ["numbered", "renumbered"] { _ = try? own.execute("DROP DATABASE \(name)") } }
+    let origin = try Self.connect(to: "numbered", of: cluster)
+    _ = try origin.execute(
+      """
+      CREATE SCHEMA app; CREATE TABLE app.z (a int); CREATE TYPE e AS ENUM ('a'); CREATE DOMAIN d AS int CHECK (VALUE > 0);
+      CREATE TABLE n (id int PRIMARY KEY, kind e, count d); ALTER TABLE n REPLICA IDENTITY USING INDEX n_pkey;
+      CREATE FUNCTION f(int) RETURNS int RETURN 1;
+      CREATE TABLE defaults (a regtype DEFAULT 'e[]', b regclass[] DEFAULT '{n,app.z}', c regproc DEFAULT 'f', x int CHECK (x::d > 0));
+      CREATE VIEW v AS
+        SELECT attname FROM pg_attribute WHERE atttypid = ANY ('{e,d}'::regtype[]) AND attrelid = 'n'::regclass
+        UNION ALL SELECT proname FROM pg_proc WHERE oid = 'f(int)'::regprocedure
+        UNION ALL SELECT relname FROM pg_class WHERE relnamespace IN ('app'::regnamespace, 'public'::regnamespace)
+        UNION ALL SELECT relname FROM pg_class WHERE oid = ANY ('{n_pkey,app.z}'::regclass[])
+        UNION ALL SELECT typname FROM pg_type WHERE oid = 'n'::regtype
+        UNION ALL SELECT (pg_relation_size('n') >= 0)::text::name
+        UNION ALL SELECT indisreplident::text::name FROM pg_index WHERE indrelid = 'n'::regclass
+      """)
+    let id = try #require(try origin.execute("SELECT 'n'::regclass::oid").rows[0][0])
+    _ = try origin.execute(
+      """
+      CREATE VIEW texts AS SELECT 'order "#\(id)"' a, 'it''s nextval(''\(id)'')' b; ALTER TABLE defaults ADD t text DEFAULT '"#\(id)"';
+      CREATE FUNCTION g() RETURNS text LANGUAGE sql AS $$SELECT 1 "#\(id)" WHERE false; SELECT '"#\(id)"'$$
+      """)
+    _ = try own.execute("CREATE DATABASE renumbered TEMPLATE numbered")
+    let branch = try Self.connect(to: "renumbered", of: cluster)
+    for sql in [
+      "SELECT * FROM v ORDER BY 1", "SELECT *, g() FROM texts", "INSERT INTO defaults DEFAULT VALUES RETURNING *",
+      "SELECT pg_get_viewdef('v'), (SELECT prosrc FROM pg_proc WHERE proname = 'g')",
+      "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef ORDER BY 1",
+    ] {
+      #expect(try branch.execute(sql).rows == origin.execute(sql).rows, "\(sql)")
+    }
+    let error = #expect(throws: (any Error).self) { try branch.execute("INSERT INTO defaults (x) VALUES (0)") }
+    #expect("\(String(describing: error))".contains("domain d violates"))
+  }
+}
