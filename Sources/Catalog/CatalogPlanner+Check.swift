@@ -80,7 +80,7 @@ extension CatalogSnapshot {
       case .tablet(let tablet): tablets[tablet.id] = tablet
       case .tablespace(let tablespace): tablespaces[tablespace.id] = tablespace
       case .pending(let id, let states): pending[id] = states
-      case .retired(let relation): retired[relation.relation.storage] = relation
+      case .retired(let relation): retired[relation.key] = relation
       default: break
       }
     }

@@ -31,7 +31,7 @@ extension CatalogPlanner {
     }
     let keys = tablets.map { CatalogRecord.Key.tablet($0.id) }
     plan.puts.removeAll { keys.contains($0.key) }
-    let storages = Set(tablets.compactMap { catalog.retiredOwner(of: $0.id)?.relation.storage })
+    let storages = Set(tablets.flatMap { catalog.retiredKeys(needing: $0.id) })
     plan.removals += keys + storages.sorted().map { .retired($0) }.filter { !plan.removals.contains($0) }
   }
 

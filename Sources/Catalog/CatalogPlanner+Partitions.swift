@@ -6,12 +6,29 @@ import Values
 extension CatalogPlanner {
   /// Makes a partition. From here on new rows go there that are its own.
   func add(_ object: inout TableDescriptor, to plan: inout Plan, counters: inout CatalogCounters) throws(SQLError) {
-    guard var partition = object.partition, var table = catalog.tables[partition.table],
-      let last = table.partitioning?.lastNumber
+    guard var partition = object.partition, var table = catalog.tables[partition.table], table.partitioning != nil
     else { throw SQLError(.undefinedTable, "the partitioned table was dropped by another statement") }
     guard !table.isFrozen else { throw .beingRewritten(table.name) }
+    partition.number = try drawNumber(of: &table)
+    object.kind = .partition(partition)
+    table.setPartitions(catalog.partitions(of: table) + [object])
+    if let parent = partition.parent.flatMap({ catalog.tables[$0]?.partition }) {
+      table.extendScopes(of: parent.number, to: partition.number)
+    }
+    table.version += 1
+    plan.put(table)
+    for relation in relations(of: table) {
+      try addTablets(of: [object], for: relation, to: &plan, counters: &counters)
+    }
+  }
+
+  private func relations(of table: TableDescriptor) -> [TableDescriptor] {
+    [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
+  }
+
+  private func drawNumber(of table: inout TableDescriptor) throws(SQLError) -> Int16 {
+    let (last, relations) = (table.partitioning?.lastNumber ?? 0, relations(of: table))
     // A partition that was rolled back leaves its tablets behind for a moment. Under the same number they would count again.
-    let relations = [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
     let free = (last..<Int16.max).lazy.map { $0 + 1 }.first { number in
       relations.compactMap { try? $0.keyRange(prefix: [.int2(number)], lower: nil, upper: nil) }
         .flatMap(catalog.tablets(in:)).allSatisfy { $0.table == nil }
@@ -19,17 +36,45 @@ extension CatalogPlanner {
     guard let free else {
       throw SQLError(.programLimitExceeded, "table \"\(table.name)\" had \(last) partitions, and cannot have another")
     }
-    partition.number = free
-    object.kind = .partition(partition)
-    table.partitioning?.lastNumber = partition.number
-    table.setPartitions(catalog.partitions(of: table) + [object])
-    if let parent = partition.parent.flatMap({ catalog.tables[$0]?.partition }) {
-      table.extendScopes(of: parent.number, to: partition.number)
+    table.partitioning?.lastNumber = free
+    return free
+  }
+
+  /// The partitions among some objects go on under new numbers, which no row has.
+  /// - Precondition: none of them is divided again, and their tables are not among them.
+  func empty(partitions objects: [TableDescriptor], _ plan: inout Plan, counters: inout CatalogCounters)
+    throws(SQLError)
+  {
+    for id in Set(objects.compactMap(\.partition?.table)).sorted() {
+      var table = try table(id, after: plan)
+      guard !table.isFrozen else { throw .beingRewritten(table.name) }
+      var (all, lost): ([TableDescriptor], [Int16]) = (catalog.partitions(of: table), [])
+      for place in all.indices where objects.contains(where: { $0.id == all[place].id }) {
+        guard let old = all[place].partition?.number else { continue }
+        let new = try drawNumber(of: &table)
+        table.moveScopes(from: old, to: new)
+        all[place].partition?.number = new
+        all[place].version += 1
+        plan.put(all[place])
+        for relation in relations(of: table) {
+          try addTablets(of: [all[place]], for: relation, to: &plan, counters: &counters)
+        }
+        try follow(all[place], to: new, in: &plan)
+        lost.append(old)
+      }
+      try put(table, with: all, losing: lost, in: &plan)
     }
-    table.version += 1
-    plan.put(table)
-    for relation in relations {
-      try addTablets(of: [object], for: relation, to: &plan, counters: &counters)
+  }
+
+  /// Tells the foreign keys that refer to a partition its new number. They belong to other tables.
+  private func follow(_ object: TableDescriptor, to number: Int16, in plan: inout Plan) throws(SQLError) {
+    for (known, key) in catalog.foreignKeys(toRowsOf: object, besides: []) where key.referencedPartition != nil {
+      var user = try table(known.id, after: plan)
+      for place in user.foreignKeys.indices where user.foreignKeys[place].name == key.name {
+        user.foreignKeys[place].referencedPartition?.number = number
+      }
+      user.version += 1
+      plan.put(user)
     }
   }
 
@@ -53,18 +98,40 @@ extension CatalogPlanner {
     let tables = Set(gone.compactMap { catalog.tables[$0]?.partition?.table }).subtracting(gone)
     for id in tables.sorted() {
       var table = try table(id, after: plan)
-      table.setPartitions(catalog.partitions(of: table).filter { !gone.contains($0.id) })
       table.partitionParts.removeAll { gone.contains($0.partition) }
-      if !isForTransaction { refuseEarlierSnapshots(of: &table) }
-      table.version += 1
-      plan.put(table)
+      let all = catalog.partitions(of: table)
+      let lost = all.filter { gone.contains($0.id) }.compactMap(\.partition?.number)
+      try put(table, with: all.filter { !gone.contains($0.id) }, losing: lost, in: &plan)
     }
   }
 
-  /// The table has lost a partition. Earlier snapshots would miss its rows, also in the indexes.
-  func refuseEarlierSnapshots(of table: inout TableDescriptor) {
+  /// Writes a table that goes on without the rows of some numbers.
+  private func put(
+    _ given: TableDescriptor, with partitions: [TableDescriptor], losing lost: [Int16], in plan: inout Plan
+  ) throws(SQLError) {
+    var table = given
+    table.setPartitions(partitions)
+    if !isForTransaction, let base = catalog.tables[table.id], let number = lost.first {
+      retire(base, losing: number, for: &table, in: &plan)
+    }
+    table.version += 1
+    plan.put(table)
+    // A plan that reads only an index names the old numbers, too.
+    for index in table.indexes {
+      var relation = try self.table(index.relation, after: plan)
+      relation.version += 1
+      plan.put(relation)
+    }
+  }
+
+  /// A table has lost the rows of a partition. Earlier snapshots read it as it was: with the new state they would miss these rows.
+  func retire(_ base: TableDescriptor, losing number: Int16, for table: inout TableDescriptor, in plan: inout Plan) {
     table.readableFrom = time
     for position in table.indexes.indices { table.indexes[position].readableFrom = time }
+    // With other storage it is retired whole.
+    guard base.storage == table.storage, catalog.clusterVersion >= ClusterVersion.applications else { return }
+    plan.puts.append(
+      .retired(RetiredRelation(base, losing: number, until: time, partitions: catalog.partitions(of: base))))
   }
 
   /// Puts a partition into another tablespace.

@@ -101,7 +101,7 @@ extension CatalogPlanner {
         besides: owner)
     case .truncate, .freeze, .replaceStorage, .moveStorage, .alterTable, .dropObjects, .restartSequence, .tablespace,
       .node, .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance,
-      .upgrade, .spendToken, .adopt, .openLinked, .note:
+      .upgrade, .spendToken, .adopt, .openLinked, .note, .inheritIDs:
       nil
     }
   }
@@ -184,12 +184,16 @@ extension CatalogPlanner {
         // A later statement of the transaction may have converted such a column.
         let isConverted = filled.contains { table.position(ofColumn: $0) == nil }
         if hasNewKey || hasNewValues || isConverted || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
-        if catalog.dropsPartition(of: table, by: owner) { refuseEarlierSnapshots(of: &table) }
+        if let base = catalog.tables[id], let lost = catalog.droppedNumber(of: base, by: owner) {
+          retire(base, losing: lost, for: &table, in: &plan)
+        }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
           table.indexes[position].readableFrom = time
         }
         // Each is here once: to look for an earlier word on it takes long where a schema of hundreds of tables is made.
         plan.puts.append(.table(table))
+        // A table has become a partition.
+        if !table.isStored, catalog.statistics[id] != nil { plan.removals.append(.statistics(id)) }
       } else if let base = catalog.tables[id] {
         remove(base, from: &plan)
       } else {

@@ -66,6 +66,7 @@ package struct CatalogPlanner: Sendable {
       plan = try replaceStorage(of: id, expectedVersion: version, by: replacement)
     case .moveStorage(let id, let version, let copy):
       plan = try moveStorage(of: id, expectedVersion: version, to: copy)
+    case .inheritIDs(let ids): plan = try inherit(ids)
     case .createIndex(let index, let table, let ifNotExists):
       plan = try createIndex(index, on: table, ifNotExists: ifNotExists, counters: &counters)
     case .alterTable(let id, .setTablespace(let tablespace)): plan = try move(id, to: tablespace)
@@ -309,17 +310,18 @@ package struct CatalogPlanner: Sendable {
         throw SQLError(.undefinedTable, "a table was dropped while it was to be truncated")
       }
       guard !table.isFrozen else { throw .beingRewritten(table.name) }
-      if let user = catalog.foreignKeys(to: table, besides: Set(ids)).first {
-        throw .cannotTruncate(table.name, referencedBy: user.table.name)
+      if let user = catalog.holdersOfKeys(toRowsOf: table, besides: Set(ids)).first {
+        throw .cannotTruncate(table.name, referencedBy: user.name)
       }
     }
     for id in ids {
-      guard let table = catalog.tables[id] else { continue }
+      guard let table = catalog.tables[id], table.partition == nil else { continue }
       let storage = try empty(table, behind: nil, &plan, counters: &counters)
       for relation in table.indexes.compactMap({ catalog.tables[$0.relation] }) {
         _ = try empty(relation, behind: storage, &plan, counters: &counters)
       }
     }
+    try empty(partitions: ids.compactMap { catalog.tables[$0] }, &plan, counters: &counters)
     return plan
   }
 

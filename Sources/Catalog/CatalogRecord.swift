@@ -54,7 +54,7 @@ package enum CatalogRecord: Sendable {
     case .sequence(let id, _): .sequence(id)
     case .pending(let id, _): .pending(id)
     case .tablespace(let tablespace): .tablespace(tablespace.id)
-    case .retired(let retired): .retired(retired.relation.storage)
+    case .retired(let retired): .retired(retired.key)
     case .nodeNumber(let number): .nodeNumber(number.id)
     case .statistics(let id, _): .statistics(id)
     case .balance: .balance
@@ -105,7 +105,10 @@ package enum CatalogRecord: Sendable {
     case .sequence(let id): return .sequence(id, try reader.readSequencePosition())
     case .pending(let id): return .pending(id, try reader.readPendingTable())
     case .tablespace: return .tablespace(try reader.readTablespaceDescriptor())
-    case .retired: return .retired(try reader.readRetiredRelation())
+    case .retired(let key):
+      var retired = try reader.readRetiredRelation()
+      retired.key = key
+      return .retired(retired)
     case .nodeNumber: return .nodeNumber(try reader.readNodeNumber())
     case .statistics(let id): return .statistics(id, try reader.readTableStatistics())
     case .balance: return .balance(isOn: try reader.readBool())

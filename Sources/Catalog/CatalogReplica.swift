@@ -122,7 +122,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       case .sequence(let id, let position): state.sequences[id] = position
       case .pending(let id, let pending): state.pending[id] = pending
       case .tablespace(let tablespace): state.tablespaces[tablespace.id] = tablespace
-      case .retired(let retired): state.retired[retired.relation.storage] = retired
+      case .retired(let retired): state.retired[retired.key] = retired
       case .nodeNumber(let number): state.nodeNumbers[number.id] = number
       case .statistics(let id, let statistics): state.statistics[id] = statistics
       case .balance(let isOn): state.isBalancing = isOn

@@ -385,7 +385,7 @@ package actor CatalogService {
     if gone.isEmpty { return }
     let version = CatalogRecord.version(catalog.version + 1).document
     // In the same write: a reader would look for their rows in a shared tablet, and find none.
-    let storages = Set(gone.compactMap { catalog.retiredOwner(of: $0)?.relation.storage }).sorted()
+    let storages = Set(gone.flatMap { catalog.retiredKeys(needing: $0) }).sorted()
     let keys: [CatalogRecord.Key] = gone.map { .tablet($0) } + storages.map { .retired($0) }
     guard passesCheck(CatalogPlanner.Plan(removing: keys)) else { return }
     let documents = keys.map { DocumentWrite(documentKey: $0.encoded, packedRow: nil) }

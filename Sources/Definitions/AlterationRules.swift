@@ -78,7 +78,7 @@ extension AlterationSyntax {
     case .setType(let name, _, _, _) where table.column(named: name) != nil:
       throw SQLError(.invalidTableDefinition, "cannot alter inherited column \"\(name)\"")
     case .addConstraint, .dropConstraint, .validateConstraint, .alterConstraint, .setNotNull: return
-    case .skipForeignKeys, .setTrait(.replicaIdentity), .setTrait(.replicaIndex): return
+    case .skipForeignKeys, .enableTrigger, .setTrait: return
     default: try object.requireNoPartition()
     }
   }

@@ -74,11 +74,8 @@ struct AttachedTable {
     where relation.tablespace != given.tablespace {
       parts.append("tablespace of index \"\(relation.name)\"")
     }
-    if given.traits.hasRowSecurity || given.traits.forcesRowSecurity || !given.traits.policies.isEmpty {
-      parts.append("row-level security")
-    }
     for index in given.indexes where index.isExclusion { parts.append("constraint \"\(index.name)\"") }
-    for trigger in given.triggers { parts.append("trigger \"\(trigger.name)\"") }
+    for trigger in given.triggers where !trigger.suitsPartition { parts.append("trigger \"\(trigger.name)\"") }
     if given.skipsForeignKeys, !table.skipsForeignKeys { parts.append("DISABLE TRIGGER ALL") }
     guard let part = parts.first else { return }
     throw .unsupported(

@@ -19,13 +19,12 @@ struct ConstraintBuilder {
   // MARK: - Names
 
   /// PostgreSQL's `ChooseRelationName`: parts joined by `_`, a number behind them where that is taken.
-  private func freeName(_ parts: [String], _ suffix: String, isTaken: (String) -> Bool) -> String {
-    let middle = parts.joined(separator: "_")
+  func freeName(_ parts: [String], _ suffix: String, isTaken: (String) -> Bool) -> String {
     var number = 0
     while true {
       let end = "_\(suffix)\(number == 0 ? "" : String(number))"
       // Names have 63 bytes.
-      var front = "\(table.name)_\(middle)"
+      var front = ([table.name] + parts).joined(separator: "_")
       while front.utf8.count + end.utf8.count > 63 { front.unicodeScalars.removeLast() }
       let name = front + end
       if !isTaken(name) { return name }
@@ -294,12 +293,16 @@ struct ConstraintBuilder {
           .syntaxError, "invalid ON \(event) action for foreign key constraint containing generated column")
       }
     }
-    return NewForeignKey(
+    let key = NewForeignKey(
       name: name, columns: columns, referencedTable: referenced.id == table.id ? nil : referenced.id,
       referencedColumns: positions,
       referencedIndex: try keyIndex(of: positions, in: referenced, at: constraint.location),
       onDelete: syntax.onDelete, onUpdate: syntax.onUpdate, isMatchFull: syntax.isMatchFull,
       deferral: syntax.deferral)
+    guard let object = key.referencedTable.flatMap({ context.catalog.tables[$0] }), object.partition != nil else {
+      return key
+    }
+    return try self.key(key, toPartition: object, at: syntax.referenced.location)
   }
 
   private func referenced(_ relation: RelationSyntax) throws(SQLError) -> TableDescriptor {
@@ -307,7 +310,7 @@ struct ConstraintBuilder {
     switch try context.relation(relation) {
     case .table(let table): return table
     case .query(let object, _) where object.partition != nil:
-      throw .referenceToPartition(at: relation.location)
+      return context.catalog.presentedInTableOrder(context.catalog.tables[object.id] ?? object)
     case .view, .query:
       throw SQLError(
         .wrongObjectType, "referenced relation \"\(relation.name)\" is not a table", at: relation.location)

@@ -10,6 +10,9 @@ extension Definer {
   func alterTable(_ relation: RelationSyntax, _ given: [AlterationSyntax], ifExists: Bool) async throws(SQLError) {
     try session.requireWritable("ALTER TABLE")
     if case .attachIndex(let index)? = given.first { return try await attachIndex(index, to: relation) }
+    if case .detachPartition(_, isConcurrent: true)? = given.first {
+      try session.requireNoBlock("ALTER TABLE ... DETACH CONCURRENTLY")
+    }
     let table: TableDescriptor
     do throws(SQLError) {
       table = try alteredTable(relation, given)
@@ -59,6 +62,7 @@ extension Definer {
     // The constraints of partitions take several changes.
     if case .addConstraint? = alterations.first, table.partition != nil || table.hasScopedParts { return false }
     if case .skipForeignKeys? = alterations.first, table.partition != nil { return false }
+    if case .enableTrigger? = alterations.first, table.partition != nil { return false }
     // A domain brings a default and rules for the rows that are there.
     if case .addColumn(let column, _)? = alterations.first, bindingContext().domain(column.type) != nil { return false }
     return alterations.count == 1 && alterations[0].isOneStep
@@ -204,7 +208,8 @@ extension Definer {
       do throws(SQLError) {
         try await attach(relation, bound, to: table, isOnly: isOnly)
       } catch { throw error.located(in: sourceText) }
-    case .detachPartition(let relation): try await detach(relation, from: table)
+    case .detachPartition(let relation, let isConcurrent):
+      try await detach(relation, from: table, isConcurrent: isConcurrent)
     case .split(let split, let rows):
       do throws(SQLError) {
         try await self.split(table, split, rows, changes)

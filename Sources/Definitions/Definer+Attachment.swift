@@ -1,4 +1,6 @@
+import Expressions
 import Keys
+import Plan
 import Planner
 import Schema
 import Syntax
@@ -28,7 +30,7 @@ extension Definer {
     ).partition(bound)
     try comparison.requireAllOfTheTable()
     try comparison.requireNothingToLose()
-    if catalog.referencing(given.id).first != nil { throw .referenceToPartition(at: relation.location) }
+    if catalog.referencing(given.id).first != nil { throw Self.referencedTable(at: relation.location) }
     let succession = try await Succession(of: given, by: self, changes)
     do throws(SQLError) {
       try await succession.attach(to: parent, within: place.bound)
@@ -55,7 +57,7 @@ extension Definer {
     return given
   }
 
-  func detach(_ relation: RelationSyntax, from parent: TableDescriptor) async throws(SQLError) {
+  func detach(_ relation: RelationSyntax, from parent: TableDescriptor, isConcurrent: Bool) async throws(SQLError) {
     let changes = try attachment(to: parent)
     // From here on others wait with writing: what they write later would stay behind.
     let table = try await changes.lock(parent.partition?.table ?? parent.id)
@@ -65,10 +67,55 @@ extension Definer {
       throw SQLError(
         .undefinedTable, "relation \"\(relation.name)\" is not a partition of relation \"\(parent.name)\"")
     }
+    if isConcurrent, catalog.children(of: parent).contains(where: { $0.partition?.condition == nil }) {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "cannot detach partitions concurrently when a default partition exists")
+    }
+    let leaves = catalog.leaves(of: found)
+    if leaves.flatMap({ catalog.foreignKeys(toRowsOf: $0, besides: []) }).contains(where: {
+      $0.key.referencedPartition != nil
+    }) {
+      throw Self.referencedTable(at: nil)
+    }
+    let bounds = isConcurrent ? conditions(of: found) : []
     let succession = try await Succession(of: try await changes.lock(found.id), by: self, changes)
     try await withoutForeignKeys(to: table.id, losesRows: true, changes) { () async throws(SQLError) in
       try await succession.detach()
     }
+    if let condition = Expression.conjunction(bounds) { try await keep(condition, of: table, in: found.id, changes) }
+  }
+
+  /// What the lists and ranges of a partition, and of those above it, say of its rows.
+  private func conditions(of object: TableDescriptor) -> [Expression] {
+    guard let partition = object.partition else { return [] }
+    let above = catalog.parent(of: object).map(conditions) ?? []
+    if case .hash = partition.bound { return above }
+    // A check lets NULL pass.
+    if case .inList(let key, _)? = partition.condition, let condition = partition.condition {
+      return above + [.not(.isNull(key)), condition]
+    }
+    return above + (partition.condition?.conjuncts ?? [])
+  }
+
+  /// `DETACH … CONCURRENTLY` leaves the bounds of a partition behind as a check.
+  private func keep(
+    _ condition: Expression, of former: TableDescriptor, in id: TableID, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let table = try changes.table(id)
+    let own = condition.mapColumns { table.position(ofColumnNamed: former.columns[$0].name) ?? $0 }
+    if table.checks.contains(where: { $0.expression.isSame(as: own) }) { return }
+    let read = own.columnsUsed.map { table.columns[$0].name }
+    let name = ConstraintBuilder(context: bindingContext(), table: table)
+      .freeName(read.count == 1 ? read : [], "check") { table.constraintNames.contains($0) }
+    let text = Deparser(columns: table.columns.map(\.name)).text(own)
+    try await changes.change(
+      .alterTable(id, .addCheck(CheckConstraint(name: name, expression: own, sql: "CHECK (\(text))"))))
+  }
+
+  private static func referencedTable(at location: Int?) -> SQLError {
+    .unsupported(
+      "attaching or detaching a table that a foreign key refers to",
+      hint: "Drop the foreign key first, and add it again afterwards.", at: location)
   }
 
   private func attachment(to parent: TableDescriptor) throws(SQLError) -> SchemaChanges {

@@ -13,7 +13,7 @@ extension Definer {
     var conversions: [ColumnConversion] = []
     for case .setType(let name, let type, let collation, let using) in alterations {
       let position = try table.requirePosition(of: name)
-      try table.requireNoTrigger(reading: position)
+      try catalog.withPartitionTriggers(table).requireNoTrigger(reading: position)
       var conversion: ColumnConversion
       do throws(SQLError) {
         conversion = try ColumnConversion(

@@ -141,13 +141,15 @@ extension Definer {
       $0.column.id != column.id || $0.table.partition?.table ?? $0.table.id != table.id
     }
     let policies = catalog.policies { $0.reads(table.id, column: column.id) }
-    let triggers = table.triggers.filter { $0.reads(column: column.id) }.map(\.name)
+    let triggers = catalog.withPartitionTriggers(table).triggers.filter { $0.reads(column: column.id) }
     var dependents =
       defaults.map { "default value for column \($0.column.name) of table \($0.table.name)" }
       + views.map(\.shownKind) + users.map { "constraint \($0.key.name) on table \($0.table.name)" }
       + generated.map { "column \($0.name) of table \(table.name)" }
     dependents += policies.map { $0.policy.shown(on: $0.table) }
-    dependents += triggers.map { "trigger \($0) on table \(table.name)" }
+    dependents += triggers.map {
+      "trigger \($0.name) on table \(catalog.tables[$0.owner?.partition ?? table.id]?.name ?? "")"
+    }
     // It may be a key, or have dependents of its own.
     if cascade, let other = generated.first {
       try await notice(SQLError("00000", "drop cascades to column \(other.name) of table \(table.name)"), .notice)
@@ -164,8 +166,10 @@ extension Definer {
     if !defaults.isEmpty { try await changes.change(.dropObjects(sequences, cascade: true)) }
     if !views.isEmpty { try await changes.change(.dropObjects(views.map(\.id), cascade: true)) }
     for user in users { try await changes.change(.alterTable(user.table.id, .dropForeignKey(user.key.name))) }
+    for trigger in triggers {
+      try await changes.redefine(trigger.owner?.partition ?? table.id) { $0.removeTrigger(named: trigger.name) }
+    }
     try await changes.redefine(table.id) { table throws(SQLError) in
-      for name in triggers { table.removeTrigger(named: name) }
       if let position = table.position(ofColumn: column.id) { table.dropColumn(at: position) }
     }
   }
@@ -354,9 +358,13 @@ extension Definer {
     try await renaming(name, of: relation, to: new, changes) { () async throws(SQLError) in
       try await changes.redefine(relation.id) { relation throws(SQLError) in
         relation.renameColumn(at: position, to: new)
+        relation.renameInPartitionKey(name, to: new)
       }
-      for object in changes.catalog.partitions(of: relation) where !object.checks.isEmpty {
-        try await changes.redefine(object.id) { $0.renameInChecks(name, to: new) }
+      for object in changes.catalog.partitions(of: relation) where !object.checks.isEmpty || object.isDivided {
+        try await changes.redefine(object.id) { object in
+          object.renameInChecks(name, to: new)
+          object.renameInPartitionKey(name, to: new)
+        }
       }
     }
   }

@@ -88,10 +88,10 @@ extension Definer {
   /// How the rows of a new partition are divided again.
   func partitioning(_ syntax: PartitioningSyntax, below parent: TableDescriptor) throws(SQLError) -> Partitioning {
     let table = catalog.presentedInTableOrder(parent)
-    let made = try TableBuilder.partitioning(syntax, of: table.columns, table.hasUserKey ? table.primaryKey : nil)
+    let made = try PartitionKeyBuilder(context: bindingContext(), table: table).partitioning(syntax)
+    if table.hasUserKey { try table.requirePartitionKeys([made], among: table.keyPositions, "PRIMARY KEY") }
     for index in table.indexes where index.isUnique {
-      let missing = table.positions(of: made).first { column in !index.keys.contains { $0.column == column } }
-      if let missing { throw .lacksPartitionKey("UNIQUE", table.columns[missing].name) }
+      try table.requirePartitionKeys([made], among: index.keys.compactMap(\.column), "UNIQUE")
     }
     return made
   }

@@ -8,7 +8,7 @@ import Values
 
 /// Statements that take all rows of tables or partitions away: `TRUNCATE`, and a `DROP` that reaches partitions.
 extension Definer {
-  /// Empties tables, which get new storage, and partitions, whose rows are deleted.
+  /// Empties tables, which get new storage, and partitions, which get new numbers.
   func truncate(_ relations: [RelationSyntax], cascade: Bool, restartsIdentity: Bool) async throws(SQLError) {
     try session.requireWritable("TRUNCATE TABLE")
     var (tables, partitions): ([TableID], [TableDescriptor]) = ([], [])
@@ -22,30 +22,38 @@ extension Definer {
       }
     }
     let mayFire = catalog.tables.values.contains { $0.triggers.contains { $0.operations.contains(.truncate) } }
-    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && partitions.isEmpty && !mayFire)
-    let divided = Set(partitions.compactMap(\.partition?.table)).sorted()
-    for id in divided { try await changes.lock(id) }
-    let catalog = changes.catalog
-    var unvisited = cascade ? (tables + divided)[...] : []
+    let mayReachPartitions = !partitions.isEmpty || cascade && catalog.tables.values.contains(where: \.hasScopedKeys)
+    let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && !mayReachPartitions && !mayFire)
+    var unvisited = (tables + partitions.map(\.id))[...]
     while let id = unvisited.popFirst() {
-      for user in catalog.referencing(id) where !tables.contains(user.id) {
+      // Nobody adds a foreign key or a row from here on.
+      if let table = try changes.table(id).partition?.table { try await changes.lock(table) }
+      let object = try changes.table(id)
+      while let user = changes.catalog.holdersOfKeys(toRowsOf: object, besides: Set(tables + partitions.map(\.id)))
+        .first
+      {
+        guard cascade else { throw .cannotTruncate(object.name, referencedBy: user.name) }
         try await notice(SQLError(SQLState(code: "00000"), "truncate cascades to table \"\(user.name)\""), .notice)
-        tables.append(user.id)
+        if user.partition == nil { tables.append(user.id) } else { partitions.append(user) }
         unvisited.append(user.id)
       }
     }
+    let catalog = changes.catalog
+    let divided = Set(partitions.compactMap(\.partition?.table)).sorted()
     try await requireNoPendingChecks(of: tables + divided, for: "TRUNCATE", changes)
     let triggers = session.triggerQueue()
     for table in tables.compactMap({ catalog.tables[$0] }) { try await triggers.begin(.truncate, on: table) }
-    for object in partitions {
+    var emptied = tables
+    for object in Set(partitions.map(\.id)).sorted().compactMap({ catalog.tables[$0] }) {
       guard let table = object.partition?.table, !tables.contains(table) else { continue }
-      if let user = catalog.referencing(table).first(where: { !tables.contains($0.id) }) {
-        throw .cannotTruncate(object.name, referencedBy: user.name)
+      if try await isWorthNewNumber(object, isWithOthers: tables.count + partitions.count > 1, changes) {
+        emptied.append(object.id)
+        continue
       }
       try await deleteRows(of: object, changes)
       try await requireNoNewerRows(in: object, changes)
     }
-    if !tables.isEmpty { try await changes.change(.truncate(tables)) }
+    if !emptied.isEmpty { try await changes.change(.truncate(emptied)) }
     for sequence in restartsIdentity && Rule.restartsIdentity.holds ? tables.flatMap({ catalog.sequences(of: $0) }) : []
     {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
@@ -84,14 +92,21 @@ extension Definer {
       command, isOneStep: divided.isEmpty && expected.indexes.isEmpty && expected.columns.isEmpty)
     for id in divided { try await changes.lock(id) }
     try await requireNoPendingChecks(of: divided, for: command, changes)
-    if !divided.isEmpty { try await dropOwnParts(of: partitions(Dependents(of: ids, in: catalog)), changes) }
+    if !divided.isEmpty {
+      let found = Dependents(of: ids, in: catalog)
+      // Otherwise the catalog refuses.
+      for object in cascade || found.names.isEmpty ? partitions(found) : [] {
+        try await dropKeys(to: object, with: found.gone, cascade: cascade, changes)
+      }
+      try await dropOwnParts(of: partitions(found), changes)
+    }
     let dependents = divided.isEmpty ? expected : Dependents(of: ids, in: catalog)
     try await requireNoPendingChecks(of: dependents.gone.sorted(), for: command, changes)
     if cascade { try await noticeDependents(of: ids, catalog) }
     if cascade { try await dropColumns(among: dependents, changes) }
-    // Otherwise the catalog refuses.
-    for object in cascade || dependents.names.isEmpty ? partitions(dependents) : [] {
-      try await dropKeys(to: object, besides: dependents.gone, cascade: cascade, changes)
+    // Nodes of earlier releases erase no keys of a table that stays.
+    let deletesRows = catalog.clusterVersion < ClusterVersion.applications && (cascade || dependents.names.isEmpty)
+    for object in deletesRows ? partitions(dependents) : [] {
       // Rows in tablets of the partition's own go with these.
       if object.tablespace == TablespaceDescriptor.clusterID || !catalog.sharedTablets(toBeLeftBy: object).isEmpty {
         try await deleteRows(of: object, changes)
@@ -102,18 +117,42 @@ extension Definer {
 
   /// A partition is dropped without a look at its rows, so no foreign key may refer to them.
   private func dropKeys(
-    to object: TableDescriptor, besides gone: Set<TableID>, cascade: Bool, _ changes: SchemaChanges
+    to object: TableDescriptor, with gone: Set<TableID>, cascade: Bool, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    guard let partition = object.partition else { return }
-    for (user, key) in changes.catalog.foreignKeys(to: try changes.table(partition.table), besides: gone) {
-      let shown = "constraint \(key.name) on table \(user.name)"
-      guard cascade else { throw .hasDependents("table \(object.name)", dependents: [shown]) }
-      try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(shown)"), .notice)
+    for (user, key) in changes.catalog.foreignKeys(toRowsOf: object, besides: []) {
+      let owner = changes.catalog.partitions(of: user).first { key.scope?.isOwned(by: $0) == true } ?? user
+      if !gone.contains(owner.id) {
+        let shown = "constraint \(key.name) on table \(owner.name)"
+        guard cascade else { throw .hasDependents("table \(object.name)", dependents: [shown]) }
+        try await notice(SQLError(SQLState(code: "00000"), "drop cascades to \(shown)"), .notice)
+      }
       try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
     }
   }
 
   // MARK: - Rows of a partition
+
+  /// A table has 32,767 numbers for its whole life. So `TRUNCATE` spends none on a few rows, and leaves half to new partitions.
+  private func isWorthNewNumber(_ object: TableDescriptor, isWithOthers: Bool, _ changes: SchemaChanges)
+    async throws(SQLError) -> Bool
+  {
+    let table = try changes.table(of: object)
+    guard changes.catalog.clusterVersion >= ClusterVersion.applications, let partition = object.partition else {
+      return false
+    }
+    // The catalog empties what a partition refers to only together with it.
+    if isWithOthers, table.hasScopedKeys { return true }
+    guard table.partitioning?.lastNumber ?? 0 < Int16.max / 2 else { return false }
+    if changes.transaction?.mayMissRows(of: table.id) == true { return true }
+    var read = TableRead(anyRowOf: table, in: try table.range(of: partition))
+    read.pipeline.output = .rows(projection: [], limit: Self.deletedRowsMax + 1)
+    let rows = try await changes.read(read)
+    var count = 0
+    while let batch = try await rows.next() { count += batch.count }
+    return count > Self.deletedRowsMax
+  }
+
+  private static var deletedRowsMax: Int { 100 }
 
   /// A partition is one range of keys in its table and one in each index. The tablets delete these, so no row comes to this node.
   private func deleteRows(of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {

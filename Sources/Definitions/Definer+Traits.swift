@@ -15,6 +15,7 @@ extension Definer {
     guard object.syntaxType == wanted else {
       throw SQLError(.wrongObjectType, "\"\(object.name)\" is not a \(wanted.rawValue)")
     }
+    try await holdRows(of: object, changes)
     try await changes.redefine(object.id) { object throws(SQLError) in
       switch trait {
       case .rowSecurity(let isOn): object.traits.hasRowSecurity = isOn

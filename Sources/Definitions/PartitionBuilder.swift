@@ -47,8 +47,14 @@ struct PartitionBuilder {
   // MARK: - Bounds
 
   private var partitioning: Partitioning? { parent.map { $0.partition?.partitioning } ?? table.partitioning }
-  private var keyPositions: [Int] { partitioning.map { table.positions(of: $0) } ?? [] }
-  private var key: [ColumnDescriptor] { keyPositions.map { table.columns[$0] } }
+  private var keys: [IndexKey] { partitioning.map { table.keys(of: $0) } ?? [] }
+  /// An expression stands as a column of its type.
+  private var key: [ColumnDescriptor] {
+    keys.map { key in
+      key.column.map { table.columns[$0] }
+        ?? ColumnDescriptor(id: 0, name: key.sql, type: key.expression.type, isNotNull: false, defaultValue: nil)
+    }
+  }
 
   private func bound(_ syntax: PartitionSyntax.Bound) throws(SQLError) -> Partition.Bound {
     switch (syntax, partitioning?.strategy) {
@@ -162,12 +168,14 @@ struct PartitionBuilder {
   }
 
   private func condition(of bound: Partition.Bound) throws(SQLError) -> Expression? {
-    let columns = keyPositions.map { Expression.column($0, table.columns[$0].type) }
+    let columns = keys.map(\.expression)
     switch bound {
     case .others: return nil
     case .hash(let modulus, let remainder) where hasPostgresHash:
       let numbers = [modulus, remainder].map { Expression.constant(.int4(Int32(clamping: $0)), .int4) }
-      return .call(.inHashPartition, numbers + columns, .boolean)
+      // Blanks at the end of a `character` do not count.
+      let values = columns.map { $0.type.kind == .char ? Expression.cast($0, to: .text, isExplicit: false) : $0 }
+      return .call(.inHashPartition, numbers + values, .boolean)
     case .hash(let modulus, let remainder):
       // 24 bits of a digest of the values as text.
       let text = key.map { "coalesce(\(Deparser.quoted($0.name))::text, '')" }.joined(separator: " || ',' || ")
@@ -211,88 +219,5 @@ struct PartitionBuilder {
     let equal = try binder.operation("=", left: column, right: constant, operands: [], at: nil)
     let rest = try compared(columns.dropFirst(), ends.dropFirst(), isLower: isLower)
     return .or([beyond, .and([equal, rest])])
-  }
-}
-
-// MARK: - The partitioned table
-
-extension TableBuilder {
-  /// Puts the number of the partition in front of a new table's key.
-  static func partitioning(
-    _ syntax: PartitioningSyntax, of columns: inout [ColumnDescriptor], _ key: inout PrimaryKey, hasUserKey: Bool
-  ) throws(SQLError) -> Partitioning {
-    let partitioning = try Self.partitioning(syntax, of: columns, hasUserKey ? key : nil)
-    guard key.hashColumnCount == 0 else {
-      throw .unsupported(
-        "a hashed key of a partitioned table", hint: "Leave HASH out: the partitions spread the rows.",
-        at: syntax.location)
-    }
-    columns.append(
-      ColumnDescriptor(
-        id: UInt16(columns.count + 1), name: Partitioning.columnName, type: Partitioning.columnType, isNotNull: true,
-        defaultValue: .generated(.constant(.null, Partitioning.columnType), sql: ""), isHidden: true))
-    key.columns.insert(KeyColumn(column: columns.count - 1, descending: false), at: 0)
-    return partitioning
-  }
-
-  /// How rows are divided by their values.
-  /// - Parameter key: the primary key that the user named.
-  static func partitioning(
-    _ syntax: PartitioningSyntax, of columns: [ColumnDescriptor], _ key: PrimaryKey?
-  ) throws(SQLError) -> Partitioning {
-    guard syntax.strategy != .list || syntax.columns.count == 1 else {
-      throw SQLError(
-        "42P17", "cannot use \"list\" partition strategy with more than one column", at: syntax.location
-      )
-    }
-    var positions: [Int] = []
-    for name in syntax.columns {
-      guard let position = columns.firstIndex(where: { $0.name == name && !$0.isHidden }) else {
-        throw SQLError(
-          .undefinedColumn, "column \"\(name)\" named in partition key does not exist", at: syntax.location)
-      }
-      if columns[position].isGenerated {
-        throw SQLError(
-          "42P17", "cannot use generated column in partition key",
-          detail: "Column \"\(name)\" is a generated column.", at: syntax.location)
-      }
-      try KeyEncoder.requireOrder(of: columns[position].type)
-      let hashable: [TypeKind] = [
-        .int2, .int4, .int8, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ, .boolean, .bytea,
-      ]
-      if syntax.strategy == .hash, !hashable.contains(columns[position].type.kind) {
-        throw .unsupported("PARTITION BY HASH over a column of this type", at: syntax.location)
-      }
-      positions.append(position)
-    }
-    if let key, let missing = positions.first(where: { position in !key.columns.contains { $0.column == position } }) {
-      throw .lacksPartitionKey("PRIMARY KEY", columns[missing].name)
-    }
-    return Partitioning(strategy: syntax.strategy, columns: positions.map { columns[$0].id })
-  }
-}
-
-extension ConstraintBuilder {
-  /// The index of a partitioned table is divided as the table is.
-  func ledByPartition(_ index: inout NewIndex) throws(SQLError) {
-    guard let position = table.partitionPosition, index.keys.first?.column != position else { return }
-    if index.isUnique {
-      let missing = context.catalog.allPartitionKeyPositions(of: table)
-        .first { column in !index.keys.contains { $0.column == column } }
-      if let missing { throw .lacksPartitionKey("UNIQUE", table.columns[missing].name) }
-    }
-    guard index.hashColumnCount == 0 else {
-      throw .unsupported(
-        "a hashed index of a partitioned table", hint: "Leave HASH out: the partitions spread the entries.")
-    }
-    index.keys = table.partitionKey + index.keys
-  }
-}
-
-extension SQLError {
-  static func lacksPartitionKey(_ kind: String, _ column: String) -> SQLError {
-    SQLError(
-      .featureNotSupported, "unique constraint on partitioned table must include all partitioning columns",
-      detail: "\(kind) constraint lacks column \"\(column)\" which is part of the partition key.")
   }
 }

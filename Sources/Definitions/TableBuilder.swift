@@ -71,8 +71,13 @@ struct TableBuilder {
     }
     for constraint in syntax.constraints { try add(constraint, of: nil) }
     var primaryKey = try makeKey()
-    let partitioning = try syntax.partitioning.map { syntax throws(SQLError) in
-      try Self.partitioning(syntax, of: &columns, &primaryKey, hasUserKey: key != nil)
+    var partitioning: Partitioning?
+    if let given = syntax.partitioning {
+      var table = TableDescriptor(
+        id: TableID(0), schema: schema, name: tableName, version: 1, columns: columns, primaryKey: primaryKey,
+        checks: [], storage: StorageID(table: 0), sequences: [])
+      partitioning = try Self.partitioning(given, of: &table, hasUserKey: key != nil, context)
+      (columns, primaryKey) = (table.columns, table.primaryKey)
     }
     if partitioning != nil, self.syntax.split != nil {
       throw .unsupported("SPLIT for a partitioned table", at: syntax.relation.location)

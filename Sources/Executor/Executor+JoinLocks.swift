@@ -164,7 +164,10 @@ extension Executor {
   private func make(_ found: FoundWrites) async throws(SQLError) {
     if let triggeredWriter, triggeredWriter.takesPart(in: found.plan.table) {
       guard
-        found.plan.returning == nil || found.plan.table.triggers.allSatisfy({ $0.timing == .after || !$0.isForEachRow })
+        found.plan.returning == nil
+          || catalog.withPartitionTriggers(found.plan.table).triggers.allSatisfy({
+            $0.timing == .after || !$0.isForEachRow
+          })
       else {
         throw .unsupported(
           "RETURNING where several parts of a statement change a table with BEFORE triggers",

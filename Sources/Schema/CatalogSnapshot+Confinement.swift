@@ -1,5 +1,6 @@
 import Keys
 import PlacementRules
+import Values
 
 // A relation is *confined* if its rule names places. The catalog is on every node, also on those that join later, so it holds no
 // values of such a relation's rows.
@@ -49,6 +50,7 @@ extension CatalogSnapshot {
   package var misplacedRetired: [RetiredRelation] {
     guard hasConfiningRule else { return [] }
     return retired.values.filter { old in
+      if old.isForLostPartitions { return old.partitions.contains { hasMisplacedRows(from: $0, of: old.relation) } }
       guard let owner = tables[old.relation.id] ?? old.relation.indexedTable.flatMap({ tables[$0] }),
         owner.tablespace != old.relation.storage.home, !isPartitioned(owner),
         let rule = tablespaces[owner.tablespace]?.rule
@@ -56,6 +58,17 @@ extension CatalogSnapshot {
       // Tablets of its own go by themselves.
       let shared = tablets(in: old.relation.wholeRange).filter { $0.table == nil }
       return shared.flatMap(\.replicas).compactMap { nodes[$0.node]?.place }.contains(where: rule.forbids)
-    }.sorted { $0.relation.storage < $1.relation.storage }
+    }.sorted { $0.key < $1.key }
+  }
+
+  /// The same for a state that a partition had before it was emptied.
+  private func hasMisplacedRows(from old: TableDescriptor, of table: TableDescriptor) -> Bool {
+    guard let number = old.partition?.number, let owner = tables[old.id], let now = owner.partition,
+      now.number != number,
+      let rule = tablespaces[owner.tablespace]?.rule, owner.tablespace != table.storage.home,
+      let range = try? table.keyRange(prefix: [.int2(number)], lower: nil, upper: nil)
+    else { return false }
+    let shared = tablets(in: range).filter { $0.table == nil }
+    return shared.flatMap(\.replicas).compactMap { nodes[$0.node]?.place }.contains(where: rule.forbids)
   }
 }

@@ -13,7 +13,7 @@ package final class CatalogSnapshot: Sendable {
   package let tablespaces: [TableID: TablespaceDescriptor]
   /// What transactions that are not over have made of tables.
   package let pending: [TableID: PendingTable]
-  /// Relations of which only earlier snapshots know, by where their rows lie.
+  /// Relations of which only earlier snapshots know, by their `key`.
   package let retired: [StorageID: RetiredRelation]
   /// Of tables that were analyzed (see `statistics(of:)`).
   package let statistics: [TableID: TableStatistics]
@@ -31,11 +31,13 @@ package final class CatalogSnapshot: Sendable {
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
   private let references = Mutex<References?>(nil)
   private let knownHeldParts = Mutex<[TableID: [TableID: [HeldPart]]]>([:])
+  private let knownDeadNumbers = Mutex<[TableID: (version: UInt32, numbers: [ClosedRange<Int16>])]>([:])
 
   /// Where tables are found by something else than their ids.
   fileprivate struct References: Sendable {
     var byName: [QualifiedName: TableID] = [:]
     var partitions: [TableID: [TableDescriptor]] = [:]
+    var partitionTriggers: [TableID: [TriggerDescriptor]] = [:]
     /// By table: those with a foreign key that refers to it, by id.
     var referencing: [TableID: [TableID]] = [:]
     /// By table: the sequences that belong to its columns, by id.
@@ -103,11 +105,23 @@ package final class CatalogSnapshot: Sendable {
 
   var partitionsByTable: [TableID: [TableDescriptor]] { withReferences(\.partitions) }
 
+  func partitionTriggers(of table: TableID) -> [TriggerDescriptor] {
+    withReferences { $0.partitionTriggers[table] ?? [] }
+  }
+
   /// What the partitions of a table have, derived once.
   func heldParts(of table: TableID, derive: () -> [TableID: [HeldPart]]) -> [TableID: [HeldPart]] {
     if let known = knownHeldParts.withLock({ $0[table] }) { return known }
     let derived = derive()
     knownHeldParts.withLock { $0[table] = derived }
+    return derived
+  }
+
+  /// The numbers that a version of a table has lost, derived once.
+  func deadNumbers(of table: TableID, version: UInt32, derive: () -> [ClosedRange<Int16>]) -> [ClosedRange<Int16>] {
+    if let known = knownDeadNumbers.withLock({ $0[table] }), known.version == version { return known.numbers }
+    let derived = derive()
+    knownDeadNumbers.withLock { $0[table] = (version, derived) }
     return derived
   }
 
@@ -214,6 +228,7 @@ extension CatalogSnapshot.References {
       for key in table.foreignKeys { referencing[key.referencedTable, default: []].insert(table.id) }
     }
     partitions = partitions.mapValues { $0.sorted { $0.id < $1.id } }
+    partitionTriggers = partitions.mapValues(TriggerDescriptor.ofPartitions)
     sequences = sequences.mapValues { $0.sorted() }
     self.referencing = referencing.mapValues { $0.sorted() }
   }

@@ -44,8 +44,14 @@ extension ByteWriter {
     write(key.onUpdate.rawValue)
     write(key.isMatchFull)
     write(key.isValidated)
-    write(key.deferral.rawValue | (key.scope == nil ? 0 : ByteReader.scopeBit))
+    var bits = key.deferral.rawValue
+    if key.scope != nil { bits |= ByteReader.scopeBit }
+    if key.referencedPartition != nil { bits |= ByteReader.partitionBit }
+    write(bits)
     if let scope = key.scope { writeArray(scope.numbers) { $0.writeVarint(UInt64($1)) } }
+    guard let partition = key.referencedPartition else { return }
+    writeVarint(UInt64(partition.id.rawValue))
+    writeVarint(UInt64(partition.number))
   }
 }
 
@@ -81,6 +87,7 @@ extension ByteReader {
   fileprivate static let methodBit: UInt8 = 1 << 4
   /// Of a foreign key.
   fileprivate static let scopeBit: UInt8 = 1 << 5
+  fileprivate static let partitionBit: UInt8 = 1 << 6
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
@@ -97,10 +104,15 @@ extension ByteReader {
       onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
       isMatchFull: try readBool(), isValidated: try readBool())
     let bits = try readByte()
-    guard let deferral = ConstraintDeferral(rawValue: bits & ~Self.scopeBit) else { throw .malformed(what: "deferral") }
+    guard let deferral = ConstraintDeferral(rawValue: bits & ~(Self.scopeBit | Self.partitionBit)) else {
+      throw .malformed(what: "deferral")
+    }
     key.deferral = deferral
     if bits & Self.scopeBit != 0 {
       key.scope = PartitionScope(numbers: try readArray { reader throws(CodingError) in try reader.readNarrow() })
+    }
+    if bits & Self.partitionBit != 0 {
+      key.referencedPartition = ReferencedPartition(id: try readTableID(), number: try readNarrow())
     }
     guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count else {
       throw .malformed(what: "foreign key")

@@ -110,6 +110,8 @@ package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable 
   package var deferral: ConstraintDeferral
   /// Set where only the rows of some partitions have to keep it.
   package var scope: PartitionScope?
+  /// Set where it refers to the rows of one partition of `referencedTable`.
+  package var referencedPartition: ReferencedPartition?
 
   package init(
     name: String, columns: [Int], referencedTable: Table, referencedColumns: [Int], referencedIndex: Index?,

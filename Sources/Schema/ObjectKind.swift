@@ -180,7 +180,9 @@ extension TableDescriptor {
   private var numberedParts: [ObjectPart] {
     switch kind {
     case .view, .materializedView: return [.rowType, .rowArrayType, .viewRule]
-    case .partition: return [.rowType, .rowArrayType] + checks.map { .constraint($0.name) }
+    case .partition:
+      let own: [ObjectPart] = checks.map { .constraint($0.name) } + traits.policies.map { .policy($0.name) }
+      return [.rowType, .rowArrayType] + own
     case .sequence, .schema, .enumeration, .function, .shared: return []
     case .composite, .collation, .installedExtension: return []
     case .domain(let domain): return domain.checks.map { .constraint($0.name) } + [.rowArrayType]

@@ -1,4 +1,3 @@
-import Coding
 import Expressions
 import Keys
 import Values
@@ -9,15 +8,17 @@ import Values
 /// the others. So each partition is a range of keys, in the table and in its indexes, and lies in tablets where its
 /// tablespace says; and whatever works for a table works for all partitions together: keys, foreign keys, and updates that
 /// take a row from one partition to another.
-package struct Partitioning: Hashable, Sendable {
+package struct Partitioning: Sendable {
   package enum Strategy: UInt8, Sendable {
     case list = 1
     case range = 2
     case hash = 3
   }
   package var strategy: Strategy
-  /// By `ColumnDescriptor.id`.
+  /// By `ColumnDescriptor.id`; 0 stands for the next of `expressions`.
   package var columns: [UInt16]
+  /// Over the table's columns.
+  package var expressions: [IndexKey] = []
   /// The greatest number that a partition had: none is used twice.
   package var lastNumber: Int16 = 0
 
@@ -29,6 +30,12 @@ package struct Partitioning: Hashable, Sendable {
   /// The hidden column that leads every key.
   package static let columnName = "apus_partition"
   package static let columnType = SQLType.int2
+
+  /// The number of the partition that a key of a partitioned table or of its index lies in.
+  static func number(in key: [UInt8]) -> Int16? {
+    var reader = KeyReader(key, offset: PrimaryKey.storageIDSize)
+    return if case .int2(let number)? = try? reader.read(type: columnType, descending: false) { number } else { nil }
+  }
 }
 
 /// A partition: an object with a name and a tablespace, whose rows are those of its table that have its number.
@@ -131,6 +138,18 @@ extension TableDescriptor {
   /// The same of one way to divide its rows, or those of a partition.
   package func positions(of partitioning: Partitioning) -> [Int] {
     partitioning.columns.compactMap { position(ofColumn: $0) }
+      + partitioning.expressions.flatMap { $0.expression.columnsUsed.sorted() }
+  }
+
+  /// The columns and expressions that the bounds of partitions are about.
+  package func keys(of partitioning: Partitioning) -> [IndexKey] {
+    var expressions = partitioning.expressions[...]
+    return partitioning.columns.compactMap { id in
+      guard let position = position(ofColumn: id) else { return expressions.popFirst() }
+      let column = columns[position]
+      return IndexKey(
+        expression: .column(position, column.type), sql: SQLText.identifier(column.name), isDescending: false)
+    }
   }
 
   /// Has new rows go to these partitions, and to no others.
@@ -185,7 +204,7 @@ extension IndexDescriptor {
 }
 
 extension CatalogSnapshot {
-  /// The partitions of a table, by number; also of one whose relation is that of an index.
+  /// The partitions of a table, by id; also of one whose relation is that of an index.
   package func partitions(of relation: TableDescriptor) -> [TableDescriptor] {
     partitionsByTable[relation.indexedTable ?? relation.id] ?? []
   }
@@ -196,6 +215,12 @@ extension CatalogSnapshot {
     return nested.reduce(into: table.partitionKeyPositions) { all, position in
       if !all.contains(position) { all.append(position) }
     }
+  }
+
+  /// How the rows of a table or a partition are divided, at all levels.
+  package func partitionings(below object: TableDescriptor) -> [Partitioning] {
+    let own = object.partitioning ?? object.partition?.partitioning
+    return own.map { [$0] + partitions(below: object).compactMap(\.partition?.partitioning) } ?? []
   }
 
   /// The table whose columns an object has: itself, or that of a partition, with the partition's defaults.
@@ -224,10 +249,7 @@ extension CatalogSnapshot {
   /// and for a partition that was dropped.
   package func partition(of relation: TableDescriptor, beginningAt key: [UInt8]) -> TableDescriptor? {
     let table = relation.indexedTable ?? relation.id
-    var reader = KeyReader(key, offset: PrimaryKey.storageIDSize)
-    guard case .int2(let number)? = try? reader.read(type: Partitioning.columnType, descending: false) else {
-      return nil
-    }
+    guard let number = Partitioning.number(in: key) else { return nil }
     func isMeant(_ object: TableDescriptor) -> Bool {
       object.partition.map { $0.table == table && $0.number == number } ?? false
     }
@@ -246,139 +268,8 @@ extension CatalogSnapshot {
     return Set(placedRanges(of: relation).flatMap { tablets(in: $0.range) }).sorted { $0.id < $1.id }
   }
 
-  /// The keys that dropped partitions had in a table or an index, in order; none where this catalog has another version of it.
-  package func rangesOfDroppedPartitions(in relation: TableDescriptor) -> [KeyRange] {
-    let partitioning = relation.indexedTable.map { tables[$0]?.partitioning } ?? relation.partitioning
-    guard let last = partitioning?.lastNumber, tables[relation.id]?.version == relation.version else { return [] }
-    let partitions = partitions(of: relation)
-    if partitions.count == Int(last) { return [] }
-    func keys(_ number: Int) -> KeyRange? {
-      try? relation.keyRange(prefix: [.int2(Int16(number))], lower: nil, upper: nil)
-    }
-    let numbers = partitions.compactMap { $0.partition.map { Int($0.number) } }.sorted()
-    return zip([0] + numbers, numbers + [Int(last) + 1]).compactMap { before, after in
-      guard after - before > 1, let first = keys(before + 1), let last = keys(after - 1) else { return nil }
-      return KeyRange(lower: first.lower, upper: last.upper)
-    }
-  }
-
   /// Whether a relation's keys are divided among partitions.
   package func isPartitioned(_ relation: TableDescriptor) -> Bool {
     (relation.indexedTable.flatMap { anyTable($0) } ?? relation).partitioning != nil
-  }
-}
-
-extension Partition {
-  /// In the byte that says how it is bounded: what it is a part of, and how it is divided, follows.
-  fileprivate static let nestingMark: UInt8 = 0x10
-  /// In the same byte: defaults of its own follow.
-  fileprivate static let defaultsMark: UInt8 = 0x20
-  /// In the same byte: an order of columns follows.
-  fileprivate static let orderMark: UInt8 = 0x40
-}
-
-extension ByteWriter {
-  package mutating func write(_ partitioning: Partitioning) {
-    write(partitioning.strategy.rawValue)
-    writeArray(partitioning.columns) { $0.writeVarint(UInt64($1)) }
-    writeVarint(UInt64(partitioning.lastNumber))
-  }
-
-  mutating func write(_ partition: Partition) {
-    writeVarint(UInt64(partition.table.rawValue))
-    writeVarint(UInt64(partition.number))
-    let isNested = partition.parent != nil || partition.partitioning != nil
-    var marks = (isNested ? Partition.nestingMark : 0) | (partition.ownDefaults.isEmpty ? 0 : Partition.defaultsMark)
-    if !partition.columnOrder.isEmpty { marks |= Partition.orderMark }
-    switch partition.bound {
-    case .values(let values):
-      write(1 | marks)
-      writeArray(values) { $0.write($1) }
-    case .range(let from, let to):
-      write(2 | marks)
-      for ends in [from, to] { writeArray(ends) { $0.write($1) } }
-    case .others: write(3 | marks)
-    case .hash(let modulus, let remainder):
-      write(4 | marks)
-      writeCount(modulus)
-      writeCount(remainder)
-    }
-    writeOptional(partition.condition) { $0.write($1) }
-    if !partition.ownDefaults.isEmpty {
-      writeArray(partition.ownDefaults) { writer, own in
-        writer.writeVarint(UInt64(own.column))
-        writer.writeOptional(own.value) { $0.write($1) }
-      }
-    }
-    if !partition.columnOrder.isEmpty { writeArray(partition.columnOrder) { $0.writeCount($1) } }
-    guard isNested else { return }
-    writeOptional(partition.parent) { $0.writeVarint(UInt64($1.rawValue)) }
-    writeOptional(partition.partitioning) { $0.write($1) }
-  }
-
-  private mutating func write(_ end: Partition.RangeEnd) {
-    switch end {
-    case .minimum: write(UInt8(1))
-    case .value(let value):
-      write(UInt8(2))
-      write(value)
-    case .maximum: write(UInt8(3))
-    }
-  }
-}
-
-extension ByteReader {
-  package mutating func readPartitioning() throws(CodingError) -> Partitioning {
-    guard let strategy = Partitioning.Strategy(rawValue: try readByte()) else {
-      throw .malformed(what: "partitioning strategy")
-    }
-    var partitioning = Partitioning(
-      strategy: strategy, columns: try readArray { reader throws(CodingError) in try reader.readNarrow() })
-    partitioning.lastNumber = try readNarrow()
-    return partitioning
-  }
-
-  mutating func readPartition() throws(CodingError) -> Partition {
-    let (table, number): (TableID, Int16) = (try readTableID(), try readNarrow())
-    let kind = try readByte()
-    var partition = Partition(
-      table: table, number: number,
-      bound: try readPartitionBound(kind & ~(Partition.nestingMark | Partition.defaultsMark | Partition.orderMark)),
-      condition: try readOptional { reader throws(CodingError) in try reader.readExpression() })
-    if kind & Partition.defaultsMark != 0 {
-      partition.ownDefaults = try readArray { reader throws(CodingError) in
-        Partition.OwnDefault(
-          column: try reader.readNarrow(),
-          value: try reader.readOptional { reader throws(CodingError) in try reader.readDefaultValue() })
-      }
-    }
-    if kind & Partition.orderMark != 0 {
-      partition.columnOrder = try readArray { reader throws(CodingError) in try reader.readNarrow() }
-    }
-    guard kind & Partition.nestingMark != 0 else { return partition }
-    partition.parent = try readOptional { reader throws(CodingError) in try reader.readTableID() }
-    partition.partitioning = try readOptional { reader throws(CodingError) in try reader.readPartitioning() }
-    return partition
-  }
-
-  private mutating func readPartitionBound(_ kind: UInt8) throws(CodingError) -> Partition.Bound {
-    switch kind {
-    case 1: .values(try readArray { reader throws(CodingError) in try reader.readDatum() })
-    case 2: .range(from: try readRangeEnds(), to: try readRangeEnds())
-    case 3: .others
-    case 4: .hash(modulus: try readNarrow(), remainder: try readNarrow())
-    default: throw .malformed(what: "partition bound")
-    }
-  }
-
-  private mutating func readRangeEnds() throws(CodingError) -> [Partition.RangeEnd] {
-    try readArray { reader throws(CodingError) in
-      switch try reader.readByte() {
-      case 1: .minimum
-      case 2: .value(try reader.readDatum())
-      case 3: .maximum
-      default: throw .malformed(what: "end of a partition")
-      }
-    }
   }
 }

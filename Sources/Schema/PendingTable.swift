@@ -74,11 +74,14 @@ extension CatalogSnapshot {
     return newest.storage != tables[table]?.storage
   }
 
-  package func dropsPartition(of table: TableDescriptor, by owner: TransactionID) -> Bool {
-    table.partitioning != nil
-      && partitions(of: table).contains { partition in
-        pending[partition.id].map { $0.owner == owner && $0.newest == nil } ?? false
-      }
+  /// The number of a partition that a transaction drops, detaches or empties; nil where the table keeps all.
+  package func droppedNumber(of table: TableDescriptor, by owner: TransactionID) -> Int16? {
+    guard table.partitioning != nil else { return nil }
+    return partitions(of: table).first { object in
+      guard let own = pending[object.id], own.owner == owner else { return false }
+      let after = own.newest?.partition
+      return after?.table != table.id || after?.number != object.partition?.number
+    }?.partition?.number
   }
 
   /// The transaction that keeps others from writing to a table, or from changing it.

@@ -74,6 +74,7 @@ extension CatalogSnapshot {
     for key in object.foreignKeys {
       all.append(
         Reference(key.referencedTable, key.referencedIndex.map { .index($0) } ?? .primaryKey(key.referencedColumns)))
+      if let partition = key.referencedPartition { all.append(Reference(partition.id)) }
     }
     for column in object.columns where !column.isHidden {
       if let type = column.type.ownObject { all.append(Reference(TableID(type))) }

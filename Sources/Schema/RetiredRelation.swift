@@ -3,8 +3,12 @@ import Keys
 
 /// A relation as it was until it was dropped, emptied or rewritten. Its rows stay for readers of earlier times, as long as
 /// history is kept. Tablets of its own stay only for snapshots that are open, and it goes with them.
+///
+/// A table that loses the rows of a partition is retired, too, and keeps its storage (`LostPartitions.swift`).
 package struct RetiredRelation: Sendable {
   package var relation: TableDescriptor
+  /// What the catalog files it under: its storage, unless the relation goes on there.
+  package var key: StorageID
   /// Snapshots before this time see it.
   package var until: HybridTime
   /// Those that a table had then: a query reads only the partitions that its catalog lists.
@@ -12,6 +16,7 @@ package struct RetiredRelation: Sendable {
 
   package init(_ relation: TableDescriptor, until: HybridTime, partitions: [TableDescriptor] = []) {
     self.relation = relation
+    key = relation.storage
     self.until = until
     self.partitions = partitions
   }
@@ -75,7 +80,7 @@ extension CatalogSnapshot {
   /// The retired relation that a tablet was made for.
   package func retiredOwner(of tablet: TabletID) -> RetiredRelation? {
     guard let tablet = tablets[tablet], tablet.table != nil, !tablet.isMerged else { return nil }
-    return retired[StorageID(startOf: tablet.lower)]
+    return retired[StorageID(startOf: tablet.lower)] ?? lastKeeper(of: tablet)
   }
 
   /// Whether a relation's rows are still kept where they lay.
@@ -85,9 +90,10 @@ extension CatalogSnapshot {
 
   /// The catalog as a snapshot of that time sees it: with the relations that were dropped, emptied or rewritten since, as they
   /// were. Other changes of the catalog count for all snapshots.
-  package func asOf(_ time: HybridTime) -> CatalogSnapshot {
+  /// - Parameter isReadOnly: only then does a table have its lost partitions. A writer could refer to their keys in its indexes.
+  package func asOf(_ time: HybridTime, isReadOnly: Bool) -> CatalogSnapshot {
     var earlier: [TableID: RetiredRelation] = [:]
-    for retired in retired.values where retired.until > time {
+    for retired in retired.values where retired.until > time && (isReadOnly || !retired.isForLostPartitions) {
       let id = retired.relation.id
       if earlier[id].map({ retired.until < $0.until }) ?? true { earlier[id] = retired }
     }
@@ -96,13 +102,16 @@ extension CatalogSnapshot {
       retired.relation.indexedTable.map { earlier[$0]?.relation.index(relation: id) != nil } ?? true
     }
     if earlier.isEmpty { return self }
-    let objects = earlier.values.flatMap { [$0.relation] + $0.partitions }
+    // A table that became a partition, or the reverse, is in two of them.
+    var seen: Set<TableID> = []
+    let objects = earlier.values.sorted { ($0.until, $0.key) < ($1.until, $1.key) }
+      .flatMap { [$0.relation] + $0.partitions }.filter { seen.insert($0.id).inserted }
     // What took the name of one of them is newer than the snapshot.
     let names = Set(objects.map { QualifiedName(schema: $0.schema, name: $0.name) })
     var tables = tables.filter { !names.contains(QualifiedName(schema: $0.value.schema, name: $0.value.name)) }
     for var object in objects {
       // Privileges are today's, also for a read of the past; of a dropped relation, its last ones.
-      let newest = self.tables[object.id] ?? lastState(object.id)
+      let newest = self.tables[object.id].flatMap { $0.hasColumnIDs(of: object) ? $0 : nil } ?? lastState(of: object)
       object.storedAccess = newest?.storedAccess
       if let newest { object.traits = newest.traits }
       tables[object.id] = object
@@ -114,10 +123,19 @@ extension CatalogSnapshot {
 }
 
 extension CatalogSnapshot {
-  fileprivate func lastState(_ id: TableID) -> TableDescriptor? {
+  fileprivate func lastState(of object: TableDescriptor) -> TableDescriptor? {
     let states = retired.values.compactMap { retired in
-      ([retired.relation] + retired.partitions).first { $0.id == id }.map { (object: $0, until: retired.until) }
+      ([retired.relation] + retired.partitions).first { $0.hasColumnIDs(of: object) }.map {
+        (object: $0, until: retired.until)
+      }
     }
     return states.max { $0.until < $1.until }?.object
+  }
+}
+
+extension TableDescriptor {
+  /// Whether it is a state of the same object, which was neither attached nor detached in between. Grants name columns by id.
+  fileprivate func hasColumnIDs(of other: TableDescriptor) -> Bool {
+    id == other.id && partition?.table == other.partition?.table
   }
 }

@@ -165,7 +165,7 @@ package struct StatusDocument: Codable, Sendable {
         bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) })
     }
     formerRows = catalog.retired.values.compactMap { retired in
-      guard let table = catalog.tables[retired.relation.id],
+      guard !retired.isForLostPartitions, let table = catalog.tables[retired.relation.id],
         let tablet = catalog.tablet(of: retired.relation.wholeRange.lower), tablet.table == nil
       else { return nil }
       return FormerRows(table: Table.qualifiedName(table.schema, table.name), tablet: tablet.id.rawValue)

@@ -1,3 +1,5 @@
+import Keys
+
 /// The relations whose documents a store has to keep. A compaction drops those of others.
 ///
 /// A relation's documents begin with eight bytes that are drawn for it: two numbers, none of which is used twice. A first
@@ -6,16 +8,27 @@ package struct KeptRelations: Sendable {
   private let prefixes: Set<UInt64>
   /// Relations with greater numbers were made since.
   private let newest: UInt32
+  /// Keys of kept relations that go all the same: those of dropped partitions. In order; each lies in one relation.
+  package let gaps: [Keys.KeyRange]
 
-  package init(prefixes: Set<UInt64>, newest: UInt32) {
+  package init(prefixes: Set<UInt64>, newest: UInt32, gaps: [Keys.KeyRange] = []) {
     self.prefixes = prefixes
+    self.gaps = gaps
     self.newest = newest
   }
 
   package static let prefixByteCount = 8
 
   /// Whether it drops something that an earlier list kept.
-  package func drops(anyOf earlier: KeptRelations) -> Bool { earlier.prefixes.contains { !keeps($0) } }
+  package func drops(anyOf earlier: KeptRelations) -> Bool {
+    earlier.prefixes.contains { !keeps($0) } || !Set(gaps).isSubset(of: earlier.gaps)
+  }
+
+  func gaps(in prefix: UInt64) -> [Keys.KeyRange] {
+    if gaps.isEmpty { return [] }
+    let start = Self.firstKey(of: prefix)
+    return gaps.filter { $0.lower.starts(with: start) }
+  }
 
   package func keeps(_ prefix: UInt64) -> Bool {
     prefixes.contains(prefix) || prefix >> 63 == 0 && prefix >> 32 > UInt64(newest)
@@ -52,6 +65,16 @@ extension Store {
       }
     }
     return found.sorted()
+  }
+
+  /// Those of the gaps that have documents here.
+  package func filledGaps(of kept: KeptRelations) throws(StorageError) -> [Keys.KeyRange] {
+    var found: [Keys.KeyRange] = []
+    for gap in kept.gaps {
+      let cursor = try cursor(.regular, lower: gap.lower, upper: gap.upper, pointPrefix: nil)
+      if cursor.isValid { found.append(gap) }
+    }
+    return found
   }
 
   /// Behind what a tablet keeps for itself.

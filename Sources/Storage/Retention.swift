@@ -33,6 +33,8 @@ struct RetentionPass {
   private var hasCovered = false
   /// The relation of the last document, and whether it stays.
   private var relation: (prefix: UInt64, isKept: Bool)?
+  /// The gaps of that relation.
+  private var gaps: [Keys.KeyRange] = []
 
   init(_ retention: Retention, isFull: Bool) {
     self.retention = retention
@@ -47,8 +49,15 @@ struct RetentionPass {
     if document.isBefore(retention.lower.span) { return false }
     if let upper = retention.upper, !document.isBefore(upper.span) { return false }
     if let relations = retention.relations, let prefix = KeptRelations.prefix(of: document) {
-      if relation?.prefix != prefix { relation = (prefix, relations.keeps(prefix)) }
+      if relation?.prefix != prefix {
+        (relation, gaps) = ((prefix, relations.keeps(prefix)), relations.gaps(in: prefix))
+      }
       if relation?.isKept == false { return false }
+      for gap in gaps {
+        let (lower, upper) = (gap.lower, gap.upper)
+        if document.isBefore(lower.span) { break }
+        if document.isBefore(upper.span) { return false }
+      }
     }
 
     // An intent is history only once its transaction is decided, and whoever decides it deletes it.

@@ -4,12 +4,13 @@ import Values
 /// `PARTITION BY LIST (region)`.
 package struct PartitioningSyntax: Sendable {
   package var strategy: Partitioning.Strategy
-  package var columns: [String]
+  /// Columns and expressions.
+  package var keys: [ExpressionSyntax]
   package var location: Int?
 
-  package init(strategy: Partitioning.Strategy, columns: [String], location: Int?) {
+  package init(strategy: Partitioning.Strategy, keys: [ExpressionSyntax], location: Int?) {
     self.strategy = strategy
-    self.columns = columns
+    self.keys = keys
     self.location = location
   }
 }
@@ -41,7 +42,7 @@ package enum DistributionSyntax: Sendable {
 }
 
 extension TreeReader {
-  package func partitioning(_ node: ParseNode) throws(SQLError) -> PartitioningSyntax {
+  package mutating func partitioning(_ node: ParseNode) throws(SQLError) -> PartitioningSyntax {
     let body = node["PartitionSpec"] ?? node
     let strategy: Partitioning.Strategy
     let name = body.string("strategy") ?? ""
@@ -52,10 +53,10 @@ extension TreeReader {
     default:
       throw SQLError(.invalidTableDefinition, "unrecognized partitioning strategy \"\(name)\"", at: body.location)
     }
-    var columns: [String] = []
+    var keys: [ExpressionSyntax] = []
     for element in body.list("partParams") {
-      guard let element = element["PartitionElem"], let column = element.string("name") else {
-        throw .unsupported("an expression in a partition key", hint: "Use a column.", at: body.location)
+      guard let element = element["PartitionElem"] else {
+        throw .unsupported("this kind of partition key", at: body.location)
       }
       if let operatorClass = element.names("opclass").last, !Self.isStandard(operatorClass) {
         throw SQLError(
@@ -67,9 +68,9 @@ extension TreeReader {
         throw .unsupported(
           "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".")
       }
-      columns.append(column)
+      keys.append(try optional(element["expr"]) ?? .column([element.string("name") ?? ""], at: nil))
     }
-    return PartitioningSyntax(strategy: strategy, columns: columns, location: body.location)
+    return PartitioningSyntax(strategy: strategy, keys: keys, location: body.location)
   }
 
   mutating func partitionBound(_ node: ParseNode) throws(SQLError) -> PartitionSyntax.Bound {

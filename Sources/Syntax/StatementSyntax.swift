@@ -568,7 +568,7 @@ package enum AlterationSyntax: Sendable {
   /// `SPLIT INTO …`, or `SPLIT AT VALUES`, with its rows.
   case split(ShardingSyntax.Split, rows: [[ExpressionSyntax]])
   case attachPartition(RelationSyntax, PartitionSyntax.Bound)
-  case detachPartition(RelationSyntax)
+  case detachPartition(RelationSyntax, isConcurrent: Bool)
   /// `ALTER INDEX … ATTACH PARTITION`.
   case attachIndex(RelationSyntax)
   /// What a call of `create_distributed_table` or `create_reference_table` does.

@@ -275,10 +275,7 @@ extension TreeReader {
       return .attachPartition(relation(partition["name"]), try partitionBound(bound))
     case "AT_DetachPartition":
       guard let partition = definition?["PartitionCmd"] else { return nil }
-      if partition.bool("concurrent") {
-        throw .unsupported("DETACH PARTITION … CONCURRENTLY", hint: "Leave CONCURRENTLY out: others can still read.")
-      }
-      return .detachPartition(relation(partition["name"]))
+      return .detachPartition(relation(partition["name"]), isConcurrent: partition.bool("concurrent"))
     // What the rewriter has put in the place of SPLIT. Every table is logged.
     case "AT_SetLogged":
       return sharding.split(in: statementStart...statementEnd).map { .split($0, rows: []) } ?? .tune(column: nil)

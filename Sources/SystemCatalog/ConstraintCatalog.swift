@@ -123,7 +123,7 @@ enum ConstraintCatalog {
         rows.append(row(defaults, id, on: classes, oid, column: number, "a"))
         if let sequence = value.sequence { rows.append(row(defaults, id, on: classes, sequence.rawValue, "n")) }
       }
-      rows += TriggerCatalog.dependencies(of: object)
+      if !object.triggers.isEmpty { rows += TriggerCatalog.dependencies(of: input.catalog.presented(object)) }
       rows += Dependencies(of: object, input).rows
       guard object.isTable || object.partition != nil else { continue }
       for constraint in input.catalog.listedConstraints(of: object) {

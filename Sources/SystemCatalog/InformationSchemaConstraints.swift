@@ -64,7 +64,7 @@ enum InformationSchemaConstraints {
   ) { input in
     input.visibleConstraints.filter { $0.kind != .check && $0.kind != .exclusion }.flatMap { listed -> [Row] in
       let (table, key) = (listed.table, listed.foreignKey)
-      let target = key.flatMap { input.catalog.tables[$0.referencedTable] }
+      let target = key.flatMap { input.catalog.tables[$0.referencedTable] }.map(input.catalog.presented)
       let order =
         target.map { target in
           key?.referencedIndex.flatMap { target.index(relation: $0) }?.userKeys(of: target).compactMap(\.column)
@@ -89,8 +89,8 @@ enum InformationSchemaConstraints {
     ]
   ) { input in
     input.visibleTables.flatMap { table in
-      table.foreignKeys.map { key -> Row in
-        let target = input.catalog.tables[key.referencedTable]
+      table.foreignKeys.map(input.catalog.presentedKey).map { key -> Row in
+        let target = input.catalog.tables[key.referencedTable].map(input.catalog.presented)
         let unique =
           key.referencedIndex.flatMap { target?.index(relation: $0)?.name } ?? target?.primaryKey.constraintName
         return [
@@ -124,7 +124,7 @@ enum InformationSchemaConstraints {
     guard let key = listed.foreignKey, let table = catalog.tables[key.referencedTable] else {
       return (listed.table, listed.columns)
     }
-    return (table, key.referencedColumns)
+    return (catalog.presented(table), key.referencedColumns)
   }
 
   static let columnUsage = VirtualTable(

@@ -46,9 +46,11 @@ package struct ListedConstraint {
       let predicate = listed.index?.predicate.map { " WHERE (\(isPretty ? $0.sql.pretty : $0.sql))" } ?? ""
       return "EXCLUDE \(listed.shape(isPretty: isPretty, withOperators: true))\(predicate)\(deferral.shown)"
     case .foreignKey:
-      guard let key = foreignKey, let referenced = catalog.tables[key.referencedTable] else { return "" }
+      guard let key = foreignKey, let referenced = catalog.tables[key.referencedTable].map(catalog.columns(of:)) else {
+        return ""
+      }
       var text = "FOREIGN KEY (\(names(key.columns, of: table))) REFERENCES "
-      text += "\(relation(referenced.id))(\(names(key.referencedColumns, of: referenced)))"
+      text += "\(relation(key.referencedTable))(\(names(key.referencedColumns, of: referenced)))"
       if key.isMatchFull { text += " MATCH FULL" }
       if key.onUpdate != .noAction { text += " ON UPDATE \(key.onUpdate.sql)" }
       if key.onDelete != .noAction { text += " ON DELETE \(key.onDelete.sql)" }
@@ -81,8 +83,8 @@ extension CatalogSnapshot {
           kind: listed.isPrimaryKey ? .primaryKey : listed.isUnique ? .unique : .exclusion,
           columns: listed.keys.compactMap(\.column), index: listed.oid))
     }
-    for key in table.foreignKeys {
-      let keyIndex = tables[key.referencedTable]?.partIDs[.primaryKeyIndex]
+    for key in table.foreignKeys.map(presentedKey) {
+      let keyIndex = tables[key.referencedTable].map(presented)?.partIDs[.primaryKeyIndex]
       constraints.append(
         ListedConstraint(
           table: table, name: key.name, kind: .foreignKey, columns: key.columns,

@@ -18,7 +18,7 @@ enum PartitionCatalog {
   }
 
   static let tables = VirtualTable(
-    "pg_partitioned_table", ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs"]
+    "pg_partitioned_table", ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs", "partexprs"]
   ) { input in
     let catalog = input.catalog
     return catalog.sortedObjects.compactMap { object in
@@ -27,10 +27,13 @@ enum PartitionCatalog {
       else { return nil }
       let own = catalog.partitions(of: table).filter { $0.partition?.parent == object.partition.map { _ in object.id } }
       let others = own.first { $0.partition?.condition == nil }
-      let numbers = catalog.columns(of: object).positions(of: partitioning).map { Datum.int2(Int16(clamping: $0 + 1)) }
+      let shape = catalog.columns(of: object)
+      let numbers = partitioning.columns.map { Datum.int2(Int16(clamping: (shape.position(ofColumn: $0) ?? -1) + 1)) }
+      let expressions = partitioning.expressions.map(\.sql).joined(separator: ", ")
       return [
         .oid(object.id.rawValue), .text(partitioning.strategy.letter), .int2(Int16(clamping: numbers.count)),
         .oid(others?.id.rawValue ?? 0), .array(ArrayValue(numbers, of: .int2, lowerBound: 0)),
+        expressions.isEmpty ? .null : .text(expressions),
       ]
     }
   }
@@ -41,8 +44,21 @@ extension CatalogSnapshot {
   func shownPartitionKey(of object: TableDescriptor) -> String? {
     guard let table = object.partition.map({ tables[$0.table] }) ?? object else { return nil }
     return (object.partition?.partitioning ?? object.partitioning).map { partitioning in
-      let names = table.positions(of: partitioning).map { Deparser.quoted(table.columns[$0].name) }
+      let names = table.keys(of: partitioning).map { $0.column != nil || $0.isCall ? $0.sql : "(\($0.sql))" }
       return "\(partitioning.strategy)".uppercased() + " (\(names.joined(separator: ", ")))"
+    }
+  }
+}
+
+extension IndexKey {
+  /// Whether its text is a name and one pair of brackets, and so needs no others around it.
+  fileprivate var isCall: Bool {
+    let rest = sql.drop { $0.isLetter || $0.isNumber || $0 == "_" }
+    guard rest.first == "(", rest.count < sql.count else { return false }
+    var depth = 0
+    return rest.dropLast().allSatisfy { character in
+      if character == "(" { depth += 1 } else if character == ")" { depth -= 1 }
+      return depth > 0
     }
   }
 }

@@ -100,7 +100,7 @@ extension CatalogNames {
     let others = catalog.children(of: parent).compactMap(\.partition?.condition)
     var own: String?
     if case .hash(let modulus, let remainder) = partition.bound {
-      let names = table.positions(of: key).map { Deparser.quoted(table.columns[$0].name) }.joined(separator: ", ")
+      let names = table.keys(of: key).map(\.sql).joined(separator: ", ")
       own = "satisfies_hash_partition('\(parent.id.rawValue)'::oid, \(modulus), \(remainder), \(names))"
     } else if let condition = partition.condition {
       own = deparser.text(condition)

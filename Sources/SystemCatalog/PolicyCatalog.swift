@@ -13,7 +13,7 @@ enum PolicyCatalog {
   /// `USING` and `WITH CHECK` of each policy, for the session's search path.
   private static func rows(_ input: VirtualTables.Input, _ front: (TableDescriptor, Policy) -> Row) -> [Row] {
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    return input.catalog.sortedTables.flatMap { table in
+    return input.catalog.sortedObjects.flatMap { table in
       table.traits.policies.map { policy -> Row in
         let conditions = [policy.using, policy.check].map { stored -> Datum in
           guard let stored else { return .null }

@@ -108,7 +108,7 @@ enum RelationCatalog {
       case .partition(let partition):
         guard let table = catalog.tables[partition.table] else { continue }
         let outer = partition.parent.flatMap { catalog.tables[$0]?.partition?.partitioning } ?? table.partitioning
-        let key = outer.map { table.positions(of: $0) } ?? []
+        let key = outer.map { table.keys(of: $0) } ?? []
         let kind = partition.partitioning == nil ? "r" : "p"
         let shown = catalog.presented(object)
         var own = row(oid, object.name, object.schema, kind, table.lastVisibleNumber)
@@ -118,8 +118,8 @@ enum RelationCatalog {
             + rest(
               method: 2, type: type, file: oid, tablespace: object.tablespace,
               hasIndex: shown.hasUserKey || !shown.indexes.isEmpty, checkCount: shown.checks.count,
-              hasForeignKeys: !shown.foreignKeys.isEmpty || !catalog.referencing(table.id).isEmpty,
-              partitionBound: partition.shownBound(key.map { table.columns[$0].type })))
+              hasForeignKeys: catalog.hasTriggers(shown) || !catalog.referencing(table.id).isEmpty,
+              partitionBound: partition.shownBound(key.map(\.expression.type))))
         addIndexes()
       case .schema, .enumeration, .domain, .function, .shared: break
       }

@@ -17,7 +17,9 @@ enum TriggerCatalog {
       "tgnargs", "tgattr", "tgargs", "tgqual", "tgoldtable", "tgnewtable",
     ]
   ) { input in
-    input.catalog.sortedObjects.flatMap { table in table.triggers.map { row(of: $0, on: table) } }
+    input.catalog.withTriggers(input.catalog.sortedObjects).flatMap { table in
+      table.triggers.map { row(of: $0, on: table) }
+    }
   }
 
   private static func row(of trigger: TriggerDescriptor, on table: TableDescriptor) -> Row {
@@ -51,7 +53,7 @@ enum TriggerCatalog {
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     let database = input.facts.database
     var rows: [Row] = []
-    for table in input.visibleObjects {
+    for table in input.catalog.withTriggers(input.visibleObjects) {
       for (place, trigger) in table.triggers.enumerated() {
         for operation in trigger.operations where operation != .truncate {
           let order = table.triggers[...place].count {
@@ -78,7 +80,7 @@ enum TriggerCatalog {
     ]
   ) { input in
     var rows: [Row] = []
-    for table in input.visibleObjects {
+    for table in input.catalog.withTriggers(input.visibleObjects) {
       for trigger in table.triggers {
         for column in trigger.columns.compactMap(table.column(id:)) {
           let database = input.facts.database
@@ -110,7 +112,7 @@ extension CatalogNames {
   func trigger(_ oid: UInt32) -> (trigger: TriggerDescriptor, table: TableDescriptor)? {
     for table in catalog.tables.values {
       if let trigger = table.triggers.first(where: { table.partIDs[.trigger($0.name)] == oid }) {
-        return (trigger, table)
+        return (trigger, catalog.presented(table))
       }
     }
     return nil
@@ -152,6 +154,11 @@ extension TriggerDescriptor {
 }
 
 extension CatalogSnapshot {
+  /// Those of some objects that have triggers; a partition with its columns.
+  fileprivate func withTriggers(_ objects: [TableDescriptor]) -> [TableDescriptor] {
+    objects.filter { !$0.triggers.isEmpty }.map(presented)
+  }
+
   /// Foreign keys are triggers in PostgreSQL.
   func hasTriggers(_ table: TableDescriptor) -> Bool {
     !table.triggers.isEmpty || !table.foreignKeys.isEmpty || !referencing(table.id).isEmpty

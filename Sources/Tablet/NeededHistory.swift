@@ -22,7 +22,9 @@ package struct NeededHistory: Sendable {
 
   /// Whether an open snapshot or a running statement sees a relation that was dropped or emptied since.
   package func isHeld(_ retired: RetiredRelation) -> Bool {
-    let first = retired.relation.readableFrom.subtracting(microseconds: Self.marginMicroseconds)
+    // An earlier state of a partitioned table has rows in the same storage.
+    let from = retired.relation.partitioning == nil ? retired.relation.readableFrom : .zero
+    let first = from.subtracting(microseconds: Self.marginMicroseconds)
     return holds.contains { first <= $0 && $0 < retired.until }
   }
 }

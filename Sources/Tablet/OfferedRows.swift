@@ -58,10 +58,9 @@ final class OfferedRows: LeaderRows {
 
   private func reader(of selection: KeySelection, in use: RelationUse) throws(SQLError) -> RowReader {
     if !relations.contains(where: { $0.id == use.table }) {
-      guard let (reader, bounds) = view.reader(of: use.table, version: use.version),
-        use.partitionsKnownFrom == nil || view.catalog.rangesOfDroppedPartitions(in: reader.codec.table).isEmpty
-      else { throw Self.stopped }
-      relations.append((use.table, reader, bounds))
+      guard let (reader, bounds) = view.reader(of: use.table, version: use.version) else { throw Self.stopped }
+      let dead = use.partitionsKnownFrom == nil ? [] : view.catalog.rangesOfDroppedPartitions(in: reader.codec.table)
+      relations.append((use.table, reader, dead.isEmpty ? bounds : bounds.subtracting(dead)))
     }
     guard let relation = relations.first(where: { $0.id == use.table }), selection.isWithin(relation.bounds),
       view.offer.has(selection)

@@ -38,7 +38,10 @@ package struct GoneKeys {
       }
       return values
     }
-    for change in changes {
+    for var change in changes {
+      // A row that leaves the referenced partition is deleted there, and one that enters it is inserted.
+      if let old = change.old, !key.mayRefer(to: old, of: table) { change.old = nil }
+      if let new = change.new, !key.mayRefer(to: new, of: table) { change.new = nil }
       if let new = change.new, let values = values(new) { stillThere.insert(Self.encoded(values)) }
       guard let old = change.old, let oldValues = values(old) else { continue }
       if let new = change.new, old.isEqual(to: new, at: key.referencedColumns) {

@@ -82,6 +82,10 @@ extension TabletHost {
             try store.compact(lower: lower, upper: upper)
           }
         }
+        for gap in try store.filledGaps(of: kept)
+        where store.approximateSize(lower: gap.lower, upper: gap.upper) >= bytesMin {
+          try store.compact(lower: gap.lower, upper: gap.upper)
+        }
       }
       // The next look finds the same.
       guard isBegun else { return }
@@ -181,6 +185,6 @@ extension KeptRelations {
     var prefixes = Set(catalog.tables.values.map(\.storage.number))
     prefixes.formUnion(pending.map(\.storage.number))
     prefixes.formUnion(catalog.retired.keys.map(\.number))
-    self.init(prefixes: prefixes, newest: catalog.drawn.storage)
+    self.init(prefixes: prefixes, newest: catalog.drawn.storage, gaps: catalog.erasableRanges)
   }
 }

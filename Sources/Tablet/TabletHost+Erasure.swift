@@ -180,6 +180,7 @@ extension Store {
     for prefix in try dropped(by: kept) {
       try compact(lower: KeptRelations.firstKey(of: prefix), upper: KeptRelations.firstKey(of: prefix + 1))
     }
+    for gap in try filledGaps(of: kept) { try compact(lower: gap.lower, upper: gap.upper) }
     try compactIntents()
   }
 

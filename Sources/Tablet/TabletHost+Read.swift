@@ -53,9 +53,10 @@ extension TabletHost {
       do {
         let result = try await run(slice)
         // Otherwise a compaction may have dropped what it should have met.
-        guard environment.catalog.current.keeps(known.relation.storage, of: known.relation.id) else {
-          return .failed(.snapshotTooOld)
-        }
+        let catalog = environment.catalog.current
+        guard catalog.keeps(known.relation.storage, of: known.relation.id),
+          !known.isForLostPartitions || catalog.retired[known.key] != nil
+        else { return .failed(.snapshotTooOld) }
         // Where the tablet was cut in two meanwhile, all rows were still here, unless their files have begun to go.
         if replica.trimCount != trimCount, replica.hasGivenAway(request.read.selection) {
           return replica.answerToGivenAway()

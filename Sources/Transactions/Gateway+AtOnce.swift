@@ -23,6 +23,10 @@ extension Gateway {
     {
       return nil
     }
+    if case .ranges(let ranges) = read.selection, let relation = catalog.tables[read.table] {
+      let dead = catalog.rangesOfDroppedPartitions(in: relation)
+      guard dead.isEmpty || ranges.subtracting(dead) == ranges else { return nil }
+    }
     let isWithin =
       switch read.selection {
       case .points(let keys): keys.count == 1 || part.range.contains(keys[keys.count - 1])

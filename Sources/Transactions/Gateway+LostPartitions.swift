@@ -4,15 +4,15 @@ import Schema
 import Tablet
 import Values
 
-/// A transaction that drops, detaches or attaches a partition deletes its rows, and the tablets may show that commit before this
-/// node's catalog does. A read that was planned for the old partitions would then miss rows.
+/// A transaction may drop, detach or empty a partition and write other rows, and the tablets may show that commit before this
+/// node's catalog does. A read that was planned for the old partitions would then see a state that never was.
 extension Gateway {
   /// Another transaction that is taking a partition from the table, or from the table of an index.
   func partitionDropper(of relation: TableDescriptor, besides reader: TransactionID?) -> TransactionID? {
     let catalog = catalog
     let id = relation.indexedTable ?? relation.id
     guard let holder = catalog.holder(of: id, besides: reader), let table = catalog.tables[id],
-      catalog.dropsPartition(of: table, by: holder)
+      catalog.droppedNumber(of: table, by: holder) != nil
     else { return nil }
     return holder
   }

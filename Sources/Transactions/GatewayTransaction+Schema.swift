@@ -17,7 +17,8 @@ extension GatewayTransaction {
       if let view = state.view, view.version == newest.version { return view }
       // A statement relies on its own changes until its next request tells it that they are lost.
       if let view = state.view, state.phase == .active, !state.fenced.isEmpty, !hasChanges(in: newest) { return view }
-      let view = if let time { newest.asOf(time) } else { newest.view(of: id) }
+      let isReadOnly = options.isReadOnly || options.readTime != nil
+      let view = if let time { newest.asOf(time, isReadOnly: isReadOnly) } else { newest.view(of: id) }
       state.view = view
       return view
     }
@@ -74,7 +75,19 @@ extension GatewayTransaction {
       throw .transactionLost
     }
     try await fenceOwn(in: after, deadline: deadline)
+    if case .inheritIDs(let ids) = change.unwrapped { inheritWrites(ids) }
     return outcome.result
+  }
+
+  /// A bulk write has to know that the transaction has rows in a table, whatever id that had then.
+  private func inheritWrites(_ ids: [TableID: TableID]) {
+    state.withLock { state in
+      for (tablet, participant) in state.participants {
+        for (old, new) in ids {
+          if let writes = participant.relations[old] { state.participants[tablet]?.touch(new, writes: writes) }
+        }
+      }
+    }
   }
 
   private func hasChanges(in catalog: CatalogSnapshot) -> Bool { catalog.pending.values.contains { $0.owner == id } }

@@ -6,7 +6,7 @@ import Values
 package struct TabletShares {
   /// In key order; they tile the relation's keys.
   package let parts: [RelationPart]
-  /// No search goes there: rows may be left that belong to no partition.
+  /// No search goes there: the rows that are left belong to no partition.
   private let dropped: [KeyRange]
 
   package init(of relation: TableDescriptor, in catalog: CatalogSnapshot) {
@@ -29,8 +29,9 @@ package struct TabletShares {
   package func shares(of selection: KeySelection) -> [(tablet: TabletDescriptor, selection: KeySelection)] {
     guard !parts.isEmpty else { return [] }
     switch selection {
-    case .points(let keys):
-      if parts.count == 1 { return keys.isEmpty ? [] : [(parts[0].tablet, selection)] }
+    case .points(let all):
+      let keys = dropped.isEmpty ? all : all.filter { key in !dropped.contains { $0.contains(key) } }
+      if parts.count == 1 { return keys.isEmpty ? [] : [(parts[0].tablet, .points(keys))] }
       var shares: [(TabletDescriptor, KeySelection)] = []
       var start = 0
       while start < keys.count {

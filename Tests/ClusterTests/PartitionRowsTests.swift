@@ -24,7 +24,7 @@ extension ClusterTests {
       #expect(try session.execute("SELECT year FROM visits ORDER BY year").rows == [["1"], ["2"]])
     }
 
-    @Test("that a snapshot does not see make its TRUNCATE fail")
+    @Test("that a snapshot does not see go with its TRUNCATE")
     func newerRows() throws {
       let targets = try SharedCluster.running().targets
       let (session, other) = (try PostgresConnection(targets[0]), try PostgresConnection(targets[1]))
@@ -34,8 +34,8 @@ extension ClusterTests {
         "BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT * FROM stays",
       ] { try session.execute(sql) }
       try other.execute("INSERT INTO stays VALUES (1)")
-      let failure = #expect(throws: PostgresError.self) { try session.execute("TRUNCATE stays_all") }
-      #expect(failure?.sqlState == "40001")
+      for sql in ["TRUNCATE stays_all", "INSERT INTO stays VALUES (2)", "COMMIT"] { try session.execute(sql) }
+      #expect(try other.execute("SELECT year FROM stays").rows == [["2"]])
     }
   }
 }

@@ -37,8 +37,21 @@ extension Sample {
       "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
       "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
+      "table with a key of expressions": withKeyExpression,
     ]
     return objects.map { ($0, .table($1)) }
+  }
+
+  /// It also refers to a partition.
+  private static var withKeyExpression: TableDescriptor {
+    var table = Example.table([.int4, .text])
+    table.partitioning = Partitioning(strategy: .range, columns: [0, 2])
+    table.partitioning?.expressions = [IndexKey(expression: Example.number, sql: "(c0 + 1)", isDescending: false)]
+    var key = ForeignKey(
+      name: "k", columns: [0], referencedTable: TableID(61), referencedColumns: [1], referencedIndex: nil)
+    key.referencedPartition = ReferencedPartition(id: TableID(63), number: 2)
+    table.foreignKeys = [key]
+    return table
   }
 
   private static var withTrigger: TableDescriptor {

@@ -84,7 +84,7 @@ private enum Sample {
       .tablespace("eu", .create([TablespaceOption(name: "survive", value: "zone")])), .tablespace("eu", .set([])),
       .tablespace("eu", .reset(["regions"])), .tablespace("eu", .drop),
       .replaceStorage(of: TableID(7), expectedVersion: 4, by: TableID(9)),
-      .moveStorage(of: TableID(7), expectedVersion: 4, to: TableID(9)),
+      .moveStorage(of: TableID(7), expectedVersion: 4, to: TableID(9)), .inheritIDs([TableID(9): TableID(7)]),
       .createIndex(index, on: TableID(7), ifNotExists: true),
       .createObject(TableDescriptor(.schema, schema: "", name: "s")),
       .made(.truncate([TableID(16_384)]), from: 77),

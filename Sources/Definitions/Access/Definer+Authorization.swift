@@ -128,7 +128,8 @@ extension Definer {
   private func authorize(_ constraint: ConstraintSyntax) throws(SQLError) {
     if let name = constraint.tablespace { try requireTablespace(name) }
     guard case .foreignKey(let key) = constraint.kind, let table = try named(key.referenced) else { return }
-    let primary = table.immediateKeyPositions?.map { table.columns[$0].name } ?? []
+    let shown = catalog.presented(table)
+    let primary = shown.immediateKeyPositions?.map { shown.columns[$0].name } ?? []
     let context = bindingContext()
     context.authorize(.references, on: key.referencedColumns.isEmpty ? primary : key.referencedColumns, of: table)
     try context.requirePrivileges()

@@ -17,7 +17,7 @@ extension Definer {
       if case .drop(ifExists: true) = syntax.change { return try await skip(missing) }
       throw SQLError(.undefinedTable, missing)
     }
-    guard table.isTable, !table.isMaterializedView else {
+    guard table.syntaxType == .table else {
       throw SQLError(.wrongObjectType, "\"\(table.name)\" is not a table")
     }
     let shown = "policy \"\(syntax.name)\" for table \"\(table.name)\""
@@ -33,6 +33,7 @@ extension Definer {
     }
     do throws(SQLError) { try apply(syntax, to: &policy) } catch { throw error.located(in: sourceText) }
 
+    try await holdRows(of: table, changes)
     try await changes.redefine(table.id) { table throws(SQLError) in
       let part = ObjectPart.policy(syntax.name)
       switch syntax.change {
@@ -85,11 +86,15 @@ extension Definer {
   func renameInPolicies(
     of relation: TableID, _ changes: SchemaChanges, _ rename: (ViewDefinition.Dependency) -> ViewDefinition.Dependency
   ) async throws(SQLError) {
+    let catalog = changes.catalog
+    func isMeant(_ dependency: ViewDefinition.Dependency) -> Bool {
+      dependency.relation == relation || catalog.tables[dependency.relation]?.partition?.table == relation
+    }
     func renamed(_ stored: ViewDefinition) -> ViewDefinition {
       ViewDefinition(
-        sql: stored.sql, dependencies: stored.dependencies.map { $0.relation == relation ? rename($0) : $0 })
+        sql: stored.sql, dependencies: stored.dependencies.map { isMeant($0) ? rename($0) : $0 })
     }
-    let readers = catalog.policies { $0.dependencies.contains { $0.relation == relation } }
+    let readers = catalog.policies { $0.dependencies.contains(where: isMeant) }
     for id in Set(readers.map(\.table.id)).sorted() {
       try await changes.redefine(id) { table in
         for (place, policy) in table.traits.policies.enumerated() {

@@ -39,7 +39,10 @@ extension Definer {
   ) async throws(SQLError) {
     try rights.requireSuperuser(to: "enable or disable the triggers of a partition")
     let table = try await changes.lock(try changes.table(of: object).id)
-    try await changes.redefine(object.id) { $0.skipsForeignKeys = isDisabled }
+    try await changes.redefine(object.id) { object in
+      object.skipsForeignKeys = isDisabled
+      object.enableTriggers(named: nil, isDisabled ? .disabled : .origin)
+    }
     let isAny = changes.catalog.partitions(of: table).contains(where: \.skipsForeignKeys)
     try await alter(table, .skipForeignKeys(isAny), isOnly: false, changes)
     guard isAny else { return }
@@ -144,7 +147,8 @@ extension Definer {
   /// - Returns: the name under which the table keeps it. No row was looked at.
   func add(_ key: NewForeignKey, to object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) -> String
   {
-    guard key.referencedTable != nil else { throw .referenceToPartition(at: nil) }
+    guard key.referencedTable != nil, key.referencedPartition == nil || key.referencedTable != object.partition?.table
+    else { throw .referenceToPartition(at: nil) }
     var stored = key
     stored.scope = PartitionScope(of: object, in: changes.catalog)
     stored.name = sourceName(for: key.name, of: object, isIndex: false, in: try changes.table(of: object))
@@ -230,8 +234,30 @@ extension TableDescriptor {
   }
 }
 
+extension ConstraintBuilder {
+  /// A foreign key to a partition as the catalog keeps it: to the partition's table, and to the index that this has for it.
+  func key(_ given: NewForeignKey, toPartition object: TableDescriptor, at location: Int?) throws(SQLError)
+    -> NewForeignKey
+  {
+    let catalog = context.catalog
+    guard let partition = object.partition, !object.isDivided,
+      partition.table != catalog.tables[table.id]?.partition?.table ?? table.id
+    else { throw .referenceToPartition(at: location) }
+    try catalog.requireUpgrade(for: "foreign keys to partitions")
+    var key = given
+    key.referencedTable = partition.table
+    key.referencedPartition = ReferencedPartition(id: object.id, number: partition.number)
+    key.referencedIndex = given.referencedIndex.map { name in
+      catalog.parts(ofPartition: object).map(\.part).first { $0.role.isIndex && $0.name == name }?.source ?? name
+    }
+    return key
+  }
+}
+
 extension SQLError {
   static func referenceToPartition(at location: Int?) -> SQLError {
-    .unsupported("a foreign key that refers to a partition", hint: "Refer to the partitioned table.", at: location)
+    .unsupported(
+      "a foreign key that refers to a partition of its own table, or to one that is divided again",
+      hint: "Refer to the partitioned table.", at: location)
   }
 }

@@ -46,9 +46,10 @@ extension Definer {
     try requireUpgradedCluster(for: "indexes of single partitions")
     let (catalog, table) = (changes.catalog, try changes.table(of: object))
     let below = catalog.partitions(below: object)
-    let keys = ([object] + below).compactMap(\.partition?.partitioning).flatMap { table.positions(of: $0) }
-    if index.isUnique, let missing = keys.first(where: { key in !index.keys.contains { $0.column == key } }) {
-      throw .lacksPartitionKey(index.isPrimaryKey ? "PRIMARY KEY" : "UNIQUE", table.columns[missing].name)
+    if index.isUnique {
+      try table.requirePartitionKeys(
+        catalog.partitionings(below: object), among: index.keys.compactMap(\.column),
+        index.isPrimaryKey ? "PRIMARY KEY" : "UNIQUE")
     }
     // A dump makes the index of the table first, and that has all entries already.
     let unlisted = catalog.parts(ofPartition: object).first { held in

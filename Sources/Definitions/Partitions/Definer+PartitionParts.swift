@@ -208,8 +208,10 @@ extension TableDescriptor {
   /// Whether it keeps an index or a constraint for the sake of a single partition.
   var hasScopedParts: Bool {
     indexes.contains { scope(of: $0) != nil } || checks.contains { scope(of: $0) != nil }
-      || foreignKeys.contains { $0.scope != nil }
+      || hasScopedKeys
   }
+
+  var hasScopedKeys: Bool { foreignKeys.contains { $0.scope != nil } }
 
   /// Whether a part and another one of its kind are the same for the rows that both cover.
   func hasSameDefinition(_ part: PartitionPart, as source: String) -> Bool {
@@ -231,6 +233,7 @@ extension TableDescriptor {
 extension ForeignKey {
   func isSame(as other: ForeignKey) -> Bool {
     (columns, referencedTable, referencedColumns) == (other.columns, other.referencedTable, other.referencedColumns)
+      && referencedPartition == other.referencedPartition
       && (onDelete, onUpdate, isMatchFull, deferral) == (
         other.onDelete, other.onUpdate, other.isMatchFull, other.deferral
       )
@@ -242,7 +245,7 @@ extension ForeignKey {
       name: name, columns: columns, referencedTable: referenced.id, referencedColumns: referencedColumns,
       referencedIndex: referencedIndex.flatMap { referenced.index(relation: $0)?.name }, onDelete: onDelete,
       onUpdate: onUpdate, isMatchFull: isMatchFull, deferral: deferral)
-    new.scope = scope
+    (new.scope, new.referencedPartition) = (scope, referencedPartition)
     return new
   }
 }

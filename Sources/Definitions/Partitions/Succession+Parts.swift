@@ -1,6 +1,7 @@
 import Expressions
 import Keys
 import Plan
+import Planner
 import Schema
 import Syntax
 import Values
@@ -65,6 +66,42 @@ extension Succession {
     for key in keys { try await add(key, to: made) }
     try await passOnPartComments(of: member, to: made)
     try await passOnReplicaIdentity(of: former, to: made)
+  }
+
+  func passOnTriggers(of member: Member) async throws(SQLError) {
+    for former in member.object.triggers {
+      let made = try successor(of: member)
+      let shape = changes.catalog.shape(of: made)
+      let trigger = former.mapColumns { id in
+        member.shown.column(id: id).flatMap { shape.column(named: $0.name) }?.id ?? id
+      }
+      try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: made)
+      try await changes.redefine(made.id) { object in
+        object.put(trigger)
+        object.comments[.trigger(trigger.name)] = member.object.comments[.trigger(trigger.name)]
+      }
+    }
+  }
+
+  /// - Precondition: the successor has the id that the conditions name.
+  func passOnPolicies(of member: Member) async throws(SQLError) {
+    let former = member.object.traits
+    guard former.hasRowSecurity || former.forcesRowSecurity || !former.policies.isEmpty else { return }
+    var policies = former.policies
+    for (place, policy) in policies.enumerated() {
+      if let using = policy.using {
+        policies[place].using = try StoredPolicy.rebound(using, in: definer.bindingContext())
+      }
+      if let check = policy.check {
+        policies[place].check = try StoredPolicy.rebound(check, in: definer.bindingContext())
+      }
+    }
+    try await changes.redefine(try successor(of: member).id) { [policies] object in
+      object.traits.hasRowSecurity = former.hasRowSecurity
+      object.traits.forcesRowSecurity = former.forcesRowSecurity
+      object.traits.policies = policies
+      for policy in policies { object.comments[.policy(policy.name)] = member.object.comments[.policy(policy.name)] }
+    }
   }
 
   private func passOnReplicaIdentity(of former: TableDescriptor, to made: TableDescriptor) async throws(SQLError) {

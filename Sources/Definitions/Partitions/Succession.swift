@@ -10,7 +10,7 @@ import Values
 /// A table becomes a partition, or a partition a table, with all partitions below it.
 ///
 /// Each object makes way for a successor of its name. The rows are copied, and views and sequences turn to the successors. When the
-/// former objects are gone, the successors get their indexes and constraints (`Succession+Parts.swift`).
+/// former objects are gone, the successors get their ids, indexes, constraints, triggers and policies (`Succession+Parts.swift`).
 struct Succession {
   struct Member {
     /// As the catalog held it.
@@ -42,7 +42,13 @@ struct Succession {
       }
       return member
     }
-    for member in members { try await changes.redefine(member.object.id) { $0.name = Self.formerName(of: $0) } }
+    for member in members {
+      try await changes.redefine(member.object.id) { object in
+        object.name = Self.formerName(of: object)
+        // All rows are copied.
+        object.traits.hasRowSecurity = false
+      }
+    }
   }
 
   func attach(to parent: TableDescriptor, within bound: Partition.Bound) async throws(SQLError) {
@@ -61,7 +67,9 @@ struct Succession {
       sql += ", CONSTRAINT \(Deparser.quoted(key.name)) PRIMARY KEY (\(list(names)))"
     }
     sql += ")"
-    if let key = top.partitioning { sql += " PARTITION BY \(key.strategy) (\(list(key.columns)))" }
+    if let (strategy, keys) = top.partitionKey {
+      sql += " PARTITION BY \(strategy) (\(keys.map { "(\($0))" }.joined(separator: ", ")))"
+    }
     let tablespace = changes.catalog.tablespaces[top.object.tablespace]?.name ?? TablespaceDescriptor.clusterName
     try await definer.session.runPart(sql + " TABLESPACE \(Deparser.quoted(tablespace))")
     try await finish()
@@ -94,7 +102,16 @@ struct Succession {
         hint: "Drop that first, and create it again afterwards.")
     }
     try await definer.drop([top.object.id], cascade: false, by: "ALTER TABLE")
-    for member in members { try await passOnParts(of: member) }
+    if changes.catalog.clusterVersion >= ClusterVersion.applications {
+      var ids: [TableID: TableID] = [:]
+      for member in members { ids[try successor(of: member).id] = member.object.id }
+      try await changes.change(.inheritIDs(ids))
+    }
+    for member in members {
+      try await passOnParts(of: member)
+      try await passOnTriggers(of: member)
+      try await passOnPolicies(of: member)
+    }
   }
 
   func successor(of member: Member) throws(SQLError) -> TableDescriptor {
@@ -116,7 +133,11 @@ struct Succession {
       context: definer.bindingContext(), table: table, parent: parent.partition == nil ? nil : parent,
       name: member.object.name)
     var partition = try builder.partition(within: bound)
-    if let key = member.partitioning { partition.partitioning = try definer.partitioning(key, below: parent) }
+    if let (strategy, keys) = member.partitionKey {
+      let given = try StoredQuery.parse("SELECT \(keys.joined(separator: ", "))").items.map(\.value)
+      partition.partitioning = try definer.partitioning(
+        PartitioningSyntax(strategy: strategy, keys: given, location: nil), below: parent)
+    }
     var order: [Int] = []
     for own in member.shown.visibleColumns {
       let position = try table.requirePosition(of: own.name)
@@ -201,10 +222,8 @@ struct Succession {
 }
 
 extension Succession.Member {
-  fileprivate var partitioning: PartitioningSyntax? {
-    (object.partition?.partitioning ?? object.partitioning).map { key in
-      PartitioningSyntax(
-        strategy: key.strategy, columns: shown.positions(of: key).map { shown.columns[$0].name }, location: nil)
-    }
+  /// With its columns and expressions as SQL.
+  fileprivate var partitionKey: (strategy: Partitioning.Strategy, keys: [String])? {
+    (object.partition?.partitioning ?? object.partitioning).map { ($0.strategy, shown.keys(of: $0).map(\.sql)) }
   }
 }

@@ -8,8 +8,8 @@ import Values
 extension Definer {
   func changeTrigger(_ name: String, on relation: RelationSyntax, _ change: TriggerChangeSyntax) async throws(SQLError)
   {
-    let changes = try schemaChanges(change.command)
     let context = bindingContext()
+    let changes = try schemaChanges(change.command, isOneStep: context.object(relation)?.partition == nil)
     var isMissingFine = false
     if case .drop(ifExists: true) = change { isMissingFine = true }
     if isMissingFine, context.object(relation) == nil {
@@ -23,7 +23,14 @@ extension Definer {
     if case .create(let syntax) = change {
       try requireUpgradedCluster(for: "triggers")
       try rights.require(.trigger, on: table)
-      let trigger = try TriggerBuilder(table: table, context: context).build(syntax)
+      let trigger = try TriggerBuilder(table: catalog.presentedInTableOrder(table), context: context).build(syntax)
+      if table.partition != nil, !trigger.suitsPartition {
+        throw .unsupported(
+          "a statement trigger, constraint trigger or transition table of a partition",
+          hint: "Create the trigger on the partitioned table.")
+      }
+      try await holdRows(of: table, changes)
+      try changes.catalog.requireFreeName(of: trigger, aroundPartitionsOf: table)
       if let known {
         guard syntax.replaces else { throw Self.existing(name, on: table) }
         guard known.deferral == nil else {
@@ -37,6 +44,12 @@ extension Definer {
       return try await skip("trigger \"\(name)\" for relation \"\(table.name)\" does not exist")
     }
     try rights.requireOwnership(of: table)
+    try await holdRows(of: table, changes)
+    if case .rename(let new) = change {
+      var renamed = trigger
+      renamed.name = new
+      try changes.catalog.requireFreeName(of: renamed, aroundPartitionsOf: table)
+    }
     try await changes.redefine(table.id) { table throws(SQLError) in
       switch change {
       case .create: break
@@ -58,8 +71,19 @@ extension Definer {
   func enableTrigger(
     _ name: String?, _ enabling: TriggerDescriptor.Enabling, of table: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) {
+    let inherited = changes.catalog.ancestors(of: table).flatMap(\.triggers)
+    if inherited.contains(where: { $0.isForEachRow && (name == nil || $0.name == name) }) {
+      throw .unsupported(
+        "enabling or disabling a trigger for one partition of its table", hint: "Do it to the partitioned table.")
+    }
     if let name, table.trigger(named: name) == nil { throw Self.missing(name, on: table) }
+    try await holdRows(of: table, changes)
     try await changes.redefine(table.id) { $0.enableTriggers(named: name, enabling) }
+  }
+
+  /// Writers of a partition know only the version of its table. So that changes with the partition's triggers and policies.
+  func holdRows(of object: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
+    if let table = object.partition?.table { try await changes.redefine(table) { _ in } }
   }
 
   private static func missing(_ name: String, on table: TableDescriptor) -> SQLError {

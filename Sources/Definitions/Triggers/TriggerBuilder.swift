@@ -41,7 +41,6 @@ struct TriggerBuilder {
     let detail: String
     switch table.syntaxType {
     case .table:
-      try table.requireNoPartition()
       guard trigger.timing == .instead else { return }
       detail = "Tables cannot have INSTEAD OF triggers."
     case .view where trigger.isForEachRow && trigger.timing != .instead:

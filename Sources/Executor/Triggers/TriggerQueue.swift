@@ -22,6 +22,7 @@ package struct TriggerEvent: Sendable {
 
 /// The session, as the triggers of one statement need it.
 package protocol TriggerRunner: Sendable {
+  var catalog: CatalogSnapshot { get }
   /// Evaluates the trigger's `WHEN`.
   func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool
   /// - Returns: the row that the trigger's function returns, with all columns of the table.
@@ -38,6 +39,8 @@ package final class TriggerQueue: Sendable {
     var triggers: [TriggerDescriptor]
     /// What an updated row has to meet after the triggers.
     var checks: [RowCheck] = []
+    /// Of an update that may take rows to other partitions: what these fire for the rows that they lose and gain.
+    var ofMoves: [(operation: TriggerDescriptor.Operation, trigger: TriggerDescriptor)] = []
 
     /// Those that can change or skip a row.
     var before: [TriggerDescriptor] { triggers.filter { $0.isForEachRow && $0.timing != .after } }
@@ -48,6 +51,26 @@ package final class TriggerQueue: Sendable {
       var event = TriggerEvent(trigger, of: table, operation)
       event.change = change
       return event
+    }
+
+    /// The `AFTER` triggers of a written row, before their conditions. For the triggers of partitions, a row that moves is
+    /// deleted and inserted.
+    func events(after change: RowChange, among after: [TriggerDescriptor]) throws(SQLError) -> [TriggerEvent] {
+      guard let place = table.partitionPosition, let old = change.old, let new = change.new,
+        Datum.compare(old[place], new[place]) != 0
+      else { return after.filter { $0.applies(to: change.new ?? change.old, of: table) }.map { event($0, change) } }
+      var events = after.filter { $0.owner == nil }.map { event($0, change) }
+      for (operation, trigger) in ofMoves where trigger.applies(to: operation == .delete ? old : new, of: table) {
+        guard trigger.timing == .after else {
+          throw .unsupported(
+            "moving a row past the BEFORE \(operation.word) trigger \"\(trigger.name)\" of a partition",
+            hint: "Delete the row, and insert the new one.")
+        }
+        var event = TriggerEvent(trigger, of: table, operation)
+        event.change = operation == .delete ? RowChange(old: old, new: nil) : RowChange(old: nil, new: new)
+        events.append(event)
+      }
+      return events
     }
   }
 
@@ -79,8 +102,14 @@ package final class TriggerQueue: Sendable {
   }
 
   func write(_ operation: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = []) -> Write {
-    let triggers = table.triggers(for: operation, assigned: assigned, isReplica: isReplica)
-    return Write(table: table, operation: operation, assigned: assigned, triggers: triggers)
+    let whole = table.partitioning == nil ? table : runner.catalog.withPartitionTriggers(table)
+    let triggers = whole.triggers(for: operation, assigned: assigned, isReplica: isReplica)
+    var write = Write(table: table, operation: operation, assigned: assigned, triggers: triggers)
+    guard let position = table.partitionPosition, assigned.contains(position) else { return write }
+    for step in [TriggerDescriptor.Operation.delete, .insert] {
+      write.ofMoves += whole.triggers(for: step, isReplica: isReplica).filter { $0.owner != nil }.map { (step, $0) }
+    }
+    return write
   }
 
   /// Fires the `BEFORE` triggers of the statement, unless it has begun this operation on this table already.
@@ -117,8 +146,8 @@ package final class TriggerQueue: Sendable {
     var (events, bytes): ([TriggerEvent], Int) = ([], 0)
     let after = write.after
     for change in changes {
-      for trigger in after where try await runner.holds(write.event(trigger, change)) {
-        events.append(write.event(trigger, change))
+      for event in try write.events(after: change, among: after) where try await runner.holds(event) {
+        events.append(event)
       }
       bytes += (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0)
     }

@@ -95,6 +95,7 @@ struct TriggeredWriter: Sendable {
   /// Whether writes to a table differ from those of a statement without triggers.
   func takesPart(in table: TableDescriptor) -> Bool {
     queue.isReplica || !table.triggers.isEmpty || !table.routineChecks.isEmpty
+      || executor.catalog.hasPartitionTriggers(table)
   }
 
   func insert(_ rows: [Row], _ plan: InsertPlan) async throws(SQLError) -> WriteOutcome {
@@ -172,7 +173,8 @@ struct TriggeredWriter: Sendable {
     for position in columns.indices where columns[position].isGenerated && !columns[position].isHidden {
       change.new?[position] = .null
     }
-    for trigger in write.before where try await queue.runner.holds(write.event(trigger, change)) {
+    for trigger in write.before where trigger.applies(to: given.old ?? given.new, of: write.table) {
+      guard try await queue.runner.holds(write.event(trigger, change)) else { continue }
       guard let row = try await queue.runner.fire(write.event(trigger, change)) else { return nil }
       if change.new != nil { change.new = row }
     }
@@ -232,7 +234,8 @@ struct TriggeredWriter: Sendable {
   private func send(_ given: TableMutation, _ write: TriggerQueue.Write) async throws(SQLError) -> MutationResult {
     var mutation = given
     let checks = write.operation == .delete ? [] : write.table.routineChecks
-    mutation.wantsChanges = given.wantsChanges || !write.after.isEmpty || write.keepsRows || !checks.isEmpty
+    mutation.wantsChanges =
+      given.wantsChanges || !write.after.isEmpty || !write.ofMoves.isEmpty || write.keepsRows || !checks.isEmpty
     mutation.skipsForeignKeys = queue.isReplica
     mutation.actionWriter = { action async throws(SQLError) in try await self.mutate(action) }
     let mark = queue.mark

@@ -16,9 +16,41 @@ struct PartitionHash {
     else { throw SQLError(.invalidParameterValue, "modulus for hash partition must be greater than zero") }
     var sum: UInt64 = 0
     for value in arguments.dropFirst(2) where !value.isNull {
-      sum ^= hash(try bytes(of: value)) &+ 0x49A0_F4DD_15E5_A8E3 &+ (sum << 54) &+ (sum >> 7)
+      sum ^= try hash(of: value) &+ 0x49A0_F4DD_15E5_A8E3 &+ (sum << 54) &+ (sum >> 7)
     }
     return .bool(Int64(sum % UInt64(modulus)) == Int64(remainder))
+  }
+
+  private static func hash(of value: Datum) throws(SQLError) -> UInt64 {
+    let whole = UInt64(seed.high) << 32 | UInt64(seed.low)
+    switch value {
+    case .float4(let number): return try hash(of: .float8(Double(number)))
+    case .float8(let number):
+      if number == 0 { return whole }
+      let bits = number.isNaN ? Double.nan.bitPattern : number.bitPattern
+      return hash((0..<8).map { UInt8(truncatingIfNeeded: bits >> (8 * $0)) })
+    case .numeric:
+      guard let (digits, weight) = digits(of: TextFormat.text(value, as: .numeric)) else { return whole }
+      if digits.isEmpty { return whole - 1 }
+      let bytes: [UInt8] = digits.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] }
+      return hash(bytes) ^ UInt64(truncatingIfNeeded: weight)
+    default: return hash(try bytes(of: value))
+    }
+  }
+
+  /// The digits of a number in base 10,000, without zeros at either end, and the power of the first; nil unless it is finite.
+  private static func digits(of text: String) -> (digits: [Int], weight: Int)? {
+    let halves = text.utf8.drop { $0 == UInt8(ascii: "-") }.split(separator: UInt8(ascii: "."))
+      .map { half in half.map { Int($0) - 0x30 } }
+    guard let whole = halves.first, halves.joined().allSatisfy((0...9).contains) else { return nil }
+    let lead = [Int](repeating: 0, count: (4 - whole.count % 4) % 4)
+    let decimals: [Int] = lead + halves.joined() + [0, 0, 0]
+    var digits: [Int] = stride(from: 0, to: decimals.count - 3, by: 4).map { start in
+      decimals[start..<start + 4].reduce(0) { $0 * 10 + $1 }
+    }
+    while digits.last == 0 { digits.removeLast() }
+    let zeros = digits.prefix { $0 == 0 }.count
+    return (Array(digits[zeros...]), (lead.count + whole.count) / 4 - 1 - zeros)
   }
 
   private static func bytes(of value: Datum) throws(SQLError) -> [UInt8] {
@@ -32,6 +64,7 @@ struct PartitionHash {
     case .int2(let integer): return folded(Int64(integer))
     case .int4(let integer): return folded(Int64(integer))
     case .int8(let integer): return folded(integer)
+    case .oid(let id): return folded(Int64(id))
     case .date(let days): return folded(Int64(days))
     case .timestamp(let instant), .timestampTZ(let instant), .time(let instant): return folded(instant)
     case .bool(let truth): return folded(truth ? 1 : 0)

@@ -138,7 +138,9 @@ extension StatementBinder {
       let scope = Scope(
         name: relation.alias ?? view.name, schema: relation.alias == nil ? view.schema : nil,
         hiddenName: relation.alias == nil ? nil : view.name, columns: columns)
-      return (.subquery(plan), try context.entry(context.authorized(reading: scope, of: view), for: relation, view.id))
+      // A partition may have policies.
+      let rows = try visibleRows(.subquery(plan), of: view, named: scope.name, isTarget: false)
+      return (rows, try context.entry(context.authorized(reading: scope, of: view), for: relation, view.id))
     case .view(let view):
       let columns = view.columns.enumerated().map { index, column in
         ScopeColumn(

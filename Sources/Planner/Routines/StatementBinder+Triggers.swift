@@ -30,7 +30,8 @@ extension StatementBinder {
     case .delete(let plan): return needsSession(plan.table, .delete)
     case .joinedWrite(let plan):
       return needsSession(plan.table, plan.assigned == nil ? .delete : .update, plan.assigned ?? [])
-    default: return body.changedTables(in: context.catalog).contains { context.isReplica || $0.needsSession }
+    default:
+      return body.changedTables(in: context.catalog).contains { context.isReplica || context.catalog.needsSession($0) }
     }
   }
 
@@ -38,7 +39,7 @@ extension StatementBinder {
     _ table: TableDescriptor, _ operation: TriggerDescriptor.Operation, _ assigned: [Int] = []
   ) -> Bool {
     context.isReplica || !table.triggers(for: operation, assigned: assigned, isReplica: false).isEmpty
-      || operation != .delete && !table.routineChecks.isEmpty
+      || operation != .delete && !table.routineChecks.isEmpty || context.catalog.hasPartitionTriggers(table)
       || operation != .insert && actionsNeedSession(table, operation == .delete ? nil : assigned)
   }
 
@@ -58,7 +59,7 @@ extension StatementBinder {
         ?? key.onDelete.changesRows
     }
     while let next = reached.popLast() {
-      if next.needsSession { return true }
+      if context.catalog.needsSession(next) { return true }
       follow(next.id) { $0.onUpdate.changesRows || $0.onDelete.changesRows }
     }
     return false
@@ -102,9 +103,13 @@ extension TableDescriptor {
   package func isWrittenByTrigger(_ operation: TriggerDescriptor.Operation) -> Bool {
     triggers.contains { $0.timing == .instead && $0.operations.contains(operation) }
   }
+}
 
-  /// Whether some write to it runs functions.
-  package var needsSession: Bool { !triggers.isEmpty || !routineChecks.isEmpty || hasRoutineDefaults }
+extension CatalogSnapshot {
+  /// Whether some write to a table runs functions.
+  package func needsSession(_ table: TableDescriptor) -> Bool {
+    !table.triggers.isEmpty || !table.routineChecks.isEmpty || table.hasRoutineDefaults || hasPartitionTriggers(table)
+  }
 }
 
 extension ReferentialAction {

@@ -17,6 +17,14 @@ package enum StoredPolicy {
       sql: StoredQuery.text(of: [.select(query)], names), dependencies: names.dependencies(in: context.catalog))
   }
 
+  /// The same condition for a table whose columns have other ids now.
+  package static func rebound(_ stored: ViewDefinition, in context: BindingContext) throws(SQLError) -> ViewDefinition {
+    let names = NameLog()
+    try bind(try StoredQuery.parse(stored.sql), in: context.ofStored(stored), noting: names)
+    return ViewDefinition(
+      sql: stored.sql, dependencies: names.dependencies(in: context.catalog, keeping: stored.dependencies))
+  }
+
   private static func bind(_ query: SelectSyntax, in context: BindingContext, noting names: NameLog) throws(SQLError) {
     var context = context
     (context.names, context.isForDefinition) = (names, true)

@@ -148,7 +148,7 @@ extension SQLSession {
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
     let target = bindingContext().object(relation).flatMap { catalog.tables[$0.partition?.table ?? $0.id] }
-    if let table = target, table.needsSession || settings.isReplica {
+    if let table = target, catalog.needsSession(table) || settings.isReplica {
       attachRoutines(to: &executor, sink: sink)
       try await executor.triggers?.begin(.insert, on: table)
     }

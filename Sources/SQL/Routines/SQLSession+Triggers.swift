@@ -31,7 +31,8 @@ struct DeferredTriggers {
 extension SQLSession {
   func triggerQueue(sink: any ResultSink) -> TriggerQueue {
     TriggerQueue(
-      SessionTriggers(session: self, sink: sink), isReplica: settings.isReplica, memory: limits.execution.memory)
+      SessionTriggers(session: self, sink: sink, catalog: catalog), isReplica: settings.isReplica,
+      memory: limits.execution.memory)
   }
 
   /// Gives an executor what it needs to call functions and to fire triggers.
@@ -68,7 +69,7 @@ extension SQLSession {
   }
 
   fileprivate func holds(_ event: TriggerEvent, sink: any ResultSink) async throws(SQLError) -> Bool {
-    let key = CompiledRoutine.Key(id: event.table.id, trigger: event.trigger.name)
+    let key = CompiledRoutine.Key(id: event.trigger.owner?.partition ?? event.table.id, trigger: event.trigger.name)
     let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
       guard let function = event.trigger.conditionFunction(on: event.table) else {
         throw SQLError(.internalError, "no condition")
@@ -89,7 +90,8 @@ extension SQLSession {
     }
     let fields = table.rowFields
     let key = CompiledRoutine.Key(
-      id: object.id, fields: fields, table: table.id, trigger: trigger.builtIn.map { _ in trigger.name })
+      id: object.id, fields: fields, table: trigger.owner?.partition ?? table.id,
+      trigger: trigger.builtIn.map { _ in trigger.name })
     let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
       let routine = try CompiledRoutine(function, in: bindingContext())
       routine.function.result = routine.shapes.type(of: fields)
@@ -135,6 +137,7 @@ extension SQLSession {
 private struct SessionTriggers: TriggerRunner {
   let session: SQLSession
   let sink: any ResultSink
+  let catalog: CatalogSnapshot
 
   func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
     if event.trigger.condition == nil { return true }

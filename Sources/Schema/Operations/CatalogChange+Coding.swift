@@ -55,6 +55,12 @@ extension ByteWriter {
       writeVarint(UInt64(table.rawValue))
       writeVarint(UInt64(expectedVersion))
       writeVarint(UInt64(copy.rawValue))
+    case .inheritIDs(let ids):
+      write(UInt8(160))
+      writeArray(ids.sorted { $0.key < $1.key }) { writer, pair in
+        writer.writeVarint(UInt64(pair.key.rawValue))
+        writer.writeVarint(UInt64(pair.value.rawValue))
+      }
     case .setAccess(let objects):
       write(UInt8(51))
       writeArray(objects.sorted { $0.key < $1.key }) { writer, object in
@@ -220,6 +226,9 @@ extension ByteReader {
     case 9: return .node(NodeID(try readNarrow()), isLeaving: try readBool())
     case 10:
       return .moveStorage(of: try readTableID(), expectedVersion: try readNarrow(), to: try readTableID())
+    case 160:
+      let pairs = try readArray { reader throws(CodingError) in (try reader.readTableID(), try reader.readTableID()) }
+      return .inheritIDs(Dictionary(pairs) { first, _ in first })
     case 11: return .createObject(try readTableDescriptor())
     case 12: return .redefine(try readTableDescriptor())
     case 13:

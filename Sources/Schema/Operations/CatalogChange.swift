@@ -9,7 +9,7 @@ package enum CatalogChange: Sendable {
   /// of other tables that refer to them go, too; without, they stand in the way (2BP01).
   case dropTables([TableName], ifExists: Bool, cascade: Bool)
   /// New, empty tablets for each table and its indexes in one step; the old ones go away. Refused (0A000) while another
-  /// table's foreign key refers to one of them.
+  /// table's foreign key refers to one of them. A partition gets a new number instead.
   case truncate([TableID])
   /// Forbids (or allows again) writing to a table, under a new version: a tablet that answers reads of that version takes
   /// no writes any more. Refused if the table's version is not `expectedVersion`.
@@ -20,6 +20,8 @@ package enum CatalogChange: Sendable {
   /// Has a table and its indexes go on where a copy of it lies in another tablespace, which has an index for each of those in
   /// the table's tablespace, in their order. The copy goes away. Refused if the table's version is not `expectedVersion`.
   case moveStorage(of: TableID, expectedVersion: UInt32, to: TableID)
+  /// Gives tables and partitions the ids of objects that the same transaction has dropped: each key is an id of now.
+  case inheritIDs([TableID: TableID])
   /// Makes an index in state `deleteOnly`.
   case createIndex(NewIndex, on: TableID, ifNotExists: Bool)
   case alterTable(TableID, TableAlteration)
@@ -79,7 +81,7 @@ package enum CatalogChange: Sendable {
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .openLinked,
-      .note:
+      .note, .inheritIDs:
       nil
     }
   }

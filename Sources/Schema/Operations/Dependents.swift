@@ -148,6 +148,10 @@ package struct Dependents {
           let user = User(part: .trigger(object, trigger.name), order: (object.partIDs[.trigger(trigger.name)] ?? 0, 0))
           for function in trigger.functions { users[function, default: []].append(user) }
         }
+        for policy in object.traits.policies {
+          let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))
+          for id in Set(policy.dependencies.map(\.relation)) { users[id, default: []].append(user) }
+        }
         guard object.isTable || object.isComposite else { continue }
         for index in object.indexes {
           guard let relation = catalog.tables[index.relation] else { continue }
@@ -162,12 +166,8 @@ package struct Dependents {
             users[function, default: []].append(user)
           }
         }
-        for policy in object.traits.policies {
-          let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))
-          for id in Set(policy.dependencies.map(\.relation)) { users[id, default: []].append(user) }
-        }
         for key in object.foreignKeys {
-          users[key.referencedTable, default: []].append(
+          users[key.referencedPartition?.id ?? key.referencedTable, default: []].append(
             User(part: .foreignKey(object, key), order: (object.partIDs[.constraint(key.name)] ?? 0, 0)))
         }
         for (place, column) in object.columns.enumerated() where !column.isHidden {

@@ -46,7 +46,8 @@ package struct ReferencedKeys {
       if let position, position == referenced.partitionPosition,
         case .generated(let number, _)? = referenced.columns[position].defaultValue
       {
-        return .partition(number)
+        return .partition(
+          key.referencedPartition.map { .constant(.int2($0.number), Partitioning.columnType) } ?? number)
       }
       let place = position.flatMap { key.referencedColumns.firstIndex(of: $0) }
       return place.map { Source.column(key.columns[$0]) } ?? .nothing

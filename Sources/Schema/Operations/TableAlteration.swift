@@ -84,7 +84,10 @@ extension NewForeignKey {
   package func descriptor(to referenced: TableDescriptor, isValidated: Bool) throws(SQLError) -> ForeignKey {
     var relation: TableID?
     if let referencedIndex {
-      guard let index = referenced.index(named: referencedIndex), index.isUnique, index.predicate == nil else {
+      guard let index = referenced.index(named: referencedIndex), index.isUnique,
+        referenced.ownPredicate(of: index) == nil,
+        referenced.scope(of: index).map({ $0.numbers.contains(referencedPartition?.number ?? 0) }) ?? true
+      else {
         throw SQLError(
           "42830", "there is no unique constraint matching given keys for referenced table \"\(referenced.name)\"")
       }
@@ -97,7 +100,7 @@ extension NewForeignKey {
       name: name, columns: columns, referencedTable: referenced.id, referencedColumns: referencedColumns,
       referencedIndex: relation, onDelete: onDelete, onUpdate: onUpdate, isMatchFull: isMatchFull,
       isValidated: isValidated, deferral: deferral)
-    key.scope = scope
+    (key.scope, key.referencedPartition) = (scope, referencedPartition)
     return key
   }
 }

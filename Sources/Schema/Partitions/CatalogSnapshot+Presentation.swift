@@ -31,7 +31,7 @@ extension CatalogSnapshot {
       storage: object.storage, sequences: [])
     shown.primaryKey.columns.removeFirst()
     (shown.tablespace, shown.partIDs, shown.comments) = (object.tablespace, object.partIDs, object.comments)
-    (shown.storedAccess, shown.traits) = (object.storedAccess, object.traits)
+    (shown.storedAccess, shown.traits, shown.triggers) = (object.storedAccess, object.traits, object.triggers)
     for check in table.checks {
       guard let position = check.notNullPosition, table.scope(of: check)?.numbers.contains(partition.number) == true
       else { continue }

@@ -100,18 +100,32 @@ extension TableDescriptor {
 
   /// Gives a new partition, which has no rows yet, the indexes and constraints of the partition above it.
   package mutating func extendScopes(of parent: Int16, to number: Int16) {
-    func extended(_ scope: PartitionScope?) -> PartitionScope? {
-      scope.flatMap { $0.numbers.contains(parent) ? PartitionScope(numbers: $0.numbers + [number]) : nil }
+    changeScopes(with: parent) { $0 + [number] }
+  }
+
+  /// Has the indexes and constraints of a partition follow it to another number.
+  package mutating func moveScopes(from old: Int16, to new: Int16) {
+    changeScopes(with: old) { $0.map { $0 == old ? new : $0 } }
+    for (place, check) in checks.enumerated() {
+      guard let position = check.notNullPosition, check.name == CheckConstraint.notNullName(position, in: old)
+      else { continue }
+      checks[place].name = CheckConstraint.notNullName(position, in: new)
+    }
+  }
+
+  private mutating func changeScopes(with number: Int16, _ change: ([Int16]) -> [Int16]) {
+    func changed(_ scope: PartitionScope?) -> PartitionScope? {
+      scope.flatMap { $0.numbers.contains(number) ? PartitionScope(numbers: change($0.numbers)) : nil }
     }
     for (place, index) in indexes.enumerated() {
-      guard let scope = extended(scope(of: index)) else { continue }
+      guard let scope = changed(scope(of: index)) else { continue }
       indexes[place].predicate = scope.limiting(ownPredicate(of: index), on: self)
     }
     for (place, check) in checks.enumerated() {
-      if let scope = extended(scope(of: check)) { checks[place] = scope.limiting(withoutScope(check), on: self) }
+      if let scope = changed(scope(of: check)) { checks[place] = scope.limiting(withoutScope(check), on: self) }
     }
     for (place, key) in foreignKeys.enumerated() {
-      if let scope = extended(key.scope) { foreignKeys[place].scope = scope }
+      if let scope = changed(key.scope) { foreignKeys[place].scope = scope }
     }
   }
 }
@@ -130,11 +144,15 @@ extension CheckConstraint {
   /// No identifier of a user begins so.
   private static let notNullMark = "........not.null."
 
+  fileprivate static func notNullName(_ position: Int, in number: Int16) -> String {
+    "\(notNullMark)\(number).\(position)"
+  }
+
   /// `NOT NULL` for a column of one partition.
   package init(notNull position: Int, of table: TableDescriptor, in partition: Partition) {
     let column = table.columns[position]
     self.init(
-      name: "\(Self.notNullMark)\(partition.number).\(position)",
+      name: Self.notNullName(position, in: partition.number),
       expression: .not(.isNull(.column(position, column.type))),
       sql: "CHECK (\(SQLText.identifier(column.name)) IS NOT NULL)")
   }

@@ -57,6 +57,8 @@ package struct TriggerDescriptor: Sendable {
   /// Set for a constraint trigger.
   package var deferral: ConstraintDeferral?
   package var enabling = Enabling.origin
+  /// Not stored: set where the trigger of a partition stands among those of its table (`withPartitionTriggers`).
+  package var owner: (partition: TableID, scope: PartitionScope)?
 
   package init(name: String, function: TableID, timing: Timing, operations: [Operation], isForEachRow: Bool) {
     self.name = name

@@ -301,17 +301,17 @@ package final class ClusterWatch {
 private struct KeptStorages: Sendable {
   private let prefixes: Set<[UInt8]>
   /// What a tablet had before it was cut in two may still be there.
-  private let bounds: KeyRange
+  private let bounds: [KeyRange]
 
   init(of tablet: TabletID, _ catalog: CatalogSnapshot) {
-    bounds = catalog.tablets[tablet]?.bounds ?? .everything
+    bounds = [catalog.tablets[tablet]?.bounds ?? .everything].subtracting(catalog.erasableRanges)
     let relations = catalog.tables.values + catalog.pending.values.flatMap(\.states).compactMap(\.table)
     prefixes = Set((relations.map(\.storage) + catalog.retired.keys).map(\.keyPrefix))
   }
 
   func contains(_ key: [UInt8]) -> Bool {
     guard let document = VersionedKey.split(key)?.document else { return true }
-    return prefixes.contains(Array(key.prefix(PrimaryKey.storageIDSize))) && bounds.contains(document)
+    return prefixes.contains(Array(key.prefix(PrimaryKey.storageIDSize))) && bounds.contains { $0.contains(document) }
   }
 }
 

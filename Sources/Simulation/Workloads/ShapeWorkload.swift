@@ -6,7 +6,7 @@ import Values
 
 /// W-SHAPE: clients insert different rows and count them up, by SQL, while another one changes where the rows lie: it splits the
 /// table, moves it to another tablespace and back, takes its primary key away, and makes indexes. A second table has partitions,
-/// some in a tablet that they share and one in a tablespace of its own.
+/// some in a tablet that they share and one in a tablespace of its own. These are emptied and filled again, or replaced.
 ///
 /// An acknowledged row is in every read that begins after its answer, once, and has been counted up as often as was acknowledged.
 package final class ShapeWorkload: Workload {
@@ -117,12 +117,30 @@ package final class ShapeWorkload: Workload {
       "DROP INDEX IF EXISTS parted_v",
     ]
     func draw(_ statements: [String]) -> String { statements[Int(client.random(below: UInt64(statements.count)))] }
-    switch client.random(below: 4) {
+    switch client.random(below: 5) {
+    case 4: _ = await run(reload(client), client, seconds: 25)
     case 0:
       let end = client.oneIn(2) ? "COMMIT" : "ROLLBACK"
       _ = await run("BEGIN; \(draw(changes)); \(draw(changes)); \(end)", client, seconds: 25)
     default: _ = await run(draw(splits + changes), client, seconds: 25)
     }
+  }
+
+  /// A transaction that takes the rows of a partition away and puts them back. The old ones stay in the store, beside others that no
+  /// client has inserted.
+  private func reload(_ client: SimulatedClient) -> String {
+    let number = 1 + Int(client.random(below: 2))
+    let (name, start) = ("parted_\(number)", number * 1_000 + 800)
+    let bounds = number == 1 ? "FROM (MINVALUE) TO (2000)" : "FROM (2000) TO (3000) TABLESPACE other"
+    let removal =
+      client.oneIn(2)
+      ? "TRUNCATE \(name)" : "DROP TABLE \(name); CREATE TABLE \(name) PARTITION OF parted FOR VALUES \(bounds)"
+    // The first statement keeps writers out.
+    return """
+      BEGIN; ALTER TABLE parted ALTER v SET DEFAULT 0; CREATE TABLE kept AS TABLE \(name);
+      INSERT INTO \(name) (k) SELECT generate_series(\(start), \(start + 100)); \(removal);
+      INSERT INTO parted TABLE kept; DROP TABLE kept; \(client.oneIn(4) ? "ROLLBACK" : "COMMIT")
+      """
   }
 
   // MARK: Rows

@@ -159,7 +159,9 @@ extension TabletLeader {
     var read: TableRead
     switch try rows.path(in: environment.catalog.current) {
     case .index(let entries, _): read = entries
-    case .ranges(let ranges):
+    case .ranges(let all):
+      let ranges = all.subtracting(environment.catalog.current.rangesOfDroppedPartitions(in: child))
+      if ranges.isEmpty { return }
       read = TableRead(
         table: child.id, schemaVersion: child.version, selection: .ranges(ranges),
         pipeline: RowPipeline(filter: rows.condition, output: .rows(projection: [], limit: nil)), isOrdered: false)

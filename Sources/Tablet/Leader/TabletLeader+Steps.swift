@@ -381,7 +381,7 @@ extension TabletLeader {
     do throws(MVCCError) {
       for selection in selections {
         // Where the relation was emptied, moved or dropped since, others write elsewhere.
-        if let key = selection.firstKey, catalog.isLeft(key) {
+        if let key = selection.firstKey, catalog.isLeft(key) || catalog.hasLostPartition(around: key, since: after) {
           probe("what a transaction has read lies elsewhere by now")
           return .failed(.readConflict(tablet.name(ofRelationWith: key)))
         }

@@ -16,7 +16,8 @@ extension ClusterTests {
         "text_search", "jsonpath", "inverted_indexes", "exclusion_constraints", "trigrams",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "composites", "collations", "extensions", "bits_and_money",
-        "column_types", "partitions", "partition_parts", "sequences", "constraints", "roles", "lookups",
+        "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
+        "sequences", "constraints", "roles", "lookups",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")

@@ -17,25 +17,20 @@ ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ERROR: 0A000: attaching a table that would lose its generation expression of column "km" is not supported
 HINT: A partition cannot have that of its own.
 
-ALTER TABLE north ALTER km DROP EXPRESSION, ENABLE ROW LEVEL SECURITY;
+ALTER TABLE north ALTER km DROP EXPRESSION;
 ----
 ALTER TABLE
 
-ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
-----
-ERROR: 0A000: attaching a table that would lose its row-level security is not supported
-HINT: A partition cannot have that of its own.
-
-ALTER TABLE north DISABLE ROW LEVEL SECURITY, ADD UNIQUE (id); CREATE TABLE stops (trip int REFERENCES north (id));
+ALTER TABLE north ADD UNIQUE (id); CREATE TABLE stops (trip int REFERENCES north (id));
 ----
 ALTER TABLE
 CREATE TABLE
 
 ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN ('n');
 ----
-ERROR: 0A000: a foreign key that refers to a partition is not supported
+ERROR: 0A000: attaching or detaching a table that a foreign key refers to is not supported
 POSITION: 36
-HINT: Refer to the partitioned table.
+HINT: Drop the foreign key first, and add it again afterwards.
 
 DROP TABLE stops; CREATE FUNCTION northern() RETURNS SETOF north LANGUAGE sql AS 'TABLE north';
 ----
@@ -52,10 +47,9 @@ DROP FUNCTION northern; ALTER TABLE trips ATTACH PARTITION north FOR VALUES IN (
 DROP FUNCTION
 ALTER TABLE
 
-CREATE TABLE stops (trip int REFERENCES north (id));
+ALTER TABLE north ADD FOREIGN KEY (km) REFERENCES north (id);
 ----
-ERROR: 0A000: a foreign key that refers to a partition is not supported
-POSITION: 41
+ERROR: 0A000: a foreign key that refers to a partition of its own table, or to one that is divided again is not supported
 HINT: Refer to the partitioned table.
 
 INSERT INTO north VALUES ('n') RETURNING *;

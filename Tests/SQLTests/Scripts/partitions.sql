@@ -622,10 +622,10 @@ CREATE TABLE t (a int, b int UNIQUE) PARTITION BY LIST (a);
 ERROR: 0A000: unique constraint on partitioned table must include all partitioning columns
 DETAIL: UNIQUE constraint lacks column "a" which is part of the partition key.
 
-CREATE TABLE t (a float8) PARTITION BY HASH (a);
+CREATE TABLE t (a interval) PARTITION BY HASH (a);
 ----
 ERROR: 0A000: PARTITION BY HASH over a column of this type is not supported
-POSITION: 27
+POSITION: 29
 
 CREATE TABLE t (a int) PARTITION BY LIST (b);
 ----

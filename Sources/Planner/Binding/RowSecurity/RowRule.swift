@@ -132,7 +132,7 @@ extension StatementBinder {
     for rule in rules { conditions += try bind(rule).conjuncts }
     var plan = SelectPlan(allOf: source, table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
     (plan.filter, plan.subqueries) = (Expression.conjunction(conditions), subqueries ?? [])
-    (plan.isUnplanned, plan.isBarrier, plan.securedTable) = (true, true, table)
+    (plan.isUnplanned, plan.isBarrier, plan.securedTable) = (true, true, table.partition == nil ? table : nil)
     return .subquery(plan)
   }
 
@@ -143,6 +143,10 @@ extension StatementBinder {
     if isTarget { return try writtenRows(source, of: table) }
     guard table.traits.hasRowSecurity else { return source }
     let locked = lockedEntries.contains(name) ? try context.rules(of: table, for: .update) : []
+    if table.partition != nil, !locked.isEmpty {
+      throw .unsupported(
+        "locking rows of a partition under its own policies", hint: "Lock them through the partitioned table.")
+    }
     return try hiding(source, of: table, by: try context.rules(of: table, for: .select).adding(locked))
   }
 }

@@ -41,9 +41,19 @@ extension StatementBinder {
   /// The table's policies apply to the owner of the view that names it.
   private var contextOfTable: BindingContext { written.views.last?.context ?? context }
 
-  private func policies(of table: TableDescriptor, for command: Policy.Command, areNew: Bool) throws(SQLError)
+  /// A statement that names a partition follows the policies of that, and not those of its table.
+  private func secured(_ table: TableDescriptor) -> TableDescriptor {
+    guard let object = writtenPartition else { return table }
+    var own = table
+    (own.id, own.schema, own.name) = (object.id, object.schema, object.name)
+    (own.traits, own.storedAccess) = (object.traits, object.storedAccess)
+    return own
+  }
+
+  private func policies(of given: TableDescriptor, for command: Policy.Command, areNew: Bool) throws(SQLError)
     -> [RowRule]
   {
+    let table = secured(given)
     guard table.traits.hasRowSecurity else { return [] }
     let own = try contextOfTable.rules(of: table, for: command, areNew: areNew)
     return written.readsRows && command != .select ? own.adding(try contextOfTable.rules(of: table, for: .select)) : own
@@ -98,12 +108,13 @@ extension StatementBinder {
   /// - Returns: none where each row passes them because it passed the same conditions with its old values.
   mutating func checks(ofUpdateOf table: TableDescriptor, _ assignments: [Assignment]) throws(SQLError) -> [RowCheck] {
     let checks = try self.checks(.updated, of: table, for: .update) + checkOptions(.updated)
-    let areAlike = table.traits.policies.allSatisfy { policy in
+    let areAlike = secured(table).traits.policies.allSatisfy { policy in
       policy.command == .insert || policy.check == nil || policy.check?.sql == policy.using?.sql
     }
     let assigned = assignments.map(\.column)
     // A trigger can change any column.
-    let triggers = table.triggers(for: .update, assigned: assigned, isReplica: context.isReplica)
+    let triggers = context.catalog.withPartitionTriggers(table).triggers(
+      for: .update, assigned: assigned, isReplica: context.isReplica)
     if triggers.contains(where: { $0.isForEachRow && $0.timing == .before }) { return checks }
     return areAlike && checks.allSatisfy { $0.columnsUsed.isDisjoint(with: assigned) } ? [] : checks
   }
@@ -116,7 +127,7 @@ extension StatementBinder {
     for rule in try policies(of: table, for: command, areNew: subject != .stored) {
       let row = subject == .stored && written.command != .insert ? "target" : "new"
       let policy = (rule.name.map { " \"\($0)\"" } ?? "") + (subject == .stored ? " (USING expression)" : "")
-      let message = "\(row) row violates row-level security policy\(policy) for table \"\(table.name)\""
+      let message = "\(row) row violates row-level security policy\(policy) for table \"\(secured(table).name)\""
       checks.append(try check(subject, rule, else: SQLError(.insufficientPrivilege, message)))
     }
     return checks

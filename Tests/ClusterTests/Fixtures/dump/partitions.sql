@@ -33,3 +33,13 @@ CREATE TABLE spread (k text UNIQUE) PARTITION BY HASH (k);
 CREATE TABLE spread_0 PARTITION OF spread FOR VALUES WITH (MODULUS 2, REMAINDER 0);
 CREATE TABLE spread_1 PARTITION OF spread FOR VALUES WITH (MODULUS 2, REMAINDER 1);
 INSERT INTO spread SELECT 'k' || n FROM generate_series(1, 12) n;
+
+CREATE TABLE readings (at timestamp, sensor text, value numeric) PARTITION BY RANGE ((at::date));
+CREATE TABLE readings_new PARTITION OF readings FOR VALUES FROM ('2020-01-01') TO (MAXVALUE) PARTITION BY LIST (lower(sensor));
+CREATE TABLE readings_a PARTITION OF readings_new FOR VALUES IN ('a');
+CREATE TABLE readings_rest PARTITION OF readings DEFAULT;
+INSERT INTO readings VALUES ('2021-01-01', 'A', 1), ('2019-01-01', 'b', 2);
+CREATE TRIGGER quiet BEFORE UPDATE OF value ON readings_a FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+ALTER TABLE readings_rest ENABLE ROW LEVEL SECURITY;
+CREATE POLICY small ON readings_rest USING (sensor IS NOT NULL);
+CREATE TABLE remarks (amount numeric REFERENCES west (amount));

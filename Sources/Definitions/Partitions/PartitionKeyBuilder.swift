@@ -1,0 +1,133 @@
+import Expressions
+import Keys
+import Plan
+import Planner
+import Schema
+import Syntax
+import Values
+
+/// Turns `PARTITION BY …` into the way in which rows are divided.
+struct PartitionKeyBuilder {
+  let context: BindingContext
+  /// For its columns.
+  let table: TableDescriptor
+
+  func partitioning(_ syntax: PartitioningSyntax) throws(SQLError) -> Partitioning {
+    guard syntax.strategy != .list || syntax.keys.count == 1 else {
+      throw SQLError("42P17", "cannot use \"list\" partition strategy with more than one column", at: syntax.location)
+    }
+    var partitioning = Partitioning(strategy: syntax.strategy, columns: [])
+    for given in syntax.keys {
+      let key = try self.key(given, at: syntax.location)
+      if let column = key.expression.columnsUsed.sorted().map({ table.columns[$0] }).first(where: \.isGenerated) {
+        throw SQLError(
+          "42P17", "cannot use generated column in partition key",
+          detail: "Column \"\(column.name)\" is a generated column.", at: syntax.location)
+      }
+      try KeyEncoder.requireOrder(of: key.expression.type)
+      if syntax.strategy == .hash { try requireHash(of: key.expression.type.kind, at: syntax.location) }
+      partitioning.columns.append(key.column.map { table.columns[$0].id } ?? 0)
+      if key.column == nil { partitioning.expressions.append(key) }
+    }
+    return partitioning
+  }
+
+  private func key(_ syntax: ExpressionSyntax, at location: Int?) throws(SQLError) -> IndexKey {
+    if case .column(let names, _) = syntax, names.count == 1 {
+      guard let position = table.columns.firstIndex(where: { $0.name == names[0] && !$0.isHidden }) else {
+        throw SQLError(.undefinedColumn, "column \"\(names[0])\" named in partition key does not exist", at: location)
+      }
+      return IndexKey(expression: .column(position, table.columns[position].type), sql: "", isDescending: false)
+    }
+    try context.catalog.requireUpgrade(for: "expressions in partition keys")
+    var binder = try ExpressionBinder(over: table, clause: "partition key expressions", context)
+    try SystemColumns.requireNone(in: syntax, over: table)
+    let bound = try binder.bind(syntax)
+    try ConstraintBuilder.requireImmutable(bound, "partition key expression", at: nil)
+    guard bound.readsColumns else { throw SQLError("42P17", "cannot use constant expression as partition key") }
+    let sql = binder.storedText(of: syntax, boundAs: bound, by: Deparser(columns: table.columns.map(\.name)))
+    let stored = binder.stored(bound)
+    // Nothing would keep these from being dropped or replaced.
+    guard stored.recordedFunctions.isEmpty, !sql.contains("\"#"), !stored.contains(where: { $0.type.ownObject != nil })
+    else {
+      throw .unsupported(
+        "a function, type or collation of a user or an extension in the expression of a partition key", at: location)
+    }
+    return IndexKey(expression: stored, sql: sql, isDescending: false)
+  }
+
+  private func requireHash(of kind: TypeKind, at location: Int?) throws(SQLError) {
+    let always: [TypeKind] = [
+      .int2, .int4, .int8, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ, .boolean, .bytea,
+    ]
+    if always.contains(kind) { return }
+    let newer: [TypeKind] = [.numeric, .float4, .float8, .char, .name, .oid]
+    guard newer.contains(kind) else { throw .unsupported("PARTITION BY HASH over a column of this type", at: location) }
+    try context.catalog.requireUpgrade(for: "hash partitions by this type")
+  }
+}
+
+extension TableDescriptor {
+  /// Equal keys have to lie in the same partition.
+  /// - Parameter positions: the columns of a primary key or of a unique index.
+  func requirePartitionKeys(_ partitionings: [Partitioning], among positions: [Int], _ kind: String) throws(SQLError) {
+    for key in partitionings.flatMap({ keys(of: $0) }) {
+      guard let position = key.column else {
+        throw SQLError(
+          .featureNotSupported, "unsupported \(kind) constraint with partition key definition",
+          detail: "\(kind) constraints cannot be used when partition keys include expressions.")
+      }
+      if positions.contains(position) { continue }
+      throw SQLError(
+        .featureNotSupported, "unique constraint on partitioned table must include all partitioning columns",
+        detail: "\(kind) constraint lacks column \"\(columns[position].name)\" which is part of the partition key.")
+    }
+  }
+
+  /// Has the expressions by which its rows are divided name a column anew.
+  mutating func renameInPartitionKey(_ column: String, to new: String) {
+    guard var key = partitioning ?? partition?.partitioning else { return }
+    for place in key.expressions.indices {
+      key.expressions[place].sql = StoredExpression.renaming(column, to: new, in: key.expressions[place].sql)
+    }
+    if partition == nil { partitioning = key } else { partition?.partitioning = key }
+  }
+}
+
+extension TableBuilder {
+  /// Puts the number of the partition in front of a new table's key.
+  static func partitioning(
+    _ syntax: PartitioningSyntax, of table: inout TableDescriptor, hasUserKey: Bool, _ context: BindingContext
+  ) throws(SQLError) -> Partitioning {
+    let partitioning = try PartitionKeyBuilder(context: context, table: table).partitioning(syntax)
+    if hasUserKey { try table.requirePartitionKeys([partitioning], among: table.keyPositions, "PRIMARY KEY") }
+    guard table.primaryKey.hashColumnCount == 0 else {
+      throw .unsupported(
+        "a hashed key of a partitioned table", hint: "Leave HASH out: the partitions spread the rows.",
+        at: syntax.location)
+    }
+    let position = table.columns.count
+    table.columns.append(
+      ColumnDescriptor(
+        id: UInt16(position + 1), name: Partitioning.columnName, type: Partitioning.columnType, isNotNull: true,
+        defaultValue: .generated(.constant(.null, Partitioning.columnType), sql: ""), isHidden: true))
+    table.primaryKey.columns.insert(KeyColumn(column: position, descending: false), at: 0)
+    return partitioning
+  }
+}
+
+extension ConstraintBuilder {
+  /// The index of a partitioned table is divided as the table is.
+  func ledByPartition(_ index: inout NewIndex) throws(SQLError) {
+    guard let position = table.partitionPosition, index.keys.first?.column != position else { return }
+    if index.isUnique {
+      try table.requirePartitionKeys(
+        context.catalog.partitionings(below: table), among: index.keys.compactMap(\.column), "UNIQUE")
+    }
+    guard index.hashColumnCount == 0 else {
+      throw .unsupported(
+        "a hashed index of a partitioned table", hint: "Leave HASH out: the partitions spread the entries.")
+    }
+    index.keys = table.partitionKey + index.keys
+  }
+}
