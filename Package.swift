@@ -336,8 +336,8 @@ let package = Package(
     .testTarget(
       name: "SimulationTests",
       dependencies: [
-        "Simulation", "Node", "Tablet", "Schema", "Expressions", "Keys", "Values", "Runtime",
-        "TestSupport",
+        "Simulation", "Node", "Tablet", "Schema", "Expressions", "Keys", "Values", "Runtime", "Backups",
+        "TestSupport", logging,
       ],
       swiftSettings: tests),
     .testTarget(name: "SQLShellTests", dependencies: ["SQLShell", "PostgresClient"], swiftSettings: tests),

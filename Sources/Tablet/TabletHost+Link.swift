@@ -81,6 +81,7 @@ extension TabletHost {
       position: LogPosition(term: Term(1), index: LogIndex(1)), time: request.link.time,
       configuration: Configuration(voters: tablet.replicas.map { ReplicaID($0.replica) }, learners: []),
       retries: RetryTable(), ledger: TransactionLedger(), cuts: [], historyCutoff: .zero, handedOver: nil)
+    if environment.runtime.faults.perturb("fail to link a replica") { return false }
     do {
       guard let store = await source.awaitRows(for: request) else { return false }
       try await work(on: flusher) {

@@ -75,6 +75,8 @@ extension Gateway {
 
   /// Whether no transaction needs a tablet of a dropped table any more.
   package func isDrained(_ tablet: TabletID) async -> Bool {
+    // It was never opened, and has no leader to ask.
+    if catalog.tablets[tablet]?.awaitsLink == true { return true }
     // An open snapshot from before may still read it.
     if let retired = catalog.retiredOwner(of: tablet), await neededHistory().isHeld(retired) { return false }
     let nobody = TransactionID(start: .zero, client: router.ids.client, gateway: router.node)

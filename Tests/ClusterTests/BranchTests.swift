@@ -84,13 +84,14 @@ struct BranchTests {
       """
       CREATE SCHEMA app; CREATE TABLE app.z (a int); CREATE TYPE e AS ENUM ('a'); CREATE DOMAIN d AS int CHECK (VALUE > 0);
       CREATE TABLE n (id int PRIMARY KEY, kind e, count d); ALTER TABLE n REPLICA IDENTITY USING INDEX n_pkey;
-      CREATE FUNCTION f(int) RETURNS int RETURN 1;
+      CREATE FUNCTION f(int) RETURNS int RETURN 1; CREATE DOMAIN named AS regclass;
       CREATE TABLE defaults (a regtype DEFAULT 'e[]', b regclass[] DEFAULT '{n,app.z}', c regproc DEFAULT 'f', x int CHECK (x::d > 0));
       CREATE VIEW v AS
         SELECT attname FROM pg_attribute WHERE atttypid = ANY ('{e,d}'::regtype[]) AND attrelid = 'n'::regclass
         UNION ALL SELECT proname FROM pg_proc WHERE oid = 'f(int)'::regprocedure
         UNION ALL SELECT relname FROM pg_class WHERE relnamespace IN ('app'::regnamespace, 'public'::regnamespace)
         UNION ALL SELECT relname FROM pg_class WHERE oid = ANY ('{n_pkey,app.z}'::regclass[])
+        UNION ALL SELECT relname FROM pg_class WHERE oid = 'n'::named
         UNION ALL SELECT typname FROM pg_type WHERE oid = 'n'::regtype
         UNION ALL SELECT (pg_relation_size('n') >= 0)::text::name
         UNION ALL SELECT indisreplident::text::name FROM pg_index WHERE indrelid = 'n'::regclass

@@ -22,14 +22,14 @@ struct LinkTests {
       time: HybridTime(rawValue: time + 30))
   }
 
-  /// What a copy would have.
+  /// What a copy would have, and a tombstone for each other document.
   private static func rows(of source: Versions, by link: Link) -> Versions {
-    var (rows, seen): (Versions, Set<[UInt8]>) = ([:], [])
-    for (key, value) in source.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-      guard let (document, time, _) = VersionedKey.split(key), link.range.contains(document), time <= link.sourceTime,
-        seen.insert(document).inserted, value != tombstone
-      else { continue }
-      rows[VersionedKey.encode(document: link.prefix + document.dropFirst(8), time: link.time, writeID: 0)] = value
+    var rows: Versions = [:]
+    // The oldest version of a document first.
+    for (key, value) in source.sorted(by: { $1.key.lexicographicallyPrecedes($0.key) }) {
+      guard let (document, time, _) = VersionedKey.split(key), link.range.contains(document) else { continue }
+      let shown = VersionedKey.encode(document: link.prefix + document.dropFirst(8), time: link.time, writeID: 0)
+      rows[shown] = time <= link.sourceTime ? value : rows[shown] ?? tombstone
     }
     return rows
   }
@@ -125,6 +125,7 @@ struct LinkTests {
     while open.isValid { (count, _) = (count + 1, try open.next()) }
     #expect(count == model.count && !store.isLinked)
     _ = consume open
+    model = model.filter { $0.value != tombstone || VersionedKey.split($0.key)?.time != first.time }
     try Self.expect(store, shows: model, table: 9, &random)
     store.close()
     try bench.restart()

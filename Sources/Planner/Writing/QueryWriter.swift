@@ -266,7 +266,12 @@ struct QueryWriter {
     case .extremum(let operands, let isGreatest, _): return "\(isGreatest ? "GREATEST" : "LEAST")(\(list(operands)))"
     case .nullIf(let a, let b, _): return "NULLIF(\(text(a)), \(text(b)))"
     case .cast(.constant(.string(let value), let at), let type, _):
-      return "\(spelling.literal(value, at: at).sql)::\(self.type(type))"
+      let (sql, known) = spelling.literal(value, at: at)
+      // A copy of the database could not tell that a domain's value is the id of an object.
+      if let known, (known.kind.element ?? known.kind).namesObject, spelling.object(at: type.location) != nil {
+        return "(\(sql)::\(Deparser.name(ofConstant: known)))::\(self.type(type))"
+      }
+      return "\(sql)::\(self.type(type))"
     case .cast(let operand, let type, _): return "(\(text(operand)))::\(self.type(type))"
     case .call(let call): return self.call(call)
     case .valueFunction(let name, let precision, _):

@@ -336,7 +336,13 @@ private struct StoreCopy: Sendable {
 
   private func readable(since cutoff: HybridTime) -> [(key: [UInt8], value: [UInt8])] {
     let history = CollectableHistory(of: versions, cutoff: cutoff)
-    return versions.filter { !history.contains($0.key) && (tablet == .catalog || kept.contains($0.key)) }
+    let readable = versions.filter { !history.contains($0.key) && (tablet == .catalog || kept.contains($0.key)) }
+    // A tombstone that covers nothing says nothing. Linked stores differ in these.
+    return readable.indices.filter { place in
+      guard readable[place].value == [VersionTag.tombstone] else { return true }
+      let document = readable[place].key.dropLast(VersionedKey.suffixByteCount)
+      return place + 1 < readable.count && readable[place + 1].key.starts(with: document)
+    }.map { readable[$0] }
   }
 
   static func all(of host: TabletHost, _ catalog: CatalogSnapshot) async throws -> [StoreCopy] {

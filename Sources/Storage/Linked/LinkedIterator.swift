@@ -27,7 +27,7 @@ final class LinkedIterator {
   var value: Span<UInt8> {
     @_lifetime(borrow self)
     get {
-      let bytes = unsafe isOwn ? own.valueBuffer : rows.cursor.valueBuffer
+      let bytes = unsafe isOwn ? own.valueBuffer : rows.value
       return unsafe _overrideLifetime(Span(_unsafeElements: bytes), borrowing: self)
     }
   }

@@ -1,14 +1,19 @@
 import Keys
 
-/// A position among the rows that a link shows, within `[lower, upper)` of the keys under which it shows them.
+/// A position among the versions that a link shows, within `[lower, upper)` of the keys under which it shows them.
+///
+/// A document that had no row at the source's time is shown as a tombstone. So no move passes many documents, and scans remember
+/// runs of them as they do for any deleted rows.
 final class LinkedRows {
-  /// On the version that is shown. It comes first, so that it lets go of the files before `source` removes them.
-  private(set) var cursor: Cursor
+  /// It comes first, so that it lets go of the files before `source` removes them.
+  private var cursor: Cursor
   private let source: LinkedStore.Source
   private let lower: [UInt8]
   private let upper: [UInt8]?
   private(set) var key: [UInt8] = []
   private(set) var isValid = false
+  /// Whether `cursor` is on the row that is shown.
+  private(set) var isRow = false
   /// The source's key of the document that `key` is made of.
   private var document: [UInt8] = []
 
@@ -20,13 +25,20 @@ final class LinkedRows {
     self.upper = upper
   }
 
+  /// Good until the next move.
+  var value: UnsafeBufferPointer<UInt8> {
+    unsafe isRow ? cursor.valueBuffer : Self.tombstone.withUnsafeBufferPointer { unsafe $0 }
+  }
+
+  private static let tombstone = [VersionTag.tombstone]
+
   func seek(to target: [UInt8]) throws(StorageError) {
     let target = target.isBefore(lower) ? lower : target
-    // The time that is shown is later than the source's. So this passes no version that is shown at or behind the target.
+    // The time that is shown is later than the source's. So this passes no row that is shown at or behind the target.
     try cursor.seek(to: source.link.sourceKey(for: target))
     isValid = false
     while try takeDocument() {
-      if !key.isBefore(target), try findRow() { return }
+      if !key.isBefore(target) { return try findRow() }
       try leaveDocument()
     }
   }
@@ -34,7 +46,7 @@ final class LinkedRows {
   func next() throws(StorageError) {
     isValid = false
     try leaveDocument()
-    while try takeDocument(), try !findRow() { try leaveDocument() }
+    if try takeDocument() { try findRow() }
   }
 
   /// - Parameter target: nil for the last row.
@@ -51,7 +63,7 @@ final class LinkedRows {
       place = document
       if end.map(key.isBefore) ?? true {
         try cursor.seek(to: place)
-        if try findRow() { return }
+        return try findRow()
       }
       try cursor.seek(before: place)
     }
@@ -73,15 +85,13 @@ final class LinkedRows {
   private var isInDocument: Bool { cursor.isAtVersion(of: document) }
 
   /// Goes on to the document's version of the source's time.
-  /// - Returns: whether that is a row.
-  private func findRow() throws(StorageError) -> Bool {
+  private func findRow() throws(StorageError) {
     let time = source.link.sourceTime
     if isInDocument, cursor.time > time {
       let target = VersionedKey.encode(document: document, time: time, writeID: .max)
       if try !cursor.step(to: target, stepsMax: Self.stepsMax) { try cursor.seek(to: target) }
     }
-    isValid = isInDocument && cursor.isAtRow
-    return isValid
+    (isValid, isRow) = (true, isInDocument && cursor.isAtRow)
   }
 
   private func leaveDocument() throws(StorageError) {

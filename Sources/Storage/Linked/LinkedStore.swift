@@ -89,7 +89,7 @@ final class LinkedStore: Store {
     guard pointPrefix.starts(with: source.link.prefix), source.link.range.contains(document),
       document.count == pointPrefix.count, document.dropFirst(8) == pointPrefix.dropFirst(8)
     else { return cursor }
-    let versions = try source.store.versions(.regular, of: document, notAfter: source.link.sourceTime)
+    let versions = try source.store.versions(.regular, of: document)
     let rows = LinkedRows(versions, of: source, lower: lower, upper: upper)
     try rows.seek(to: pointPrefix)
     return Cursor(.linked(LinkedIterator(cursor, rows)))
@@ -141,7 +141,7 @@ final class LinkedStore: Store {
       let rows = try rows(of: source, lower, upper)
       var batch = WriteBatch()
       while rows.isValid {
-        batch.put(.regular, key: rows.key, value: rows.cursor.value)
+        if rows.isRow { batch.put(.regular, key: rows.key, value: unsafe Array(rows.value)) }
         try rows.next()
         guard batch.byteCount >= Self.fileBytes || !rows.isValid else { continue }
         try own.addFile(batch)
