@@ -28,6 +28,9 @@ extension ClientConnection {
         throw SQLError(
           "28000", "connections from other hosts are not accepted",
           hint: "Connect over loopback, or give the node certificates: see the manual's page on security.")
+      } else {
+        // libpq goes on to its next host only for a refusal that comes before the authentication.
+        try await services.factory.requireReady()
       }
       let (host, isOperator) = (socket.peer.host, services.gatekeeper != nil && request.user == Gatekeeper.admin)
       if let refusal = services.admit({ $0.authenticate(from: host, isOperator: isOperator) }) {
@@ -45,8 +48,11 @@ extension ClientConnection {
   /// - Returns: false where the connection is over.
   private func logIn(_ request: StartupRequest, at gatekeeper: Gatekeeper) async throws(SQLError) -> Bool {
     // The built-in superuser has to get into a node that has lost its cluster, too.
-    if request.user != Gatekeeper.admin, await !gatekeeper.roles.awaitCurrent() {
-      throw SQLError(.cannotConnectNow, "the database system is not accepting connections", hint: "Try another node.")
+    if request.user != Gatekeeper.admin {
+      // The reason is not for a client that has not logged in.
+      guard await gatekeeper.roles.awaitCurrent(), (try? await services.factory.requireReady()) != nil else {
+        throw SQLError(.cannotConnectNow, "the database system is not accepting connections", hint: "Try another node.")
+      }
     }
     let attempt = LoginAttempt(
       user: request.user, database: request.database, address: socket.peer.host, tls: tls?.facts)

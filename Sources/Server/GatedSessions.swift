@@ -8,15 +8,17 @@ struct GatedSessions: SessionFactory {
   var core: NodeCore
   var inner: any SessionFactory
 
+  func requireReady() async throws(SQLError) {
+    let readiness = core.readiness
+    if readiness.isReady { return }
+    let absentees = await core.absentees().map { ": \($0)" } ?? ""
+    throw SQLError(.cannotConnectNow, "the database system is starting up", detail: "\(readiness.reason)\(absentees).")
+  }
+
   func makeSession(
     user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
   ) async throws(SQLError) -> any Session {
-    let readiness = core.readiness
-    guard readiness.isReady else {
-      let absentees = await core.absentees().map { ": \($0)" } ?? ""
-      throw SQLError(
-        .cannotConnectNow, "the database system is starting up", detail: "\(readiness.reason)\(absentees).")
-    }
+    try await requireReady()
     return try await inner.makeSession(
       user: user, database: database, settings: settings, processID: processID, loop: loop)
   }

@@ -295,6 +295,11 @@ final class Journal: Sendable {
 struct FakeFactory: SessionFactory {
   let journal = Journal()
   var answersAtOnce = false
+  var isReady = true
+
+  func requireReady() async throws(SQLError) {
+    guard isReady else { throw SQLError(.cannotConnectNow, "the database system is starting up") }
+  }
 
   func makeSession(
     user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop

@@ -9,11 +9,10 @@ import Testing
 @Suite struct SocketTests {
   /// Runs `body` with a server on a free port.
   private func withServer(
-    loops: Int = 1, settings: WireSettings = WireSettings(),
+    loops: Int = 1, settings: WireSettings = WireSettings(), factory: FakeFactory = FakeFactory(),
     _ body: (PostgresServer, FakeFactory) async throws -> Void
   ) async throws {
     let runtime = RealRuntime.make(loops: loops)
-    let factory = FakeFactory()
     let server = try await PostgresServer.start(
       host: "127.0.0.1", port: 0, loops: runtime.loops, factory: factory, random: runtime.random, settings: settings)
     do {
@@ -24,6 +23,15 @@ import Testing
       await server.stop(gracefully: false)
       await runtime.shutdown()
       throw error
+    }
+  }
+
+  @Test("A node that is starting refuses before the authentication, so that libpq tries its next host")
+  func starting() async throws {
+    try await withServer(factory: FakeFactory(isReady: false)) { server, _ in
+      let client = try await TestClient.connect(port: server.port)
+      try await client.send("Startup user=me database=db")
+      #expect(try await client.lines(until: "").first?.contains("57P03") == true)
     }
   }
 

@@ -165,6 +165,8 @@ package protocol ResultSink: Sendable {
 
 /// Makes sessions; the node gives one to the wire protocol's listener.
 package protocol SessionFactory: Sendable {
+  /// - Throws: 57P03 while the node cannot serve yet.
+  func requireReady() async throws(SQLError)
   /// - Parameters:
   ///   - settings: startup parameters besides `user` and `database`, names in lower case.
   ///   - loop: where the session's state lives: the connection's own loop.
@@ -172,4 +174,8 @@ package protocol SessionFactory: Sendable {
   func makeSession(
     user: String, database: String, settings: [(name: String, value: String)], processID: Int32, loop: any Loop
   ) async throws(SQLError) -> any Session
+}
+
+extension SessionFactory {
+  package func requireReady() async throws(SQLError) {}
 }
