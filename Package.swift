@@ -93,7 +93,8 @@ let package = Package(
       name: "Transport", dependencies: ["Mutants", "Runtime", "Coding", "Keys", "CISAL", nio, deque, logging],
       swiftSettings: strict),
     .target(
-      name: "Expressions", dependencies: ["Mutants", "Values", "Coding", "Batches", "CCrypt", "COpenSSL", "CStemmer"],
+      name: "Expressions",
+      dependencies: ["Mutants", "Values", "Coding", "Batches", "CCrypt", "CICU", "COpenSSL", "CStemmer"],
       swiftSettings: strict),
 
     // Floor 4

@@ -3,6 +3,7 @@
 #include <unicode/uchar.h>
 #include <unicode/ucol.h>
 #include <unicode/uloc.h>
+#include <unicode/unorm2.h>
 #include <unicode/ustring.h>
 
 void *icu_open(const char *locale) {
@@ -34,6 +35,14 @@ int32_t icu_change_case(int32_t mode, const char *locale, const uint16_t *text, 
   if (mode == 0) return u_strToLower((UChar *)result, room, (const UChar *)text, count, locale, &status);
   if (mode == 1) return u_strToUpper((UChar *)result, room, (const UChar *)text, count, locale, &status);
   return u_strToTitle((UChar *)result, room, (const UChar *)text, count, NULL, locale, &status);
+}
+
+int32_t icu_normalize(int32_t form, const uint16_t *text, int32_t count, uint16_t *result, int32_t room) {
+  UErrorCode status = U_ZERO_ERROR;
+  const UNormalizer2 *normalizer =
+      unorm2_getInstance(NULL, form < 2 ? "nfc" : "nfkc", form % 2 == 0 ? UNORM2_COMPOSE : UNORM2_DECOMPOSE, &status);
+  int32_t size = unorm2_normalize(normalizer, (const UChar *)text, count, (UChar *)result, room, &status);
+  return U_FAILURE(status) && status != U_BUFFER_OVERFLOW_ERROR ? -1 : size;
 }
 
 int32_t icu_lower(int32_t character) { return u_tolower(character); }

@@ -20,16 +20,7 @@ struct ConstraintBuilder {
 
   /// PostgreSQL's `ChooseRelationName`: parts joined by `_`, a number behind them where that is taken.
   func freeName(_ parts: [String], _ suffix: String, isTaken: (String) -> Bool) -> String {
-    var number = 0
-    while true {
-      let end = "_\(suffix)\(number == 0 ? "" : String(number))"
-      // Names have 63 bytes.
-      var front = ([table.name] + parts).joined(separator: "_")
-      while front.utf8.count + end.utf8.count > 63 { front.unicodeScalars.removeLast() }
-      let name = front + end
-      if !isTaken(name) { return name }
-      number += 1
-    }
+    DerivedName.of(table.name, parts, suffix, isTaken: isTaken)
   }
 
   private func isRelation(_ name: String) -> Bool {
@@ -121,7 +112,7 @@ struct ConstraintBuilder {
     _ constraint: ConstraintSyntax, columns: [String], _ deferral: ConstraintDeferral
   ) throws(SQLError) -> NewIndex {
     var constraint = constraint
-    constraint.name = constraint.name ?? "\(table.name)_pkey"
+    constraint.name = constraint.name ?? DerivedName.of(table.name, [], "pkey")
     var new = try unique(constraint, columns: columns, includes: [], nullsAreEqual: false, deferral: deferral)
     new.isPrimaryKey = true
     return new
@@ -179,12 +170,12 @@ struct ConstraintBuilder {
       return try key(plain, at: location, isOrdered: isOrdered)
     }
     try FunctionCatalog.requireCollation(of: bound.type.kind)
-    try Self.requireImmutable(bound, "index expression", at: syntax.expression.location)
+    let value = try context.immutable(bound, in: "index expression", at: syntax.expression.location)
     do {
       if isOrdered { try KeyEncoder.requireOrder(of: bound.type) }
     } catch { throw error.at(syntax.expression.location) }
     let sql = binder.storedText(of: syntax.expression, boundAs: bound, by: deparser)
-    return IndexKey(expression: binder.stored(bound), sql: sql, isDescending: syntax.isDescending)
+    return IndexKey(expression: binder.stored(value), sql: sql, isDescending: syntax.isDescending)
   }
 
   private func columnKey(_ position: Int, at location: Int?, isOrdered: Bool = true) throws(SQLError) -> IndexKey {
@@ -201,18 +192,12 @@ struct ConstraintBuilder {
     var binder = try ExpressionBinder(over: table, clause: "index predicates", context)
     try SystemColumns.requireNone(in: syntax, over: table)
     let bound = try binder.bindCondition(syntax)
-    try Self.requireImmutable(bound, "index predicate", at: syntax.location)
+    let condition = try context.immutable(bound, in: "index predicate", at: syntax.location)
     return IndexPredicate(
-      expression: binder.stored(bound), sql: binder.storedText(of: syntax, boundAs: bound, by: deparser))
+      expression: binder.stored(condition), sql: binder.storedText(of: syntax, boundAs: bound, by: deparser))
   }
 
   private var deparser: Deparser { Deparser(columns: table.columns.map(\.name)) }
-
-  static func requireImmutable(_ bound: Expression, _ what: String, at location: Int?) throws(SQLError) {
-    guard bound.volatility == .immutable else {
-      throw SQLError("42P17", "functions in \(what) must be marked IMMUTABLE", at: location)
-    }
-  }
 
   private func includes(_ names: [String], at location: Int?) throws(SQLError) -> [Int] {
     var positions: [Int] = []
@@ -293,12 +278,20 @@ struct ConstraintBuilder {
           .syntaxError, "invalid ON \(event) action for foreign key constraint containing generated column")
       }
     }
-    let key = NewForeignKey(
+    var key = NewForeignKey(
       name: name, columns: columns, referencedTable: referenced.id == table.id ? nil : referenced.id,
       referencedColumns: positions,
       referencedIndex: try keyIndex(of: positions, in: referenced, at: constraint.location),
       onDelete: syntax.onDelete, onUpdate: syntax.onUpdate, isMatchFull: syntax.isMatchFull,
       deferral: syntax.deferral)
+    for name in syntax.columnsSetOnDelete {
+      guard let place = columns.firstIndex(of: try position(of: name, at: constraint.location)) else {
+        throw SQLError(
+          .invalidColumnReference, "column \"\(name)\" referenced in ON DELETE SET action must be part of foreign key")
+      }
+      try context.catalog.requireUpgrade(for: "columns in ON DELETE SET")
+      if !key.placesSetOnDelete.contains(place) { key.placesSetOnDelete.append(place) }
+    }
     guard let object = key.referencedTable.flatMap({ context.catalog.tables[$0] }), object.partition != nil else {
       return key
     }
@@ -378,17 +371,9 @@ struct ConstraintBuilder {
       let what = table.checks.contains { $0.name == name } ? "check constraint \"\(name)\"" : "constraint \"\(name)\""
       throw SQLError(.duplicateObject, "\(what) already exists", at: constraint.location)
     }
-    let name =
-      constraint.name
-      ?? (middle.map { freeName([$0], "check", isTaken: isTaken) } ?? freeNameOfTable("check", isTaken: isTaken))
+    let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], "check", isTaken: isTaken)
     let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
     return CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
-  }
-
-  private func freeNameOfTable(_ suffix: String, isTaken: (String) -> Bool) -> String {
-    var number = 0
-    while isTaken("\(table.name)_\(suffix)\(number == 0 ? "" : String(number))") { number += 1 }
-    return "\(table.name)_\(suffix)\(number == 0 ? "" : String(number))"
   }
 }
 

@@ -43,7 +43,9 @@ struct DefaultBuilder {
         "this function in a DEFAULT", hint: "For numbered rows use serial or GENERATED … AS IDENTITY.",
         at: syntax.location)
     }
-    if case .constant(let datum, _) = bound, datum.isNull, column.domain == nil { return nil }
+    if case .constant(let datum, _) = bound, datum.isNull, column.domain == nil, context.calledFunctions?.all == [] {
+      return nil
+    }
     if case .valueFunction(let name, let precision, _) = syntax {
       let plain = name.hasSuffix("_N") ? String(name.dropLast(2)) : name
       return .expression(bound, sql: precision.map { "\(plain)(\($0))" } ?? plain)
@@ -65,12 +67,13 @@ struct DefaultBuilder {
   /// The sequence of `nextval('name')`, if that is all.
   private func sequence(named syntax: ExpressionSyntax) throws(SQLError) -> TableDescriptor? {
     guard case .call(let call) = syntax, call.name.last == "nextval", call.arguments.count == 1 else { return nil }
-    var argument = call.arguments[0]
+    var (argument, isText) = (call.arguments[0], false)
     while case .cast(let operand, let type, _) = argument, ["regclass", "text"].contains(type.names.last) {
-      argument = operand
+      (argument, isText) = (operand, isText || type.names.last == "text")
     }
     guard case .constant(.string(let name), _) = argument else { return nil }
-    return try context.sequence(named: name)
+    // A text may name a sequence that comes later, as in a dump. The session then looks it up for each row.
+    return isText ? try? context.sequence(named: name) : try context.sequence(named: name)
   }
 
   /// - Parameter table: with all of its columns.
@@ -80,10 +83,9 @@ struct DefaultBuilder {
     var binder = try ExpressionBinder(over: table, clause: "column generation expressions", context)
     try SystemColumns.requireNone(in: syntax, over: table)
     let given = try binder.bindUnsettled(syntax)
-    let bound = try binder.assignment(given, to: column, at: syntax.start)
-    guard bound.volatility == .immutable else {
-      throw SQLError("42P17", "generation expression is not immutable", at: syntax.location)
-    }
+    let bound = try context.immutable(
+      try binder.assignment(given, to: column, at: syntax.start), else: "generation expression is not immutable",
+      at: syntax.location)
     for position in bound.columnsUsed.sorted() {
       if table.columns[position].isGenerated || table.columns[position].name == column.name {
         throw SQLError(

@@ -16,12 +16,13 @@ extension Definer {
     let (changes, context) = (try schemaChanges("CREATE AGGREGATE", isOneStep: false), bindingContext())
     guard let stateName = syntax.state else { throw SQLError("42P13", "aggregate stype must be specified") }
     guard !syntax.step.isEmpty else { throw SQLError("42P13", "aggregate sfunc must be specified") }
-    guard FunctionCatalog.functions(named: syntax.name.name).isEmpty else {
-      throw .unsupported("an aggregate with the name of a built-in function", hint: "Give it another name.")
-    }
     let state = try context.parameter("", stateName)
     guard state.declared == nil else { throw .unsupported("an aggregate whose state is a row or of a domain") }
     let parameters = try syntax.parameters.map { own throws(SQLError) in try context.parameter(own.name, own.type) }
+    let isHidden = (try? FunctionCatalog.resolveAggregate(syntax.name.name, parameters.map(\.type))) != nil
+    if isHidden || FunctionCatalog.hasFunction(named: syntax.name.name) {
+      throw .unsupported("an aggregate that a built-in function of its name would hide", hint: "Give it another name.")
+    }
     let step = try part(named: syntax.step, taking: ([state] + parameters).map(\.type.kind))
     let final = try syntax.final.map { name throws(SQLError) in try part(named: name, taking: [state.type.kind]) }
     guard step.result == state.type.kind || step.result.isPolymorphic else {

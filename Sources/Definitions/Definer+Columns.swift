@@ -274,8 +274,8 @@ extension Definer {
         table.columns[position].defaultValue = .identity(always: always, sequence: TableID(0))
       }
     }
-    let sequence = try NewSequence(for: column, options) {
-      bindingContext().freeRelationName("\(table.name)_\(name)", "seq", schema: table.schema)
+    let sequence = try NewSequence(for: column, options, cache: bindingContext().sequenceCache) {
+      bindingContext().freeRelationName(table.name, [name], "seq", schema: table.schema)
     }
     try await add(sequence, to: table.id, changes)
   }

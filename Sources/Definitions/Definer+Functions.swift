@@ -11,7 +11,7 @@ extension Definer {
   package func createFunction(_ given: CreateFunctionSyntax) async throws(SQLError) {
     var syntax = given
     try await session.placeTemporary(&syntax.name)
-    let changes = try schemaChanges("CREATE FUNCTION")
+    var changes = try schemaChanges("CREATE FUNCTION")
     let context = bindingContext()
     do throws(SQLError) {
       guard ["sql", "plpgsql"].contains(syntax.language) else {
@@ -38,17 +38,21 @@ extension Definer {
         throw SQLError(
           "42P13", "cannot change return type of existing function", hint: "Use DROP FUNCTION \(known.name) first.")
       }
-      if old.body != function.body || old.isStrict != function.isStrict { try requireNotInlined(known) }
+      let isChanged = old.body != function.body || old.isStrict != function.isStrict
+      let users = isChanged ? try tablesWithCopies(of: known) : []
+      if !users.isEmpty { changes = try schemaChanges("CREATE FUNCTION", isOneStep: false) }
       try await changes.redefine(known.id) { $0.kind = .function(function) }
+      try await renewCopies(of: known.id, in: users, changes)
     } catch { throw error.located(in: sourceText) }
   }
 
   package func alterFunction(_ name: FunctionNameSyntax, _ change: FunctionChangeSyntax)
     async throws(SQLError)
   {
-    let changes = try schemaChanges("ALTER FUNCTION")
+    var changes = try schemaChanges("ALTER FUNCTION")
     guard let found = try function(name), var function = found.function else { return }
-    if change.isStrict == !function.isStrict { try requireNotInlined(found) }
+    let users = change.isStrict == !function.isStrict ? try tablesWithCopies(of: found) : []
+    if !users.isEmpty { changes = try schemaChanges("ALTER FUNCTION", isOneStep: false) }
     function.name = change.name ?? function.name
     try apply(change, to: &function)
     let schema = try TableBuilder.targetSchema(
@@ -59,28 +63,7 @@ extension Definer {
     try await changes.redefine(found.id) { [function] in
       ($0.schema, $0.name, $0.kind) = (schema, function.objectName, .function(function))
     }
-  }
-
-  /// Defaults, checks and indexes hold a copy of the function's body, which a change would not reach.
-  private func requireNotInlined(_ function: TableDescriptor) throws(SQLError) {
-    let users = Dependents(of: [function.id], in: catalog)
-    func isCopied(_ stored: Expression) -> Bool {
-      !stored.contains { node in
-        guard case .call(.routine, let operands, _) = node, case .constant(.oid(let id), _)? = operands.first else {
-          return false
-        }
-        return id == function.id.rawValue
-      }
-    }
-    var tables = users.columns.map(\.table) + users.checks.filter { isCopied($0.check.expression) }.map(\.table)
-    tables += users.indexes.compactMap { $0.indexedTable.flatMap { catalog.tables[$0] } }
-    for (table, column) in users.defaults {
-      if case .expression(let value, _)? = column.defaultValue, isCopied(value) { tables.append(table) }
-    }
-    guard let table = tables.first else { return }
-    throw .unsupported(
-      "another body for a function that the definition of \(table.shownKind) calls",
-      hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
+    try await renewCopies(of: found.id, in: users, changes)
   }
 
   private func apply(_ change: FunctionChangeSyntax, to function: inout FunctionDescriptor) throws(SQLError) {

@@ -23,7 +23,8 @@ extension Definer {
       // The row id stays behind as a dropped column, so that the others keep their places.
       columns[rowID] = .dropped(columns[rowID], at: rowID)
       return try TableBuilder.primaryKey(
-        name: constraint.name ?? "\(table.name)_pkey", columns: key.names, orders: key.orders, of: &columns,
+        name: constraint.name ?? DerivedName.of(table.name, [], "pkey"), columns: key.names, orders: key.orders,
+        of: &columns,
         isSpread: false,
         at: constraint.location)
     }
@@ -75,11 +76,16 @@ extension Definer {
         hint: "Change the table in a READ COMMITTED transaction.")
     }
     let catalog = changes.catalog
-    for user in catalog.referencing(table.id) {
-      guard let key = user.foreignKeys.first(where: { $0.referencedTable == table.id }) else { continue }
-      throw .unsupported(
-        "another primary key for a table that constraint \"\(key.name)\" of table \"\(user.name)\" refers to",
-        hint: "Drop the constraint first.")
+    let referring = catalog.referencing(table.id).flatMap { user in
+      user.foreignKeys.filter { $0.referencedTable == table.id }.map { (user: user, key: $0) }
+    }
+    for (user, key) in referring {
+      guard key.referencedIndex != nil else {
+        throw .unsupported(
+          "another primary key for a table that constraint \"\(key.name)\" of table \"\(user.name)\" refers to",
+          hint: "Drop the constraint first.")
+      }
+      try await requireNoPendingChecks(of: key.name, in: user, changes)
     }
     var columns = table.columns
     let key = try key(&columns)
@@ -94,6 +100,9 @@ extension Definer {
           detail: "Nothing was changed.", hint: "Run the statement again.")
       }
       newest.foreignKeys = []
+    }
+    for (user, key) in referring where user.id != table.id {
+      try await changes.change(.alterTable(user.id, .dropForeignKey(key.name)))
     }
     for index in table.indexes {
       try await changes.change(.alterTable(table.id, .dropIndex(relation: index.relation)))
@@ -111,7 +120,13 @@ extension Definer {
       rewrite.rowID = { .uuid(rowIDs.next(at: time, random: { random.next() })) }
     }
     try await rewrite.run()
-    try await changes.redefine(table.id) { ($0.foreignKeys, $0.keyLayout) = (table.foreignKeys, sharded.layout) }
+    let outgoing = table.foreignKeys.filter { $0.referencedTable != table.id }
+    try await changes.redefine(table.id) { ($0.foreignKeys, $0.keyLayout) = (outgoing, sharded.layout) }
     for index in indexes { try await index.build(on: table.id, changes) }
+    // The values are the same, so the keys hold as they did.
+    for (user, key) in referring {
+      try await changes.change(.alterTable(user.id, .addForeignKey(key.definition(to: table))))
+      if key.isValidated { try await changes.change(.alterTable(user.id, .validateForeignKey(key.name))) }
+    }
   }
 }

@@ -18,7 +18,7 @@ extension Definer {
         guard ifNotExists else { throw SQLError(.duplicateTable, existing) }
         return try await skip(existing, .duplicateTable)
       }
-      let builder = try SequenceBuilder(options)
+      let builder = try SequenceBuilder(cache: context.sequenceCache, options)
       var sequence = TableDescriptor(
         .sequence(owner: try owner(builder.ownedBy, schema: schema)), schema: schema, name: relation.name)
       sequence.sequences = [builder.sequence]

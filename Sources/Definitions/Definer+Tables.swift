@@ -132,7 +132,7 @@ extension Definer {
     let key: PrimaryKey
     do throws(SQLError) {
       key = try TableBuilder.primaryKey(
-        name: constraint.name ?? "\(table.name)_pkey", columns: names, orders: orders, of: &columns,
+        name: constraint.name ?? DerivedName.of(table.name, [], "pkey"), columns: names, orders: orders, of: &columns,
         isSpread: false, at: constraint.location)
     } catch { throw error.located(in: text) }
     let replacement = TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)")

@@ -32,7 +32,11 @@ package struct Definer {
   /// With the changes that the statement and its transaction have made so far.
   package var catalog: CatalogSnapshot { session.catalog }
 
-  package func bindingContext() -> BindingContext { session.bindingContext() }
+  package func bindingContext() -> BindingContext {
+    var context = session.bindingContext()
+    context.sequenceCache = (try? settings.value("apus.sequence_cache")).flatMap { Int64($0) } ?? context.sequenceCache
+    return context
+  }
 
   /// Refuses to define what nodes of an earlier release could not read.
   /// - Parameter what: its name in the plural, such as "triggers".

@@ -12,8 +12,8 @@ struct SequenceBuilder {
   private(set) var ownedBy: [String]?
 
   /// A new sequence.
-  init(type: TypeKind = .int8, _ options: [OptionSyntax]) throws(SQLError) {
-    sequence = SequenceDescriptor(type: type)
+  init(type: TypeKind = .int8, cache: Int64, _ options: [OptionSyntax]) throws(SQLError) {
+    sequence = SequenceDescriptor(type: type, cache: cache)
     try apply(options, type: nil, isNew: true)
   }
 
@@ -128,7 +128,7 @@ struct SequenceBuilder {
 extension NewSequence {
   /// That of a serial or identity column.
   /// - Parameter freeName: its name, unless `SEQUENCE NAME` gives one.
-  init(for column: ColumnDescriptor, _ options: [OptionSyntax], freeName: () -> String) throws(SQLError) {
+  init(for column: ColumnDescriptor, _ options: [OptionSyntax], cache: Int64, freeName: () -> String) throws(SQLError) {
     if let option = options.first(where: { $0.name == "as" }) {
       throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
     }
@@ -139,7 +139,8 @@ extension NewSequence {
     for option in options where option.name == "sequence_name" {
       if case .list(let names) = option.value { name = names.last }
     }
-    let builder = try SequenceBuilder(type: column.type.kind, options.filter { $0.name != "sequence_name" })
+    let builder = try SequenceBuilder(
+      type: column.type.kind, cache: cache, options.filter { $0.name != "sequence_name" })
     self.init(name: name ?? freeName(), column: column.id, sequence: builder.sequence)
   }
 }

@@ -20,6 +20,26 @@ extension ExpressionBinder {
   func stored(_ expression: Expression) -> Expression { expression.recording(context.calledFunctions?.all ?? []) }
 }
 
+extension BindingContext {
+  /// An expression of an index or a generated column, with the present settings for the bodies of `IMMUTABLE` functions.
+  /// - Throws: 42P17 with the message where it is not immutable.
+  func immutable(_ bound: Expression, else message: String, at location: Int?) throws(SQLError) -> Expression {
+    if bound.volatility == .immutable { return bound }
+    guard let fixed = bound.fixing(format) else {
+      throw .unsupported(
+        "an IMMUTABLE function that needs the time or the catalog, in an index or a generated column,",
+        hint: "Fill an ordinary column in a trigger.", at: location)
+    }
+    guard fixed.volatility == .immutable else { throw SQLError("42P17", message, at: location) }
+    try catalog.requireUpgrade(for: "IMMUTABLE functions that depend on settings")
+    return fixed
+  }
+
+  func immutable(_ bound: Expression, in part: String, at location: Int?) throws(SQLError) -> Expression {
+    try immutable(bound, else: "functions in \(part) must be marked IMMUTABLE", at: location)
+  }
+}
+
 /// The columns that PostgreSQL gives to every table.
 enum SystemColumns {
   private static let names: Set = ["tableoid", "ctid", "xmin", "xmax", "cmin", "cmax"]

@@ -177,10 +177,10 @@ struct TableBuilder {
           expression: moved($0.expression), sql: $0.sql, isDescending: $0.isDescending, nullsFirst: $0.nullsFirst)
       }
       let hashCount = context.catalog.tables[index.relation]?.primaryKey.hashColumnCount ?? 0
-      let names = keys.map { key in key.column.map { made[$0].name } ?? "expr" }.joined(separator: "_")
+      let names = keys.map { key in key.column.map { made[$0].name } ?? "expr" }
       var copied = NewIndex(
         name: context.freeRelationName(
-          index.isPrimaryKey ? tableName : "\(tableName)_\(names)",
+          tableName, index.isPrimaryKey ? [] : names,
           index.isPrimaryKey ? "pkey" : index.isExclusion ? "excl" : index.isConstraint ? "key" : "idx",
           schema: builder.table.schema
         ) { name in builder.takenNames.contains(name) }, isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
@@ -274,7 +274,8 @@ struct TableBuilder {
       switch option.name {
       // How full a page is to be made: there are no pages to fill here.
       case "fillfactor":
-        guard case .number(let percent) = option.value, (10...100).contains(percent) else {
+        // pg_dump quotes the number.
+        guard (10...100).contains(where: { option.value == .number($0) || option.value == .text(String($0)) }) else {
           throw SQLError(
             .invalidParameterValue, "value out of bounds for option \"fillfactor\"",
             detail: "Valid values are between \"10\" and \"100\".")
@@ -327,8 +328,8 @@ struct TableBuilder {
   }
 
   private mutating func addSequence(for column: ColumnDescriptor, options: [OptionSyntax]) throws(SQLError) {
-    let new = try NewSequence(for: column, options) {
-      context.freeRelationName("\(tableName)_\(column.name)", "seq", schema: schema) { name in
+    let new = try NewSequence(for: column, options, cache: context.sequenceCache) {
+      context.freeRelationName(tableName, [column.name], "seq", schema: schema) { name in
         sequences.contains { $0.name == name }
       }
     }
@@ -404,7 +405,7 @@ struct TableBuilder {
   // MARK: - Key and tablets
 
   private mutating func makeKey() throws(SQLError) -> PrimaryKey {
-    let name = "\(tableName)_pkey"
+    let name = DerivedName.of(tableName, [], "pkey")
     guard let key else {
       return Self.rowIDKey(name: hasDeferrableKey ? "\(tableName)_rows" : name, of: &columns, isSpread: isSpread)
     }
@@ -465,18 +466,9 @@ struct TableBuilder {
 extension BindingContext {
   /// PostgreSQL's `ChooseRelationName`: a name that no relation of the schema has, with a number behind it if need be.
   func freeRelationName(
-    _ front: String, _ suffix: String, schema: String, isTaken: (String) -> Bool = { _ in false }
+    _ table: String, _ columns: [String], _ suffix: String, schema: String, isTaken: (String) -> Bool = { _ in false }
   ) -> String {
-    var number = 0
-    while true {
-      let end = "_\(suffix)\(number == 0 ? "" : String(number))"
-      // Names have 63 bytes.
-      var name = front
-      while name.utf8.count + end.utf8.count > 63 { name.unicodeScalars.removeLast() }
-      name += end
-      if !isTaken(name), catalog.relation(schema: schema, name: name) == nil { return name }
-      number += 1
-    }
+    DerivedName.of(table, columns, suffix) { isTaken($0) || catalog.relation(schema: schema, name: $0) != nil }
   }
 }
 

@@ -122,15 +122,15 @@ struct TypeChange {
           if index.method == nil { try KeyEncoder.requireOrder(of: columns[column].type) }
           continue
         }
-        let (value, sql) = try rebound(key.sql, over: table, isCondition: false, context)
-        try ConstraintBuilder.requireImmutable(value, "index expression", at: nil)
+        let (bound, sql) = try rebound(key.sql, over: table, isCondition: false, context)
+        let value = try context.immutable(bound, in: "index expression", at: nil)
         if index.method == nil { try KeyEncoder.requireOrder(of: value.type) }
         index.keys[place].expression = value.recording(key.expression.recordedFunctions)
         index.keys[place].sql = sql
       }
       if let predicate = index.predicate, isReached(predicate.expression) {
-        let (condition, sql) = try rebound(predicate.sql, over: table, isCondition: true, context)
-        try ConstraintBuilder.requireImmutable(condition, "index predicate", at: nil)
+        let (bound, sql) = try rebound(predicate.sql, over: table, isCondition: true, context)
+        let condition = try context.immutable(bound, in: "index predicate", at: nil)
         let own = IndexPredicate(expression: condition.recording(predicate.expression.recordedFunctions), sql: sql)
         index.predicate = table.scope(of: index)?.limiting(own, on: table) ?? own
       }

@@ -123,8 +123,25 @@ extension Executor {
     let replacement = table.columns.indices.filter { !table.keyPositions.contains($0) }.map {
       Assignment(column: $0, value: .column(table.columns.count + $0, table.columns[$0].type))
     }
+    var outcome = WriteOutcome(affectedCount: 0, returned: [])
+    var returned: [(position: Int, row: Row)] = []
+    var staying: [(position: Int, row: Row)] = []
+    for (position, row) in resolution.updated {
+      let key = try table.documentKey(for: resolution.replaced[position] ?? row)
+      if try key == table.documentKey(for: row) {
+        staying.append((position, row))
+        continue
+      }
+      let values = row.indices.map { Assignment(column: $0, value: .constant(row[$0], table.columns[$0].type)) }
+      let move = TableMutation(
+        table: table.id, schemaVersion: table.version, mutation: .update(.points([key]), filter: nil, values),
+        returning: returning(after: plan.onConflict))
+      let result = try await transaction.mutate(move, deadline: deadline)
+      outcome.affectedCount += result.affectedCount
+      returned += result.returned.map { (position, $0) }
+    }
     let parts: [(rows: [(position: Int, row: Row)], onConflict: ConflictAction)] = [
-      (resolution.updated, .update(replacement, filter: nil)), (resolution.inserted, .fail),
+      (staying, .update(replacement, filter: nil)), (resolution.inserted, .fail),
     ].filter { !$0.rows.isEmpty }
     let results = try await transaction.mutate(
       together: parts.map { part in
@@ -133,8 +150,6 @@ extension Executor {
           mutation: .insert(rows: part.rows.map(\.row), onConflict: part.onConflict),
           returning: returning(after: part.onConflict))
       }, deadline: deadline)
-    var outcome = WriteOutcome(affectedCount: 0, returned: [])
-    var returned: [(position: Int, row: Row)] = []
     for (part, result) in zip(parts, results) {
       outcome.affectedCount += result.affectedCount
       returned += zip(part.rows, result.returned).map { ($0.position, $1) }

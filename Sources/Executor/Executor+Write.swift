@@ -120,7 +120,7 @@ extension Executor {
     }
     if !plan.checks.isEmpty { try await require(plan.checks, .proposed, of: rows) }
     let onConflict = plan.onConflict.mapped { $0.foldConstants(evaluation) }
-    if plan.updateMark != nil || plan.checks.contains(where: { $0.subject != .proposed }) {
+    if plan.separatesUpdates || plan.checks.contains(where: { $0.subject != .proposed }) {
       return try await insert(rows, plan, onConflict)
     }
     // What a subquery says of a row is known to the gateway only.

@@ -18,6 +18,8 @@ extension Expression {
   /// Whether two expressions are written alike, as GROUP BY and ORDER BY compare them.
   package func isSame(as other: Expression) -> Bool {
     switch (self, other) {
+    case (.inSession(let session, let node), _) where session.isFixed: return node.isSame(as: other)
+    case (_, .inSession(let session, let node)) where session.isFixed: return isSame(as: node)
     case (.constant(let a, let type), .constant(let b, let otherType)):
       return type == otherType && type.kind.hasSameOrder(as: otherType.kind) && a.isNull == b.isNull
         && Datum.compare(a, b) == 0

@@ -12,7 +12,7 @@ extension StatementPlan {
       guard plan.subqueries.isEmpty, case .values(let rows) = plan.source, rows.count <= Self.cheapRowsMax else {
         return false
       }
-      guard plan.updateMark == nil, plan.checks.allSatisfy(\.subqueries.isEmpty) else { return false }
+      guard !plan.separatesUpdates, plan.checks.allSatisfy(\.subqueries.isEmpty) else { return false }
       budget.charge(plan.checks.map(\.condition))
       budget.charge(plan.onConflict)
       budget.charge(plan.returning ?? [])

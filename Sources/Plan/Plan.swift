@@ -310,6 +310,11 @@ package struct InsertPlan: Sendable {
   package var checks: [RowCheck] = []
   /// The parameter that is true in RETURNING for a row that ON CONFLICT has updated: `xmax` reads it.
   package var updateMark: Int?
+  /// Whether the gateway has to tell the updated rows from the new ones, where a tablet could resolve the conflicts otherwise.
+  package var separatesUpdates: Bool {
+    guard case .update(let assignments, _) = onConflict else { return updateMark != nil }
+    return updateMark != nil || table.hasKeyColumn(among: assignments)
+  }
   package var returning: [Expression]?
   /// Queries inside of VALUES and of ON CONFLICT DO UPDATE; only the latter can read the row that is written.
   package var subqueries: [SubqueryPlan] = []
@@ -516,7 +521,7 @@ extension StatementPlan.Body {
     case .select(let plan): return plan.rowAccess
     case .insert(let plan):
       switch (plan.source, plan.arbiter) {
-      case _ where plan.updateMark != nil || plan.checks.contains { $0.subject != .proposed || !$0.subqueries.isEmpty }:
+      case _ where plan.separatesUpdates || plan.checks.contains { $0.subject != .proposed || !$0.subqueries.isEmpty }:
         return .several
       case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
       case (.query(let query, _), _) where query.readsTable: return .several

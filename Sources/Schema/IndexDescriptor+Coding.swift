@@ -47,7 +47,9 @@ extension ByteWriter {
     var bits = key.deferral.rawValue
     if key.scope != nil { bits |= ByteReader.scopeBit }
     if key.referencedPartition != nil { bits |= ByteReader.partitionBit }
+    if !key.placesSetOnDelete.isEmpty { bits |= ByteReader.placesBit }
     write(bits)
+    if !key.placesSetOnDelete.isEmpty { writeArray(key.placesSetOnDelete) { $0.writeCount($1) } }
     if let scope = key.scope { writeArray(scope.numbers) { $0.writeVarint(UInt64($1)) } }
     guard let partition = key.referencedPartition else { return }
     writeVarint(UInt64(partition.id.rawValue))
@@ -88,6 +90,7 @@ extension ByteReader {
   /// Of a foreign key.
   fileprivate static let scopeBit: UInt8 = 1 << 5
   fileprivate static let partitionBit: UInt8 = 1 << 6
+  fileprivate static let placesBit: UInt8 = 1 << 3
 
   /// - Throws: `malformed` unless as many columns refer as are referred to.
   package mutating func readForeignKey() throws(CodingError) -> ForeignKey {
@@ -104,17 +107,21 @@ extension ByteReader {
       onDelete: try readCase("referential action"), onUpdate: try readCase("referential action"),
       isMatchFull: try readBool(), isValidated: try readBool())
     let bits = try readByte()
-    guard let deferral = ConstraintDeferral(rawValue: bits & ~(Self.scopeBit | Self.partitionBit)) else {
+    guard let deferral = ConstraintDeferral(rawValue: bits & ~(Self.scopeBit | Self.partitionBit | Self.placesBit))
+    else {
       throw .malformed(what: "deferral")
     }
     key.deferral = deferral
+    if bits & Self.placesBit != 0 { key.placesSetOnDelete = try readPositions() }
     if bits & Self.scopeBit != 0 {
       key.scope = PartitionScope(numbers: try readArray { reader throws(CodingError) in try reader.readNarrow() })
     }
     if bits & Self.partitionBit != 0 {
       key.referencedPartition = ReferencedPartition(id: try readTableID(), number: try readNarrow())
     }
-    guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count else {
+    guard !key.columns.isEmpty, key.columns.count == key.referencedColumns.count,
+      key.placesSetOnDelete.allSatisfy(key.columns.indices.contains)
+    else {
       throw .malformed(what: "foreign key")
     }
     return key

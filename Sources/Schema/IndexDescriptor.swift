@@ -102,6 +102,8 @@ package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable 
   /// The unique index that holds the key; nil for the primary key.
   package var referencedIndex: Index?
   package var onDelete: ReferentialAction
+  /// `ON DELETE SET NULL (…)` or `SET DEFAULT (…)`: places in `columns`. Empty for all of them.
+  package var placesSetOnDelete: [Int] = []
   package var onUpdate: ReferentialAction
   /// `MATCH FULL`: all columns are NULL, or none is.
   package var isMatchFull: Bool
@@ -129,6 +131,9 @@ package struct ForeignKeyDefinition<Table: Sendable, Index: Sendable>: Sendable 
     self.isMatchFull = isMatchFull
     self.isValidated = isValidated
   }
+
+  /// The positions that `ON DELETE` names; empty where it sets all of `columns`.
+  package var columnsSetOnDelete: [Int] { placesSetOnDelete.map { columns[$0] } }
 }
 
 /// When a constraint is judged: at the end of each statement, or when the transaction commits.

@@ -1,3 +1,4 @@
+import Schema
 import Values
 
 /// One setting as PostgreSQL knows it: what values it takes, and where it may be set.
@@ -80,6 +81,10 @@ enum SettingCatalog {
       ),
       setting(
         "apus.read_time", .string, "", client, "Sets the time as of which the session reads; it cannot write then."),
+      setting(
+        "apus.sequence_cache", .integer(1...Int(Int32.max), unit: nil), String(SequenceDescriptor.cacheStandard),
+        client,
+        "Sets the CACHE of new sequences that name none; with 1 their values ascend across all nodes."),
       none("autovacuum_max_workers", "Shows the maximum number of simultaneously running autovacuum worker processes."),
       setting(
         "bytea_output", .choice(["escape", "hex"]), "hex", client, "Sets the output format for bytea."),

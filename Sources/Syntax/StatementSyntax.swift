@@ -506,6 +506,8 @@ package struct ForeignKeySyntax: Sendable {
   package var onUpdate: ReferentialAction
   package var isMatchFull: Bool
   package var deferral = ConstraintDeferral.never
+  /// Those that `ON DELETE SET NULL` or `SET DEFAULT` names.
+  package var columnsSetOnDelete: [String] = []
 }
 
 package struct CreateIndexSyntax: Sendable {

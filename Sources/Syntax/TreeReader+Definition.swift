@@ -79,7 +79,8 @@ extension TreeReader {
   }
 
   func words(of objectType: String?) -> String {
-    (objectType ?? "").dropFirst("OBJECT_".count).split(separator: "_").joined(separator: " ")
+    (objectType ?? "").replacing("_TS", with: "_TEXT_SEARCH_").dropFirst("OBJECT_".count).split(separator: "_").joined(
+      separator: " ")
   }
 
   package func relation(named names: [String]) -> RelationSyntax {

@@ -6,7 +6,7 @@ extension TreeReader {
     let items = body.list("groupClause")
     select.isGroupDistinct = body.bool("groupDistinct")
     guard items.contains(where: { $0["GroupingSet"] != nil }) else {
-      select.groupBy = try expressions(items)
+      for item in items { _ = try groupingUnit(item, &select.groupBy) }
       return
     }
     var sets: [[Int]] = [[]]
@@ -51,7 +51,8 @@ extension TreeReader {
 
   /// One expression, or several in brackets.
   private mutating func groupingUnit(_ node: ParseNode, _ all: inout [ExpressionSyntax]) throws(SQLError) -> [Int] {
-    let parts = node["RowExpr"].map { $0.list("args") } ?? [node]
+    let isBracketed = node.peek("RowExpr")?.peek("row_format")?.string == "COERCE_IMPLICIT_CAST"
+    let parts = isBracketed ? node["RowExpr"]?.list("args") ?? [] : [node]
     let start = all.count
     all += try expressions(parts)
     return Array(start..<all.count)

@@ -1,10 +1,11 @@
 import Values
 
 extension TreeReader {
-  /// `TABLESAMPLE` as a query that keeps each row with the given chance. Tables have no pages, so both methods do the same.
+  /// `TABLESAMPLE` as a query that keeps each row with the given chance, or so many random rows. Tables have no pages, so `SYSTEM`
+  /// does what `BERNOULLI` does.
   mutating func sample(_ body: ParseNode) throws(SQLError) -> FromSyntax {
     let (method, arguments) = (body.names("method").last ?? "", try expressions(body.list("args")))
-    guard method == "bernoulli" || method == "system" else {
+    guard ["bernoulli", "system", "system_rows"].contains(method) else {
       throw SQLError(.undefinedObject, "tablesample method \(method) does not exist", at: body.location)
     }
     guard arguments.count == 1 else {
@@ -13,7 +14,8 @@ extension TreeReader {
     var percent: Double?
     if case .constant(.integer(let value), _) = arguments[0] { percent = Double(value) }
     if case .constant(.number(let text), _) = arguments[0] { percent = Double(text) }
-    guard (0...100).contains(percent ?? 0) else {
+    let isCounted = method == "system_rows"
+    guard isCounted || (0...100).contains(percent ?? 0) else {
       throw SQLError("2202H", "sample percentage must be between 0 and 100")
     }
 
@@ -23,6 +25,7 @@ extension TreeReader {
     func number(_ value: Int32) -> ExpressionSyntax { .constant(.integer(value), at: nil) }
     var drawn = ExpressionSyntax.operation("*", [call("random"), number(100)], at: nil)
     if let seed = try optional(body["repeatable"]) {
+      if isCounted { throw SQLError(.featureNotSupported, "tablesample method \(method) does not support REPEATABLE") }
       // Two bytes of a digest of the row's key.
       let text = call("concat", .column(["ctid"], at: nil), seed)
       let digest = call("decode", call("md5", text), .constant(.string("hex"), at: nil))
@@ -33,9 +36,12 @@ extension TreeReader {
     var table = relation(body["relation"])
     let (alias, columnAliases) = (table.alias ?? table.name, table.columnAliases)
     table.columnAliases = []
-    let query = SelectSyntax(
-      items: [TargetSyntax(value: .star([], at: nil))], from: [.relation(table)],
-      filter: .operation("<", [drawn, arguments[0]], at: nil))
+    var query = SelectSyntax(items: [TargetSyntax(value: .star([], at: nil))], from: [.relation(table)])
+    if isCounted {
+      (query.orderBy, query.limit) = ([SortSyntax(expression: drawn, isDescending: false)], arguments[0])
+    } else {
+      query.filter = .operation("<", [drawn, arguments[0]], at: nil)
+    }
     return .subquery(query, alias: alias, columnAliases: columnAliases, isLateral: false)
   }
 }

@@ -101,6 +101,7 @@ extension TreeReader {
     case "DeclareCursorStmt": return try declareCursor(body)
     case "FetchStmt": return fetch(body)
     case "ClosePortalStmt": return .closeCursor(name: body.string("portalname"))
+    case "DefineStmt": return .unsupported("CREATE \(words(of: body.string("kind")))", hint: nil)
     default: return try administration(tag, body) ?? .unsupported(Self.commandName(of: tag), hint: nil)
     }
   }
@@ -212,6 +213,10 @@ extension TreeReader {
   private static func commandName(of tag: String) -> String {
     switch tag {
     case "RuleStmt": return "CREATE RULE"
+    case "CreateRangeStmt": return "CREATE TYPE … AS RANGE"
+    case "AlterTSConfigurationStmt": return "ALTER TEXT SEARCH CONFIGURATION"
+    case "AlterTSDictionaryStmt": return "ALTER TEXT SEARCH DICTIONARY"
+    case "SecLabelStmt": return "SECURITY LABEL"
     case "CreatePLangStmt": return "CREATE LANGUAGE"
     case "CreateEventTrigStmt": return "CREATE EVENT TRIGGER"
     default: break

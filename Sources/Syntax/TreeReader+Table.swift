@@ -144,7 +144,6 @@ extension TreeReader {
           body.names("keys"), includes: body.names("including"), nullsAreEqual: body.bool("nulls_not_distinct"),
           deferral(of: body)))
     case "CONSTR_FOREIGN":
-      if body["fk_del_set_cols"] != nil { return made(.unsupported("SET NULL or SET DEFAULT of some columns")) }
       if body.string("fk_matchtype") == "p" { return made(.unsupported("MATCH PARTIAL")) }
       return made(
         .foreignKey(
@@ -152,7 +151,7 @@ extension TreeReader {
             columns: body.names("fk_attrs"), referenced: relation(body["pktable"]),
             referencedColumns: body.names("pk_attrs"), onDelete: action(body.string("fk_del_action")),
             onUpdate: action(body.string("fk_upd_action")), isMatchFull: body.string("fk_matchtype") == "f",
-            deferral: deferral(of: body))))
+            deferral: deferral(of: body), columnsSetOnDelete: body.names("fk_del_set_cols"))))
     case "CONSTR_ATTR_NOT_DEFERRABLE", "CONSTR_ATTR_IMMEDIATE": return made(.timing)
     case "CONSTR_ATTR_DEFERRABLE", "CONSTR_ATTR_DEFERRED": return made(.unsupported("a deferrable constraint"))
     case "CONSTR_EXCLUSION": return made(.exclusion(try exclusion(body), deferral(of: body)))

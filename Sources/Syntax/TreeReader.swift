@@ -377,7 +377,7 @@ package struct TreeReader {
     var relation = relation(node)
     let persistence = (node?["RangeVar"] ?? node)?.string("relpersistence")
     relation.isUnlogged = persistence == "u"
-    if relation.isUnlogged, what != "table" { throw .unsupported("an unlogged \(what)", at: relation.location) }
+    if relation.isUnlogged, what == "view" { throw .unsupported("an unlogged \(what)", at: relation.location) }
     guard persistence == "t" else { return relation }
     guard relation.schema?.hasPrefix(TemporarySchema.alias) ?? true else {
       throw SQLError(

@@ -57,7 +57,7 @@ enum ConstraintCatalog {
     [
       "oid", "conname", "connamespace", "contype", "condeferrable", "condeferred", "convalidated", "conrelid",
       "conindid", "confrelid", "confupdtype", "confdeltype", "confmatchtype", "conislocal", "conkey", "confkey",
-      "conbin", "contypid", "coninhcount", "conparentid",
+      "conbin", "contypid", "coninhcount", "conparentid", "confdelsetcols",
     ]
   ) { input in
     func numbers(_ positions: [Int]?) -> Datum {
@@ -75,6 +75,7 @@ enum ConstraintCatalog {
         .bool(listed.parent == nil),
         numbers(listed.columns), numbers(key?.referencedColumns), listed.condition.map { .text($0) } ?? .null,
         .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(listed.kind == .check ? 0 : listed.parent ?? 0),
+        numbers(key?.columnsSetOnDelete),
       ]
     } + OwnCatalog.constraints(in: input.catalog)
   }

@@ -80,7 +80,7 @@ enum InformationSchema {
         var (isGenerated, identity): (Bool, SequenceDescriptor?) = (false, nil)
         var defaults: Row = [.null, .null, .null]
         switch column.defaultValue {
-        case .generated(_, let sql): (isGenerated, defaults[1]) = (true, .text(sql))
+        case .generated(_, let sql): (isGenerated, defaults[1]) = (true, .text(input.naming(sql)))
         case .identity(let always, let sequence):
           (identity, defaults[2]) = (
             input.catalog.tables[sequence]?.sequence, .text(always ? "ALWAYS" : "BY DEFAULT")
@@ -231,6 +231,11 @@ extension VirtualTables.Input {
         ($0.schema == "public" ? "" : "\(Deparser.quoted($0.schema)).") + Deparser.quoted($0.name)
       } ?? "?"
     }
-    return CatalogNames(catalog: catalog, searchPath: settings.searchPath, facts: facts).naming(sql)
+    return naming(sql)
+  }
+
+  /// Stored SQL as users see it.
+  func naming(_ sql: String) -> String {
+    CatalogNames(catalog: catalog, searchPath: settings.searchPath, facts: facts).naming(sql)
   }
 }

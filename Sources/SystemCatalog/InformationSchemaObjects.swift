@@ -74,7 +74,9 @@ enum InformationSchemaObjects {
         let mode = declared.mode == .both ? "INOUT" : declared.mode.isInput ? "IN" : "OUT"
         return [
           input.specificName(of: object), Base.typeNames(parameter.type, input), [.int4(Int32(place + 1))],
-          texts("\(place + 1)", mode, parameter.name.isEmpty ? nil : parameter.name, parameter.defaultValue),
+          texts(
+            "\(place + 1)", mode, parameter.name.isEmpty ? nil : parameter.name,
+            parameter.defaultValue.map(input.naming)),
         ]
       }
     },

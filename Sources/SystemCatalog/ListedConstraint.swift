@@ -54,6 +54,7 @@ package struct ListedConstraint {
       if key.isMatchFull { text += " MATCH FULL" }
       if key.onUpdate != .noAction { text += " ON UPDATE \(key.onUpdate.sql)" }
       if key.onDelete != .noAction { text += " ON DELETE \(key.onDelete.sql)" }
+      if !key.columnsSetOnDelete.isEmpty { text += " (\(names(key.columnsSetOnDelete, of: table)))" }
       text += key.deferral.shown
       if !key.isValidated { text += " NOT VALID" }
       return text

@@ -26,10 +26,14 @@ package enum ServerCatalog {
       "datcollate", "datctype", "datacl",
     ]
   ) { input in
-    databases(input.dataPlane, input.facts).map { oid, name in
+    // The cluster's own database has several names. A program that visits all databases is to take it once.
+    let aliases = input.facts.clusterDatabases
+    let visited = [input.facts.database, "postgres"].first(where: aliases.contains) ?? aliases.first
+    return databases(input.dataPlane, input.facts).map { oid, name in
+      let allowsConnections = name == visited || !aliases.contains(name)
       let record = input.facts.databaseObject(name, in: input.catalog)
       return [
-        .oid(oid), .text(name), record.ownerOID, .int4(6), .text("c"), .bool(true),
+        .oid(oid), .text(name), record.ownerOID, .int4(6), .text("c"), .bool(allowsConnections),
         .int4(record.database?.connectionLimit ?? -1), .oid(TablespaceDescriptor.clusterID.rawValue), .text("C"),
         .text("C.UTF-8"), input.acl(record.access.grants),
       ]
@@ -109,12 +113,13 @@ package enum ServerCatalog {
   }
 
   package static let indexes = VirtualTable(
-    "pg_indexes", ["schemaname", "tablename", "indexname", "tablespace", "indexdef"]
+    "pg_indexes", from: .moment, ["schemaname", "tablename", "indexname", "tablespace", "indexdef"]
   ) { input in
-    input.catalog.listedIndexes.map { listed in
+    let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
+    return input.catalog.listedIndexes.map { listed in
       [
         .text(listed.table.schema), .text(listed.table.name), .text(listed.name),
-        tablespace(listed.tablespace, in: input.catalog), .text(listed.definition()),
+        tablespace(listed.tablespace, in: input.catalog), .text(names.naming(listed.definition())),
       ]
     }
   }

@@ -308,10 +308,10 @@ package struct DependentWrites: Sendable {
       return try await mutate(child, rows) { .update($0, filter: $1, assignments) }
     case .setNull:
       let assignments = child.completing(
-        key.columns.map { Assignment(column: $0, value: .constant(.null, child.columns[$0].type)) })
+        action.columnsSet.map { Assignment(column: $0, value: .constant(.null, child.columns[$0].type)) })
       return try await mutate(child, rows, at: keys) { .update($0, filter: $1, assignments) }
     case .setDefault:
-      let assignments = child.completing(try defaults(of: key, in: child))
+      let assignments = child.completing(try defaults(of: action.columnsSet, in: child))
       // A row whose default is the very key that went away still has it.
       var check = action
       check.kind = .restrict
@@ -393,9 +393,9 @@ package struct DependentWrites: Sendable {
     ).count
   }
 
-  private func defaults(of key: ForeignKey, in child: TableDescriptor) throws(SQLError) -> [Assignment] {
+  private func defaults(of positions: [Int], in child: TableDescriptor) throws(SQLError) -> [Assignment] {
     var assignments: [Assignment] = []
-    for position in key.columns {
+    for position in positions {
       let column = child.columns[position]
       switch column.defaultValue {
       case nil: assignments.append(Assignment(column: position, value: .constant(.null, column.type)))

@@ -14,6 +14,9 @@ struct ReferenceAction {
 
   var rows: ReferencingRows { ReferencingRows(child, key, keys) }
 
+  /// The positions in `child` that `SET NULL` or `SET DEFAULT` sets.
+  var columnsSet: [Int] { keys[0].new == nil && !key.columnsSetOnDelete.isEmpty ? key.columnsSetOnDelete : key.columns }
+
   func isOfSameKey(as other: ReferenceAction) -> Bool { child.id == other.child.id && key.name == other.key.name }
 }
 

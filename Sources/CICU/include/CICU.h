@@ -19,6 +19,9 @@ int32_t icu_sort_key(void *collator, const uint16_t *text, int32_t count, uint8_
 int32_t icu_change_case(int32_t mode, const char *locale, const uint16_t *text, int32_t count, uint16_t *result,
                                       int32_t room);
 
+/// Form 0 is NFC, 1 NFD, 2 NFKC and 3 NFKD. Returns the size of the whole result, or -1.
+int32_t icu_normalize(int32_t form, const uint16_t *text, int32_t count, uint16_t *result, int32_t room);
+
 int32_t icu_lower(int32_t character);
 
 int32_t icu_locale_count(void);

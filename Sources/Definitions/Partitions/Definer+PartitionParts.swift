@@ -246,6 +246,7 @@ extension ForeignKey {
       referencedIndex: referencedIndex.flatMap { referenced.index(relation: $0)?.name }, onDelete: onDelete,
       onUpdate: onUpdate, isMatchFull: isMatchFull, deferral: deferral)
     (new.scope, new.referencedPartition) = (scope, referencedPartition)
+    new.placesSetOnDelete = placesSetOnDelete
     return new
   }
 }

@@ -43,7 +43,9 @@ struct PartitionKeyBuilder {
     var binder = try ExpressionBinder(over: table, clause: "partition key expressions", context)
     try SystemColumns.requireNone(in: syntax, over: table)
     let bound = try binder.bind(syntax)
-    try ConstraintBuilder.requireImmutable(bound, "partition key expression", at: nil)
+    guard bound.volatility == .immutable else {
+      throw SQLError("42P17", "functions in partition key expression must be marked IMMUTABLE")
+    }
     guard bound.readsColumns else { throw SQLError("42P17", "cannot use constant expression as partition key") }
     let sql = binder.storedText(of: syntax, boundAs: bound, by: Deparser(columns: table.columns.map(\.name)))
     let stored = binder.stored(bound)

@@ -80,8 +80,13 @@ struct TriggerBuilder {
     let shown = names.joined(separator: ".")
     guard let object = context.ownFunctions(named: names).first(where: { $0.function?.parameters.isEmpty == true })
     else {
-      let builtIn = BuiltInTrigger.allCases.first { [[$0.name], ["pg_catalog", $0.name]].contains(names) }
-      if let builtIn { return TableID(builtIn.rawValue) }
+      if let builtIn = BuiltInTrigger.allCases.first(where: { $0.name == names.last }) {
+        let isFound =
+          Extension.owning(builtIn.rawValue) == nil
+          ? names.count == 1 || names[0] == "pg_catalog"
+          : context.isOfExtension(FunctionCallSyntax(name: names, arguments: []))
+        if isFound { return TableID(builtIn.rawValue) }
+      }
       throw SQLError(.undefinedFunction, "function \(shown)() does not exist")
     }
     try context.rights.require(.execute, on: object)

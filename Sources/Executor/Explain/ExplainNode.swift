@@ -217,3 +217,14 @@ package struct ExplainWriter {
     return "\(whole)." + String(repeating: "0", count: digits - fraction.count) + fraction
   }
 }
+
+extension ExplainNode {
+  /// Changes the texts of all details, here and below.
+  package mutating func mapTexts(_ map: (String) -> String) {
+    for (place, detail) in details.enumerated() {
+      if case .text(let text) = detail.value { details[place].value = .text(map(text)) }
+      if case .list(let items) = detail.value { details[place].value = .list(items.map(map)) }
+    }
+    for place in children.indices { children[place].mapTexts(map) }
+  }
+}

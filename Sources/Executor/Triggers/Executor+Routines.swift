@@ -69,10 +69,10 @@ extension Executor {
       var rest = operands[...]
       return try expression.mapOperands { rest.popFirst() ?? $0 }.evaluate(row: row, evaluation)
     }
-    guard case .constant(.oid(let id), _)? = operands.first, let function = catalog.tables[TableID(id)]?.function,
-      let sessionValue
+    guard case .constant(.oid(let id), _)? = operands.first, let sessionValue,
+      let source = SlotSource(storedCallOf: id, Array(operands.dropFirst()), in: catalog)
     else { throw SQLError(.internalError, "a stored call without its function or its session") }
-    return try await sessionValue(.routine(RoutineCall(TableID(id), function), Array(operands.dropFirst())), evaluation)
+    return try await sessionValue(source, evaluation)
   }
 }
 

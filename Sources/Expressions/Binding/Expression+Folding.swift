@@ -16,6 +16,8 @@ extension Expression {
       return context.parameters.indices.contains(index) ? .constant(context.parameters[index], type) : self
     }
     switch self {
+    case .inSession(let session, let node) where session.isFixed:
+      return .inSession(session, node.mapOperands { $0.fold(context, upTo: limit) })
     case .inSession(_, let operand): return operand.fold(context, upTo: limit)
     case .and(let operands):
       return Expression.foldKleene(operands, decisive: false, { $0.fold(context, upTo: limit) }) { .and($0) }

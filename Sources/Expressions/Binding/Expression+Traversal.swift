@@ -93,7 +93,10 @@ extension Expression {
 
   /// The most changeable of what it consists of.
   package var volatility: Volatility {
-    operands.reduce(ownVolatility) { max($0, $1.volatility) }
+    if case .inSession(let session, let node) = self, session.isFixed {
+      return node.operands.map(\.volatility).max() ?? .immutable
+    }
+    return operands.reduce(ownVolatility) { max($0, $1.volatility) }
   }
 
   /// That of this node alone.
@@ -134,7 +137,7 @@ extension Cast {
       type.category == "D" || type.category == "T" || type == .float4 || type == .float8 || type == .bytea
         || type.isObjectName || type.rangeSubtype?.category == "D"
     }
-    if from == .time && to.isText || from.isText && to == .bytea { return .immutable }
+    if from == .time && to.isText || from.isText && [.bytea, .float4, .float8].contains(to) { return .immutable }
     if from.isText || to.isText { return dependsOnSettings(from) || dependsOnSettings(to) ? .stable : .immutable }
     return (from == .timestampTZ) != (to == .timestampTZ) || to == .timeTZ ? .stable : .immutable
   }

@@ -137,7 +137,7 @@ extension BuiltinFunction {
         argumentTypes: [.anyElement, .oid, .text, .bytea, .boolean],
         variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
     ] + ofExtensions + ofJSONRecords + ofPasswords + ofCollations
-    + SearchExtensions.functions
+    + SearchExtensions.functions + ofFuzzyMatching
 }
 
 extension FunctionID {

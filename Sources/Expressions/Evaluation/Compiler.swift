@@ -65,7 +65,17 @@ func compile(_ expression: Expression) -> Lane {
   case .inList(let operand, let elements): return compileInList(operand, elements)
   case .quantified(let id, let operand, let array, let isAll):
     return compileQuantified(id, operand, array, isAll: isAll)
-  case .inSession(let session, let operand): return compile(operand).within(session)
+  case .inSession(let session, let operand):
+    return session.isFixed ? compileFixed(operand, in: session) : compile(operand).within(session)
+  }
+}
+
+private func compileFixed(_ node: Expression, in session: SessionContext) -> Lane {
+  let (operands, body) = (node.operands.map { compile($0).value }, compile(node.overOperands).within(session).value)
+  return .value { (row, context) throws(SQLError) -> Datum in
+    var values: [Datum] = []
+    for operand in operands { values.append(try operand(row, context)) }
+    return try body(values, context)
   }
 }
 

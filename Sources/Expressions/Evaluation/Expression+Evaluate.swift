@@ -52,9 +52,19 @@ extension Expression {
       return try Expression.isMember(operand, elements, row, context, depth + 1)
     case .quantified(let id, let operand, let array, let isAll):
       return try Expression.quantified(id, operand, array, isAll: isAll, row, context, depth + 1)
+    case .inSession(let session, let node) where session.isFixed:
+      return try node.evaluate(fixedIn: session, row, context, depth + 1)
     case .inSession(let session, let operand):
       return try operand.evaluate(row, context.within(session), depth: depth + 1)
     }
+  }
+
+  private func evaluate(
+    fixedIn session: SessionContext, _ row: [Datum], _ context: EvaluationContext, _ depth: Int
+  ) throws(SQLError) -> Datum {
+    var values: [Datum] = []
+    for operand in operands { values.append(try operand.evaluate(row, context, depth: depth + 1)) }
+    return try overOperands.evaluate(values, context.within(session), depth: depth)
   }
 
   private static func call(

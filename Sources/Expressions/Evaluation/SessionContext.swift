@@ -9,11 +9,20 @@ public final class SessionContext: Sendable {
   /// Microseconds since 2000-01-01 UTC: when the transaction began (`now()`).
   package let transactionTime: Int64
   package let settings: FormatSettings
+  /// Whether it has the settings of a definition instead. These hold for one node of an expression, and not for its operands.
+  package let isFixed: Bool
 
   package init(statementTime: Int64, transactionTime: Int64, settings: FormatSettings) {
     self.statementTime = statementTime
     self.transactionTime = transactionTime
     self.settings = settings
+    isFixed = false
+  }
+
+  init(fixing given: FormatSettings) {
+    var own = given
+    own.names = nil
+    (statementTime, transactionTime, settings, isFixed) = (0, 0, own, true)
   }
 }
 
@@ -28,7 +37,8 @@ extension ByteWriter {
     write(session.settings.timeZone.name)
     writeSigned(Int64(session.settings.extraFloatDigits))
     let search = session.settings.search
-    write(UInt8((session.settings.byteaOutput == .escape ? 1 : 0) | (search == SearchSettings() ? 0 : 16)))
+    let flags: UInt8 = (session.settings.byteaOutput == .escape ? 1 : 0) | (search == SearchSettings() ? 0 : 16)
+    write(flags | (session.isFixed ? 32 : 0))
     if search != SearchSettings() {
       writeFixed(search.configurationOID)
       for limit in [search.similarity, search.wordSimilarity, search.strictWordSimilarity] {
@@ -69,7 +79,7 @@ extension ByteReader {
     settings.timeZone = zone
     settings.extraFloatDigits = Int(digits)
     let flags = try readByte()
-    guard flags & ~17 == 0 else { throw .malformed(what: "session settings") }
+    guard flags & ~49 == 0 else { throw .malformed(what: "session settings") }
     settings.byteaOutput = flags & 1 != 0 ? .escape : .hex
     if flags & 16 != 0 {
       settings.search.configurationOID = try readFixed()
@@ -92,6 +102,7 @@ extension ByteReader {
         EnumerationLabel(number: UInt32(truncatingIfNeeded: try reader.readVarint()), name: try reader.readString())
       }
     }
+    if flags & 32 != 0 { return SessionContext(fixing: settings) }
     if !labels.isEmpty || !composites.isEmpty {
       settings.names = ObjectNames(EnumerationLabels(labels, composites: composites))
     }

@@ -34,16 +34,24 @@ package struct Extension: Sendable {
     ),
     Extension(name: "citus", version: "12.1-1", comment: "distributed and reference tables", schema: "pg_catalog"),
     Extension(
+      name: "fuzzystrmatch", version: "1.1", comment: "determine similarities and distance between strings",
+      oids: 15_950..<15_960),
+    Extension(
       name: "hstore", version: "1.8", comment: "data type for storing sets of (key, value) pairs", oids: 15_600..<15_700
     ),
     Extension(
       name: "ltree", version: "1.2", comment: "data type for hierarchical tree-like structures", oids: 15_700..<15_900),
+    Extension(
+      name: "moddatetime", version: "1.0", comment: "functions for tracking last modification time",
+      oids: 15_960..<15_961),
     Extension(
       name: "pg_stat_statements", version: "1.10",
       comment: "track planning and execution statistics of all SQL statements executed"),
     Extension(
       name: "pgcrypto", version: "1.3", comment: "cryptographic functions", oids: 15_910..<15_920,
       aliases: ["gen_random_uuid"]),
+    Extension(
+      name: "tsm_system_rows", version: "1.0", comment: "TABLESAMPLE method which accepts number of rows as a limit"),
     Extension(
       name: "uuid-ossp", version: "1.1", comment: "generate universally unique identifiers (UUIDs)",
       oids: 15_900..<15_910),

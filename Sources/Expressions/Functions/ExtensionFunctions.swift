@@ -24,6 +24,8 @@ extension BuiltinFunction {
       make(.hmacOfText, "hmac", [.text, .text, .text], .bytea),
       make(.hmacOfBytes, "hmac", [.bytea, .bytea, .text], .bytea),
       make(.randomBytes, "gen_random_bytes", [.int4], .bytea, .volatile),
+      // A `BuiltInTrigger`.
+      make(FunctionID(15_960), "moddatetime", [], TypeCatalog.kind(oid: 2279) ?? .record, .volatile),
     ]
   }()
 }

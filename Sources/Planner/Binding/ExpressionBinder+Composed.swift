@@ -13,6 +13,7 @@ extension ExpressionBinder {
     "pg_sleep_until": "pg_sleep(date_part('epoch', $1) - date_part('epoch', clock_timestamp()))",
     "timeofday": "to_char(clock_timestamp(), 'Dy Mon DD HH24:MI:SS.US YYYY TZ')",
     "getpgusername": "current_user",
+    "pg_current_xact_id": "txid_current()::text::xid8",
     "pg_jit_available": "false",
     "_pg_truetypid": "CASE ($2).typtype WHEN 'd' THEN ($2).typbasetype ELSE ($1).atttypid END",
     "_pg_truetypmod": "CASE ($2).typtype WHEN 'd' THEN ($2).typtypmod ELSE ($1).atttypmod END",
@@ -55,6 +56,15 @@ extension ExpressionBinder {
   mutating func callInDefault(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     guard context.isInDefault else { return nil }
     if name == "current_setting" { return try resolvedCall(name, call).1 }
+    if name == "pg_backend_pid" { throw .unsupported("\(name) in a DEFAULT", at: call.location) }
+    func leftToSession(_ id: FunctionID, _ arguments: [Expression], _ type: SQLType) -> Expression {
+      .call(.routine, [.constant(.oid(id.rawValue), .oid)] + arguments, type)
+    }
+    if let fact = SessionFact(rawValue: name), call.arguments.isEmpty,
+      let function = FunctionCatalog.functions(named: name).first
+    {
+      return leftToSession(function.id, [], fact.type)
+    }
     guard name == "nextval", call.arguments.count == 1 else { return nil }
     let given = try coerce(
       try bindUnsettled(call.arguments[0]), to: SQLType(.regclass), .explicit, at: call.arguments[0].location)
@@ -62,7 +72,7 @@ extension ExpressionBinder {
       statementTime: context.now, transactionTime: context.now, settings: context.format)
     guard case .constant(.oid(let id), _) = given.foldConstants(evaluation),
       let sequence = context.catalog.tables[TableID(id)]
-    else { throw .unsupported("nextval of a computed name in a DEFAULT", at: call.location) }
+    else { return leftToSession(.nextValue, [try coerce(given, to: .text, .explicit, at: call.location)], .int8) }
     guard sequence.sequence != nil else { throw SQLError(.wrongObjectType, "\"\(sequence.name)\" is not a sequence") }
     context.calledFunctions?.note(sequence.id)
     return .call(.nextValue, [.constant(.oid(id), SQLType(.regclass))], .int8)

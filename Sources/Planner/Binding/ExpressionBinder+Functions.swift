@@ -28,8 +28,9 @@ extension ExpressionBinder {
       }
       return try grouping.missing(try unsettled(call.arguments), at: call.arguments.first?.location)
     }
+    if FunctionCatalog.hasAggregate(named: name) { return try builtInOrOwnAggregate(name, call) }
     if let window = call.window { return try windowFunction(name, call, over: window) }
-    if FunctionCatalog.hasAggregate(named: name) || call.isWithinGroup { return try aggregate(name, call) }
+    if call.isWithinGroup { return try aggregate(name, call) }
     if call.isDistinct || call.isStar || call.filter != nil || !call.orderBy.isEmpty {
       let what = call.isDistinct ? "DISTINCT" : call.isStar ? "(*)" : call.filter != nil ? "FILTER" : "ORDER BY"
       throw SQLError(

@@ -12,9 +12,25 @@ extension ExpressionBinder {
   mutating func ownAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     let isBuiltIn =
       call.name.count == 1 ? !FunctionCatalog.functions(named: call.name[0]).isEmpty : call.name[0] == "pg_catalog"
-    guard !isBuiltIn, context.ownFunctions(named: call.name).contains(where: { $0.traits.aggregate != nil }) else {
-      return nil
+    return isBuiltIn ? nil : try definedAggregate(call)
+  }
+
+  /// Users add aggregates such as `max(uuid)` to the built-in ones of a name.
+  mutating func builtInOrOwnAggregate(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    let before = (parameters, subqueries, setCalls, windowCalls, grouping)
+    do throws(SQLError) {
+      guard let window = call.window else { return try aggregate(name, call) }
+      return try windowFunction(name, call, over: window)
+    } catch  where error.state == .undefinedFunction && call.name.count == 1 {
+      guard error.position == call.location.map({ $0 + 1 }) else { throw error }
+      (parameters, subqueries, setCalls, windowCalls, grouping) = before
+      guard let own = try definedAggregate(call) else { throw error }
+      return own
     }
+  }
+
+  private mutating func definedAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    guard context.ownFunctions(named: call.name).contains(where: { $0.traits.aggregate != nil }) else { return nil }
     var probe = self
     probe.isInsideAggregate = true
     guard let own = try probe.resolvedOwnFunction(call),

@@ -21,13 +21,20 @@ extension ExpressionBinder {
   /// The function's value. For a set it is a call of `unnest`, over an array in which a subquery gathers the set.
   package mutating func value(of call: OwnCall) throws(SQLError) -> Expression {
     let isRoutine = call.isRoutine
-    var plain = isRoutine ? nil : try inlined(call)
+    var plain: Expression?
+    do throws(SQLError) {
+      if !isRoutine { plain = try inlined(call) }
+    } catch {
+      // A restore has no search path, and creates some objects later. The session finds them when it runs the function.
+      let missing: [SQLState] = [.undefinedTable, .undefinedFunction, .undefinedObject]
+      guard storesRoutines, missing.contains(error.state) else { throw error }
+    }
     if plain == nil, !isRoutine, !storesRoutines { plain = try subquery(for: call) }
     var value = if let plain { plain } else { try routineValue(call) }
     if plain != nil, let premise = call.premise {
       value = .when([WhenClause(condition: premise, result: value)], otherwise: nil, value.type)
     }
-    guard call.function.returnsSet else { return value }
+    guard call.function.returnsSet else { return call.needsPromise(value) ? value.promisedImmutable : value }
     return try self.call(try FunctionCatalog.resolveFunction("unnest", [value.type]), [value], syntax: [])
   }
 

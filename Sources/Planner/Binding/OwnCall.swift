@@ -29,6 +29,12 @@ package struct OwnCall {
       .syntaxError, "a column definition list is required for functions returning \"record\"", at: location)
   }
 
+  /// Whether only the function's declaration makes its value immutable.
+  func needsPromise(_ value: Expression) -> Bool {
+    function.volatility == .immutable && !value.type.holdsRows && value.volatility == .stable
+      && arguments.allSatisfy { $0.volatility == .immutable }
+  }
+
   /// The condition under which a strict function runs.
   var premise: Expression? { function.isStrict ? .conjunction(arguments.map { .not(.isNull($0)) }) : nil }
 }

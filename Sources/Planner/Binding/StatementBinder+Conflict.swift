@@ -37,10 +37,11 @@ extension StatementBinder {
     if !bound.contains(where: { partitionKey.contains($0.column) }) {
       bound.removeAll { $0.column == table.partitionPosition }
     }
-    if let item = bound.first(where: { table.keyPositions.contains($0.column) }) {
+    if table.partitioning != nil, let item = bound.first(where: { table.keyPositions.contains($0.column) }) {
       let name = table.columns[item.column].name
       throw .unsupported(
-        "changing the primary key column \"\(name)\" in ON CONFLICT DO UPDATE", hint: "Use UPDATE.",
+        "changing the primary key column \"\(name)\" of a partitioned table in ON CONFLICT DO UPDATE",
+        hint: "Use UPDATE.",
         at: assignments.first { $0.name == name }?.location)
     }
     binder.clause = "WHERE"

@@ -256,7 +256,7 @@ extension StatementBinder {
       case .column(let names, _) where names.count == 1:
         // An input column goes before an output column of the same name.
         let isInput = scopes.list.contains { $0.isOpen && $0.position(of: names[0]) != nil }
-        if !isInput, let place = targets.firstIndex(where: { $0.name == names[0] }) {
+        if !isInput, let place = targets.firstIndex(where: { $0.name ?? $0.value.columnName == names[0] }) {
           syntax = targets[place].value
           chosen = place
         }

@@ -59,10 +59,10 @@ extension ExpressionBinder {
     guard stored.callsRoutine, subqueries != nil else { return stored }
     var operands = stored.operands.map { callingRoutines(in: $0) }[...]
     guard case .call(.routine, _, let type) = stored, case .constant(.oid(let id), _)? = operands.popFirst(),
-      let function = context.catalog.tables[TableID(id)]?.function
+      let source = SlotSource(storedCallOf: id, Array(operands), in: context.catalog)
     else { return stored.mapOperands { operands.popFirst() ?? $0 } }
     context.routineUse.note()
-    return callForEachRow(.routine(RoutineCall(TableID(id), function), Array(operands)), Array(operands), type)
+    return callForEachRow(source, Array(operands), type)
   }
 
   /// A built-in function hides those of users that take the same arguments.

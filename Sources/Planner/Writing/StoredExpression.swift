@@ -49,6 +49,7 @@ extension ExpressionBinder {
     var context = context
     context.names = names
     var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
+    binder.storesRoutines = storesRoutines
     return try? binder.bindUnsettled(syntax)
   }
 }

@@ -49,6 +49,7 @@ extension SQLSession {
     } else {
       root = try await describe(executor, attempt)
     }
+    root.mapTexts(names.naming(message:))
     let writer = ExplainWriter(
       showsCosts: plan.showsCosts, isAnalyze: plan.isAnalyze, showsTiming: plan.showsTiming)
     if !plan.showsSummary { summary = [] }

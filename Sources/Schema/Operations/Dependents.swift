@@ -146,7 +146,8 @@ package struct Dependents {
         }
         for trigger in object.triggers {
           let user = User(part: .trigger(object, trigger.name), order: (object.partIDs[.trigger(trigger.name)] ?? 0, 0))
-          for function in trigger.functions { users[function, default: []].append(user) }
+          let owner = needs.installed(owning: trigger.function.rawValue, for: object)
+          for function in trigger.functions + (owner.map { [$0] } ?? []) { users[function, default: []].append(user) }
         }
         for policy in object.traits.policies {
           let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))

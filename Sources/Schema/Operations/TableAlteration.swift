@@ -101,6 +101,7 @@ extension NewForeignKey {
       referencedIndex: relation, onDelete: onDelete, onUpdate: onUpdate, isMatchFull: isMatchFull,
       isValidated: isValidated, deferral: deferral)
     (key.scope, key.referencedPartition) = (scope, referencedPartition)
+    key.placesSetOnDelete = placesSetOnDelete
     return key
   }
 }

@@ -6,12 +6,15 @@ package enum BuiltInTrigger: UInt32, CaseIterable, Sendable {
   case suppressRedundantUpdates = 1291
   case updateSearchVector = 3752
   case updateSearchVectorByColumn = 3753
+  /// Of the extension `moddatetime`.
+  case setModificationTime = 15_960
 
   package var name: String {
     switch self {
     case .suppressRedundantUpdates: "suppress_redundant_updates_trigger"
     case .updateSearchVector: "tsvector_update_trigger"
     case .updateSearchVectorByColumn: "tsvector_update_trigger_column"
+    case .setModificationTime: "moddatetime"
     }
   }
 
@@ -20,6 +23,12 @@ package enum BuiltInTrigger: UInt32, CaseIterable, Sendable {
       return "RAISE trigger_protocol_violated USING MESSAGE = '\(name): must be fired BEFORE and FOR EACH ROW';"
     }
     if self == .suppressRedundantUpdates { return "IF NEW::text = OLD::text THEN RETURN NULL; END IF;" }
+    if self == .setModificationTime {
+      guard trigger.arguments.count == 1, trigger.operations == [.update] else {
+        return "RAISE internal_error USING MESSAGE = '\(name): must be fired for UPDATE, with the name of a column';"
+      }
+      return "NEW.\(SQLText.quotedIdentifier(trigger.arguments[0])) := pg_catalog.now();"
+    }
     guard trigger.arguments.count >= 3 else {
       let message = "\(name): arguments must be tsvector_field, ts_config, text_field1, ..."
       return "RAISE internal_error USING MESSAGE = '\(message)';"

@@ -50,6 +50,13 @@ extension ClusterTests {
       }
     }
 
+    @Test("of all databases take the cluster's own once", arguments: ["apus", "postgres"])
+    func allDatabases(name: String) throws {
+      let visited = "SELECT datname FROM pg_database WHERE datallowconn AND datname IN ('apus', 'postgres', 'yugabyte')"
+      let done = try Program.run("/usr/bin/psql", ["-XAt", "\(try servers().apus) dbname=\(name)", "-c", visited])
+      #expect(done.text.split(separator: "\n") == ["\(name)"])
+    }
+
     @Test("read at one snapshot on all nodes")
     func snapshots() throws {
       let sessions = try SharedCluster.running().targets.map { try PostgresConnection($0) }

@@ -15,7 +15,7 @@ extension ClusterTests {
         "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
         "text_search", "jsonpath", "inverted_indexes", "exclusion_constraints", "trigrams",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
-        "composites", "collations", "extensions", "bits_and_money",
+        "composites", "collations", "extensions", "bits_and_money", "migrations",
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
         "sequences", "constraints", "roles", "lookups",
       ])

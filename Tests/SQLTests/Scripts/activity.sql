@@ -66,13 +66,16 @@ btree_gin|f
 btree_gist|f
 citext|f
 citus|f
+fuzzystrmatch|f
 hstore|f
 ltree|f
+moddatetime|f
 pg_stat_statements|f
 pg_trgm|f
 pgcrypto|f
 plpgsql|t
+tsm_system_rows|f
 unaccent|f
 uuid-ossp|f
-SELECT 12
+SELECT 15
 

@@ -595,3 +595,18 @@ DROP TABLE q;
 ----
 DROP TABLE
 
+# An index cannot keep a value that follows from the time.
+CREATE FUNCTION hours_since(timestamptz) RETURNS interval LANGUAGE sql IMMUTABLE AS 'SELECT now() - $1'
+----
+CREATE FUNCTION
+
+CREATE TABLE aging (at timestamptz)
+----
+CREATE TABLE
+
+CREATE INDEX ON aging (hours_since(at))
+----
+ERROR: 0A000: an IMMUTABLE function that needs the time or the catalog, in an index or a generated column, is not supported
+POSITION: 24
+HINT: Fill an ordinary column in a trigger.
+

@@ -160,7 +160,5 @@ SELECT 4
 
 INSERT INTO t VALUES (103, 'z', 1) ON CONFLICT (id) DO UPDATE SET id = 5;
 ----
-ERROR: 0A000: changing the primary key column "id" in ON CONFLICT DO UPDATE is not supported
-POSITION: 67
-HINT: Use UPDATE.
+INSERT 0 1
 

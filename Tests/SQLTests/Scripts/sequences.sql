@@ -206,3 +206,28 @@ SELECT nextval('nothing')
 ----
 ERROR: 42P01: relation "nothing" does not exist
 
+# The setting gives new sequences their CACHE, unless they name one.
+SET apus.sequence_cache = 1
+----
+SET
+
+CREATE TABLE ordered (a serial, b int GENERATED ALWAYS AS IDENTITY (CACHE 5))
+----
+CREATE TABLE
+
+CREATE SEQUENCE ordered_own
+----
+CREATE SEQUENCE
+
+SELECT sequencename, cache_size FROM pg_sequences WHERE sequencename LIKE 'ordered%' ORDER BY 1
+----
+sequencename:name|cache_size:bigint
+ordered_a_seq|1
+ordered_b_seq|5
+ordered_own|1
+SELECT 3
+
+RESET apus.sequence_cache
+----
+RESET
+

@@ -1,0 +1,52 @@
+import Values
+
+/// Users declare a function `IMMUTABLE` to index what depends on settings, such as `unaccent` or `array_to_string`. The binder marks such a
+/// body. A query evaluates it with the session's settings; an index or a generated column keeps those of its definition, so that
+/// every node computes the same value. The mark keeps a query that does not call the function from using that index.
+extension Expression {
+  package var promisedImmutable: Expression { .call(.withFunctions, [self], type) }
+
+  /// The same with fixed settings for each stable node of a marked body.
+  /// - Returns: nil where such a node needs more than settings: the time, or the catalog.
+  package func fixing(_ settings: FormatSettings) -> Expression? {
+    let session = SessionContext(fixing: settings)
+    var isPossible = true
+    func fixed(_ node: Expression, isPromised: Bool) -> Expression {
+      var isInside = isPromised
+      if case .call(.withFunctions, let operands, _) = node, operands.count == 1 { isInside = true }
+      let mapped = node.mapOperands { fixed($0, isPromised: isInside) }
+      guard isPromised || node.isImmutableInPostgreSQL, node.ownVolatility == .stable else { return mapped }
+      if !node.needsOnlySettings { isPossible = false }
+      return .inSession(session, mapped)
+    }
+    let result = fixed(self, isPromised: false)
+    return isPossible ? result : nil
+  }
+
+  /// PostgreSQL calls these casts immutable, although `bytea_output` and `extra_float_digits` change their texts.
+  private var isImmutableInPostgreSQL: Bool {
+    guard case .cast(let operand, let type, _) = self else { return false }
+    return type.kind.isText && [.bytea, .float4, .float8].contains(operand.type.kind)
+  }
+
+  private var needsOnlySettings: Bool {
+    let needsNames = ([self] + operands).contains { value in
+      let kind = value.type.kind.element ?? value.type.kind
+      return kind == .record || kind.isObjectName && !kind.isSearchName
+    }
+    guard !operands.isEmpty, !needsNames else { return false }
+    guard case .call(let id, _, _) = self, let name = FunctionCatalog.function(id)?.name else { return true }
+    // `age` of one value counts from today.
+    return !BuiltinFunction.namesOfCatalog.contains(name) && id != .domainRule && (name != "age" || operands.count > 1)
+  }
+
+  /// The node alone, over a row of its operands' values. A statement may put its own expressions in the place of columns, and
+  /// these must not see fixed settings.
+  var overOperands: Expression {
+    var place = -1
+    return mapOperands { operand in
+      place += 1
+      return .column(place, operand.type)
+    }
+  }
+}
