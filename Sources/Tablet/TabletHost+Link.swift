@@ -129,7 +129,7 @@ extension TabletHost {
       } else if !replica.closedTimes.isAsking {
         askClosedTime(for: replica)
       }
-      await loop.sleep(nanoseconds: 5_000_000)
+      guard await loop.sleep(nanoseconds: 5_000_000) else { break }
     }
     return nil
   }
