@@ -117,7 +117,7 @@ package actor ReplicaMover {
   package func awaitCatalogVoters() async {
     let end = clock.monotonicNanoseconds() + Self.votersPatience
     while clock.monotonicNanoseconds() < end, await service.isServing(), await tendCatalog(situation()) != .rest {
-      await loop.sleep(nanoseconds: 10_000_000)
+      guard await loop.sleep(nanoseconds: 10_000_000) else { return }
     }
   }
 
