@@ -243,7 +243,10 @@ package final class ClusterWatch {
         guard logs.remembers(copy.requests, of: copy.tablet) else {
           throw cluster.failed("\(copy.tablet) on node \(node) remembers other requests than the log has (I-ONCE)")
         }
-        if let problem = logs.unfinished(in: copy.tablet) { throw cluster.failed("\(problem) (I-TXN)") }
+        let tablets = cluster.registry.core(of: node)?.catalog.current.tablets ?? [:]
+        if let problem = logs.unfinished(in: copy.tablet, isRemoved: { $0 != .catalog && tablets[$0] == nil }) {
+          throw cluster.failed("\(problem) (I-TXN)")
+        }
         guard
           let problem = logs.difference(
             of: copy.versions, from: copy.tablet, appliedIndex: copy.appliedIndex, cutoff: copy.cutoff,
