@@ -163,7 +163,11 @@ enum RelationCatalog {
     }
     for object in input.chosen ?? input.catalog.sortedObjects {
       let table = input.catalog.presented(object)
-      for (place, column) in table.columns.enumerated() where column.isListed {
+      for (place, var column) in table.columns.prefix(table.lastVisibleNumber).enumerated() {
+        if !column.isListed {
+          // pg_dump refuses a gap in the numbers, so a hidden column before a later one passes for a dropped one.
+          (column.name, column.defaultValue, column.isNotNull) = ("........pg.dropped.\(place + 1)........", nil, false)
+        }
         var (identity, generated) = ("", "")
         if case .identity(let always, _)? = column.defaultValue { identity = always ? "a" : "d" }
         if case .generated? = column.defaultValue { generated = "s" }

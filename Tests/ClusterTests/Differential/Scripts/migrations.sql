@@ -148,3 +148,6 @@ SELECT pg_get_triggerdef(oid, true) FROM pg_trigger WHERE tgrelid = 'drafts'::re
 DROP EXTENSION moddatetime -- fails
 DROP EXTENSION moddatetime CASCADE
 CREATE TRIGGER stamp BEFORE UPDATE ON drafts FOR EACH ROW EXECUTE FUNCTION moddatetime("changed at") -- fails
+CREATE TABLE keyless (a int)
+ALTER TABLE keyless ADD b int
+SELECT max(attnum) = count(*), count(*) FILTER (WHERE NOT attisdropped), bool_or(atthasdef) FROM pg_attribute WHERE attrelid = 'keyless'::regclass AND attnum > 0
