@@ -26,7 +26,7 @@ extension Definer {
     let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && !mayReachPartitions && !mayFire)
     var unvisited = (tables + partitions.map(\.id))[...]
     while let id = unvisited.popFirst() {
-      // Nobody adds a foreign key or a row from here on.
+      // The lock keeps other transactions from adding a foreign key or a row.
       if let table = try changes.table(id).partition?.table { try await changes.lock(table) }
       let object = try changes.table(id)
       while let user = changes.catalog.holdersOfKeys(toRowsOf: object, besides: Set(tables + partitions.map(\.id)))
