@@ -13,7 +13,8 @@ package final class AuditLog: Sendable {
 
   let logger: Logger
   private let clock: any Clock
-  private let refusals = Mutex(Window())
+  /// By event, so that a flood of one kind hides no other.
+  private let refusals = Mutex<[String: Window]>([:])
   /// Strangers must not fill the disk.
   private static let refusalsPerSecondMax = 20
 
@@ -30,7 +31,9 @@ package final class AuditLog: Sendable {
 
   package func refused(_ event: String, _ fields: Logger.Metadata) {
     let second = clock.monotonicNanoseconds() / 1_000_000_000
-    let omitted = refusals.withLock { window -> Int? in
+    let omitted = refusals.withLock { windows -> Int? in
+      var window = windows[event] ?? Window()
+      defer { windows[event] = window }
       if window.second != second { (window.second, window.count) = (second, 0) }
       window.count += 1
       window.total += 1
@@ -45,5 +48,5 @@ package final class AuditLog: Sendable {
     logger.warning("refused", metadata: fields)
   }
 
-  package var refusalCount: Int { refusals.withLock(\.total) }
+  package var refusalCount: Int { refusals.withLock { $0.values.reduce(0) { $0 + $1.total } } }
 }

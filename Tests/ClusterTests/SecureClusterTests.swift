@@ -37,7 +37,17 @@ private struct SecureCluster {
   {
     let output = try run(script)
     #expect(text.isEmpty || output.contains(text), "\(script): \(output)", sourceLocation: place)
-    if let cause { try Wait.until("the log says \"\(cause)\"") { log.contains(cause) } }
+    guard let cause else { return }
+    // The log omits refusals beyond a number for each second, so a fast machine has to repeat this one.
+    var repeated = ContinuousClock.now
+    try Wait.until("the log says \"\(cause)\"") {
+      if log.contains(cause) { return true }
+      if repeated.duration(to: .now) > .seconds(3) {
+        try run(script)
+        repeated = .now
+      }
+      return false
+    }
   }
 }
 
