@@ -39,6 +39,9 @@ package final class ChainReader: @unchecked Sendable {
     let range = whole.intersection(KeyRange(lower: [], upper: windowEnd))
     if range == whole { segments.removeFirst() } else { segments[segments.startIndex].range.lower = range.upper }
 
+    let isUnchanged = changes.first.map { !KeyRange.isLess($0.key, range.upper) } ?? true
+    if let file, file.ranges == [range], isUnchanged { return try content(file) }
+
     var run = VersionRun()
     /// - Returns: whether the last of them was of this very key.
     func yieldChanges(through key: [UInt8]) -> Bool {

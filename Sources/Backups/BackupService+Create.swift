@@ -117,36 +117,55 @@ extension BackupService {
   func export(_ task: ExportTask, in job: Job) async throws -> [DataFile] {
     let whole = try await unrecorded(of: task)
     let (repository, start) = (repository(task.order.access), runtime.clock.monotonicNanoseconds())
-    var (files, byteCount): ([DataFile], Int) = ([], 0)
-    var open: Gateway.Exported?
-    func close() async throws {
-      guard let file = open.take(), let first = file.ranges.first, let last = file.ranges.last else { return }
-      let ranges = file.isWhole ? file.ranges.merged : [KeyRange(lower: first.lower, upper: last.upper)]
-      let part = "\(task.number).\(files.count)"
-      files.append(
-        try await job.perform {
-          try repository.put(
-            file.bytes, of: task.name, part: part, at: task.location, ranges: ranges, isWhole: file.isWhole)
-        })
-    }
-    for (since, var ranges) in [(task.name.since, task.ranges.subtracting(whole)), (nil, whole)] {
-      while !ranges.isEmpty {
-        let batch = try await gateway.export(firstOf: &ranges, since: since, at: task.name.time)
-        if batch.bytes.isEmpty, !batch.isWhole { continue }
-        if open?.isWhole != batch.isWhole || open?.bytes.count ?? 0 >= settings.fileBytes { try await close() }
-        if open == nil {
-          open = batch
-        } else {
-          open?.ranges += batch.ranges
-          open?.bytes += batch.bytes
+    return try await withThrowingTaskGroup(of: DataFile.self) { writing in
+      var (files, byteCount): ([DataFile], Int) = ([], 0)
+      for (since, var ranges) in [(task.name.since, task.ranges.subtracting(whole)), (nil, whole)] {
+        var next: Gateway.Exported?
+        while next != nil || !ranges.isEmpty {
+          let file = try await fill(&next, from: &ranges, since: since, at: task.name.time) { count in
+            byteCount += count
+            job.did(count)
+            await job.pace(byteCount, since: start, bytesPerSecond: task.order.bytesPerSecond)
+          }
+          guard let file, let first = file.ranges.first, let last = file.ranges.last else { continue }
+          // This one was read while the one before was written.
+          if let written = try await writing.next() { files.append(written) }
+          let covered = file.isWhole ? file.ranges.merged : [KeyRange(lower: first.lower, upper: last.upper)]
+          let part = "\(task.number).\(files.count)"
+          writing.addTask {
+            try await job.perform {
+              try repository.put(
+                file.bytes, of: task.name, part: part, at: task.location, ranges: covered, isWhole: file.isWhole)
+            }
+          }
         }
-        byteCount += batch.bytes.count
-        job.did(batch.bytes.count)
-        await job.pace(byteCount, since: start, bytesPerSecond: task.order.bytesPerSecond)
       }
-      try await close()
+      for try await written in writing { files.append(written) }
+      return files
     }
-    return files
+  }
+
+  /// Reads the content of one file, and takes it off the ranges.
+  /// - Parameter next: a batch that did not fit into the file before.
+  private func fill(
+    _ next: inout Gateway.Exported?, from ranges: inout [KeyRange], since: HybridTime?, at time: HybridTime,
+    didRead: (Int) async -> Void
+  ) async throws -> Gateway.Exported? {
+    var file = next.take()
+    while !ranges.isEmpty, next == nil, file?.bytes.count ?? 0 < settings.fileBytes {
+      let batch = try await gateway.export(firstOf: &ranges, since: since, at: time)
+      if batch.bytes.isEmpty, !batch.isWhole { continue }
+      if file == nil {
+        file = batch
+      } else if file?.isWhole == batch.isWhole {
+        file?.ranges += batch.ranges
+        file?.bytes += batch.bytes
+      } else {
+        next = batch
+      }
+      await didRead(batch.bytes.count)
+    }
+    return file
   }
 
   /// The new ranges, unless they were empty at the time of the backup before. Then their changes say all.

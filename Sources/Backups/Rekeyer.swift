@@ -65,13 +65,18 @@ struct Rekeyer: Sendable {
       key = target.relation.storage.keyPrefix
       values = Row(repeating: .null, count: target.relation.columns.count)
       var run = SortedRun()
+      let isPlain = target.tie == nil && target.retyped.isEmpty
       while isValid, StorageID(startOf: entries.key) == storage, run.byteCount < bytesMax {
-        key.removeLast(key.count - PrimaryKey.storageIDSize)
-        key += entries.key.dropFirst(PrimaryKey.storageIDSize)
-        row.removeAll(keepingCapacity: true)
-        row += entries.row
-        try convert(&key, &row, for: target, scratch: &values)
-        guard row.withUnsafeBytes({ run.append(key, row: $0) }) else { break }
+        if isPlain {
+          guard entries.append(to: &run, under: &key, prefixCount: PrimaryKey.storageIDSize) else { break }
+        } else {
+          key.removeLast(key.count - PrimaryKey.storageIDSize)
+          key += entries.key.dropFirst(PrimaryKey.storageIDSize)
+          row.removeAll(keepingCapacity: true)
+          row += entries.row
+          try convert(&key, &row, for: target, scratch: &values)
+          guard row.withUnsafeBytes({ run.append(key, row: $0) }) else { break }
+        }
         isValid = try entries.next()
       }
       guard !run.isEmpty else { throw SQLError(.dataCorrupted, "a row has no key") }

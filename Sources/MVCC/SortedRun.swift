@@ -25,32 +25,18 @@ package struct SortedRun: Hashable, Sendable {
   /// - Returns: false, with nothing added, unless the key is greater than the last one.
   @discardableResult
   package mutating func append(_ key: [UInt8], row: UnsafeRawBufferPointer) -> Bool {
-    let limit = min(key.count, lastKey.count)
-    var shared = 0
-    while shared < limit, key[shared] == lastKey[shared] { shared += 1 }
-    guard shared < key.count, shared == lastKey.count || key[shared] > lastKey[shared] else { return false }
-    appendCount(shared)
-    appendCount(key.count - shared)
-    appendCount(row.count)
-    lastKey.removeLast(lastKey.count - shared)
-    key.withUnsafeBytes { key in
+    let isGreater = key.withUnsafeBytes { key in
+      let shared = lastKey.sharedCount(with: key)
+      guard shared < key.count, shared == lastKey.count || key[shared] > lastKey[shared] else { return false }
       let rest = UnsafeRawBufferPointer(rebasing: key[shared...])
-      bytes.append(contentsOf: rest)
-      lastKey.append(contentsOf: rest)
+      bytes.appendEntry(shared: shared, rest: rest, time: nil, row: row)
+      lastKey.replace(after: shared, with: rest)
+      return true
     }
-    bytes.append(contentsOf: row)
+    guard isGreater else { return false }
     if count == 0 { firstKey = key }
     count += 1
     return true
-  }
-
-  private mutating func appendCount(_ count: Int) {
-    var rest = count
-    while rest >= 0x80 {
-      bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
-    }
-    bytes.append(UInt8(truncatingIfNeeded: rest))
   }
 
   /// The entries for which a condition holds. It is asked for each one in order, with the entry's position and key.
@@ -74,20 +60,22 @@ package struct SortedRun: Hashable, Sendable {
 
     package var row: ArraySlice<UInt8> { reader.bytes[rowStart..<reader.position] }
 
+    @inline(__always) fileprivate func copyRow(to row: inout [UInt8]) {
+      reader.withBytes(rowStart..<reader.position) { row.replace(after: 0, with: $0) }
+    }
+
     /// - Returns: false at the end. The bytes of a run are checked when it is decoded.
     package mutating func next() -> Bool { (try? advance()) ?? false }
 
     fileprivate mutating func advance() throws(CodingError) -> Bool {
       if reader.isAtEnd { return false }
-      let (shared, restCount, rowCount) = (try reader.readVarint(), try reader.readCount(), try reader.readCount())
+      let shared = try reader.readEntryCount()
+      let (restCount, rowCount) = (try reader.readEntryCount(), try reader.readEntryCount())
       let start = reader.position
-      guard shared <= UInt64(key.count), restCount > 0, restCount + rowCount <= reader.remaining,
-        Int(shared) == key.count || reader.bytes[start] > key[Int(shared)]
+      guard shared <= key.count, restCount > 0, restCount + rowCount <= reader.remaining,
+        shared == key.count || reader.bytes[start] > key[shared]
       else { throw .malformed(what: "entry of a sorted run") }
-      key.removeLast(key.count - Int(shared))
-      reader.bytes.withUnsafeBytes { [restCount] in
-        key.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[start..<start + restCount]))
-      }
+      reader.withBytes(start..<start + restCount) { key.replace(after: shared, with: $0) }
       rowStart = start + restCount
       reader.position = rowStart + rowCount
       return true
@@ -137,8 +125,7 @@ extension WriteBatch {
     var entries = SortedRun.Entries(of: run)
     var row: [UInt8] = []
     while entries.next() {
-      row.removeAll(keepingCapacity: true)
-      row.append(contentsOf: entries.row)
+      entries.copyRow(to: &row)
       putVersion(.regular, of: entries.key, time: time, writeID: 0, row: row)
     }
   }

@@ -7,27 +7,17 @@ import Storage
 /// An entry is three counts: what its key shares with the key before, the rest of the key, and the packed row, with 0 for a deletion.
 /// Then come the hybrid time (8 bytes), the rest of the key, and the row.
 package struct VersionRun: Sendable {
-  private var writer = ByteWriter()
+  /// Runs may be joined end to end, as each begins with a whole key.
+  package private(set) var bytes: [UInt8] = []
   private var lastKey: [UInt8] = []
 
   package init() {}
 
-  /// Runs may be joined end to end, as each begins with a whole key.
-  package var bytes: [UInt8] { writer.bytes }
-
   package mutating func append(_ key: UnsafeRawBufferPointer, time: HybridTime, row: UnsafeRawBufferPointer) {
-    let limit = min(key.count, lastKey.count)
-    var shared = 0
-    while shared < limit, key[shared] == lastKey[shared] { shared += 1 }
-    writer.writeCount(shared)
-    writer.writeCount(key.count - shared)
-    writer.writeCount(row.count)
-    writer.writeFixed(time.rawValue)
+    let shared = lastKey.sharedCount(with: key)
     let rest = UnsafeRawBufferPointer(rebasing: key[shared...])
-    lastKey.removeLast(lastKey.count - shared)
-    lastKey.append(contentsOf: rest)
-    writer.bytes.append(contentsOf: rest)
-    writer.bytes.append(contentsOf: row)
+    bytes.appendEntry(shared: shared, rest: rest, time: time, row: row)
+    lastKey.replace(after: shared, with: rest)
   }
 
   package mutating func append(_ key: [UInt8], time: HybridTime, row: ArraySlice<UInt8>) {
@@ -56,19 +46,27 @@ package struct VersionRun: Sendable {
     /// Empty for a deletion.
     package var row: ArraySlice<UInt8> { reader.bytes[rowStart..<reader.position] }
 
+    /// Adds the row to a run, under the entry's key with another beginning.
+    /// - Parameter newKey: has that beginning, of `prefixCount` bytes, and gets the rest.
+    /// - Returns: as `SortedRun.append` does.
+    package func append(to run: inout SortedRun, under newKey: inout [UInt8], prefixCount: Int) -> Bool {
+      key.withUnsafeBytes {
+        newKey.replace(after: prefixCount, with: UnsafeRawBufferPointer(rebasing: $0.dropFirst(prefixCount)))
+      }
+      return reader.withBytes(rowStart..<reader.position) { run.append(newKey, row: $0) }
+    }
+
     /// - Returns: false at the end.
     package mutating func next() throws(CodingError) -> Bool {
       if reader.isAtEnd { return false }
-      let (shared, restCount, rowCount) = (try reader.readVarint(), try reader.readCount(), try reader.readCount())
+      let shared = try reader.readEntryCount()
+      let (restCount, rowCount) = (try reader.readEntryCount(), try reader.readEntryCount())
       time = HybridTime(rawValue: try reader.readFixed())
-      guard shared <= UInt64(key.count), restCount + rowCount <= reader.remaining else {
+      guard shared <= key.count, restCount + rowCount <= reader.remaining else {
         throw .malformed(what: "entry of a run of versions")
       }
       let start = reader.position
-      key.removeLast(key.count - Int(shared))
-      reader.bytes.withUnsafeBytes { [restCount] in
-        key.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[start..<start + restCount]))
-      }
+      reader.withBytes(start..<start + restCount) { key.replace(after: shared, with: $0) }
       rowStart = start + restCount
       reader.position = rowStart + rowCount
       return true
@@ -85,6 +83,7 @@ extension Store {
   ) throws(StorageError) -> (run: VersionRun, resume: [UInt8]?) {
     guard let first = ranges.first, let last = ranges.last else { return (VersionRun(), nil) }
     var cursor = try cursor(versionsAfter: since ?? .zero, lower: first.lower, upper: last.upper)
+    let suffixCount = VersionedKey.suffixByteCount
     var (run, passed) = (VersionRun(), 0)
     var document: [UInt8] = []
     /// The document's versions from this time on are taken or hidden.
@@ -92,22 +91,23 @@ extension Store {
     for range in ranges where cursor.isValid {
       if Keys.KeyRange.isLess(cursor.key, range.lower) { try cursor.seek(to: range.lower) }
       while cursor.isValid {
-        guard let written = VersionedKey.time(of: cursor.keySpan) else {
-          throw .corrupt("a version's key is too short")
-        }
-        if !VersionedKey.isVersion(cursor.keySpan, of: document) {
-          document.removeAll(keepingCapacity: true)
-          cursor.keySpan.withUnsafeBytes {
-            document.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0.dropLast(VersionedKey.suffixByteCount)))
+        // The spans end before the cursor moves.
+        do {
+          let (key, value) = (cursor.keySpan, cursor.valueSpan)
+          guard let written = VersionedKey.time(of: key) else { throw .corrupt("a version's key is too short") }
+          if !VersionedKey.isVersion(key, of: document) {
+            key.withUnsafeBytes {
+              document.replace(after: 0, with: UnsafeRawBufferPointer(rebasing: $0.dropLast(suffixCount)))
+            }
+            guard Keys.KeyRange.isLess(document, range.upper) else { break }
+            if passed >= bytesMax { return (run, document) }
+            taken = .max
           }
-          guard Keys.KeyRange.isLess(document, range.upper) else { break }
-          if passed >= bytesMax { return (run, document) }
-          taken = .max
-        }
-        passed += cursor.valueSpan.count + VersionedKey.suffixByteCount
-        if written <= time, written < taken, written > since ?? .zero {
-          taken = since == nil ? .zero : written
-          run.append(document, time: written, value: cursor.valueSpan, withDeletions: since != nil)
+          passed += value.count + suffixCount
+          if written <= time, written < taken, written > since ?? .zero {
+            taken = since == nil ? .zero : written
+            run.append(document, time: written, value: value, withDeletions: since != nil)
+          }
         }
         try cursor.next()
       }
