@@ -26,8 +26,13 @@ extension Gateway {
     Hold(registration: history.register(HistoryRegistry.Scan(time: time, kind: .backup)))
   }
 
-  /// A time after every commit that a client was told of.
-  package func timeForBackup() async throws(SQLError) -> HybridTime { try await snapshotTime() }
+  /// A time after every commit that a client was told of. It ends a microsecond, as the times that users name do: while wall
+  /// clocks are set back, one microsecond has many commits.
+  package func timeForBackup() async throws(SQLError) -> HybridTime {
+    let time = HybridTime(microseconds: try await snapshotTime().microseconds, logical: 0xfff)
+    clock.raise(to: time)
+    return time
+  }
 
   /// Reads the first batch of sorted ranges, and takes what that covers off them. It follows splits and merges.
   ///

@@ -159,8 +159,7 @@ final class BackupWatch: Sendable {
       try await core.catalog(asNewAs: try await core.gateway.timeForBackup()).revisions.latest
     }
     let before = try await lastChange()
-    let now = try await core.gateway.timeForBackup()
-    var sample = Sample(time: HybridTime(microseconds: now.microseconds, logical: 0xfff), tables: [:])
+    var sample = Sample(time: try await core.gateway.timeForBackup(), tables: [:])
     await core.runtime.sleep(nanoseconds: 1_000_000)
     let transaction = core.gateway.begin(
       TransactionOptions(isolation: .repeatableRead, isReadOnly: true, readTime: sample.time))
