@@ -337,7 +337,7 @@ let package = Package(
     .testTarget(
       name: "SimulationTests",
       dependencies: [
-        "Simulation", "Node", "Tablet", "Schema", "Expressions", "Keys", "Values", "Runtime", "Backups",
+        "Simulation", "Node", "Tablet", "Schema", "Expressions", "Keys", "Values", "Runtime", "Backups", "MVCC",
         "TestSupport", logging,
       ],
       swiftSettings: tests),

@@ -256,8 +256,8 @@ package actor CatalogService {
   /// Nanoseconds between two looks for tablets that nobody needs any more.
   private static let sweepInterval: UInt64 = 500_000_000
 
-  /// Takes the tablets of dropped tables away once every transaction that wrote to them is over: others may still ask them
-  /// for its outcome.
+  /// Takes the tablets of dropped tables away once their history is over, and every transaction that wrote to them: others may
+  /// still ask them for its outcome.
   /// - Parameter isDrained: asks a tablet's leader.
   package func startSweeping(isDrained: @escaping @Sendable (TabletID) async -> Bool) {
     loop.schedule(after: Self.sweepInterval) { [weak self] in
@@ -373,7 +373,8 @@ package actor CatalogService {
     let all = box.current.tablets.values.filter { !box.current.isCurrent($0) }
     let old = merged.olderThan(
       Self.mergedLifetime, among: all.filter(\.isMerged).map(\.id), now: clock.monotonicNanoseconds())
-    let left = all.filter { !$0.isMerged || old.contains($0.id) }.map(\.id).sorted()
+    let kept = all.isEmpty ? [] : box.current.droppedTabletsToKeep(crampedNodes: host.neededHistory.crampedNodes)
+    let left = all.filter { $0.isMerged ? old.contains($0.id) : !kept.contains($0.id) }.map(\.id).sorted()
     if left.isEmpty { return }
     var drained: [TabletID] = []
     for tablet in left where await isDrained(tablet) { drained.append(tablet) }

@@ -60,7 +60,7 @@ extension CatalogSnapshot {
   package var placementNodes: [PlacementNode] {
     var replicas: [NodeID: Int] = [:]
     var leaders: [NodeID: Int] = [:]
-    for tablet in tablets.values {
+    for tablet in tablets.values where isCurrent(tablet) {
       for replica in tablet.replicas { replicas[replica.node, default: 0] += 1 }
       if let leader = tablet.replicas.first { leaders[leader.node, default: 0] += 1 }
     }

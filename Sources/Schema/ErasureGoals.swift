@@ -7,6 +7,8 @@ import Keys
 package struct ErasureGoals: Sendable {
   package let catalog: CatalogSnapshot
   private var ofCatalog: UInt64 = 0
+  /// What that goal is made of: tablespaces and tables that have come under a rule, and tablets whose bounds show values.
+  private var catalogCauses: (objects: [TableID], bounds: [TabletID]) = ([], [])
   /// By tablespace: the relations and partitions that have left its shared tablets, where either rule confines.
   private var departed: [TableID: [TableID]] = [:]
   /// The tablets that relations took along when they left shared ones.
@@ -31,9 +33,19 @@ package struct ErasureGoals: Sendable {
         && catalog.isConfined($0)
     }
     let confining = catalog.tablespaces.values.filter(\.rule.confines).map(\.id).sorted()
-    ofCatalog = Self.goal(
-      (confining + (analyzed + rewritten).map(\.id)).map { UInt64($0.rawValue) }
-        + catalog.exposedBounds.map(\.tablet.id.rawValue))
+    catalogCauses = (confining + (analyzed + rewritten).map(\.id), catalog.exposedBounds.map(\.tablet.id))
+    ofCatalog = Self.goal(catalogCauses.objects.map { UInt64($0.rawValue) } + catalogCauses.bounds.map(\.rawValue))
+  }
+
+  /// Whether a catalog that was erased for an earlier goal has nothing new to erase. So a `DROP` leaves the history that undoes it.
+  package func catalogIsClean(after earlier: ErasureGoals) -> Bool {
+    // An object with two causes stands twice.
+    var before = earlier.catalogCauses.objects[...]
+    let isSubsequence = catalogCauses.objects.allSatisfy { id in
+      before = before.drop { $0 != id }
+      return before.popFirst() != nil
+    }
+    return isSubsequence && catalogCauses.bounds == earlier.catalogCauses.bounds
   }
 
   private mutating func noteDeparture(of object: TableDescriptor) {
@@ -58,9 +70,25 @@ package struct ErasureGoals: Sendable {
       return catalog.isCurrent(tablet) ? 0 : Self.withoutKeys
     }
     let home = StorageID(startOf: tablet.lower).home
-    guard tablet.table == nil else { return separated.contains(id) && departed[home] != nil ? Self.ofOneRelation : 0 }
+    guard tablet.table == nil else {
+      // Nothing says any more whether a dropped one was split from a shared tablet.
+      return departed[home] != nil && (separated.contains(id) || !catalog.isCurrent(tablet)) ? Self.ofOneRelation : 0
+    }
     let gone = (departed[home] ?? []) + rewritten.filter { $0.storage.home != home }.map(\.id)
     return Self.goal(gone.map { UInt64($0.rawValue) })
+  }
+
+  /// Whether rows of a tablespace may lie in linked files of a part of the key space. Those have the rows of other relations, too,
+  /// and nothing says of which. So none of them may follow a stricter rule.
+  package func mayShareFiles(of home: TableID, in tablespace: TableID) -> Bool {
+    departed[home] == nil && rewritten.allSatisfy { $0.storage.home == home }
+      && (tablespace == home || catalog.tablespaces[home]?.rule.confines != true)
+  }
+
+  /// Whether a tablet's store may stay linked.
+  package func mayShareFiles(_ id: TabletID) -> Bool {
+    guard catalog.hasConfiningRule, let tablet = catalog.tablets[id] else { return true }
+    return mayShareFiles(of: tablet.homeOfKeys, in: catalog.tablespace(of: tablet) ?? tablet.homeOfKeys)
   }
 
   /// Such tablets get no foreign values later, so they are erased once.

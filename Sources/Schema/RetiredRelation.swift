@@ -2,7 +2,7 @@ import Coding
 import Keys
 
 /// A relation as it was until it was dropped, emptied or rewritten. Its rows stay for readers of earlier times, as long as
-/// history is kept. Tablets of its own stay only for snapshots that are open, and it goes with them.
+/// history is kept. Where tablets of its own have to go sooner (`DroppedTablets.swift`), it goes with them.
 ///
 /// A table that loses the rows of a partition is retired, too, and keeps its storage (`LostPartitions.swift`).
 package struct RetiredRelation: Sendable {

@@ -128,6 +128,8 @@ package struct StatusDocument: Codable, Sendable {
   package var tables: [Table]
   package var tablets: [Tablet]
   package var formerRows: [FormerRows]
+  /// Of dropped and emptied relations, kept for the history window where their rules allow them.
+  package var droppedTablets: [UInt64]?
   package var exposedValues: [ExposedValue]?
 
   package init(cluster: ClusterStatus, catalog: CatalogSnapshot, node: NodeID, replicationFactor: Int) {
@@ -164,6 +166,7 @@ package struct StatusDocument: Codable, Sendable {
         tabletsToLeave: Set(catalog.sharedTablets(toBeLeftBy: table).map(\.id.rawValue)).sorted(),
         bytes: isShared ? nil : tablets.reduce(0) { $0 + (bytes[$1.id] ?? 0) })
     }
+    droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
     formerRows = catalog.retired.values.compactMap { retired in
       guard !retired.isForLostPartitions, let table = catalog.tables[retired.relation.id],
         let tablet = catalog.tablet(of: retired.relation.wholeRange.lower), tablet.table == nil

@@ -8,6 +8,8 @@ package struct NeededHistory: Sendable {
   package var windowStart: HybridTime
   /// The read times of open snapshots and running statements.
   package var holds: [HybridTime]
+  /// The nodes whose disks have no room for the tablets of dropped tables.
+  package var crampedNodes: Set<NodeID> = []
 
   /// A statement whose read time a leader chooses holds history from so long before its start.
   package static let marginMicroseconds: UInt64 = 5_000_000

@@ -12,6 +12,8 @@ struct HostErasure {
   var goals = ErasureGoals(.empty)
   /// The goal that each store has recorded, so that the store is asked once.
   var recorded: [TabletID: (replica: ReplicaID, storeName: String, goal: UInt64)] = [:]
+  /// The last goals that the catalog's store has met.
+  var metByCatalog: ErasureGoals?
   var running: Set<TabletID> = []
   /// Whether the log of earlier runs was given up: one of them may have ended before it got to that.
   var hasErasedOldLog = false
@@ -35,9 +37,10 @@ extension TabletHost {
     guard !isDiskFull, environment.catalog.current.version > 0 else { return }
     erasure.recorded = erasure.recorded.filter { replicas[$0.key] != nil }
     for id in replicas.keys.sorted() where !erasure.running.contains(id) {
-      guard let replica = replicas[id], goal(of: replica) != recordedGoal(of: replica), mayErase(replica) else {
-        continue
-      }
+      guard let replica = replicas[id] else { continue }
+      let isMet = goal(of: replica) == recordedGoal(of: replica)
+      if isMet, id == .catalog { erasure.metByCatalog = erasure.goals }
+      guard !isMet, mayErase(replica) else { continue }
       erasure.running.insert(id)
       loop.spawn { await self.erase(id) }
     }
@@ -65,8 +68,7 @@ extension TabletHost {
   private func goal(of replica: TabletReplica) -> UInt64 {
     let catalog = environment.catalog.current
     if erasure.goals.catalog.version != catalog.version { erasure.goals = ErasureGoals(catalog) }
-    // Linked files have rows of other relations, and nothing says of which.
-    if catalog.hasConfiningRule, replica.store?.isLinked == true { return ErasureGoals.ofLinkedStore }
+    if replica.store?.isLinked == true, !erasure.goals.mayShareFiles(replica.id) { return ErasureGoals.ofLinkedStore }
     // A replica that has applied nothing has nothing.
     return replica.raft.appliedIndex.raw == 0 ? 0 : erasure.goals.goal(of: replica.id)
   }
@@ -96,7 +98,12 @@ extension TabletHost {
     defer { erasure.running.remove(id) }
     guard let replica = replicas[id], let store = replica.store else { return }
     let goal = goal(of: replica)
-    if goal != 0 {
+    let isClean =
+      id == .catalog
+      && erasure.metByCatalog.map {
+        $0.goal(of: id) == recordedGoal(of: replica) && erasure.goals.catalogIsClean(after: $0)
+      } == true
+    if goal != 0, !isClean {
       await forgetPast(of: replica)
       // The flush records it, so that a backup knows after a restart too which deletions are gone.
       if id == .catalog { replica.historyCutoff = max(replica.historyCutoff, replica.appliedTime) }

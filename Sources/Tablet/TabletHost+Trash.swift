@@ -6,8 +6,11 @@ import Storage
 /// The stores of dropped tablets stay in `trash`, beside `tablets`, for the history window. A fault in the catalog then
 /// destroys no rows at once. No part of a node reads them again.
 extension TabletHost {
-  /// With less free space than this the trash is emptied.
-  private static let trashFreeBytesMin: UInt64 = 2 << 30
+  /// Whether the disk has too little free space for the rows of dropped tables.
+  nonisolated package var isCramped: Bool {
+    (try? environment.runtime.files.freeByteCount(environment.directory)) ?? .max < 2 << 30
+  }
+
   /// The oldest stores beyond this number are deleted.
   private static let trashStoresMax = 1_000
 
@@ -36,7 +39,7 @@ extension TabletHost {
   /// - Returns: whether any is left.
   package func sweepTrash(keeping mayKeep: @escaping @Sendable (TableID) -> Bool) async -> Bool {
     let (files, engine) = (environment.runtime.files, environment.engine)
-    let (trash, isFull) = (trash, isDiskFull)
+    let (trash, isShort) = (trash, isDiskFull || isCramped)
     let (now, window) = (environment.runtime.clock.wallMicroseconds(), environment.settings.historyMicroseconds)
     do {
       return try await work(on: flusher) {
@@ -44,7 +47,6 @@ extension TabletHost {
           ($0.time, $0.name) > ($1.time, $1.name)
         }
         if stores.isEmpty { return false }
-        let isShort = try isFull || files.freeByteCount(trash) < Self.trashFreeBytesMin
         var keptCount = 0
         for store in stores {
           // The clock may have been set back.

@@ -26,28 +26,35 @@ extension Gateway {
   /// Asks all nodes.
   func neededHistory() async -> NeededHistory {
     let windowStart = clock.latest().subtracting(microseconds: windowMicroseconds)
-    let holds = await holdsByNode()
-    return history.record(
+    let reports = await historyReports()
+    let holds = reports.mapValues(\.holds)
+    var needed = history.record(
       holds, of: Set(catalog.nodes.keys).union(holds.keys), windowStart: windowStart,
       now: catalogIsCurrent ? router.now : nil, grace: min(windowMicroseconds * 1_000, Self.graceMax))
+    needed.crampedNodes = Set(reports.filter(\.value.isCramped).keys)
+    return needed
   }
 
   package func historyHolds() async -> [HistoryHold] {
-    await holdsByNode().sorted { $0.key < $1.key }.flatMap(\.value).sorted { $0.time < $1.time }
+    await historyReports().sorted { $0.key < $1.key }.flatMap(\.value.holds).sorted { $0.time < $1.time }
   }
 
-  private func holdsByNode() async -> [NodeID: [HistoryHold]] {
+  private func historyReports() async -> [NodeID: (holds: [HistoryHold], isCramped: Bool)] {
     let others = await askOthers(.historyHolds) { reader throws(CodingError) in
       let node = NodeID(try reader.readNarrow())
-      return (node, try reader.readArray { reader throws(CodingError) in try HistoryHold(from: &reader, of: node) })
+      let holds = try reader.readArray { reader throws(CodingError) in try HistoryHold(from: &reader, of: node) }
+      // A node of an earlier release says nothing of its disk.
+      return (node, (holds: holds, isCramped: reader.isAtEnd ? false : try reader.readBool()))
     }
-    return Dictionary(others + [(router.node, ownHolds())]) { first, _ in first }
+    let own = (holds: ownHolds(), isCramped: router.tablets.hosts[0].isCramped)
+    return Dictionary(others + [(router.node, own)]) { first, _ in first }
   }
 
   func encodedHolds() -> [UInt8] {
     var writer = ByteWriter()
     writer.writeVarint(UInt64(router.node.rawValue))
     writer.writeArray(ownHolds()) { $1.write(to: &$0) }
+    writer.write(router.tablets.hosts[0].isCramped)
     return writer.bytes
   }
 

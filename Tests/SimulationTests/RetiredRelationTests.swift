@@ -68,7 +68,7 @@ struct RetiredRelationTests {
     "keep tablets of their own while a snapshot from before is open",
     arguments: ["TRUNCATE s", "DROP TABLE s", "BEGIN; TRUNCATE s; COMMIT"])
   func ownTablets(change: String) throws {
-    let (cluster, _) = try SimulatedCluster.withTable(seed: 9)
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 9) { $0.historyMicroseconds = 3_000_000 }
     let (transaction, tablets) = try cluster.run(on: 2) { core in
       for sql in [
         "CREATE TABLE s (k bigint PRIMARY KEY, v bigint) SPLIT INTO 2 TABLETS", "INSERT INTO s VALUES (1), (2), (3)",

@@ -36,7 +36,7 @@ struct TrashTests {
 
   @Test("stays in the trash for the history window, also across a restart")
   func window() throws {
-    try run("DROP TABLE t")
+    try run("DROP TABLE t", thenWait: 45)
     #expect(try counts() == [2, 2, 2, 0])
     cluster.crash(1, .kill)
     try cluster.start(1)
@@ -48,7 +48,7 @@ struct TrashTests {
 
   @Test("goes when the disk runs short")
   func shortDisk() throws {
-    try run("DROP TABLE t")
+    try run("DROP TABLE t", thenWait: 45)
     cluster.fillDisk(of: 3, leaving: 100 << 20)
     cluster.world.advance(nanoseconds: 3_000_000_000)
     #expect(try counts() == [2, 2, 0, 0])
@@ -56,7 +56,7 @@ struct TrashTests {
 
   @Test("goes when a rule comes to forbid the node")
   func changedRule() throws {
-    try run("DROP TABLE t")
+    try run("DROP TABLE t", thenWait: 45)
     try run("ALTER TABLESPACE here SET (\(Self.rule(zones: [2, 3, 4])))")
     #expect(try counts() == [0, 2, 2, 0])
   }

@@ -39,6 +39,7 @@ package struct PlacementAudit: Sendable {
   /// - Parameter folders: those of the nodes that answered.
   package init(_ status: StatusDocument, folders: [FolderDocument]) {
     let placement = status.placement
+    let dropped = Set(status.droppedTablets ?? [])
     let moves = (try? PlacementPlan(nil, for: status))?.moves ?? []
     for node in status.nodes {
       guard let folder = folders.first(where: { $0.node == node.id }) else {
@@ -47,7 +48,7 @@ package struct PlacementAudit: Sendable {
       }
       // Where the node itself says that it is.
       let place = Place(cloud: folder.cloud, region: folder.region, zone: folder.zone)
-      for held in folder.tablets where TabletID(held.id) != .catalog {
+      for held in folder.tablets where TabletID(held.id) != .catalog && !dropped.contains(held.id) {
         guard let tablet = status.tablets.first(where: { $0.id == held.id }) else {
           findings.append(
             Finding(kind: .leftOver, node: node.id, tablet: held.id, text: Self.rest(held, "is not in the catalog")))

@@ -1,0 +1,40 @@
+import Keys
+
+/// The tablets of dropped and emptied relations stay for the history window, so that a branch or a backup can undo that.
+extension CatalogSnapshot {
+  /// Each costs an open store on its nodes. The tablets of the drop that passes this number are the last to stay.
+  private static let droppedTabletsMax = 256
+
+  /// Those that may stay. Their replicas do not move, so they go early where a rule forbids one, or a node is drained.
+  /// - Parameter crampedNodes: those that need the room on their disks.
+  package func droppedTabletsToKeep(crampedNodes: Set<NodeID> = []) -> Set<TabletID> {
+    var drops: [HybridTime: [TabletID]] = [:]
+    for tablet in tablets.values where !isCurrent(tablet) {
+      guard let old = retiredOwner(of: tablet.id), !tablet.awaitsLink,
+        TemporarySchema.processID(of: old.relation.schema) == nil,
+        tablet.replicas.allSatisfy({ nodes[$0.node]?.isLeaving == false && !crampedNodes.contains($0.node) }),
+        keepsRules(tablet, of: old)
+      else { continue }
+      drops[old.until, default: []].append(tablet.id)
+    }
+    var kept: Set<TabletID> = []
+    for (_, ids) in drops.sorted(by: { $0.key > $1.key }) where kept.count < Self.droppedTabletsMax {
+      kept.formUnion(ids)
+    }
+    return kept
+  }
+
+  /// Both rules count: that of its rows when they were dropped, and that of an emptied relation now.
+  private func keepsRules(_ tablet: TabletDescriptor, of old: RetiredRelation) -> Bool {
+    let parts = lastKeeper(of: tablet)?.partitions ?? old.partitions + partitions(of: old.relation)
+    let number = Partitioning.number(in: tablet.lower)
+    guard let owner = parts.isEmpty ? old.relation : parts.first(where: { $0.partition?.number == number }) else {
+      return !hasConfiningRule
+    }
+    let places = tablet.replicas.compactMap { nodes[$0.node]?.place }
+    let now = tables[owner.id] ?? owner.indexedTable.flatMap { tables[$0] } ?? owner
+    return [owner.tablespace, now.tablespace].allSatisfy { id in
+      hasTablespace(id) && !places.contains { tablespaces[id]?.rule.forbids($0) == true }
+    }
+  }
+}
