@@ -46,7 +46,7 @@ package struct RowReader: Sendable {
     if let own = try ownWrite(of: documentKey) { return try codec.unpack(own, columns: columns, into: &row) }
     try requireHistory(at: time)
     do throws(StorageError) {
-      let remembered = cached(documentKey)
+      let remembered = cached(documentKey, isEager: true)
       if let found = try version(of: remembered, documentKey, at: time, columns: columns, into: &row) { return found }
       var cursor = try store.documentCursor(.regular)
       try cursor.seek(toVersionOf: documentKey, notAfter: remembered.seekTime(time))
@@ -116,8 +116,8 @@ package struct RowReader: Sendable {
     }
   }
 
-  private func cached(_ documentKey: [UInt8]) -> RowCache.Answer {
-    overlay?.allowsCaches ?? true ? store.rows.look(up: documentKey) : .unknown(nil)
+  private func cached(_ documentKey: [UInt8], isEager: Bool = false) -> RowCache.Answer {
+    overlay?.allowsCaches ?? true ? store.rows.look(up: documentKey, isEager: isEager) : .unknown(nil)
   }
 
   /// The cursor stands on the newest version that the read sees, if there is one.

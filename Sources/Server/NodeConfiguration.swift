@@ -66,7 +66,7 @@ package struct NodeConfiguration: Sendable, Equatable {
   /// Memory for blocks of stored data that were read, in MiB.
   package var blockCacheMebibytes = 128
   /// Memory for the newest versions of rows that are read by key, in MiB; 0 for none.
-  package var rowCacheMebibytes = 64
+  package var rowCacheMebibytes = 256
   /// Memory for all that clients and followers ask for, in MiB; 0 stands for a quarter of the machine's.
   package var memoryMebibytes = 0
   /// Memory that one transaction's writes to one tablet take before they go to the disk, in MiB.

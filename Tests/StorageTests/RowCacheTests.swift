@@ -163,6 +163,20 @@ struct RowCacheTests {
     }
   }
 
+  @Test("An eager reader gets a permit at its first miss, until the cache is nearly full")
+  func eagerReads() {
+    let cache = RowCache(bytesMax: 1 << 20)
+    let part = cache.part()
+    var permits = 0
+    for number in 0..<20_000 {
+      guard case .unknown(let permit?) = part.look(up: Array("\(number)".utf8), isEager: true) else { continue }
+      permits += 1
+      part.keep(NewestVersion(time: HybridTime(rawValue: 1), writeID: 0, value: [1]), by: permit)
+    }
+    #expect((2_000..<3_000).contains(permits))
+    #expect(cache.counters.bytes <= 1 << 19)
+  }
+
   @Test("A row that is larger than its share, and a cache of no bytes, keep nothing")
   func nothingKept() throws {
     let part = RowCache(bytesMax: 1 << 20).part()

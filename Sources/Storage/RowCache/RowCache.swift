@@ -31,7 +31,7 @@ package struct NewestVersion: Hashable, Sendable {
 ///
 /// It holds what was used since about `bytesMax` / 2 of other entries came: a full young half becomes the old one, and what
 /// is used in the old one goes back to the young. A document is kept when it is missed for the second time, so that a pass
-/// over a large table leaves no trace.
+/// over a large table pushes nothing out. Until the cache is first full, an *eager* reader's first miss is enough.
 package final class RowCache: Sendable {
   /// Enough that two threads seldom want the same, and that the old half of one is let go of in little time.
   private static let stripeCount = 64
@@ -56,7 +56,7 @@ package final class RowCache: Sendable {
     /// How often documents of this stripe were written to.
     var writeCount: UInt64 = 0
     /// Parts of the hashes of documents that were missed, each at the place that another part of it tells.
-    var missed = [UInt16](repeating: 0, count: 1024)
+    var missed = [UInt16](repeating: 0, count: 4096)
     var hits: UInt64 = 0
     var misses: UInt64 = 0
   }
@@ -95,9 +95,10 @@ package final class RowCache: Sendable {
     }
 
     /// The newest version of a document, if it is here.
-    package func look(up document: [UInt8]) -> Answer {
+    package func look(up document: [UInt8], isEager: Bool = false) -> Answer {
       guard cache.halfBytes > 0 else { return .unknown(nil) }
-      let answer = cache.look(up: Key(hash: Self.hash(of: document.span), store: number, document: document))
+      let key = Key(hash: Self.hash(of: document.span), store: number, document: document)
+      let answer = cache.look(up: key, isEager: isEager)
       if case .unknown(.some) = answer, !isUsed.load(ordering: .sequentiallyConsistent) {
         isUsed.store(true, ordering: .sequentiallyConsistent)
       }
@@ -152,7 +153,7 @@ package final class RowCache: Sendable {
 
   private func stripe(of key: Key) -> Stripe { stripes[Int(truncatingIfNeeded: key.hash % UInt64(Self.stripeCount))] }
 
-  private func look(up key: Key) -> Answer {
+  private func look(up key: Key, isEager: Bool) -> Answer {
     // What makes room is freed after the lock.
     let (answer, _): (Answer, [Key: NewestVersion]) = stripe(of: key).state.withLock { state in
       if let version = state.young[key] {
@@ -165,7 +166,9 @@ package final class RowCache: Sendable {
         return (.known(version), state.add(version, at: key, halfBytes: halfBytes))
       }
       state.misses += 1
-      return (.unknown(state.isMissedAgain(key.hash) ? Permit(key: key, writeCount: state.writeCount) : nil), [:])
+      let isWanted =
+        isEager && state.old.isEmpty && state.youngBytes < halfBytes / 4 * 3 || state.isMissedAgain(key.hash)
+      return (.unknown(isWanted ? Permit(key: key, writeCount: state.writeCount) : nil), [:])
     }
     return answer
   }
