@@ -83,7 +83,11 @@ package struct TableAnalysis: Sendable {
 
 /// Sampled rows of several tablets, each with the number of rows that it stands for.
 package struct TableSample {
+  /// Beyond one of these it drops half of its rows, so that its memory does not grow with the table.
+  private static let (rowsMax, bytesMax) = (60_000, 32 << 20)
   private var rows: [(row: Row, share: Double)] = []
+  private var byteCount = 0
+  private var total = 0.0
 
   package init() {}
 
@@ -91,13 +95,25 @@ package struct TableSample {
     for var row in batch {
       guard case .float8(let share)? = row.popLast() else { continue }
       rows.append((row, share))
+      byteCount += row.sizeEstimate
+      total += share
     }
+    while rows.count > Self.rowsMax || byteCount > Self.bytesMax && rows.count > 3 { thin() }
+  }
+
+  private mutating func thin() {
+    let share = 2 * rows.reduce(0) { $0 + $1.share } / Double(rows.count)
+    // Multiples of the golden ratio spread evenly, and follow no period that the rows may have.
+    rows = rows.enumerated().filter { number, entry in
+      (Double(number) * 0.618_033_988_75).truncatingRemainder(dividingBy: 1) < entry.share / share
+    }.map { ($1.row, max(share, $1.share)) }
+    byteCount = rows.reduce(0) { $0 + $1.row.sizeEstimate }
   }
 
   /// Rows that all stand for equally many, and how many there are in the table: of a tablet whose rows were sampled more
   /// densely than another's, some are left out.
   package func even() -> (rows: [Row], rowCount: Double) {
-    let rowCount = rows.reduce(0) { $0 + $1.share }.rounded()
+    let rowCount = total.rounded()
     let coarsest = rows.reduce(0) { max($0, $1.share) }
     var (kept, due): ([Row], Double) = ([], 0)
     for (row, share) in rows {

@@ -6,7 +6,9 @@ import Values
 /// How many rows pass until the next one is kept is known before they come, so that they need not be unpacked. The numbers
 /// are the same in each run: equal rows in equal order give an equal sample.
 struct RowSample: Sendable {
-  private let size: Int
+  /// Wide rows make the sample smaller.
+  private static let bytesMax = 8 << 20
+  private var size: Int
   private var rows: [Row] = []
   private var seenCount = 0
   /// The number of the next row to keep, once the sample is full.
@@ -35,7 +37,17 @@ struct RowSample: Sendable {
       rows[place] = row
     }
     seenCount += 1
+    if memoryEstimate > Self.bytesMax, rows.count > 1 { halve() }
     if rows.count == size { jump() }
+  }
+
+  private mutating func halve() {
+    size = rows.count / 2
+    while rows.count > size {
+      rows.swapAt(Int(truncatingIfNeeded: random() >> 1) % rows.count, rows.count - 1)
+      memoryEstimate -= rows.removeLast().sizeEstimate
+    }
+    weight = Double(size) / Double(seenCount)
   }
 
   private mutating func jump() {

@@ -22,14 +22,16 @@ extension SQLSession {
       guard registry.rowsChanged.add(changes, to: table, in: catalog), limits.analyzesByItself else { continue }
       let (dataPlane, loop, changed) = (self.dataPlane, queryLoop, registry.rowsChanged)
       let node = ProcessID.node(of: facts.processID)
-      loop.spawn {
+      loop.spawn { [clock] in
         // A load often comes in several transactions.
         await loop.sleep(nanoseconds: Self.analysisDelayNanoseconds)
         repeat {
           changed.begin(table)
+          let began = clock.monotonicNanoseconds()
           // Where it fails, the next change tries again.
           try? await TableAnalysis(dataPlane: dataPlane, deadline: nil, node: node).run(table)
-          await loop.sleep(nanoseconds: Self.analysisPauseNanoseconds)
+          let took = clock.monotonicNanoseconds() - began
+          await loop.sleep(nanoseconds: max(Self.analysisPauseNanoseconds, 20 * took))
         } while changed.end(table, in: dataPlane.catalog)
       }
     }
@@ -50,6 +52,7 @@ extension SQLSession {
   }
 
   private static var analysisDelayNanoseconds: UInt64 { 2_000_000_000 }
-  /// Between two analyses of a table: one whose rows change all the time costs no more than a scan a minute.
+  /// Between two analyses of a table: one whose rows change all the time costs no more than a scan a minute, and a large one is
+  /// scanned for no more than a twentieth of the time.
   private static var analysisPauseNanoseconds: UInt64 { 60_000_000_000 }
 }
