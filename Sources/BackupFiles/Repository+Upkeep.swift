@@ -72,7 +72,8 @@ extension Repository {
         try soundManifest(name)?.files.map { ($0.name, $0.location) }
         ?? (dataFiles(at: nil)[name] ?? []).map { ($0, nil) }
       try destination(nil).delete("manifests/\(name)")
-      for (file, location) in files { try delete(dataFile: file, at: location) }
+      // The first one leads to the leftovers in other places.
+      for (file, location) in files.reversed() { try delete(dataFile: file, at: location) }
     }
     return expired
   }

@@ -90,7 +90,12 @@ package final class Repository: @unchecked Sendable {
     return files
   }
 
-  package func delete(dataFile name: String, at location: String?) throws {
+  package func deleteDataFiles(of backups: Set<BackupName>, at location: String?) throws {
+    let files = try dataFiles(at: location)
+    for name in backups.sorted().flatMap({ files[$0] ?? [] }) { try delete(dataFile: name, at: location) }
+  }
+
+  func delete(dataFile name: String, at location: String?) throws {
     try destination(location).delete("data/\(name)")
   }
 

@@ -83,6 +83,12 @@ extension BackupService {
     let catalog = try await node.catalog(asNewAs: name.time)
     if order.database != nil { manifest.catalog = try catalog.records(manifest.catalog, where: isWanted) }
     let keys = BackedUpKeys(in: catalog, from: name.since ?? name.time, where: isWanted)
+    if keys.byTablespace.keys.contains(where: { catalog.tablespaces[$0]?.backupDestination != nil }) {
+      // Such a destination may serve other repositories, too. This empty file says which of its leftovers are ours.
+      let repository = repository(order.access)
+      manifest.files.append(
+        try await job.perform { try repository.put([], of: name, part: "mark", at: nil, ranges: [], isWhole: false) })
+    }
     for (number, (id, ranges)) in keys.byTablespace.sorted(by: { $0.key < $1.key }).enumerated() {
       let tablespace = catalog.tablespaces[id]
       let task = ExportTask(
@@ -185,8 +191,7 @@ extension BackupService {
     }
   }
 
-  /// Deletes the data files of backups that have no manifest, and that their node has given up. A tablespace's own destination
-  /// keeps them, since it may also serve other repositories.
+  /// Deletes the data files of backups that have no manifest, and that their node has given up.
   func removeLeftovers(in repository: Repository, _ job: Job) async throws {
     let files = try await job.perform { try repository.dataFiles(at: nil) }
     var left = Set(files.keys).subtracting(try await job.perform { try repository.names().all })
@@ -196,9 +201,16 @@ extension BackupService {
     }
     // One of them may have been finished before its node was asked.
     left.subtract(try await job.perform { try repository.names().all })
-    for file in left.sorted().flatMap({ files[$0] ?? [] }) {
-      try await job.perform { try repository.delete(dataFile: file, at: nil) }
+    if left.isEmpty { return }
+    do {
+      for location in Set(gateway.catalog.tablespaces.values.compactMap(\.backupDestination)).sorted() {
+        try await job.perform { [left] in try repository.deleteDataFiles(of: left, at: location) }
+      }
+    } catch {
+      // This node may not reach that destination. The files here stay, so that a later run finds those there.
+      return logger.warning("an interrupted backup has left files", metadata: ["error": "\(error)"])
     }
+    try await job.perform { [left] in try repository.deleteDataFiles(of: left, at: nil) }
   }
 
   /// - Returns: nil where the node does not answer.

@@ -86,7 +86,16 @@ extension BackupService {
     return RestoreOutcome(
       time: selection.image.time.rawValue, tableCount: adoption.objects.count(where: \.isTable),
       contentBytes: byteCount,
-      warnings: selection.warnings)
+      warnings: selection.warnings + (ids.allSatisfy { $0 == $1 } ? [] : Self.staleObjectIDs(in: adoption.objects)))
+  }
+
+  /// A warning for each column whose values are the ids of objects, as those of `regclass` are.
+  private static func staleObjectIDs(in objects: [TableDescriptor]) -> [String] {
+    objects.filter { $0.isTable && $0.isStored }.flatMap { table in
+      table.columns.filter { !$0.isHidden && ($0.type.kind.element ?? $0.type.kind).namesObject }.map {
+        "column \"\($0.name)\" of \"\(table.name)\" keeps the OIDs that the original's objects have"
+      }
+    }
   }
 
   /// Gives the copies the statistics of their originals.
