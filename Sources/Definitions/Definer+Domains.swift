@@ -92,8 +92,7 @@ extension Definer {
 
   /// A cast in a stored expression has a copy of the domain's rules.
   private func requireNoStoredCast(to domain: TableID, _ catalog: CatalogSnapshot) throws(SQLError) {
-    for object in catalog.sortedObjects
-    where object.recordedObjects.contains(where: { catalog.isDomain($0, over: domain) }) {
+    if let object = catalog.firstCast(to: domain) {
       throw .unsupported(
         "other constraints for a domain that the definition of \(object.shownKind) casts to",
         hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
@@ -101,7 +100,7 @@ extension Definer {
   }
 
   /// Gives the columns of a domain, and of those over it, its rules as they are now.
-  private func spread(
+  func spread(
     _ domain: TableID, _ added: ColumnDomain.Rule?, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let catalog = changes.catalog
@@ -161,6 +160,11 @@ extension Definer {
 }
 
 extension CatalogSnapshot {
+  /// An object with a stored expression that casts to a domain.
+  func firstCast(to domain: TableID) -> TableDescriptor? {
+    sortedObjects.first { $0.recordedObjects.contains { isDomain($0, over: domain) } }
+  }
+
   /// Whether one domain is another, or over it.
   fileprivate func isDomain(_ id: TableID, over other: TableID) -> Bool {
     id == other || (tables[id]?.domain?.base.map { isDomain($0.id, over: other) } ?? false)

@@ -5,66 +5,109 @@ import Schema
 import Syntax
 import Values
 
-/// Defaults, checks, generated columns and indexes hold a copy of the body of a function that they call. When the function changes,
-/// defaults and checks are bound again. As in PostgreSQL, the rows are not checked again.
-extension Definer {
+/// Defaults, checks, generated columns and indexes hold a copy of the body of a function that they call, and of the defaults of its
+/// parameters. When the function changes, defaults and checks are bound again. As in PostgreSQL, the rows are not checked again.
+struct FunctionCopies {
+  private let id: TableID
+  private let hasOtherDefaults: Bool
+  /// The tables, partitions and domains whose copies are to be renewed.
+  private(set) var holders: [TableID] = []
+
   /// - Throws: 0A000 where a copy cannot be renewed. Stored values and index entries would no longer follow from it.
-  func tablesWithCopies(of function: TableDescriptor) throws(SQLError) -> [TableID] {
-    let users = Dependents(of: [function.id], in: catalog)
-    var tables = users.checks.filter { $0.check.expression.hasCopy(of: function.id) }.map(\.table)
-    for (table, column) in users.defaults {
-      if case .expression(let value, _)? = column.defaultValue, value.hasCopy(of: function.id) { tables.append(table) }
+  init(of object: TableDescriptor, becoming new: FunctionDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+    id = object.id
+    let old = object.function ?? new
+    hasOtherDefaults = zip(old.parameters, new.parameters).contains {
+      $0.defaultValue != nil && $0.defaultValue != $1.defaultValue
     }
-    let indexed = users.indexes.compactMap { $0.indexedTable.flatMap { catalog.tables[$0] } }
-    let others = tables.filter { table in
-      !table.isTable || table.checks.contains { table.scope(of: $0) != nil && $0.expression.hasCopy(of: function.id) }
+    let hasOtherValues = hasOtherDefaults || old.body != new.body || old.isStrict != new.isStrict
+    guard
+      hasOtherValues || old.isSecurityDefiner != new.isSecurityDefiner || old.searchPath != new.searchPath
+        || old.traits.settings != new.traits.settings
+    else { return }
+    for user in catalog.tables.values.sorted(by: { $0.id < $1.id }) {
+      let generated = user.columns.flatMap { column -> [TableID] in
+        if case .generated(let value, _)? = column.defaultValue { value.recordedFunctions } else { [] }
+      }
+      let isFixed =
+        (generated + user.indexes.flatMap(\.recordedFunctions)).contains(id) && user.isTable
+        || user.checks.contains { user.scope(of: $0) != nil && isStale($0.expression) }
+        || user.domain?.checks.contains { isStale($0.expression) } == true && catalog.firstCast(to: user.id) != nil
+      if isFixed, hasOtherValues {
+        throw .unsupported(
+          "another body or other defaults for a function that the definition of \(user.shownKind) calls",
+          hint: "Drop the check, index or generated column first, and add it again afterwards.")
+      }
+      let defaults =
+        user.isTable ? user.visibleColumns.map(\.defaultValue) : user.partition?.ownDefaults.map(\.value) ?? []
+      let hasDefault = (defaults + [user.domain?.defaultValue]).contains { staleSQL(of: $0) != nil }
+      if hasDefault || (user.domain?.checks ?? user.checks).contains(where: { isStale($0.expression) }) {
+        holders.append(user.id)
+      }
     }
-    guard let table = (users.columns.map(\.table) + indexed + others).first else {
-      return Set(tables.map(\.id)).sorted()
-    }
-    throw .unsupported(
-      "another body for a function that the definition of \(table.shownKind) calls",
-      hint: "Drop the default, check, index or generated column first, and add it again afterwards.")
   }
 
-  func renewCopies(of function: TableID, in tables: [TableID], _ changes: SchemaChanges) async throws(SQLError) {
-    for id in tables {
-      try await changes.redefine(id) { table throws(SQLError) in
+  private func isStale(_ expression: Expression) -> Bool {
+    guard expression.recordedFunctions.contains(id) else { return false }
+    // The session runs the present body of a function that is called by its id.
+    return hasOtherDefaults
+      || !expression.contains { node in
+        guard case .call(.routine, let operands, _) = node, case .constant(.oid(let called), _)? = operands.first else {
+          return false
+        }
+        return called == id.rawValue
+      }
+  }
+
+  private func staleSQL(of value: DefaultValue?) -> String? {
+    if case .expression(let expression, let sql)? = value, isStale(expression) { sql } else { nil }
+  }
+
+  /// - Parameter context: with the function as it is now.
+  fileprivate func renew(in object: inout TableDescriptor, _ context: BindingContext) throws(SQLError) {
+    if var domain = object.domain {
+      let builder = DomainBuilder(context: context, name: object.name)
+      if let sql = staleSQL(of: domain.defaultValue) {
+        domain.defaultValue = try builder.value(context.syntax(of: sql), of: domain.type)
+      }
+      for (place, check) in domain.checks.enumerated() where isStale(check.expression) {
+        domain.checks[place].expression = try builder.bind(context.syntax(of: check.condition), over: domain.type)
+          .stored
+      }
+      object.domain = domain
+      return
+    }
+    for (position, column) in context.catalog.shape(of: object).columns.enumerated() where !column.isHidden {
+      let isOwn = object.partition?.ownDefaults.contains { $0.column == column.id } ?? true
+      guard isOwn, let sql = staleSQL(of: column.defaultValue) else { continue }
+      let value = try DefaultBuilder(context: context).value(context.syntax(of: sql), for: column)
+      if let place = object.partition?.ownDefaults.firstIndex(where: { $0.column == column.id }) {
+        object.partition?.ownDefaults[place].value = value
+      } else {
+        object.columns[position].defaultValue = value
+      }
+    }
+    for (place, check) in object.checks.enumerated() where isStale(check.expression) && object.scope(of: check) == nil {
+      var binder = try ExpressionBinder(over: object, clause: "check constraints", context)
+      binder.storesRoutines = true
+      let condition = try binder.bindCondition(try context.syntax(of: check.condition))
+      object.checks[place].expression = binder.stored(condition.leftToSession)
+    }
+  }
+}
+
+extension Definer {
+  func renew(_ copies: FunctionCopies, _ changes: SchemaChanges) async throws(SQLError) {
+    for id in copies.holders {
+      try await changes.redefine(id) { object throws(SQLError) in
         var context = bindingContext()
         context.isStored = true
-        do throws(SQLError) { try table.renewCopies(of: function, context) } catch {
+        do throws(SQLError) { try copies.renew(in: &object, context) } catch {
           // A place in the stored SQL is none in the statement.
           throw SQLError(error.state, error.message, hint: error.hint)
         }
       }
+      if changes.catalog.tables[id]?.domain != nil { try await spread(id, nil, changes) }
     }
-  }
-}
-
-extension TableDescriptor {
-  fileprivate mutating func renewCopies(of function: TableID, _ context: BindingContext) throws(SQLError) {
-    for (position, column) in columns.enumerated() where !column.isHidden {
-      guard case .expression(let value, let sql)? = column.defaultValue, value.hasCopy(of: function) else { continue }
-      columns[position].defaultValue = try DefaultBuilder(context: context).value(context.syntax(of: sql), for: column)
-    }
-    for (place, check) in checks.enumerated() where check.expression.hasCopy(of: function) {
-      var binder = try ExpressionBinder(over: self, clause: "check constraints", context)
-      binder.storesRoutines = true
-      let condition = try binder.bindCondition(try context.syntax(of: check.condition))
-      checks[place].expression = binder.stored(condition.leftToSession)
-    }
-  }
-}
-
-extension Expression {
-  /// The session runs any other function by its id.
-  fileprivate func hasCopy(of function: TableID) -> Bool {
-    recordedFunctions.contains(function)
-      && !contains { node in
-        guard case .call(.routine, let operands, _) = node, case .constant(.oid(let id), _)? = operands.first else {
-          return false
-        }
-        return id == function.rawValue
-      }
   }
 }

@@ -38,11 +38,10 @@ extension Definer {
         throw SQLError(
           "42P13", "cannot change return type of existing function", hint: "Use DROP FUNCTION \(known.name) first.")
       }
-      let isChanged = old.body != function.body || old.isStrict != function.isStrict
-      let users = isChanged ? try tablesWithCopies(of: known) : []
-      if !users.isEmpty { changes = try schemaChanges("CREATE FUNCTION", isOneStep: false) }
+      let copies = try FunctionCopies(of: known, becoming: function, in: catalog)
+      if !copies.holders.isEmpty { changes = try schemaChanges("CREATE FUNCTION", isOneStep: false) }
       try await changes.redefine(known.id) { $0.kind = .function(function) }
-      try await renewCopies(of: known.id, in: users, changes)
+      try await renew(copies, changes)
     } catch { throw error.located(in: sourceText) }
   }
 
@@ -51,10 +50,10 @@ extension Definer {
   {
     var changes = try schemaChanges("ALTER FUNCTION")
     guard let found = try function(name), var function = found.function else { return }
-    let users = change.isStrict == !function.isStrict ? try tablesWithCopies(of: found) : []
-    if !users.isEmpty { changes = try schemaChanges("ALTER FUNCTION", isOneStep: false) }
     function.name = change.name ?? function.name
     try apply(change, to: &function)
+    let copies = try FunctionCopies(of: found, becoming: function, in: catalog)
+    if !copies.holders.isEmpty { changes = try schemaChanges("ALTER FUNCTION", isOneStep: false) }
     let schema = try TableBuilder.targetSchema(
       RelationSyntax(schema: change.schema ?? found.schema, name: function.name), bindingContext())
     if let other = catalog.relation(schema: schema, name: function.objectName), other.id != found.id {
@@ -63,7 +62,7 @@ extension Definer {
     try await changes.redefine(found.id) { [function] in
       ($0.schema, $0.name, $0.kind) = (schema, function.objectName, .function(function))
     }
-    try await renewCopies(of: found.id, in: users, changes)
+    try await renew(copies, changes)
   }
 
   private func apply(_ change: FunctionChangeSyntax, to function: inout FunctionDescriptor) throws(SQLError) {

@@ -151,7 +151,7 @@ extension Definer {
     }
     guard syntax.isFilled else { return nil }
     // Nothing can come behind it: the rows may end the transaction.
-    return try await fill(table.name, from: query, stored: view?.dependencies)
+    return try await fill(table.name, from: query, stored: view?.dependencies, before: context.catalog)
   }
 
   private func materializedView(
@@ -168,14 +168,15 @@ extension Definer {
   /// - Parameter stored: what the query depends on, if it is that of a view.
   /// - Returns: how many they are.
   private func fill(
-    _ table: TableName, from query: SelectSyntax, stored: [ViewDefinition.Dependency]?
+    _ table: TableName, from query: SelectSyntax, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot? = nil
   ) async throws(SQLError) -> Int? {
     let insert = InsertSyntax(
       relation: RelationSyntax(schema: table.schema, name: table.name), columns: [], source: query,
       onConflict: nil, returning: [])
     let filling = ParsedScript.Statement(
       syntax: .insert(insert), text: statement.text, parameterCount: statement.parameterCount)
-    guard let count = try await session.runLast(filling, stored: stored)?.split(separator: " ").last else {
+    guard let count = try await session.runLast(filling, stored: stored, before: before)?.split(separator: " ").last
+    else {
       throw SQLError(.internalError, "an INSERT that answers with rows")
     }
     return Int(count)

@@ -44,7 +44,9 @@ package protocol DefiningSession {
   /// Executes the statement's last part, which may commit its transaction.
   /// - Parameter stored: what it depends on, if it has the query of a view.
   /// - Returns: its command tag; nil if it yields rows.
-  func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String?
+  /// - Parameter before: the catalog without the table that it fills, if that is new.
+  func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot?)
+    async throws(SQLError) -> String?
 
   /// For the triggers of the statement.
   func triggerQueue() -> TriggerQueue

@@ -52,14 +52,7 @@ struct DomainBuilder {
   func check(
     _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, of domain: DomainDescriptor
   ) throws(SQLError) -> CheckConstraint {
-    let value = Scope(name: name, columns: [ScopeColumn(name: "value", type: domain.type)])
-    var context = context
-    context.calledFunctions = CalledFunctions()
-    var binder = ExpressionBinder(
-      context: context, scopes: Scopes([value]), parameters: ParameterTypes(count: 0, given: []))
-    binder.clause = "check constraints"
-    binder.rowsAreMany = true
-    let bound = try binder.bindCondition(condition)
+    let (expression, sql) = try bind(condition, over: domain.type)
     let taken = domain.checks.map(\.name)
     if let name = constraint.name, taken.contains(name) {
       throw SQLError(.duplicateObject, "constraint \"\(name)\" for domain \(Deparser.quoted(self.name)) already exists")
@@ -70,7 +63,19 @@ struct DomainBuilder {
       number += 1
       free = "\(name)_check\(number)"
     }
+    return CheckConstraint(name: constraint.name ?? free, expression: expression, sql: "CHECK (\(sql))")
+  }
+
+  func bind(_ condition: ExpressionSyntax, over type: SQLType) throws(SQLError) -> (stored: Expression, sql: String) {
+    let value = Scope(name: name, columns: [ScopeColumn(name: "value", type: type)])
+    var context = context
+    context.calledFunctions = CalledFunctions()
+    var binder = ExpressionBinder(
+      context: context, scopes: Scopes([value]), parameters: ParameterTypes(count: 0, given: []))
+    binder.clause = "check constraints"
+    binder.rowsAreMany = true
+    let bound = try binder.bindCondition(condition)
     let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
-    return CheckConstraint(name: constraint.name ?? free, expression: binder.stored(bound), sql: "CHECK (\(sql))")
+    return (binder.stored(bound), sql)
   }
 }

@@ -37,13 +37,16 @@ struct FunctionBuilder {
         throw SQLError("42P13", "parameter name \"\(made.name)\" used more than once")
       }
       if let value = parameter.defaultValue {
-        var binder = ExpressionBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
+        var noting = context
+        noting.calledFunctions = CalledFunctions()
+        var binder = ExpressionBinder(context: noting, parameters: ParameterTypes(count: 0, given: []))
         (binder.clause, binder.storesRoutines) = ("DEFAULT expressions", true)
         var bound = try binder.bindUnsettled(value)
         if !type.kind.isPolymorphic { bound = try binder.coerce(bound, to: type, .assignment, at: value.location) }
         let deparser = Deparser(columns: [])
         made.defaultValue =
-          bound.isConstant ? deparser.text(bound) : binder.storedText(of: value, boundAs: bound, by: deparser)
+          bound.isConstant && noting.calledFunctions?.all == []
+          ? deparser.text(bound) : binder.storedText(of: value, boundAs: bound, by: deparser)
       } else if inputs.last?.defaultValue != nil {
         throw SQLError("42P13", "input parameters after one with a default value must also have defaults")
       }

@@ -112,19 +112,16 @@ extension Executor {
   ) async throws(SQLError) -> WriteOutcome {
     if let triggeredWriter { return try await triggeredWriter.write(resolution, plan) }
     let table = plan.table
-    func returning(after action: ConflictAction) -> [Expression]? {
+    func returning(isUpdate: Bool) -> [Expression]? {
       var parameters = evaluation.parameters
-      if let mark = plan.updateMark {
-        parameters[mark] = if case .update = action { .bool(true) } else { .bool(false) }
-      }
+      if let mark = plan.updateMark { parameters[mark] = .bool(isUpdate) }
       return plan.returning?.map { $0.foldConstants(evaluation.with(parameters: parameters)) }
     }
     // The rows are there and locked: each is replaced as a whole.
     let replacement = table.columns.indices.filter { !table.keyPositions.contains($0) }.map {
       Assignment(column: $0, value: .column(table.columns.count + $0, table.columns[$0].type))
     }
-    var outcome = WriteOutcome(affectedCount: 0, returned: [])
-    var returned: [(position: Int, row: Row)] = []
+    var parts: [(positions: [Int], mutation: Mutation, isUpdate: Bool)] = []
     var staying: [(position: Int, row: Row)] = []
     for (position, row) in resolution.updated {
       let key = try table.documentKey(for: resolution.replaced[position] ?? row)
@@ -133,26 +130,24 @@ extension Executor {
         continue
       }
       let values = row.indices.map { Assignment(column: $0, value: .constant(row[$0], table.columns[$0].type)) }
-      let move = TableMutation(
-        table: table.id, schemaVersion: table.version, mutation: .update(.points([key]), filter: nil, values),
-        returning: returning(after: plan.onConflict))
-      let result = try await transaction.mutate(move, deadline: deadline)
-      outcome.affectedCount += result.affectedCount
-      returned += result.returned.map { (position, $0) }
+      parts.append(([position], .update(.points([key]), filter: nil, values), true))
     }
-    let parts: [(rows: [(position: Int, row: Row)], onConflict: ConflictAction)] = [
-      (staying, .update(replacement, filter: nil)), (resolution.inserted, .fail),
-    ].filter { !$0.rows.isEmpty }
+    for (rows, isUpdate) in [(staying, true), (resolution.inserted, false)] where !rows.isEmpty {
+      let onConflict: ConflictAction = isUpdate ? .update(replacement, filter: nil) : .fail
+      parts.append((rows.map(\.position), .insert(rows: rows.map(\.row), onConflict: onConflict), isUpdate))
+    }
+    // Foreign keys act when all rows are written.
     let results = try await transaction.mutate(
       together: parts.map { part in
         TableMutation(
-          table: table.id, schemaVersion: table.version,
-          mutation: .insert(rows: part.rows.map(\.row), onConflict: part.onConflict),
-          returning: returning(after: part.onConflict))
+          table: table.id, schemaVersion: table.version, mutation: part.mutation,
+          returning: returning(isUpdate: part.isUpdate))
       }, deadline: deadline)
+    var outcome = WriteOutcome(affectedCount: 0, returned: [])
+    var returned: [(position: Int, row: Row)] = []
     for (part, result) in zip(parts, results) {
       outcome.affectedCount += result.affectedCount
-      returned += zip(part.rows, result.returned).map { ($0.position, $1) }
+      returned += zip(part.positions, result.returned).map { ($0, $1) }
     }
     outcome.returned = returned.sorted { $0.position < $1.position }.map(\.row)
     return outcome

@@ -76,6 +76,9 @@ extension Executor {
   /// Carries out what a plan of a change has come to.
   package func send(_ write: LeaderWrite, of plan: WritePlan) async throws(SQLError) -> WriteOutcome {
     guard case .change(let mutation) = write.action else { throw SQLError(.internalError, "a lock that changes rows") }
+    if case .insert(let rows, let onConflict) = mutation.mutation, onConflict.needsCatalog, let own = plan.insertPlan {
+      return try await insert(rows, own, onConflict)
+    }
     if write.lookup == nil { return WriteOutcome(try await mutate(mutation)) }
     if let result = try await runAtLeader(write, of: plan) { return WriteOutcome(result) }
     guard case .insert(let rows, let onConflict) = mutation.mutation, let insertPlan = plan.insertPlan else {

@@ -86,7 +86,8 @@ package final class LeaderProgram: LeaderPlan {
         return node.type.ownObject != nil || kind.isObjectName
       }
     }
-    return needsNames ? nil : EncodedPlan(bytes: tree.encoded(), readsSession: !stable.isEmpty)
+    return needsNames || stable.contains(where: \.storedNeedsCatalog)
+      ? nil : EncodedPlan(bytes: tree.encoded(), readsSession: !stable.isEmpty)
   }
 
   /// Whether the snapshot of a transaction is too old for the plan.

@@ -61,7 +61,9 @@ package struct TableAnalysis: Sendable {
 
   private func sample(_ table: TableDescriptor) async throws(SQLError) -> TableStatistics {
     let positions = table.columns.indices.filter { table.columns[$0].isAnalyzed }
-    let projection = positions.map { Expression.column($0, table.columns[$0].type) }
+    let projection = (positions + (table.partitionPosition.map { [$0] } ?? [])).map {
+      Expression.column($0, table.columns[$0].type)
+    }
     let rows = try await dataPlane.read(
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
@@ -71,6 +73,10 @@ package struct TableAnalysis: Sendable {
     while let batch = try await rows.next() { sample.add(batch) }
     let (kept, rowCount) = sample.even()
     var statistics = TableStatistics(storage: table.storage, rowCount: rowCount, columns: [:])
+    if table.partitioning != nil {
+      let numbers = dataPlane.catalog.partitions(of: table).filter { !$0.isDivided }.compactMap(\.partition?.number)
+      statistics.setRowCounts(ofPartitions: sample.rowCounts(of: numbers))
+    }
     for (place, position) in positions.enumerated() {
       try await Pace.breathe()
       statistics.columns[table.columns[position].id] = ColumnStatistics(
@@ -108,6 +114,13 @@ package struct TableSample {
       (Double(number) * 0.618_033_988_75).truncatingRemainder(dividingBy: 1) < entry.share / share
     }.map { ($1.row, max(share, $1.share)) }
     byteCount = rows.reduce(0) { $0 + $1.row.sizeEstimate }
+  }
+
+  /// How many rows have each of these numbers in the last column.
+  func rowCounts(of numbers: [Int16]) -> [Int16: Double] {
+    var counts = Dictionary(numbers.map { ($0, 0.0) }, uniquingKeysWith: +)
+    for (row, share) in rows { if case .int2(let number)? = row.last { counts[number]? += share } }
+    return counts
   }
 
   /// Rows that all stand for equally many, and how many there are in the table: of a tablet whose rows were sampled more

@@ -19,6 +19,8 @@ package final class CatalogSnapshot: Sendable {
   package let statistics: [TableID: TableStatistics]
   /// No later snapshot knows more than this catalog.
   package let lastRetired: HybridTime
+  /// In the view of a transaction: the tables and partitions that lack rows, as these were attached after its snapshot.
+  package let incomplete: Set<TableID>
   package let drawn: DrawnIDs
   /// Of this node's replica: they need not be equal on all nodes.
   package let revisions: Revisions
@@ -63,8 +65,9 @@ package final class CatalogSnapshot: Sendable {
     nodes: [NodeID: NodeDescriptor], tablespaces: [TableID: TablespaceDescriptor] = [:],
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
     drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true,
-    clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions()
+    clusterVersion: UInt32 = ClusterVersion.initial, revisions: Revisions = Revisions(), incomplete: Set<TableID> = []
   ) {
+    self.incomplete = incomplete
     self.revisions = revisions
     self.isBalancing = isBalancing
     self.clusterVersion = clusterVersion

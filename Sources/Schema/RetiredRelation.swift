@@ -91,7 +91,8 @@ extension CatalogSnapshot {
   /// The catalog as a snapshot of that time sees it: with the relations that were dropped, emptied or rewritten since, as they
   /// were. Other changes of the catalog count for all snapshots.
   /// - Parameter isReadOnly: only then does a table have its lost partitions. A writer could refer to their keys in its indexes.
-  package func asOf(_ time: HybridTime, isReadOnly: Bool) -> CatalogSnapshot {
+  /// - Parameter isPast: whether its reader has asked for that time, and so for tables without the partitions that came later.
+  package func asOf(_ time: HybridTime, isReadOnly: Bool, isPast: Bool) -> CatalogSnapshot {
     var earlier: [TableID: RetiredRelation] = [:]
     for retired in retired.values where retired.until > time && (isReadOnly || !retired.isForLostPartitions) {
       let id = retired.relation.id
@@ -118,11 +119,33 @@ extension CatalogSnapshot {
     }
     return CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: nodes, tablespaces: tablespaces, pending: pending,
-      retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)
+      retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion,
+      incomplete: isPast ? [] : parents(ofAttached: objects, at: time))
   }
 }
 
 extension CatalogSnapshot {
+  /// The tables and partitions that have got rows by `ATTACH` which a snapshot of that time sees elsewhere.
+  package func parentsOfAttached(since time: HybridTime) -> Set<TableID> {
+    guard lastRetired > time else { return [] }
+    return parents(
+      ofAttached: retired.values.filter { $0.until > time }.flatMap { [$0.relation] + $0.partitions }, at: time)
+  }
+
+  /// - Parameter former: states of objects that ended after that time.
+  fileprivate func parents(ofAttached former: [TableDescriptor], at time: HybridTime) -> Set<TableID> {
+    var parents: Set<TableID> = []
+    for old in former where old.readableFrom <= time {
+      guard var partition = tables[old.id]?.partition, partition.table != old.partition?.table else { continue }
+      parents.insert(partition.table)
+      while let id = partition.parent, let above = tables[id]?.partition {
+        parents.insert(id)
+        partition = above
+      }
+    }
+    return parents
+  }
+
   fileprivate func lastState(of object: TableDescriptor) -> TableDescriptor? {
     let states = retired.values.compactMap { retired in
       ([retired.relation] + retired.partitions).first { $0.hasColumnIDs(of: object) }.map {

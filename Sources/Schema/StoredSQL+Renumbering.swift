@@ -1,4 +1,6 @@
 import Coding
+import Keys
+import Synchronization
 import Values
 
 extension ByteReader {
@@ -10,6 +12,17 @@ extension ByteReader {
 }
 
 extension Renumbering {
+  /// The objects that stored SQL names.
+  static func ids(in sql: String) -> [TableID] {
+    let found = Mutex<[TableID]>([])
+    let noting = Renumbering { oid in
+      found.withLock { $0.append(TableID(oid)) }
+      return oid
+    }
+    _ = noting.applied(to: sql)
+    return found.withLock { $0 }
+  }
+
   /// Stored SQL with the new ids: in marks such as `"#16384"`, and in constants such as `'16384'::regclass`. Other strings are
   /// users' text.
   func applied(to sql: String) -> String {

@@ -21,17 +21,36 @@ package struct TableStatistics: Sendable {
 }
 
 extension TableStatistics {
-  package var hasValues: Bool { columns.values.contains { !$0.common.isEmpty || !$0.bounds.isEmpty } }
+  /// No column has this id. Its entry lists the numbers of the partitions as common values.
+  private static let partitionsID: UInt16 = 0
+
+  /// - Parameter counts: by the numbers of all partitions that are not divided again.
+  package mutating func setRowCounts(ofPartitions counts: [Int16: Double]) {
+    columns[Self.partitionsID] = ColumnStatistics(
+      type: Partitioning.columnType.kind, nullFraction: 0, averageWidth: 2, distinctCount: 0,
+      common: counts.sorted { $0.key < $1.key }.map {
+        .init(value: .int2($0.key), fraction: $0.value / max(1, rowCount))
+      },
+      bounds: [])
+  }
+
+  fileprivate func rowCount(ofPartition number: Int16) -> Double? {
+    let own = columns[Self.partitionsID]?.common.first { if case .int2(number) = $0.value { true } else { false } }
+    return own.map { ($0.fraction * rowCount).rounded() }
+  }
+
+  package var hasValues: Bool {
+    columns.contains { $0.key != Self.partitionsID && (!$0.value.common.isEmpty || !$0.value.bounds.isEmpty) }
+  }
 
   /// Counts and widths alone.
   package var withoutValues: TableStatistics {
-    TableStatistics(
-      storage: storage, rowCount: rowCount,
-      columns: columns.mapValues { column in
-        var column = column
-        (column.common, column.bounds) = ([], [])
-        return column
-      })
+    var bare = TableStatistics(storage: storage, rowCount: rowCount, columns: columns)
+    for id in columns.keys where id != Self.partitionsID {
+      bare.columns[id]?.common = []
+      bare.columns[id]?.bounds = []
+    }
+    return bare
   }
 }
 
@@ -90,6 +109,15 @@ extension CatalogSnapshot {
     guard var found = statistics[table.id], found.storage == table.storage else { return nil }
     if let columns = found.local.columns { found.columns = columns }
     return found
+  }
+
+  /// What ANALYZE of its table found in a partition; nil where that was before the partition was made or emptied.
+  package func rowCount(ofPartition object: TableDescriptor) -> Double? {
+    guard let table = object.partition.flatMap({ tables[$0.table] }), let found = statistics(of: table) else {
+      return nil
+    }
+    let counts = leaves(of: object).compactMap { $0.partition.flatMap { found.rowCount(ofPartition: $0.number) } }
+    return counts.isEmpty ? nil : counts.reduce(0, +)
   }
 }
 

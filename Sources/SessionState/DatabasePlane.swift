@@ -67,7 +67,8 @@ package struct DatabaseName: Hashable, Sendable {
     return CatalogSnapshot(
       version: catalog.version, tables: tables, tablets: catalog.tablets, nodes: catalog.nodes,
       tablespaces: catalog.tablespaces, pending: catalog.pending, retired: catalog.retired, drawn: catalog.drawn,
-      statistics: catalog.statistics, clusterVersion: catalog.clusterVersion, revisions: catalog.revisions)
+      statistics: catalog.statistics, clusterVersion: catalog.clusterVersion, revisions: catalog.revisions,
+      incomplete: catalog.incomplete)
   }
 
   /// An error in which names are as the database's users know them.

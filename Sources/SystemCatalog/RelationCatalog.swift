@@ -119,6 +119,7 @@ enum RelationCatalog {
               method: 2, type: type, file: oid, tablespace: object.tablespace,
               hasIndex: shown.hasUserKey || !shown.indexes.isEmpty, checkCount: shown.checks.count,
               hasForeignKeys: catalog.hasTriggers(shown) || !catalog.referencing(table.id).isEmpty,
+              rowCount: catalog.rowCount(ofPartition: object) ?? -1,
               partitionBound: partition.shownBound(key.map(\.expression.type))))
         addIndexes()
       case .schema, .enumeration, .domain, .function, .shared: break

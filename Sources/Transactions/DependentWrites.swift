@@ -83,14 +83,14 @@ package struct DependentWrites: Sendable {
     return written.result
   }
 
-  /// Mutations of one table without a change of its keys, and then what follows from all of them.
+  /// Mutations of one table, and then what follows from all of them.
   package func mutate(
     together parts: [TableMutation], of table: TableDescriptor
   ) async throws(SQLError) -> [MutationResult] {
     var results: [MutationResult] = []
     var (changes, earlier): ([RowChange], [ReferenceAction]) = ([], [])
     for part in parts {
-      let written = try await writeInPlace(part, of: table)
+      let written = try await write(part, of: table)
       results.append(written.result)
       changes += written.changes
       earlier += written.actions

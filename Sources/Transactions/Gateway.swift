@@ -1,4 +1,5 @@
 import Catalog
+import Expressions
 import Histograms
 import Keys
 import Logging
@@ -99,6 +100,10 @@ package final class Gateway: DataPlane, Sendable {
   package func read(_ read: TableRead, deadline: Deadline?) async throws(SQLError) -> any RowBatches {
     let catalog = self.catalog
     let table = try table(read.table, version: read.schemaVersion, in: catalog)
+    if read.pipeline.needsCatalog {
+      let rows = try await self.read(read.forTablets(of: table), deadline: deadline)
+      return try GatewayPipeline(read.pipeline, over: rows, EvaluationContext(folded: router.runtime))
+    }
     let shares =
       if case .points(let keys) = read.selection, keys.count == 1, let tablet = catalog.tablet(of: keys[0]) {
         [(tablet: tablet, selection: read.selection)]

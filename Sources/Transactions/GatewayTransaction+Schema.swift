@@ -18,7 +18,10 @@ extension GatewayTransaction {
       // A statement relies on its own changes until its next request tells it that they are lost.
       if let view = state.view, state.phase == .active, !state.fenced.isEmpty, !hasChanges(in: newest) { return view }
       let isReadOnly = options.isReadOnly || options.readTime != nil
-      let view = if let time { newest.asOf(time, isReadOnly: isReadOnly) } else { newest.view(of: id) }
+      let view =
+        if let time { newest.asOf(time, isReadOnly: isReadOnly, isPast: options.readTime != nil) } else {
+          newest.view(of: id)
+        }
       state.view = view
       return view
     }
@@ -228,7 +231,17 @@ extension GatewayTransaction {
     {
       throw Self.tooNew(table)
     }
+    if options.isolation > .readCommitted, gateway.catalog.isPartitioned(table) { try requireAttachedRows(of: table) }
     return table
+  }
+
+  /// - Throws: 40001 where the transaction sees a partition in today's table whose rows came there after its snapshot.
+  private func requireAttachedRows(of relation: TableDescriptor) throws(SQLError) {
+    let newest = gateway.catalog
+    guard let snapshot = state.withLock({ catalogTime($0, newest) == nil ? $0.snapshot : nil }),
+      newest.parentsOfAttached(since: snapshot).contains(relation.indexedTable ?? relation.id)
+    else { return }
+    throw Self.tooNew(relation)
   }
 
   /// - Throws: also 40001 where the read needs a column that was filled after the snapshot.

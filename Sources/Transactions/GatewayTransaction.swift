@@ -207,6 +207,9 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
     let table = try table(of: read)
+    if read.pipeline.needsCatalog {
+      return try await readThroughGateway(read, of: table, locking: locking, deadline: deadline)
+    }
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     if let locking { return try await lock(read, locking, table, shares, deadline: deadline) }
     try requireAtHome(shares.lazy.map(\.tablet), of: table)
@@ -301,6 +304,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     try requireActive()
     try await gateway.awaitWritable(mutation.table, for: self, deadline: deadline)
     let table = try table(of: mutation)
+    if mutation.needsCatalog { return try await mutateThroughGateway(mutation, of: table, deadline: deadline) }
     state.withLock { $0.note(writing: table) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {
@@ -400,7 +404,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
 }
 
 /// Rows that are all there.
-private final class ListedBatches: RowBatches {
+final class ListedBatches: RowBatches {
   private let rows: Mutex<[Row]>
   init(_ rows: [Row]) { self.rows = Mutex(rows) }
   func next() async throws(SQLError) -> [Row]? {

@@ -18,7 +18,7 @@ struct WriteRoute {
     switch write.action {
     case .change(var mutation):
       guard let dependents = box.dependents(of: mutation.table, version: mutation.schemaVersion, in: catalog),
-        let related = dependents.relations(reachedBy: mutation.mutation), !mutation.movesRows,
+        let related = dependents.relations(reachedBy: mutation.mutation), !mutation.movesRows, !mutation.needsCatalog,
         related.isEmpty || !mutation.wantsChanges
       else { return nil }
       if case .arbiters(let indexes, let hasPrimaryKey)? = write.lookup,
@@ -34,16 +34,20 @@ struct WriteRoute {
       if !related.isEmpty { mutation.wantsChanges = true }
       (self.dependents, self.related, payload) = (dependents, related, .rows(mutation))
     case .lock(let read, let locking):
-      guard let dependents = box.dependents(of: read.table, version: read.schemaVersion, in: catalog) else {
-        return nil
-      }
+      guard !read.pipeline.needsCatalog,
+        let dependents = box.dependents(of: read.table, version: read.schemaVersion, in: catalog)
+      else { return nil }
       (self.dependents, related, payload) = (dependents, [], .lock(read, locking))
     }
     whole = MutateRequest.Whole(catalogVersion: catalog.version, lookup: write.lookup)
     guard let tablet = dependents.tablet ?? (write.lookup == nil ? payload.tablet(in: catalog, dependents.table) : nil),
       related.allSatisfy({ $0.tablet == tablet })
     else { return nil }
-    if case .rows(let entries)? = write.lookup, entries.selection.tablet(in: catalog) != tablet { return nil }
+    if case .rows(let entries)? = write.lookup,
+      entries.selection.tablet(in: catalog) != tablet || entries.pipeline.needsCatalog
+    {
+      return nil
+    }
     self.tablet = tablet
   }
 

@@ -1,4 +1,5 @@
 import Catalog
+import Expressions
 import Keys
 import Schema
 import Values
@@ -37,7 +38,8 @@ extension Sample {
       "extension": object(.installedExtension("hstore")), "partition with an order": object(.partition(ordered)),
       "table with a trigger": withTrigger, "table with a policy": withPolicy(view),
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
-      "table with a key of expressions": withKeyExpression,
+      "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
+      "table that sets some columns of a key": withColumnsSetOnDelete,
     ]
     return objects.map { ($0, .table($1)) }
   }
@@ -50,6 +52,23 @@ extension Sample {
     var key = ForeignKey(
       name: "k", columns: [0], referencedTable: TableID(61), referencedColumns: [1], referencedIndex: nil)
     key.referencedPartition = ReferencedPartition(id: TableID(63), number: 2)
+    table.foreignKeys = [key]
+    return table
+  }
+
+  private static var withFixedSettings: TableDescriptor {
+    var table = Example.table([.timestampTZ, .text])
+    let text = Expression.cast(.column(0, .timestampTZ), to: .text, isExplicit: true).promisedImmutable
+    let settings = FormatSettings(dateStyle: .german, fieldOrder: .dayMonthYear, extraFloatDigits: 3)
+    table.columns[1].defaultValue = text.fixing(settings).map { .generated($0, sql: "f(c0)") }
+    return table
+  }
+
+  private static var withColumnsSetOnDelete: TableDescriptor {
+    var key = ForeignKey(
+      name: "k", columns: [0, 1], referencedTable: TableID(61), referencedColumns: [0, 1], referencedIndex: nil)
+    (key.onDelete, key.columnsSetOnDelete) = (.setNull, [1])
+    var table = Example.table([.int4, .int4])
     table.foreignKeys = [key]
     return table
   }

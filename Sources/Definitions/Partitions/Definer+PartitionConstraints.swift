@@ -134,7 +134,7 @@ extension Definer {
     _ check: CheckConstraint, to object: TableDescriptor, _ changes: SchemaChanges
   ) async throws(SQLError) -> CheckConstraint {
     let table = try changes.table(of: object)
-    guard !check.expression.callsRoutine else {
+    guard !check.expression.needsSession else {
       throw .unsupported(
         "a check of a single partition that calls such a function", hint: "Give it to the table \"\(table.name)\".")
     }

@@ -204,7 +204,10 @@ struct TriggeredWriter: Sendable {
     var own = mutation(change.new == nil ? .delete(key, filter: nil) : .update(key, filter: nil, assignments), table)
     own.wantsChanges = true
     let stored = try await send(own, write).changes.first?.old
-    guard let stored, zip(stored, old).allSatisfy({ $0.isIdentical(to: $1) }) else {
+    // The action of a key to the table itself may have followed an earlier row of the statement.
+    let followers = table.foreignKeys.filter { $0.referencedTable == table.id && $0.onUpdate != .noAction }
+      .flatMap(\.columns)
+    guard let stored, old.indices.allSatisfy({ stored[$0].isIdentical(to: old[$0]) || followers.contains($0) }) else {
       // The action of a foreign key may have deleted it.
       if stored == nil, table.foreignKeys.contains(where: { $0.onDelete == .cascade }), change.new == nil { return nil }
       throw SQLError(

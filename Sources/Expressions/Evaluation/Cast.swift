@@ -134,8 +134,7 @@ struct Cast: Sendable {
     default:
       if from.kind.isObjectName, !from.kind.isSearchName, context.settings.names == nil {
         throw SQLError(
-          .featureNotSupported, "names of type \(from.kind.sqlName) are not known where the table's rows are",
-          hint: "Read the rows in a subquery with OFFSET 0, and convert its result.")
+          .featureNotSupported, "names of type \(from.kind.sqlName) are not known where the table's rows are")
       }
       return .text(TextFormat.text(datum, as: from, settings: context.settings))
     }

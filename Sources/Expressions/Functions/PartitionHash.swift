@@ -3,11 +3,8 @@ import Values
 /// The hash by which PostgreSQL assigns rows to partitions, so that a dump of either system restores into the other.
 ///
 /// Each value is hashed with Bob Jenkins' lookup3 under a fixed seed. NULL adds nothing.
-struct PartitionHash {
-  private static let seed: (high: UInt32, low: UInt32) = (0x7A5B_2236, 0x7996_DCFD)
-  private var a: UInt32
-  private var b: UInt32
-  private var c: UInt32
+enum PartitionHash {
+  private static let seed: UInt64 = 0x7A5B_2236_7996_DCFD
 
   /// - Parameter arguments: the modulus, the remainder, and the values of the partition key.
   static func isInPartition(_ arguments: [Datum]) throws(SQLError) -> Datum {
@@ -22,19 +19,18 @@ struct PartitionHash {
   }
 
   private static func hash(of value: Datum) throws(SQLError) -> UInt64 {
-    let whole = UInt64(seed.high) << 32 | UInt64(seed.low)
     switch value {
     case .float4(let number): return try hash(of: .float8(Double(number)))
     case .float8(let number):
-      if number == 0 { return whole }
+      if number == 0 { return seed }
       let bits = number.isNaN ? Double.nan.bitPattern : number.bitPattern
-      return hash((0..<8).map { UInt8(truncatingIfNeeded: bits >> (8 * $0)) })
+      return Lookup3.hash((0..<8).map { UInt8(truncatingIfNeeded: bits >> (8 * $0)) }, seed: seed)
     case .numeric:
-      guard let (digits, weight) = digits(of: TextFormat.text(value, as: .numeric)) else { return whole }
-      if digits.isEmpty { return whole - 1 }
+      guard let (digits, weight) = digits(of: TextFormat.text(value, as: .numeric)) else { return seed }
+      if digits.isEmpty { return seed - 1 }
       let bytes: [UInt8] = digits.flatMap { [UInt8(truncatingIfNeeded: $0), UInt8($0 >> 8)] }
-      return hash(bytes) ^ UInt64(truncatingIfNeeded: weight)
-    default: return hash(try bytes(of: value))
+      return Lookup3.hash(bytes, seed: seed) ^ UInt64(truncatingIfNeeded: weight)
+    default: return Lookup3.hash(try bytes(of: value), seed: seed)
     }
   }
 
@@ -75,37 +71,4 @@ struct PartitionHash {
     default: throw SQLError(.featureNotSupported, "a partition by the hash of this type is not supported")
     }
   }
-
-  private static func hash(_ bytes: [UInt8]) -> UInt64 {
-    func word(at start: Int) -> UInt32 {
-      bytes.dropFirst(start).prefix(4).reversed().reduce(0) { $0 << 8 | UInt32($1) }
-    }
-    let initial = 0x9E37_79B9 &+ UInt32(truncatingIfNeeded: bytes.count) &+ 3_923_095
-    var state = PartitionHash(a: initial &+ seed.high, b: initial &+ seed.low, c: initial)
-    state.mix()
-    let tail = bytes.count - bytes.count % 12
-    for start in stride(from: 0, to: tail, by: 12) {
-      state.add(word(at: start), word(at: start + 4), word(at: start + 8))
-      state.mix()
-    }
-    state.add(word(at: tail), word(at: tail + 4), word(at: tail + 8) << 8)
-    state.finish()
-    return UInt64(state.b) << 32 | UInt64(state.c)
-  }
-
-  private mutating func add(_ x: UInt32, _ y: UInt32, _ z: UInt32) { (a, b, c) = (a &+ x, b &+ y, c &+ z) }
-
-  /// Each round changes two of the words, and the three change places.
-  private mutating func mix() {
-    for distance in [4, 6, 8, 16, 19, 4] { (a, b, c) = (b, c &+ b, (a &- c) ^ c.rotated(by: distance)) }
-  }
-
-  private mutating func finish() {
-    c = (c ^ b) &- b.rotated(by: 14)
-    for distance in [11, 25, 16, 4, 14, 24] { (a, b, c) = (b, c, (a ^ c) &- c.rotated(by: distance)) }
-  }
-}
-
-extension UInt32 {
-  fileprivate func rotated(by distance: Int) -> UInt32 { self << distance | self >> (32 - distance) }
 }

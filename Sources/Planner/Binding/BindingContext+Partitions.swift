@@ -55,6 +55,16 @@ extension BindingContext {
     throw .unsupported("ONLY for the partitioned table \"\(relation.name)\"", at: relation.location)
   }
 
+  /// - Throws: 40001 for a table or partition that has got rows by `ATTACH` since the transaction's snapshot.
+  func requireAttachedRows(of relation: RelationSyntax) throws(SQLError) {
+    guard !catalog.incomplete.isEmpty, !isInPartition, let object = object(relation),
+      catalog.incomplete.contains(object.id)
+    else { return }
+    throw SQLError(
+      .serializationFailure, "a partition of \"\(object.name)\" is newer than the snapshot of the transaction",
+      hint: "Run the transaction again.")
+  }
+
   /// Puts the partitioned table in the place of a partition that a statement writes to, under the partition's name.
   package func replacePartition(_ relation: inout RelationSyntax) -> TableDescriptor? {
     guard let found = object(relation), let partition = found.partition, let table = catalog.tables[partition.table]
@@ -67,6 +77,12 @@ extension BindingContext {
 }
 
 extension StatementBinder {
+  /// The partition that a change names, or that is below its views. Its table takes the place of its name.
+  func partition(writtenAs relation: inout RelationSyntax) throws(SQLError) -> TableDescriptor? {
+    try context.requireAttachedRows(of: relation)
+    return written.partition ?? context.replacePartition(&relation)
+  }
+
   /// What the stars of RETURNING stand for, with the columns of a partition in its own order.
   func inWrittenOrder(_ items: [TargetSyntax], of table: TableDescriptor?, _ scopes: Scopes) -> [TargetSyntax] {
     guard let table, writtenPartition?.partition?.columnOrder.isEmpty == false,

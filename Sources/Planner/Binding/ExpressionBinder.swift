@@ -28,6 +28,10 @@ package struct BindingContext: Sendable {
   package var isStored = false
   /// What such SQL has seen of its relations.
   var storedDependencies: [ViewDefinition.Dependency] = []
+  /// Whether it binds the query that stands for a partition.
+  var isInPartition = false
+  /// For the query of `CREATE TABLE AS`: the catalog without the new table.
+  package var catalogBeforeTable: CatalogSnapshot?
   /// Names that stand for parameters, in a function whose statements the session runs.
   package var arguments: RoutineVariables?
   /// `session_replication_role = replica`.

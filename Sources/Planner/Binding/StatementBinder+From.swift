@@ -113,6 +113,7 @@ extension StatementBinder {
       return (.common(table), scope)
     }
     try context.requireRows(of: relation)
+    if !isTarget { try context.requireAttachedRows(of: relation) }
     switch try context.relation(relation) {
     case .table(let table):
       if case .materializedView(_, isPopulated: false) = table.kind, !context.isForDefinition {
@@ -141,7 +142,14 @@ extension StatementBinder {
       // A partition may have policies.
       let rows = try visibleRows(.subquery(plan), of: view, named: scope.name, isTarget: false)
       return (rows, try context.entry(context.authorized(reading: scope, of: view), for: relation, view.id))
-    case .view(let view):
+    case .view(var view):
+      if let before = context.catalogBeforeTable {
+        view.rows = { [rows = view.rows] input in
+          var input = input
+          input.catalog = before
+          return await rows(input)
+        }
+      }
       let columns = view.columns.enumerated().map { index, column in
         ScopeColumn(
           name: column.name, type: column.type, isHidden: index >= view.columns.count - view.hiddenCount,
@@ -162,6 +170,7 @@ extension StatementBinder {
     (context.commonTables, context.names, context.arguments, outer) = ([:], nil, nil, [])
     context.beginStored(definition.dependencies)
     context.enter(view: view)
+    context.isInPartition = view.partition != nil
     defer { (context, outer) = around }
     do throws(SQLError) {
       isForView = true

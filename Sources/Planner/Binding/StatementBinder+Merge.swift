@@ -10,7 +10,8 @@ import Values
 /// Each clause then is an INSERT, UPDATE or DELETE of its rows.
 extension StatementBinder {
   /// - Returns: a query with a row for each one that was changed.
-  mutating func bindMerge(_ syntax: MergeSyntax) throws(SQLError) -> SelectPlan {
+  mutating func bindMerge(_ given: MergeSyntax) throws(SQLError) -> SelectPlan {
+    var syntax = given
     if let with = syntax.with { try bindWith(with) }
     let object = context.object(syntax.relation)
     if let object, object.view != nil {
@@ -21,6 +22,10 @@ extension StatementBinder {
     for action in syntax.clauses.compactMap(\.action) { context.authorize(change: action) }
     context.roles.target = object?.id
     written = WrittenRelation()
+    let partition = try partition(writtenAs: &syntax.relation)
+    syntax.join.left = .relation(syntax.relation)
+    (written.partition, writtenPartition, updatedPartition) = (partition, partition, partition)
+    defer { (written.partition, writtenPartition, updatedPartition) = (nil, nil, nil) }
     let table = try self.table(syntax.relation)
     if changes.contains(where: { $0.changes(table, in: context.catalog) }) {
       throw .unsupported("MERGE into a table that its WITH changes", hint: "Use two statements.")
@@ -113,6 +118,7 @@ extension StatementBinder {
       var plan = InsertPlan(table: table, source: .query(query, sources), onConflict: .fail, returning: counted)
       context.authorize(defaultsOf: plan.source, in: table)
       plan.checks = try checks(.proposed, of: table, for: .insert)
+      if let own = writtenPartition { plan.table.requireRows(of: own, context.numbers(of: own)) }
       return .insert(plan)
     }
     var assignments: [Assignment]?

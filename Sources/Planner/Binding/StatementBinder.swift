@@ -119,7 +119,7 @@ package struct StatementBinder {
       if let with = insert.with { try bindWith(with) }
       context.authorize(change: syntax)
       if case .insert(let lowered) = try beginWrite(syntax) { insert = lowered }
-      let partition = context.replacePartition(&insert.relation)
+      let partition = try partition(writtenAs: &insert.relation)
       writtenPartition = partition
       defer { writtenPartition = nil }
       var (plan, columns) = try bindInsert(insert)
@@ -130,9 +130,9 @@ package struct StatementBinder {
       context.authorize(change: syntax)
       if case .update(let lowered) = try beginWrite(syntax) { update = lowered }
       try context.requireRows(of: update.relation)
-      updatedPartition = context.replacePartition(&update.relation)
+      updatedPartition = try partition(writtenAs: &update.relation)
       update.filter = try located(update.filter, in: update.relation)
-      if let updatedPartition {
+      if let updatedPartition, written.partition == nil {
         update.filter = context.condition(of: updatedPartition, and: update.filter, on: update.relation)
       }
       writtenPartition = updatedPartition
@@ -143,9 +143,9 @@ package struct StatementBinder {
       context.authorize(change: syntax)
       if case .delete(let lowered) = try beginWrite(syntax) { delete = lowered }
       try context.requireRows(of: delete.relation)
-      let partition = context.replacePartition(&delete.relation)
+      let partition = try partition(writtenAs: &delete.relation)
       delete.filter = try located(delete.filter, in: delete.relation)
-      if let partition {
+      if let partition, written.partition == nil {
         delete.filter = context.condition(of: partition, and: delete.filter, on: delete.relation)
       }
       writtenPartition = partition
@@ -205,7 +205,7 @@ package struct StatementBinder {
   /// The table that a statement writes, or changes in another way.
   /// - Parameter orMaterializedView: whether it may be one of those, whose rows only REFRESH writes.
   package func table(_ relation: RelationSyntax, orMaterializedView: Bool = false) throws(SQLError) -> TableDescriptor {
-    if let view = written.views.last { return view.source }
+    if let table = tableBelowViews { return table }
     switch try context.relation(relation) {
     case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isRefreshing:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")
@@ -324,7 +324,7 @@ extension BindingContext {
         names?.note(systemSchema: schema, at: relation.location)
         return .query(view, definition)
       }
-      if let found = catalog.relation(schema: schema, name: relation.name) { return try self.relation(found, relation) }
+      if let found = object(relation, in: schema) { return try self.relation(found, relation) }
     }
     // PostgreSQL installs the extension there, and tools name the schema.
     if relation.name == "pg_stat_statements",
@@ -372,7 +372,17 @@ extension BindingContext {
   /// An object of a user by its name, whatever its kind; nil where there is none.
   package func object(_ relation: RelationSyntax) -> TableDescriptor? {
     storedObject(relation)
-      ?? schemas(of: relation).lazy.compactMap { catalog.relation(schema: $0, name: relation.name) }.first
+      ?? schemas(of: relation).lazy.compactMap { object(relation, in: $0) }.first
+  }
+
+  private func object(_ relation: RelationSyntax, in schema: String) -> TableDescriptor? {
+    // A table that is being filled hides no other.
+    if relation.schema == nil, let before = catalogBeforeTable,
+      before.relation(schema: schema, name: relation.name) == nil
+    {
+      return nil
+    }
+    return catalog.relation(schema: schema, name: relation.name)
   }
 
   private func storedObject(_ relation: RelationSyntax) -> TableDescriptor? {

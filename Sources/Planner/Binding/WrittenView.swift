@@ -10,7 +10,7 @@ import Values
 /// CREATE VIEW, "Updatable Views").
 package struct WrittenView {
   var view: TableDescriptor
-  /// The table or view that its query reads.
+  /// The table, partition or view that its query reads.
   var source: TableDescriptor
   /// In which its query is bound.
   var context: BindingContext
@@ -32,7 +32,8 @@ package struct WrittenView {
       Scopes().findAggregate(in: item.value) || context.yieldsSet(item.value) || item.value.hasWindow
     }
     guard isPlain, !computesRows, query.from.count == 1, case .relation(let relation) = query.from[0],
-      let source = context.object(relation), !source.isMaterializedView, source.isTable || source.view != nil
+      let source = context.object(relation), !source.isMaterializedView,
+      source.isTable || source.view != nil || source.partition != nil
     else {
       throw SQLError(
         .objectNotInPrerequisiteState, "cannot \(action) view \"\(view.name)\"",
@@ -114,6 +115,7 @@ extension StatementBinder {
     if let own = written.views.first(where: { !$0.view.triggers.isEmpty && $0.view.id != view.id }) {
       throw .unsupported("writing through a view over the view \"\(own.view.name)\", which has triggers")
     }
+    if let source = written.views.last?.source, source.partition != nil { written.partition = source }
     return written.views.first
   }
 
@@ -129,8 +131,12 @@ extension StatementBinder {
     let query = try StoredQuery.parse(definition.sql)
     let relation = try WrittenView.relation(of: query, in: view, inner, action: action)
     guard let source = inner.object(relation) else { return [] }
+    try inner.requireRows(of: relation)
+    try inner.requireAttachedRows(of: relation)
     let below = try open(source, in: inner, action: action)
-    var scope = try Scope(table: source, alias: relation.alias, at: nil)
+    var shape = inner.catalog.shape(of: source)
+    (shape.id, shape.schema, shape.name) = (source.id, source.schema, source.name)
+    var scope = try Scope(table: shape, alias: relation.alias, at: nil)
     if let next = below.first { scope.columns = next.columns }
     let scopes = Scopes([try inner.entry(inner.authorized(reading: scope, of: source), for: relation, source.id)])
 
@@ -152,9 +158,11 @@ extension StatementBinder {
     return [own] + below
   }
 
+  var tableBelowViews: TableDescriptor? { written.views.last.map { context.catalog.shape(of: $0.source) } }
+
   /// The columns of the view that the statement names, behind those of the table, which it cannot name.
   func scopeOfWrittenView(_ relation: RelationSyntax) -> Scope? {
-    guard let top = written.views.first, let table = written.views.last?.source else { return nil }
+    guard let top = written.views.first, let table = tableBelowViews else { return nil }
     let hidden = table.columns.map { ScopeColumn(name: "", type: $0.type, isHidden: true) }
     return context.authorized(
       target: Scope(
@@ -164,7 +172,7 @@ extension StatementBinder {
 
   /// That view as an entry of FROM.
   mutating func entryOfWrittenView(_ relation: RelationSyntax) throws(SQLError) -> (RowSource, Scope)? {
-    guard let scope = scopeOfWrittenView(relation), let table = written.views.last?.source else { return nil }
+    guard let scope = scopeOfWrittenView(relation), let table = tableBelowViews else { return nil }
     let rows = try writtenRows(context.changedTables[table.id].map { .common($0) } ?? .table(table, .whole), of: table)
     var plan = SelectPlan(allOf: rows, scope.columns.map { ResultColumn(name: $0.name, type: $0.type) })
     for place in table.columns.count..<scope.columns.count {

@@ -28,11 +28,13 @@ struct Spelling {
   private var delicate: TextSet = []
   /// Whether it is an expression over one table, which is shown as it is stored.
   private var isExpression = false
+  /// Whether such an expression reads several rows, as that of a trigger does.
+  private var namesRows = false
   private var showsTypes: Bool { isExpression || reader != nil }
 
-  init(storingExpression findings: NameLog.Findings) {
+  init(storingExpression findings: NameLog.Findings, namesRows: Bool) {
     self.init(storing: findings)
-    isExpression = true
+    (isExpression, self.namesRows) = (true, namesRows)
   }
 
   init(storing findings: NameLog.Findings) {
@@ -169,7 +171,8 @@ struct Spelling {
     if let number = column.parameter { return Column(sql: "$\(number)", name: column.name, isQualified: false) }
     let source = column.origin.source ?? -1
     let name = columnNames[source]?[column.name] ?? column.name
-    let qualifier = isExpression || source == impliedSource ? nil : aliases[source] ?? column.origin.qualifier
+    let qualifier =
+      isExpression && !namesRows || source == impliedSource ? nil : aliases[source] ?? column.origin.qualifier
     let sql = (qualifier.map { SQLText.identifier($0) + "." } ?? "") + SQLText.identifier(name)
     return Column(sql: sql, implied: name, name: column.name, isQualified: qualifier != nil)
   }

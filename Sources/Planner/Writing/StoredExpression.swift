@@ -42,7 +42,7 @@ extension ExpressionBinder {
     {
       return text
     }
-    return QueryWriter(spelling: Spelling(storingExpression: findings)).text(syntax)
+    return QueryWriter(spelling: Spelling(storingExpression: findings, namesRows: scopes.list.count > 1)).text(syntax)
   }
 
   private func rebound(_ syntax: ExpressionSyntax, noting names: NameLog?) -> Expression? {

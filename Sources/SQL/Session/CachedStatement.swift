@@ -32,6 +32,8 @@ final class CachedStatement {
   private var longRunsLeft = 0
   /// What it depends on, if it is stored SQL: the query of a materialized view, or a statement of a function.
   var stored: [ViewDefinition.Dependency]?
+  /// Set where it fills the table of `CREATE TABLE AS`.
+  var catalogBeforeTable: CatalogSnapshot?
   /// Of the function that it is a part of.
   var arguments: RoutineVariables?
   /// Whether a client has prepared it, and relies on the columns that it was told of.
@@ -73,6 +75,7 @@ final class CachedStatement {
     var context = context()
     context.enter(arguments)
     if let stored { context.beginStored(stored) }
+    context.catalogBeforeTable = catalogBeforeTable
     var given = given
     if isPrepared, let plan {
       // The client writes the values of parameters as the types that it was told of, whatever has become of the tables since.

@@ -46,11 +46,12 @@ extension SQLSession {
   }
 
   fileprivate func runLast(
-    _ part: ParsedScript.Statement, text: String, stored: [ViewDefinition.Dependency]?, parameters: [Datum],
+    _ part: ParsedScript.Statement, text: String, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot?,
+    parameters: [Datum],
     variables: RoutineVariables?, sink: any ResultSink
   ) async throws(SQLError) -> String? {
     let statement = CachedStatement(part, text: text)
-    (statement.stored, statement.arguments) = (stored, variables)
+    (statement.stored, statement.catalogBeforeTable, statement.arguments) = (stored, before, variables)
     guard case .command(let tag) = try await start(try begin(statement, parameters: parameters), sink: sink) else {
       return nil
     }
@@ -122,8 +123,10 @@ private struct SessionOfDefinition: DefiningSession {
   func goOn(as role: RoleID) { session.assumeIsolated { $0.settings.function.role = role } }
   func runPart(_ sql: String) async throws(SQLError) { try await session.runPart(sql, sink: sink) }
 
-  func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?) async throws(SQLError) -> String? {
+  func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot?)
+    async throws(SQLError) -> String?
+  {
     try await session.runLast(
-      part, text: sourceText, stored: stored, parameters: parameters, variables: variables, sink: sink)
+      part, text: sourceText, stored: stored, before: before, parameters: parameters, variables: variables, sink: sink)
   }
 }

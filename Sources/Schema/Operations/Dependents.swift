@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Keys
 import Values
@@ -130,6 +131,9 @@ package struct Dependents {
         }
         if let base = object.domain?.base { users[base.id, default: []].append(whole) }
         for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
+        for function in object.functionsOfDefaults where catalog.tables[function]?.function != nil {
+          users[function, default: []].append(whole)
+        }
         for needed in needs.of(whole: object) { users[needed, default: []].append(whole) }
         for relation in Set(object.dependencies.map(\.relation)) {
           users[relation, default: []].append(whole)
@@ -238,6 +242,13 @@ package struct Dependents {
 }
 
 extension TableDescriptor {
+  /// What the default of a domain, or those of a function's parameters, may call.
+  fileprivate var functionsOfDefaults: Set<TableID> {
+    if case .expression(let value, _)? = domain?.defaultValue { return Set(value.recordedFunctions) }
+    let texts = function?.parameters.compactMap(\.defaultValue) ?? []
+    return Set(texts.flatMap(Renumbering.ids(in:))).subtracting([id])
+  }
+
   /// `table t` or `table shop.t`, as messages name it.
   package var shownKind: String {
     let isPlain =

@@ -102,7 +102,25 @@ package struct MutationResult: Sendable {
   }
 }
 
+extension ConflictAction {
+  /// See `Expression.needsCatalog`.
+  package var needsCatalog: Bool {
+    guard case .update(let assignments, let filter) = self else { return false }
+    return filter?.needsCatalog == true || assignments.contains(where: \.value.needsCatalog)
+  }
+}
+
 extension TableMutation {
+  /// See `Expression.needsCatalog`.
+  package var needsCatalog: Bool {
+    if returning?.contains(where: \.needsCatalog) == true { return true }
+    switch mutation {
+    case .insert(_, let onConflict): return onConflict.needsCatalog
+    case .update(_, let filter, let assignments): return ConflictAction.update(assignments, filter: filter).needsCatalog
+    case .delete(_, let filter): return filter?.needsCatalog == true
+    }
+  }
+
   /// The keys of the rows that it may change.
   package func keys(in catalog: CatalogSnapshot) -> KeySelection {
     switch mutation {

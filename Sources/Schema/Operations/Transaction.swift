@@ -194,7 +194,7 @@ package protocol Transaction: AnyObject, Sendable {
   func attempt(_ write: LeaderWrite) -> MutationResult?
 
   /// Carries out several mutations of one table as one: what follows from them in indexes and foreign keys is judged after
-  /// the last. None of them changes a primary key, and no two a common row.
+  /// the last. No two of them change a common row.
   func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult]
 
   /// A mutation of one relation's rows alone: neither indexes nor foreign keys follow it, and its rows take no memory here.

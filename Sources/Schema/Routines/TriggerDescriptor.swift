@@ -130,13 +130,17 @@ extension Expression {
   /// Whether it has a stored call that only a session can run.
   package var callsRoutine: Bool { contains { if case .call(.routine, _, _) = $0 { true } else { false } } }
 
-  /// The condition of a check as it is stored. With a call that only a session can run, it is true for all other readers.
+  /// Whether only a session can evaluate the condition of a check.
+  package var needsSession: Bool { callsRoutine || storedNeedsCatalog }
+
+  /// The condition of a check as it is stored. Where it needs a session, it is true for all other readers.
   package var leftToSession: Expression {
-    callsRoutine ? .coalesce([.constant(.bool(true), .boolean), self], .boolean) : self
+    needsSession ? .coalesce([.constant(.bool(true), .boolean), self], .boolean) : self
   }
 
   package var conditionForSession: Expression? {
-    guard case .coalesce(let operands, _) = withoutRecord, operands.count == 2, callsRoutine else { return nil }
+    guard case .coalesce(let operands, _) = withoutRecord, operands.count == 2, operands[0].isConstant, needsSession
+    else { return nil }
     return operands[1]
   }
 }

@@ -14,6 +14,8 @@ struct WrittenRelation {
   var readsRows = false
   /// The view that it names, and those below it.
   var views: [WrittenView] = []
+  /// The partition below these views, or that of `MERGE`: the statement finds no other rows.
+  var partition: TableDescriptor?
 
   init() {}
 
@@ -63,7 +65,15 @@ extension StatementBinder {
   private func layers(of table: TableDescriptor) throws(SQLError) -> [[RowRule]] {
     let views = written.views.reversed().compactMap(\.filter).map { [RowRule(choices: [$0])] }
     let policies = try policies(of: table, for: written.command, areNew: false)
-    return policies.isEmpty ? views : [policies] + views
+    var first = policies
+    if let partition = written.partition {
+      let own = StoredCondition(
+        syntax: context.condition(of: partition, and: nil, on: RelationSyntax(name: table.name)),
+        scope: try Scope(table: table, alias: nil, at: nil),
+        context: context.ofStored(ViewDefinition(sql: "", dependencies: [])))
+      first.insert(RowRule(choices: [own]), at: 0)
+    }
+    return first.isEmpty ? views : [first] + views
   }
 
   /// The rows that the statement may change, for a query that finds them.

@@ -11,14 +11,14 @@ CREATE INDEX ON events (kind)
 INSERT INTO events VALUES ('2024-01-31 23:00', 'A', 1), ('2024-01-02', 'b', 2), ('2024-01-03', NULL, 3), ('2024-03-01', 'c', 4), ('2024-03-01', 'x', 4)
 INSERT INTO events VALUES ('2023-01-01', 'a', 1) -- fails
 INSERT INTO events_1a VALUES ('2024-01-05', 'b', 1) -- fails
-SELECT tableoid::regclass, * FROM events
+SELECT tableoid::regclass::text, * FROM events
 SELECT n FROM events WHERE at::date = '2024-01-31'
 SELECT n FROM events WHERE at = '2024-01-31 23:00'
 SELECT n FROM events WHERE at::date >= '2024-01-31' AND lower(kind) IN ('a', 'x')
 SELECT n FROM events WHERE at::date < '2024-02-01' AND kind = 'A'
 UPDATE events SET kind = 'a' WHERE n = 2
 UPDATE events SET at = at + interval '1 hour' WHERE n = 1
-SELECT tableoid::regclass, * FROM events
+SELECT tableoid::regclass::text, * FROM events
 SELECT relname, CASE WHEN relname <> 'events_2' THEN pg_get_partkeydef(oid) END, pg_get_expr(relpartbound, oid) FROM pg_class WHERE relnamespace = current_schema()::regnamespace AND relkind IN ('r', 'p')
 SELECT partattrs::text, pg_get_expr(partexprs, partrelid) FROM pg_partitioned_table WHERE partrelid IN ('events'::regclass, 'events_1'::regclass)
 ALTER TABLE events RENAME kind TO sort
@@ -33,7 +33,7 @@ ALTER TABLE events DETACH PARTITION events_2
 SELECT pg_get_partkeydef('events_2'::regclass) LIKE 'RANGE (%moment))::integer), (((n)::integer + 1)), sort)'
 INSERT INTO events_2 VALUES ('2024-02-10', 'q', 9)
 ALTER TABLE events ATTACH PARTITION events_2 FOR VALUES FROM ('2024-02-01') TO (MAXVALUE)
-SELECT tableoid::regclass, * FROM events
+SELECT tableoid::regclass::text, * FROM events
 CREATE TABLE forms (n numeric) PARTITION BY LIST ((n::text))
 CREATE TABLE forms_short PARTITION OF forms FOR VALUES IN ('1.0')
 CREATE TABLE forms_rest PARTITION OF forms DEFAULT
@@ -53,31 +53,31 @@ CREATE TABLE by_numeric_0 PARTITION OF by_numeric FOR VALUES WITH (MODULUS 3, RE
 CREATE TABLE by_numeric_1 PARTITION OF by_numeric FOR VALUES WITH (MODULUS 3, REMAINDER 1)
 CREATE TABLE by_numeric_2 PARTITION OF by_numeric FOR VALUES WITH (MODULUS 3, REMAINDER 2)
 INSERT INTO by_numeric SELECT (n * 37.125 - 400)::numeric FROM generate_series(1, 20) n UNION ALL VALUES (0), (0.00), (0.00001), (10000), (1e20), ('NaN'::numeric), (NULL)
-SELECT tableoid::regclass, k FROM by_numeric
+SELECT tableoid::regclass::text, k FROM by_numeric
 CREATE TABLE by_double (k float8) PARTITION BY HASH (k)
 CREATE TABLE by_double_0 PARTITION OF by_double FOR VALUES WITH (MODULUS 3, REMAINDER 0)
 CREATE TABLE by_double_1 PARTITION OF by_double FOR VALUES WITH (MODULUS 3, REMAINDER 1)
 CREATE TABLE by_double_2 PARTITION OF by_double FOR VALUES WITH (MODULUS 3, REMAINDER 2)
 INSERT INTO by_double SELECT n / 7::float8 FROM generate_series(-9, 9) n UNION ALL VALUES ('-0'::float8), ('NaN'), ('Infinity')
-SELECT tableoid::regclass, k FROM by_double
+SELECT tableoid::regclass::text, k FROM by_double
 CREATE TABLE by_real (k float4) PARTITION BY HASH (k)
 CREATE TABLE by_real_0 PARTITION OF by_real FOR VALUES WITH (MODULUS 3, REMAINDER 0)
 CREATE TABLE by_real_1 PARTITION OF by_real FOR VALUES WITH (MODULUS 3, REMAINDER 1)
 CREATE TABLE by_real_2 PARTITION OF by_real FOR VALUES WITH (MODULUS 3, REMAINDER 2)
 INSERT INTO by_real SELECT n / 7::float4 FROM generate_series(-9, 9) n
-SELECT tableoid::regclass, k FROM by_real
+SELECT tableoid::regclass::text, k FROM by_real
 CREATE TABLE by_char (k char(6)) PARTITION BY HASH (k)
 CREATE TABLE by_char_0 PARTITION OF by_char FOR VALUES WITH (MODULUS 3, REMAINDER 0)
 CREATE TABLE by_char_1 PARTITION OF by_char FOR VALUES WITH (MODULUS 3, REMAINDER 1)
 CREATE TABLE by_char_2 PARTITION OF by_char FOR VALUES WITH (MODULUS 3, REMAINDER 2)
 INSERT INTO by_char SELECT 'k' || n FROM generate_series(1, 20) n
-SELECT tableoid::regclass, k FROM by_char
+SELECT tableoid::regclass::text, k FROM by_char
 CREATE TABLE by_oid (k oid) PARTITION BY HASH (k)
 CREATE TABLE by_oid_0 PARTITION OF by_oid FOR VALUES WITH (MODULUS 3, REMAINDER 0)
 CREATE TABLE by_oid_1 PARTITION OF by_oid FOR VALUES WITH (MODULUS 3, REMAINDER 1)
 CREATE TABLE by_oid_2 PARTITION OF by_oid FOR VALUES WITH (MODULUS 3, REMAINDER 2)
 INSERT INTO by_oid SELECT n * 200000000::bigint FROM generate_series(1, 20) n
-SELECT tableoid::regclass, k FROM by_oid
+SELECT tableoid::regclass::text, k FROM by_oid
 SELECT k FROM by_numeric WHERE k = 10000.00
 SELECT k FROM by_double WHERE k = 0
 SELECT k FROM by_char WHERE k = 'k7 '
@@ -85,7 +85,7 @@ CREATE TABLE by_sum (a int, b int) PARTITION BY HASH ((a + b))
 CREATE TABLE by_sum_0 PARTITION OF by_sum FOR VALUES WITH (MODULUS 2, REMAINDER 0)
 CREATE TABLE by_sum_1 PARTITION OF by_sum FOR VALUES WITH (MODULUS 2, REMAINDER 1)
 INSERT INTO by_sum SELECT n, 3 FROM generate_series(1, 9) n
-SELECT tableoid::regclass, a FROM by_sum WHERE a + b IN (5, 6, 7, 8)
+SELECT tableoid::regclass::text, a FROM by_sum WHERE a + b IN (5, 6, 7, 8)
 -- Foreign keys to single partitions.
 CREATE TABLE users (zone int NOT NULL, id int NOT NULL, mail text) PARTITION BY LIST (zone)
 CREATE TABLE users_1 PARTITION OF users (PRIMARY KEY (id)) FOR VALUES IN (1, 11)

@@ -77,7 +77,7 @@ SELECT qual FROM pg_policies WHERE schemaname = current_schema() AND tablename =
 SELECT relname, relrowsecurity, relforcerowsecurity FROM pg_class WHERE relname LIKE 'notes%' AND relkind IN ('r', 'p') AND relnamespace = current_schema()::regnamespace
 SET ROLE pp_ann
 SELECT * FROM notes
-SELECT tableoid::regclass, * FROM notes_1
+SELECT tableoid::regclass::text, * FROM notes_1
 SELECT * FROM notes_2 n WHERE 1 / (2 - id) = 1
 SELECT * FROM notes_3
 SELECT a.id, b.id FROM notes_1 a JOIN notes_2 b USING (who)

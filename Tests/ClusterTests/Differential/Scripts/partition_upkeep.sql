@@ -55,7 +55,7 @@ INSERT INTO log VALUES (3, 1000, 3, 9) -- fails
 INSERT INTO log VALUES (3, 8, 3, 8) ON CONFLICT (year, id) DO UPDATE SET code = 0 RETURNING code
 ALTER TABLE log_2 ALTER code DROP NOT NULL
 INSERT INTO log VALUES (2, 9, 3, NULL)
-SELECT tableoid::regclass, id FROM log WHERE code = 7
+SELECT tableoid::regclass::text, id FROM log WHERE code = 7
 SELECT year FROM log WHERE tags @> '{7}'
 SELECT year, id FROM log ORDER BY year, id LIMIT 5 -- ordered
 SELECT id FROM second
@@ -70,7 +70,7 @@ SELECT year, count(*), count(DISTINCT extra) FROM log GROUP BY 1
 CREATE TABLE ids AS SELECT oid AS id, relname FROM pg_class WHERE relnamespace = current_schema()::regnamespace AND relkind IN ('r', 'p') AND relname LIKE 'log%'
 CREATE VIEW third AS SELECT year, id FROM log_3a
 ALTER TABLE log DETACH PARTITION log_3
-SELECT relname FROM (SELECT * FROM ids OFFSET 0) i WHERE id <> relname::text::regclass::oid
+SELECT relname FROM ids WHERE id <> relname::text::regclass::oid
 SELECT count(*) FROM log_3
 INSERT INTO log_3 (year, id, extra) VALUES (3, 7, 0) -- fails
 SELECT year, count(*) FROM log GROUP BY 1
@@ -80,7 +80,7 @@ ALTER TABLE log_3 DETACH PARTITION log_3a
 INSERT INTO log_3a (year, id, extra) SELECT 3, n, 0 FROM generate_series(8, 20) n -- fails
 ROLLBACK
 ALTER TABLE log ATTACH PARTITION log_3 FOR VALUES FROM (3) TO (5)
-SELECT relname FROM (SELECT * FROM ids OFFSET 0) i WHERE id <> relname::text::regclass::oid
+SELECT relname FROM ids WHERE id <> relname::text::regclass::oid
 SELECT * FROM third
 SELECT year, count(*) FROM log GROUP BY 1
 BEGIN

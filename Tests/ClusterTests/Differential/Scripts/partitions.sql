@@ -117,8 +117,8 @@ CREATE TABLE spread_0 PARTITION OF spread FOR VALUES WITH (MODULUS 2, REMAINDER 
 CREATE TABLE spread_1 PARTITION OF spread FOR VALUES WITH (MODULUS 4, REMAINDER 1)
 CREATE TABLE spread_3 PARTITION OF spread FOR VALUES WITH (MODULUS 4, REMAINDER 3)
 INSERT INTO spread SELECT nullif(n % 7, 3), n * 987654321987, repeat('k', n + 20), md5(n::text)::uuid FROM generate_series(-20, 20) n
-SELECT tableoid::regclass, b FROM spread
-SELECT tableoid::regclass, * FROM spread_1
+SELECT tableoid::regclass::text, b FROM spread
+SELECT tableoid::regclass::text, * FROM spread_1
 SELECT s::text FROM spread_1 s
 -- A check that repeats the bound stays with the attached table until it is dropped.
 CREATE TABLE dated (day date NOT NULL, n int) PARTITION BY RANGE (day)

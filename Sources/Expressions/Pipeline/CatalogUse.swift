@@ -1,0 +1,62 @@
+import Values
+
+// Only a session knows the names of its catalog, its privileges and most of its settings. They do not travel to tablets, so the
+// gateway evaluates what needs them.
+
+extension Expression {
+  /// Of an expression that is folded for an execution.
+  package var needsCatalog: Bool {
+    switch self {
+    case .constant, .column, .parameter: false
+    case .inSession(let session, let node) where !session.isFixed:
+      node.asksCatalog(session.settings.names) || node.needsCatalog
+    default: operands.contains(where: \.needsCatalog)
+    }
+  }
+
+  /// The same of an expression that a descriptor keeps.
+  package var storedNeedsCatalog: Bool { contains { $0.ownVolatility == .stable && $0.asksCatalog(nil) } }
+
+  /// Of a node that is stable.
+  private func asksCatalog(_ names: ObjectNames?) -> Bool {
+    if case .call(let id, _, _) = self, let name = FunctionCatalog.function(id)?.name,
+      BuiltinFunction.namesOfCatalog.contains(name)
+    {
+      return true
+    }
+    // The fields of a row that is read from text have to keep the rules of their domains.
+    if names != nil, type.composite != nil, operands.contains(where: { $0.type.composite == nil && $0.type != .record })
+    {
+      return true
+    }
+    return contains { $0.type.hasObjectNames(names) }
+  }
+}
+
+extension SQLType {
+  fileprivate func hasObjectNames(_ names: ObjectNames?) -> Bool {
+    if let composite { return names?.fields(of: composite)?.contains { $0.type.hasObjectNames(names) } ?? false }
+    let own = kind.element ?? kind
+    return own.namesObject && !own.isSearchName
+  }
+}
+
+extension RowPipeline {
+  /// Of a pipeline that is folded for an execution.
+  package var needsCatalog: Bool {
+    if filter?.needsCatalog == true { return true }
+    switch output {
+    case .rows(let projection, _), .top(let projection, _, _), .sample(let projection, _):
+      return projection.contains(where: \.needsCatalog)
+    case .groups(let keys, let aggregates):
+      return keys.contains(where: \.needsCatalog) || aggregates.contains(where: \.needsCatalog)
+    }
+  }
+}
+
+extension AggregateCall {
+  fileprivate var needsCatalog: Bool {
+    arguments.contains(where: \.needsCatalog) || filter?.needsCatalog == true
+      || order.contains(where: \.key.needsCatalog)
+  }
+}
