@@ -74,7 +74,11 @@ extension Definer {
     case .validateConstraint, .renameConstraint: break
     }
     let changed = domain
-    try await changes.redefine(found.id) { $0.domain = changed }
+    try await changes.redefine(found.id) { object in
+      object.domain = changed
+      if case .dropConstraint(let name, _) = change { object.comments[.constraint(name)] = nil }
+      if case .renameConstraint(let name, let new) = change { object.renameParts(ofConstraint: name, to: new) }
+    }
     try await spread(found.id, added, changes)
   }
 

@@ -248,6 +248,12 @@ extension Definer {
       }
       part = .constraint(comment.part ?? "")
     }
+    if let domain = found.domain, let name = comment.part {
+      guard domain.checks.contains(where: { $0.name == name }) else {
+        throw SQLError(.undefinedObject, "constraint \"\(name)\" for domain \(found.name) does not exist")
+      }
+      part = .constraint(name)
+    }
     try await changes.redefine(found.id) { $0.comments[part] = comment.text }
   }
 }

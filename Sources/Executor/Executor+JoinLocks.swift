@@ -103,7 +103,11 @@ extension Executor {
   // MARK: - UPDATE … FROM and DELETE … USING
 
   package func write(_ plan: JoinedWritePlan) async throws(SQLError) -> WriteOutcome {
-    let found = try await find(plan)
+    plan.isRowByRow ? try await writeRowByRow(plan) : try await write(try await find(plan))
+  }
+
+  func write(_ found: FoundWrites) async throws(SQLError) -> WriteOutcome {
+    let plan = found.plan
     if let triggeredWriter, triggeredWriter.takesPart(in: plan.table), !plan.isShared {
       return try await triggeredWriter.write(found)
     }
@@ -138,12 +142,17 @@ extension Executor {
         found.rows.append(row)
       }
     }
-    if plan.checks.isEmpty { return found }
+    try await requireChecks(of: found)
+    return found
+  }
+
+  func requireChecks(of found: FoundWrites) async throws(SQLError) {
+    let plan = found.plan
+    if plan.checks.isEmpty { return }
     try await require(plan.checks, .stored, of: found.rows)
     // Triggers may still change the rows. Their writer tests them.
-    if triggeredWriter?.takesPart(in: plan.table) == true { return found }
+    if triggeredWriter?.takesPart(in: plan.table) == true { return }
     try await require(plan.checks, .updated, of: found.rows.map(plan.updated))
-    return found
   }
 
   /// What RETURNING says of the rows.

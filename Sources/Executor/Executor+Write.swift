@@ -106,6 +106,7 @@ extension Executor {
   // MARK: - INSERT
 
   package func insert(_ bound: InsertPlan, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
+    if bound.isRowByRow { return try await insertRowByRow(bound, random: random) }
     var plan = bound
     if !plan.subqueries.isEmpty { plan.put(try await results(of: plan.subqueries)) }
     let maker = RowMaker(table: plan.table, executor: self)

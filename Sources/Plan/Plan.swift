@@ -94,6 +94,8 @@ package struct JoinedWritePlan: Sendable {
   /// Whether another part of the statement changes rows of the same table.
   package var isShared = false
   package var checks: [RowCheck] = []
+  /// Whether each row is written before the calls for the next are made (`SelectPlan.outputsOfVolatileCalls`).
+  package var isRowByRow = false
 
   package init(
     table: TableDescriptor, query: SelectPlan, width: Int, assigned: [Int]? = nil, returning: [Expression]? = nil,
@@ -310,6 +312,8 @@ package struct InsertPlan: Sendable {
   package var checks: [RowCheck] = []
   /// The parameter that is true in RETURNING for a row that ON CONFLICT has updated: `xmax` reads it.
   package var updateMark: Int?
+  /// Whether each row is written before the calls for the next are made.
+  package var isRowByRow = false
   /// Whether the gateway has to tell the updated rows from the new ones, where a tablet could resolve the conflicts otherwise.
   package var separatesUpdates: Bool {
     guard case .update(let assignments, _) = onConflict else { return updateMark != nil }

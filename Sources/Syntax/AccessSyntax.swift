@@ -84,5 +84,5 @@ package enum AccessTargetSyntax: Sendable {
   case tablespace(String)
   case language(String)
   /// `ALL TABLES IN SCHEMA` and its like.
-  case members(ofSchema: String)
+  case members(ofSchema: String, routines: FunctionNameSyntax.Kind)
 }

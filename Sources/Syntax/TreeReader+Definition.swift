@@ -151,6 +151,12 @@ extension TreeReader {
       let text = body.string("comment").flatMap { $0.isEmpty ? nil : $0 }
       return .access(.comment(name: names.last ?? "", isOfRole: kind == "OBJECT_ROLE", text))
     }
+    if body.string("objtype") == "OBJECT_DOMCONSTRAINT", let items = body["object"]?["List"]?.list("items") {
+      return .comment(
+        CommentSyntax(
+          type: .domain, relation: relation(named: self.names(of: items.first)), part: self.names(of: items.last).last,
+          function: nil, text: body.string("comment").flatMap { $0.isEmpty ? nil : $0 }))
+    }
     guard let type = objectType(body.string("objtype")), !names.isEmpty else {
       return .unsupported("COMMENT ON \(words(of: body.string("objtype")))", hint: nil)
     }

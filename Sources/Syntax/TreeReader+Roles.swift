@@ -65,10 +65,11 @@ extension TreeReader {
     case "AlterDatabaseStmt": return .alterDatabase(body.string("dbname") ?? "", options(body.list("options")))
     case "GrantStmt":
       let kind = body.string("objtype")
+      let routines: FunctionNameSyntax.Kind =
+        kind == "OBJECT_PROCEDURE" ? .procedure : kind == "OBJECT_FUNCTION" ? .function : .routine
       let targets =
         body.string("targtype") == "ACL_TARGET_ALL_IN_SCHEMA"
-        // There are no procedures.
-        ? body.names("objects").filter { _ in kind != "OBJECT_PROCEDURE" }.map { .members(ofSchema: $0) }
+        ? body.names("objects").map { .members(ofSchema: $0, routines: routines) }
         : body.list("objects").compactMap { target($0, kind) }
       return .privileges(try privileges(body), on: targets)
     case "AlterDefaultPrivilegesStmt":

@@ -185,7 +185,11 @@ extension CatalogNames {
     {
       return table.comments[.policy(policy.name)].map { .text($0) } ?? .null
     }
-    guard !ofColumn, let constraint = listedConstraint(oid) else { return .null }
+    if ofColumn { return .null }
+    guard let constraint = listedConstraint(oid) else {
+      let ofDomains = catalog.tables.values.filter { $0.domain != nil }.flatMap(\.listedComments)
+      return ofDomains.first { $0.oid == oid }.map { .text($0.text) } ?? .null
+    }
     return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null
   }
 

@@ -67,7 +67,7 @@ extension Sample {
   private static var withColumnsSetOnDelete: TableDescriptor {
     var key = ForeignKey(
       name: "k", columns: [0, 1], referencedTable: TableID(61), referencedColumns: [0, 1], referencedIndex: nil)
-    (key.onDelete, key.columnsSetOnDelete) = (.setNull, [1])
+    (key.onDelete, key.placesSetOnDelete) = (.setNull, [1])
     var table = Example.table([.int4, .int4])
     table.foreignKeys = [key]
     return table

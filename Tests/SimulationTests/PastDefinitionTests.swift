@@ -60,6 +60,18 @@ struct PastDefinitionTests {
   }
 
   @Test(
+    "miss no rows of a partition that was attached after their snapshot",
+    arguments: ["REPEATABLE READ", "REPEATABLE READ READ ONLY", "SERIALIZABLE"])
+  func attached(mode: String) throws {
+    let session = try OpenSession(on: 2, of: cluster)
+    try session.run("BEGIN ISOLATION LEVEL \(mode); SELECT count(*) FROM fresh")
+    #expect(try run("ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)") == "")
+    if mode != "SERIALIZABLE" { #expect(try session.run("SELECT count(*) FROM p1") == "1") }
+    let error = #expect(throws: (any Error).self) { try session.run("SELECT count(*) FROM p") }
+    #expect(String(describing: error).contains("newer than the snapshot"))
+  }
+
+  @Test(
     "show the state of their time or are refused, where they name a time",
     arguments: [
       ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT x::text FROM t", "40001"],

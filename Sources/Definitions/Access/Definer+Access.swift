@@ -111,7 +111,7 @@ extension Definer {
     case .type(let type, let name):
       try context.requireUsage(ofSchema: name.schema)
       return try await object(name, type, ifExists: false)
-    case .schema(let name), .members(let name):
+    case .schema(let name), .members(let name, _):
       if context.virtualTables.hasSchema(name) { return nil }
       return try await object(RelationSyntax(name: name), .schema, ifExists: false)
     case .database(let name): return try database(named: name)

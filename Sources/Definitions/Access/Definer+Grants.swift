@@ -18,9 +18,12 @@ extension Definer {
         try requireHeldByAll(change, target)
         continue
       }
-      if case .members = target {
+      if case .members(_, let routines) = target {
         try bindingContext().requireUsage(ofSchema: object.name)
-        objects += catalog.objects(in: object.name).filter { !$0.isIndex && $0.accessClass == change.objects }
+        objects += catalog.objects(in: object.name).filter { member in
+          !member.isIndex && member.accessClass == change.objects
+            && (routines == .routine || member.function?.traits.isProcedure == (routines == .procedure))
+        }
       } else {
         objects.append(object)
       }

@@ -135,7 +135,7 @@ struct TriggeredWriter: Sendable {
   func write(_ resolution: ConflictResolution, _ plan: InsertPlan) async throws(SQLError) -> WriteOutcome {
     let (table, mark) = (plan.table, queue.mark)
     var written = resolution.inserted
-    do throws(SQLError) {
+    func writeAll() async throws(SQLError) {
       if case .update(let assignments, _) = plan.onConflict {
         var write = queue.write(.update, on: table, assigned: assignments.map(\.column))
         write.checks = plan.checks
@@ -147,6 +147,14 @@ struct TriggeredWriter: Sendable {
       if !resolution.inserted.isEmpty {
         let insert = mutation(.insert(rows: resolution.inserted.map(\.row), onConflict: .fail), table)
         _ = try await send(insert, queue.write(.insert, on: table))
+      }
+    }
+    do throws(SQLError) {
+      // With `BEFORE INSERT` triggers the rows come one by one, and the caller defers the keys.
+      if resolution.updated.isEmpty || resolution.updated.count + written.count == 1 {
+        try await writeAll()
+      } else {
+        try await deferringOwnKeys(of: table, writeAll)
       }
     } catch {
       queue.rollBack(to: mark)

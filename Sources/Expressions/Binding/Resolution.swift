@@ -97,9 +97,6 @@ extension FunctionCatalog {
       candidate.packedFrom == nil || !all.contains { $0.packedFrom == nil && $0.types == candidate.types }
     }
     let kinds = arguments.map(\.kind)
-    if hasArrayOfRest, functions(named: name).contains(where: { $0.variadicType == .any }) {
-      throw .notImplemented("VARIADIC in a call of \(name)")
-    }
     if !kinds.contains(.unknown), let exact = candidates.first(where: { $0.types == kinds }) {
       return try exact.call(arguments, described(name, kinds))
     }

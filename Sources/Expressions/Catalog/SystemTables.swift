@@ -112,6 +112,9 @@ extension BuiltinFunction {
         id: .withFunctions, name: "with_functions", kind: .function, argumentTypes: [.anyElement], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .immutable),
       FunctionSignature(
+        id: .withElements, name: "with_elements", kind: .function, argumentTypes: [.oid], variadicType: .any,
+        returnType: .anyElement, isStrict: false, volatility: .stable),
+      FunctionSignature(
         id: .routine, name: "routine_call", kind: .function, argumentTypes: [.oid], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .volatile),
       FunctionSignature(
@@ -176,4 +179,6 @@ extension FunctionID {
   package static let inHashPartition = FunctionID(9040)
   /// Yields its first argument, a stored expression. The others are the ids of the functions of users whose bodies it contains.
   package static let withFunctions = FunctionID(9041)
+  /// Calls the function of the id in its first argument, with the elements of its last one as further arguments (`VARIADIC`).
+  package static let withElements = FunctionID(9165)
 }

@@ -66,6 +66,23 @@ extension FunctionCatalog.Tables {
       return try a.integerQuotient(dividingBy: divisor).multiplied(by: b).magnitude.rounded(scale: scale)
     }
     numeric("numeric_trim_scale") { $0.trimmed }
+    general("width_bucket_numeric") { (arguments, _) throws(SQLError) -> Datum in
+      let operand = try arguments.argument(0).numeric()
+      let (low, high) = (try arguments.argument(1).numeric(), try arguments.argument(2).numeric())
+      let count = Numeric(Int64(try arguments.argument(3).int4()))
+      guard count.signum > 0 else { throw SQLError("2201G", "count must be greater than zero") }
+      guard !operand.isNaN, !low.isNaN, !high.isNaN else {
+        throw SQLError("2201G", "operand, lower bound, and upper bound cannot be NaN")
+      }
+      guard low.isFinite, high.isFinite else { throw SQLError("2201G", "lower and upper bounds must be finite") }
+      guard low != high else { throw SQLError("2201G", "lower bound cannot equal upper bound") }
+      if low < high ? operand < low : low < operand { return .int4(0) }
+      var before = count
+      if low < high ? operand < high : high < operand {
+        before = try operand.subtracting(low).multiplied(by: count).integerQuotient(dividingBy: high.subtracting(low))
+      }
+      return .int4(try before.adding(1).toInteger(Int32.self, typeName: "integer"))
+    }
 
     binary("numeric_round") { (a, b) throws(SQLError) -> Datum in
       let rounded = try a.numeric().rounded(scale: try b.int4())

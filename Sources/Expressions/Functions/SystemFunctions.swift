@@ -49,6 +49,7 @@ extension FunctionCatalog.Tables {
           .featureNotSupported, "a default that calls a function with statements is not supported in this place",
           hint: "Call the function in an UPDATE.")
       })
+    define(.withElements, .typed(calledWithElements))
     define(.withFunctions, .general { (arguments, _) throws(SQLError) in try arguments.argument(0) })
     define(
       .partitionViolation,
@@ -165,4 +166,24 @@ private func size(of text: String) throws(SQLError) -> Int64 {
       hint: "Valid units are \"bytes\", \"B\", \"kB\", \"MB\", \"GB\", \"TB\", and \"PB\".")
   }
   return try value.multiplied(by: Numeric(Int64(1) << Int64(shift))).toInt64()
+}
+
+@Sendable
+private func calledWithElements(_ values: [Datum], _ types: [SQLType], _ context: EvaluationContext) throws(SQLError)
+  -> Datum
+{
+  guard values.count > 1, case .oid(let id) = values[0], let function = FunctionCatalog.function(FunctionID(id)),
+    function.variadicType == .any, let last = types.last, let kind = last.kind.element
+  else { throw SQLError(.internalError, "VARIADIC without a function or an array") }
+  guard case .typed(let body)? = function.implementation else {
+    throw .notImplemented("VARIADIC in a call of \(function.name)")
+  }
+  let array = values[values.count - 1]
+  // Only `format` takes NULL for an empty list.
+  if array.isNull, function.name != "format" { return .null }
+  let elements = array.isNull ? [] : try array.array().elements
+  let given = values.dropFirst().dropLast() + elements
+  let givenTypes = types.dropFirst().dropLast() + elements.map { _ in SQLType(kind, last.modifier) }
+  if function.isStrict, given.contains(where: \.isNull) { return .null }
+  return try body(Array(given), Array(givenTypes), context)
 }

@@ -84,6 +84,9 @@ enum JSONPathItem {
       func converted(_ time: Datum, from kind: TypeKind) throws(SQLError) -> Datum {
         try Cast(from: SQLType(kind), to: SQLType(common), isExplicit: true).apply(time, context)
       }
+      // Dates reach further into the future than timestamps.
+      if first == .date, (try? converted(a, from: first)) == nil { return 1 }
+      if second == .date, (try? converted(b, from: second)) == nil { return -1 }
       return Datum.compare(try converted(a, from: first), try converted(b, from: second))
     default:
       guard let a = number, let b = other.number else { return nil }

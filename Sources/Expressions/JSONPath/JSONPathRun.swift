@@ -57,6 +57,9 @@ final class JSONPathRun {
   }
 
   private func exists(_ node: JSONPath.Node, _ scope: Scope) throws(SQLError) -> Bool {
+    if !path.isStrict, case .sign(_, let operand) = node {
+      return try items(operand, scope).contains { $0.number != nil }
+    }
     var found: [Item] = []
     // In lax mode the first value decides.
     do throws(SQLError) { try evaluate(node, scope, into: &found) } catch {

@@ -60,11 +60,21 @@ extension ExpressionBinder {
     var call = call
     if !call.argumentNames.isEmpty { try putInOrder(name, &call) }
     let arguments = try unsettled(call.arguments)
+    let takesElements = call.isVariadic && FunctionCatalog.functions(named: name).contains { $0.variadicType == .any }
     let resolved: ResolvedCall
     do {
-      resolved = try FunctionCatalog.resolveFunction(name, arguments.map(\.type), hasArrayOfRest: call.isVariadic)
+      resolved = try FunctionCatalog.resolveFunction(
+        name, arguments.map(\.type), hasArrayOfRest: call.isVariadic && !takesElements)
     } catch { throw error.at(call.location) }
-    return (resolved, try self.call(resolved, arguments, syntax: call.arguments))
+    let bound = try self.call(resolved, arguments, syntax: call.arguments)
+    guard takesElements, let id = resolved.function, FunctionCatalog.function(id)?.variadicType == .any else {
+      return (resolved, bound)
+    }
+    guard bound.operands.last?.type.kind.element != nil else {
+      throw SQLError(.datatypeMismatch, "VARIADIC argument must be an array", at: call.arguments.last?.location)
+    }
+    try context.catalog.requireUpgrade(for: "VARIADIC in a call of \(name)")
+    return (resolved, .call(.withElements, [.constant(.oid(id.rawValue), .oid)] + bound.operands, bound.type))
   }
 
   /// Brings arguments that were given by name to their places; what is left out between them gets its default.

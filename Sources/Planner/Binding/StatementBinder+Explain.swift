@@ -4,9 +4,9 @@ import Syntax
 import Values
 
 extension StatementBinder {
-  mutating func bindExplain(
-    _ inner: StatementSyntax, _ options: [OptionSyntax]
-  ) throws(SQLError) -> (ExplainPlan, [ResultColumn]) {
+  static func explainOptions(_ options: [OptionSyntax]) throws(SQLError) -> (
+    format: ExplainPlan.Format, switches: [String: Bool], columns: [ResultColumn]
+  ) {
     var format = ExplainPlan.Format.text
     var switches: [String: Bool] = [:]
     for option in options {
@@ -29,6 +29,13 @@ extension StatementBinder {
         throw SQLError(.syntaxError, "unrecognized EXPLAIN option \"\(option.name)\"", at: option.location)
       }
     }
+    return (format, switches, [ResultColumn(name: "QUERY PLAN", type: format == .json ? .json : .text)])
+  }
+
+  mutating func bindExplain(
+    _ inner: StatementSyntax, _ options: [OptionSyntax]
+  ) throws(SQLError) -> (ExplainPlan, [ResultColumn]) {
+    let (format, switches, columns) = try Self.explainOptions(options)
     switch inner {
     case .select, .insert, .update, .delete, .merge: break
     default: throw .unsupported("EXPLAIN of this statement")
@@ -42,7 +49,7 @@ extension StatementBinder {
       statement: statement, format: format, isAnalyze: isAnalyze, isVerbose: switches["verbose"] ?? false,
       showsCosts: switches["costs"] ?? true, showsTiming: switches["timing"] ?? isAnalyze,
       showsSummary: switches["summary"] ?? isAnalyze, showsBuffers: switches["buffers"] ?? false)
-    return (plan, [ResultColumn(name: "QUERY PLAN", type: format == .json ? .json : .text)])
+    return (plan, columns)
   }
 
   package static func isOn(_ option: OptionSyntax) throws(SQLError) -> Bool {

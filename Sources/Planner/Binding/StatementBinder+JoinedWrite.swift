@@ -71,6 +71,7 @@ extension StatementBinder {
       table: table, query: query, width: types.count, assigned: assignments?.map(\.column),
       returning: returning?.expressions)
     (plan.isShared, plan.checks) = (isShared, checks)
+    plan.isRowByRow = context.readsEarlierRows(plan)
     return (.joinedWrite(plan), returning?.columns)
   }
 }

@@ -43,6 +43,7 @@ extension StatementBinder {
       table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.expressions,
       subqueries: subqueries)
     (plan.checks, plan.updateMark) = (checks, updateMark)
+    plan.isRowByRow = context.readsEarlierRows(plan)
     return (plan, returning?.columns)
   }
 

@@ -86,6 +86,9 @@ package struct StatementBinder {
     case .call(let call):
       let (routine, columns) = try bindCall(call)
       return try finished(.routine(routine), columns: columns)
+    case .explain(.execute, let options):
+      // The session puts the prepared statement in its place.
+      return utility(syntax, columns: try Self.explainOptions(options).columns)
     case .explain(let inner, let options):
       isExplaining = true
       let (plan, columns) = try bindExplain(inner, options)

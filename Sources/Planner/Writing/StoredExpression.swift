@@ -35,7 +35,7 @@ extension ExpressionBinder {
     var deparser = deparser
     deparser.marksOperators = true
     let text = deparser.text(bound)
-    if findings.collations.isEmpty,
+    if findings.collations.isEmpty, !bound.functions.contains(.withElements),
       findings.objects.values.allSatisfy({ context.catalog.tables[$0].map { $0.labels != nil } ?? true }),
       let again = (try? context.syntax(of: text)).flatMap({ rebound($0, noting: nil) }),
       deparser.text(again) == text, again.functions == bound.functions

@@ -244,7 +244,9 @@ final class CopyLoader {
       // The session runs the triggers, so one batch is written at a time.
       let (executor, plan) = (executor, InsertPlan(table: table, source: .values([]), onConflict: .fail))
       begin(lines, on: queryLoop) { () throws(SQLError) in
-        MutationResult(affectedCount: try await executor.insert(rows, plan).affectedCount, returned: [])
+        let written = try await executor.insert(rows, plan).affectedCount
+        // For a view PostgreSQL also counts the rows that the trigger skips.
+        return MutationResult(affectedCount: plan.table.isStored ? written : rows.count, returned: [])
       }
       return try await settle()
     }

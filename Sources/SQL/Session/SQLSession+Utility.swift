@@ -37,6 +37,8 @@ extension SQLSession {
       return .command(tag: "PREPARE")
     case .execute(let name, let arguments):
       return try await executePrepared(name: name, arguments, execution, sink: sink)
+    case .explain(.execute(let name, let arguments), let options):
+      return try await executePrepared(name: name, arguments, explaining: options, execution, sink: sink)
     case .deallocate(let name):
       defer { giveBackMemory() }
       guard let name else {
@@ -280,8 +282,10 @@ extension SQLSession {
     } catch { throw error.located(in: text) }
   }
 
+  /// - Parameter options: those of `EXPLAIN EXECUTE`.
   private func executePrepared(
-    name: String, _ arguments: [ExpressionSyntax], _ execution: Execution, sink: any ResultSink
+    name: String, _ arguments: [ExpressionSyntax], explaining options: [OptionSyntax]? = nil, _ execution: Execution,
+    sink: any ResultSink
   ) async throws(SQLError) -> StatementResult {
     guard let statement = prepared[name] else { throw Self.noStatement(name) }
     let context = bindingContext()
@@ -302,7 +306,12 @@ extension SQLSession {
         values.append(try await evaluate(value, execution.executor.evaluation))
       }
     } catch { throw error.located(in: execution.statement.text) }
-    return try await start(try begin(statement, parameters: values), sink: sink)
+    guard let options else { return try await start(try begin(statement, parameters: values), sink: sink) }
+    var explained = statement.statement
+    explained.syntax = .explain(explained.syntax, options)
+    let types = Array(plan.parameterTypes.prefix(plan.userParameterCount))
+    return try await start(
+      try begin(CachedStatement(explained, text: statement.text, given: types), parameters: values), sink: sink)
   }
 }
 

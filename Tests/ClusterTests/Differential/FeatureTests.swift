@@ -17,7 +17,7 @@ extension ClusterTests {
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "composites", "collations", "extensions", "bits_and_money", "migrations",
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
-        "partition_writes", "catalog_in_rows", "replaced_functions",
+        "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
         "sequences", "constraints", "roles", "lookups",
       ])
     func script(_ name: String) throws {

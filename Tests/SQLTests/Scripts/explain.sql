@@ -324,7 +324,14 @@ SELECT 0
 
 EXPLAIN EXECUTE span (18, 21);
 ----
-ERROR: 0A000: EXPLAIN of this statement is not supported
+QUERY PLAN:text
+Sort  (cost=0.00..2.22 rows=111 width=4)
+  Sort Key: v
+  Runs At: leader of tablet 1000
+  ->  Index Scan using spans_pkey on spans  (cost=0.00..1.11 rows=111 width=4)
+        Index Cond: ((k >= $1) AND (k <= $2))
+        Tablets: 1 of 1
+EXPLAIN
 
 DROP TABLE spans;
 ----

@@ -5,13 +5,15 @@ CREATE DOMAIN inner_counted AS counted
 CREATE DOMAIN bounded AS int CHECK (VALUE >= one())
 CREATE FUNCTION given(a int DEFAULT one()) RETURNS int LANGUAGE sql AS 'SELECT a'
 CREATE FUNCTION run(a int DEFAULT one()) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN a; END'
-CREATE TABLE filled (a counted, b inner_counted, c int DEFAULT given(), d int DEFAULT run(), e bounded DEFAULT 5)
+CREATE TABLE filled (a counted, b inner_counted, c int DEFAULT given(), d int DEFAULT run())
+CREATE TABLE bounds (e bounded)
 CREATE TABLE divided (k int, n int) PARTITION BY LIST (k)
 CREATE TABLE divided_1 PARTITION OF divided (n DEFAULT one()) FOR VALUES IN (1)
-INSERT INTO filled (e) VALUES (1) RETURNING *
+INSERT INTO filled DEFAULT VALUES RETURNING *
 CREATE OR REPLACE FUNCTION one() RETURNS int LANGUAGE sql AS 'SELECT 2'
 INSERT INTO filled DEFAULT VALUES RETURNING *
-INSERT INTO filled (e) VALUES (1) -- fails
+INSERT INTO bounds VALUES (1) -- fails
+INSERT INTO bounds VALUES (2)
 INSERT INTO divided_1 (k) VALUES (1) RETURNING *
 CREATE TABLE later (a counted)
 INSERT INTO later DEFAULT VALUES RETURNING *
