@@ -16,12 +16,7 @@ extension BackupService {
   /// The old keys of those that are to be linked.
   func rangesToLink(of selection: Selection) async -> [KeyRange] {
     let (old, live) = (selection.image.catalog, gateway.catalog)
-    let goals = ErasureGoals(live)
-    let placed = selection.adoption.objects.compactMap { old.tables[$0.id] }.flatMap { object in
-      old.placedRanges(of: object).filter {
-        goals.mayShareFiles(of: StorageID(startOf: $0.range.lower).home, in: object.tablespace)
-      }
-    }
+    let placed = selection.adoption.objects.compactMap { old.tables[$0.id] }.flatMap(old.placedRanges)
     let ranges = placed.filter { old.tables[$0.relation].map { Rekeyer.keepsRows(of: $0, in: old) } == true }.map(
       \.range)
     var parts: [TabletID: [(place: Int, range: KeyRange)]] = [:]

@@ -15,6 +15,8 @@ package struct ErasureGoals: Sendable {
   private var separated: Set<TabletID> = []
   /// Confined tables that had their rows in another storage before.
   private var rewritten: [TableDescriptor] = []
+  /// The tables of a branch or a restored database become readable with it. They had no other storage or rule before.
+  private var branchTimes: Set<HybridTime> = []
 
   package init(_ catalog: CatalogSnapshot) {
     self.catalog = catalog
@@ -22,8 +24,10 @@ package struct ErasureGoals: Sendable {
     let objects = catalog.tables.values.sorted { $0.id < $1.id }
     for object in objects { noteDeparture(of: object) }
     let unforgotten = Set(catalog.misplacedRetired.map(\.relation.id))
+    branchTimes = Set(objects.filter { $0.database != nil && $0.readableFrom > .zero }.map(\.readableFrom))
     rewritten = objects.filter {
-      $0.isTable && $0.readableFrom > .zero && catalog.isConfined($0) && !unforgotten.contains($0.id)
+      $0.isTable && $0.readableFrom > .zero && !branchTimes.contains($0.readableFrom) && catalog.isConfined($0)
+        && !unforgotten.contains($0.id)
     }
     // The catalog's leader takes these values out first.
     guard catalog.tablesWithExposedStatistics.isEmpty else { return }
@@ -33,19 +37,30 @@ package struct ErasureGoals: Sendable {
         && catalog.isConfined($0)
     }
     let confining = catalog.tablespaces.values.filter(\.rule.confines).map(\.id).sorted()
-    catalogCauses = (confining + (analyzed + rewritten).map(\.id), catalog.exposedBounds.map(\.tablet.id))
+    catalogCauses = (
+      confining + (analyzed + rewritten).map(\.id), (catalog.exposedBounds.map(\.tablet.id) + droppedBounds).sorted()
+    )
     ofCatalog = Self.goal(catalogCauses.objects.map { UInt64($0.rawValue) } + catalogCauses.bounds.map(\.rawValue))
+  }
+
+  /// The tablets of dropped relations whose bounds show values. These stay in the catalog until the tablets go.
+  private var droppedBounds: [TabletID] {
+    catalog.tablets.values.filter { tablet in
+      guard !catalog.isCurrent(tablet), let old = catalog.retiredOwner(of: tablet.id)?.relation else { return false }
+      return (catalog.isConfined(old) || old.partitioning != nil)
+        && BoundChoice(for: old, in: catalog).hasWholeValue(tablet.lower)
+    }.map(\.id)
   }
 
   /// Whether a catalog that was erased for an earlier goal has nothing new to erase. So a `DROP` leaves the history that undoes it.
   package func catalogIsClean(after earlier: ErasureGoals) -> Bool {
-    // An object with two causes stands twice.
-    var before = earlier.catalogCauses.objects[...]
-    let isSubsequence = catalogCauses.objects.allSatisfy { id in
-      before = before.drop { $0 != id }
-      return before.popFirst() != nil
+    let before = earlier.catalog
+    let wereConfined = catalogCauses.objects.allSatisfy { id in
+      before.tablespaces[id]?.rule.confines ?? before.tables[id].map(before.isConfined)
+        ?? catalog.tables[id].map { branchTimes.contains($0.readableFrom) } ?? false
     }
-    return isSubsequence && catalogCauses.bounds == earlier.catalogCauses.bounds
+    return earlier.ofCatalog != 0 && wereConfined
+      && Set(catalogCauses.bounds).isSuperset(of: earlier.catalogCauses.bounds)
   }
 
   private mutating func noteDeparture(of object: TableDescriptor) {
@@ -74,26 +89,27 @@ package struct ErasureGoals: Sendable {
       // Nothing says any more whether a dropped one was split from a shared tablet.
       return departed[home] != nil && (separated.contains(id) || !catalog.isCurrent(tablet)) ? Self.ofOneRelation : 0
     }
+    return goal(ofFilesAround: tablet.lower)
+  }
+
+  /// That of the shared tablets in a key's part of the key space.
+  package func goal(ofFilesAround key: [UInt8]) -> UInt64 {
+    let home = StorageID(startOf: key).home
     let gone = (departed[home] ?? []) + rewritten.filter { $0.storage.home != home }.map(\.id)
     return Self.goal(gone.map { UInt64($0.rawValue) })
   }
 
-  /// Whether rows of a tablespace may lie in linked files of a part of the key space. Those have the rows of other relations, too,
-  /// and nothing says of which. So none of them may follow a stricter rule.
-  package func mayShareFiles(of home: TableID, in tablespace: TableID) -> Bool {
-    departed[home] == nil && rewritten.allSatisfy { $0.storage.home == home }
-      && (tablespace == home || catalog.tablespaces[home]?.rule.confines != true)
-  }
-
-  /// Whether a tablet's store may stay linked.
-  package func mayShareFiles(_ id: TabletID) -> Bool {
-    guard catalog.hasConfiningRule, let tablet = catalog.tablets[id] else { return true }
-    return mayShareFiles(of: tablet.homeOfKeys, in: catalog.tablespace(of: tablet) ?? tablet.homeOfKeys)
+  /// That of a store which is linked to the files around a key. They may have rows of any relation in that part of the key space.
+  package func goal(of id: TabletID, linkedAround key: [UInt8]) -> UInt64 {
+    let home = StorageID(startOf: key).home
+    let tablespace = catalog.tablets[id].flatMap(catalog.tablespace(of:)) ?? home
+    let hasLeft = tablespace != home && catalog.tablespaces[home]?.rule.confines == true
+    return hasLeft ? Self.ofLinkedStore : goal(ofFilesAround: key)
   }
 
   /// Such tablets get no foreign values later, so they are erased once.
   private static let (ofOneRelation, withoutKeys): (UInt64, UInt64) = (1, 2)
-  package static let ofLinkedStore: UInt64 = 3
+  private static let ofLinkedStore: UInt64 = 3
 
   /// FNV-1a over the numbers, above the goals that have names.
   private static func goal(_ numbers: [UInt64]) -> UInt64 {

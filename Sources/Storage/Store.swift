@@ -134,8 +134,9 @@ package protocol Store: AnyObject, Sendable {
   /// Rewrites the files that have intents, deleted ones included. Blocks.
   func compactIntents() throws(StorageError)
 
-  /// Whether it shows rows of another store's files (`Link`). A compaction that is asked for ends that.
-  var isLinked: Bool { get }
+  /// Where it shows rows of another store's files: the first key that these rows have there (`Link`). A compaction that is asked
+  /// for ends that.
+  var linkedKey: [UInt8]? { get }
   /// Copies the linked rows within its bounds, and lets go of the other store's files. Blocks, for long.
   func detach() throws(StorageError)
   /// Deletes files that have only documents outside of a range, or intents. What it shows there afterwards is undefined. Blocks.
@@ -153,7 +154,8 @@ extension Store {
     try cursor(.regular, lower: lower, upper: upper, pointPrefix: nil)
   }
   package func compactIntents() throws(StorageError) { try compact() }
-  package var isLinked: Bool { false }
+  package var linkedKey: [UInt8]? { nil }
+  package var isLinked: Bool { linkedKey != nil }
   package func detach() throws(StorageError) {}
   package func dropFiles(outside range: Keys.KeyRange) throws(StorageError) {}
 

@@ -60,6 +60,20 @@ extension TabletHost {
     }
   }
 
+  /// What a store records that is linked to a replica's files now: the goal that these files have met.
+  func erasureRecord(forLinkTo id: TabletID, around key: [UInt8]) -> WriteBatch {
+    guard let replica = replicas[id], !mustErase(replica) else { return WriteBatch() }
+    return Self.record(of: erasure.goals.goal(ofFilesAround: replica.store?.linkedKey ?? key))
+  }
+
+  private static func record(of goal: UInt64) -> WriteBatch {
+    var writer = ByteWriter()
+    writer.writeFixed(goal)
+    var batch = WriteBatch()
+    batch.put(.regular, key: goalKey, value: writer.bytes)
+    return batch
+  }
+
   private func mustErase(_ replica: TabletReplica) -> Bool {
     let goal = goal(of: replica)
     return goal != 0 && (goal != recordedGoal(of: replica) || erasure.running.contains(replica.id))
@@ -68,7 +82,7 @@ extension TabletHost {
   private func goal(of replica: TabletReplica) -> UInt64 {
     let catalog = environment.catalog.current
     if erasure.goals.catalog.version != catalog.version { erasure.goals = ErasureGoals(catalog) }
-    if replica.store?.isLinked == true, !erasure.goals.mayShareFiles(replica.id) { return ErasureGoals.ofLinkedStore }
+    if let key = replica.store?.linkedKey { return erasure.goals.goal(of: replica.id, linkedAround: key) }
     // A replica that has applied nothing has nothing.
     return replica.raft.appliedIndex.raw == 0 ? 0 : erasure.goals.goal(of: replica.id)
   }
@@ -110,10 +124,7 @@ extension TabletHost {
       guard await flushAndWait(replica, store), await rewrite(store, of: replica, for: goal) else { return }
     }
     guard mayErase(replica), replica.store === store, replica.unwritten == nil else { return }
-    var writer = ByteWriter()
-    writer.writeFixed(goal)
-    var batch = WriteBatch()
-    batch.put(.regular, key: Self.goalKey, value: writer.bytes)
+    let batch = Self.record(of: goal)
     guard (try? store.write(batch, frontier: replica.frontier(at: replica.appliedPosition, of: store))) != nil else {
       return
     }

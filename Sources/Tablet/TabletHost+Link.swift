@@ -84,6 +84,7 @@ extension TabletHost {
     if environment.runtime.faults.perturb("fail to link a replica") { return false }
     do {
       guard let store = await source.awaitRows(for: request) else { return false }
+      let erased = await source.erasureRecord(forLinkTo: request.source, around: request.link.range.lower)
       try await work(on: flusher) {
         try files.createDirectory(links)
         try files.syncDirectory(data)
@@ -97,7 +98,7 @@ extension TabletHost {
       try await work(on: flusher) {
         let new = try engine.openStore(at: path, options: StoreOptions())
         defer { new.close() }
-        var batch = WriteBatch()
+        var batch = erased
         batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
         try new.write(batch, frontier: Frontier(index: 1, term: 1, hybridTime: meta.time))
         try new.flush()

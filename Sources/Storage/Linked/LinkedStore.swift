@@ -132,7 +132,7 @@ final class LinkedStore: Store {
 
   // MARK: Letting go of the link
 
-  var isLinked: Bool { source != nil }
+  var linkedKey: [UInt8]? { source.map { $0.store.linkedKey ?? $0.link.range.lower } }
 
   func detach() throws(StorageError) {
     try detaching.withLock { _ throws(StorageError) in
