@@ -49,7 +49,7 @@ struct Rekeyer: Sendable {
     }
     return relation.columns.map(\.type).allSatisfy { type in
       if case .composite = type.modifier { return false }
-      return type.representation != .array || type.kind.ownEnumeration == nil && type.kind.collation == nil
+      return type.representation != .array || type.kind.ownObject == nil && type.kind.collation == nil
     }
   }
 

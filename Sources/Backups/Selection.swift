@@ -212,6 +212,7 @@ extension TableDescriptor {
       if let rules = object.collation?.definition {
         return ["collation", rules.locale ?? "", "\(rules.isDeterministic)"]
       }
+      if let range = object.rangeType { return ["range", shape(SQLType(range.subtype))] }
       if object.isComposite { return ["composite"] + object.visibleColumns.flatMap { [$0.name, shape($0.type)] } }
       return object.labels == nil ? [] : ["enum"]
     }

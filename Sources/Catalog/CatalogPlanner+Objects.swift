@@ -29,6 +29,9 @@ extension CatalogPlanner {
     } else if !TableDescriptor.builtInRoles.contains(where: { object.role != nil && $0.id == object.id }) {
       counters.table += 1
       object.id = TableID(counters.table)
+      guard object.rangeType == nil || counters.table <= TypeKind.rangeObjectMax else {
+        throw SQLError(.programLimitExceeded, "a range type needs an object id of at most \(TypeKind.rangeObjectMax)")
+      }
     }
     var plan = Plan()
     if object.partition != nil { try add(&object, to: &plan, counters: &counters) }
@@ -253,7 +256,7 @@ extension CatalogPlanner {
 extension TableDescriptor {
   /// `pg_catalog` has no record.
   var isExtensionOfCatalog: Bool {
-    extensionName != nil && (schema == "pg_catalog" || schema.hasSuffix("\u{1f}pg_catalog"))
+    isOfNoSchema && (schema == "pg_catalog" || schema.hasSuffix("\u{1f}pg_catalog"))
   }
 
   fileprivate func hasForeignKey(_ name: String) -> Bool { foreignKeys.contains { $0.name == name } }

@@ -50,7 +50,7 @@ struct ColumnConversion {
         "a function of the session in USING", hint: "Change the type first, and UPDATE the column afterwards.",
         at: using?.location)
     }
-    guard source.type.kind == .unknown || FunctionCatalog.canCoerce(source.type.kind, to: type.kind, .assignment) else {
+    guard context.canAssign(source.type, to: type) else {
       let shown = TypeCatalog.format(SQLType(type.kind))
       guard using == nil else {
         throw SQLError(

@@ -95,7 +95,9 @@ struct ConstraintBuilder {
     try checkCount(keys.count + includes.count)
     let name =
       constraint.name
-      ?? freeName(names, "key") { isRelation($0) || table.constraintNames.contains($0) }
+      ?? freeName(names + includes.map { table.columns[$0].name }, "key") {
+        isRelation($0) || table.constraintNames.contains($0)
+      }
     if constraint.name != nil {
       if table.index(named: name) != nil { throw SQLError(.duplicateTable, "relation \"\(name)\" already exists") }
       try requireFree(name, at: constraint.location)

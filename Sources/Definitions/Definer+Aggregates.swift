@@ -65,7 +65,7 @@ extension Definer {
   }
 
   /// The function that takes these types as they are.
-  private func part(named name: [String], taking types: [TypeKind]) throws(SQLError)
+  func part(named name: [String], taking types: [TypeKind]) throws(SQLError)
     -> (id: UInt32, result: TypeKind, isStrict: Bool)
   {
     typealias Candidate = (id: UInt32, types: [TypeKind], result: TypeKind, isStrict: Bool)

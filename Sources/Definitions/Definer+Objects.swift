@@ -267,7 +267,7 @@ extension TableDescriptor {
     case .sequence: .sequence
     case .schema, .shared: .schema
     case .enumeration: .type
-    case .composite: .type
+    case .composite, .range, .auxiliary: .type
     case .collation: .collation
     case .installedExtension: .extension
     case .partition: .table

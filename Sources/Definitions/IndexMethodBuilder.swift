@@ -8,14 +8,24 @@ import Values
 extension IndexMethod {
   /// Finds the operator classes of an index's keys. Nil for a plain btree.
   init?(_ syntax: CreateIndexSyntax, keys: [IndexKey], in catalog: CatalogSnapshot) throws(SQLError) {
+    if syntax.method == .bloom, catalog.installed(extension: "bloom") == nil {
+      throw SQLError(.undefinedObject, "access method \"bloom\" does not exist")
+    }
     let options = try Self.options(syntax.options, known: syntax.method.parameters)
     let isExclusion = syntax.keys.first?.exclusionOperator != nil
-    guard syntax.method != .btree || isExclusion else { return nil }
+    guard syntax.method != .btree || isExclusion else {
+      let classes = zip(syntax.keys, keys).map { Key(ofBtree: $0.operatorClass, for: $1.expression.type) }
+      guard !options.isEmpty || classes.contains(where: \.isChosen),
+        catalog.clusterVersion >= ClusterVersion.applications
+      else { return nil }
+      self.init(name: .btree, keys: classes, options: options)
+      return
+    }
     let lacks: [(Bool, String)] = [
       (syntax.isUnique, "unique indexes"),
       (keys.count > 1 && [.hash, .spgist].contains(syntax.method), "multicolumn indexes"),
-      (!syntax.includes.isEmpty && [.hash, .gin, .brin].contains(syntax.method), "included columns"),
-      (isExclusion && [.gin, .brin].contains(syntax.method), "exclusion constraints"),
+      (!syntax.includes.isEmpty && [.hash, .gin, .brin, .bloom].contains(syntax.method), "included columns"),
+      (isExclusion && [.gin, .brin, .bloom].contains(syntax.method), "exclusion constraints"),
       (syntax.keys.contains(where: \.isHashed) || syntax.split != nil, "HASH or SPLIT"),
     ]
     if let (_, feature) = lacks.first(where: \.0) {
@@ -35,6 +45,10 @@ extension IndexMethod {
     var method = self
     method.keys = try zip(keys, types.suffix(keys.count)).map { old, type throws(SQLError) in
       let named = OperatorClass.with(oid: old.operatorClass).flatMap { $0.isStandard ? nil : $0.name }
+      guard name != .btree || isExclusion else {
+        try KeyEncoder.requireOrder(of: type)
+        return Key(ofBtree: named, for: type)
+      }
       return try key(named, old.options, old.exclusionOperator, for: type, catalog)
     }
     return method
@@ -105,6 +119,18 @@ extension IndexMethod {
   }
 }
 
+extension IndexMethod.Key {
+  /// The class is only shown: entries are in the type's own order. One that does not take the type gives way to the standard one.
+  fileprivate init(ofBtree name: String?, for type: SQLType) {
+    let kind = type.kind == .citext ? .text : type.kind
+    let named = OperatorClass.all.first { $0.method == .btree && $0.name == name && $0.accepts(kind) }
+    let oid = (named ?? OperatorClass.standard(for: type.kind))?.oid
+    self.init(operatorClass: oid ?? 0, options: [], terms: .value, exclusionOperator: nil)
+  }
+
+  fileprivate var isChosen: Bool { OperatorClass.with(oid: operatorClass)?.isStandard == false }
+}
+
 extension IndexMethod.Name {
   /// Its storage parameters. They say how PostgreSQL fills pages, and there are none here.
   fileprivate var parameters: [String] {
@@ -114,6 +140,7 @@ extension IndexMethod.Name {
     case .gist: ["fillfactor", "buffering"]
     case .gin: ["fastupdate", "gin_pending_list_limit"]
     case .brin: ["pages_per_range", "autosummarize"]
+    case .bloom: ["length"] + (1...32).map { "col\($0)" }
     }
   }
 }

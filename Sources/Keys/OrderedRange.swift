@@ -44,7 +44,8 @@ enum OrderedRange {
     }
     let lower = try bound(isLower: true)
     let upper = try bound(isLower: false)
-    guard let range = try? RangeValue.made(of: subtype, from: lower, to: upper) else {
+    guard let range = try? RangeValue.made(of: subtype, from: lower, to: upper, keepsBounds: type.ownRange != nil)
+    else {
       throw .malformed(what: "range of a key")
     }
     return range

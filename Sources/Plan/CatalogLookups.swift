@@ -68,7 +68,10 @@ extension CatalogSnapshot {
 
 extension TableDescriptor {
   /// Whether it is a type that a user made.
-  package var isType: Bool { labels != nil || domain != nil || isComposite }
+  package var isType: Bool { hasOwnType || domain != nil || isComposite }
+
+  /// Whether values carry it as their type, as those of an enumeration and of a range do.
+  package var hasOwnType: Bool { labels != nil || rangeType != nil }
 
   /// The columns of its primary key, whether the rows or an index keep that. Nil where it has none, or a deferrable one.
   package var immediateKeyPositions: [Int]? {
@@ -88,8 +91,8 @@ extension TableDescriptor {
     }
   }
 
-  /// The type that an enumeration is.
-  package var ownType: TypeKind { .enumeration(id.rawValue) }
+  /// The type that an enumeration or a range is.
+  package var ownType: TypeKind { rangeType.map { .range(id.rawValue, of: $0.subtype) } ?? .enumeration(id.rawValue) }
 }
 
 extension [String] {

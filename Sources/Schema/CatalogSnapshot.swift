@@ -44,6 +44,7 @@ package final class CatalogSnapshot: Sendable {
     var referencing: [TableID: [TableID]] = [:]
     /// By table: the sequences that belong to its columns, by id.
     var sequences: [TableID: [TableID]] = [:]
+    var auxiliaries: [(id: TableID, schema: String, own: Auxiliary)] = []
   }
 
   package struct QualifiedName: Hashable, Sendable {
@@ -107,6 +108,9 @@ package final class CatalogSnapshot: Sendable {
   }
 
   var partitionsByTable: [TableID: [TableDescriptor]] { withReferences(\.partitions) }
+
+  /// The text search objects, operators and casts of this database, by id.
+  package var auxiliaries: [(id: TableID, schema: String, own: Auxiliary)] { withReferences { $0.auxiliaries } }
 
   func partitionTriggers(of table: TableID) -> [TriggerDescriptor] {
     withReferences { $0.partitionTriggers[table] ?? [] }
@@ -227,11 +231,16 @@ extension CatalogSnapshot.References {
     for table in tables {
       if let partition = table.partition { partitions[partition.table, default: []].append(table) }
       byName[CatalogSnapshot.QualifiedName(schema: table.schema, name: table.name)] = table.id
+      // Those of other databases have a mark in the names of their schemas.
+      if let own = table.auxiliary, !table.schema.utf8.contains(0x1f) {
+        auxiliaries.append((table.id, table.schema, own))
+      }
       if let owner = table.sequenceOwner { sequences[owner.table, default: []].append(table.id) }
       for key in table.foreignKeys { referencing[key.referencedTable, default: []].insert(table.id) }
     }
     partitions = partitions.mapValues { $0.sorted { $0.id < $1.id } }
     partitionTriggers = partitions.mapValues(TriggerDescriptor.ofPartitions)
+    auxiliaries.sort { $0.id < $1.id }
     sequences = sequences.mapValues { $0.sorted() }
     self.referencing = referencing.mapValues { $0.sorted() }
   }

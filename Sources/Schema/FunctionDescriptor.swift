@@ -64,7 +64,7 @@ package struct FunctionDescriptor: Sendable {
   /// The catalog's objects that its signature names.
   var typesOfUsers: Set<TableID> {
     let all = parameters + columns + [Parameter(name: "", type: result, declared: declaredResult)]
-    return Set(all.compactMap { $0.declared?.id ?? $0.type.kind.ownEnumeration.map { TableID($0) } })
+    return Set(all.compactMap { $0.declared?.id ?? $0.type.kind.ownObject.map { TableID($0) } })
   }
 
   /// The name of the catalog's object.

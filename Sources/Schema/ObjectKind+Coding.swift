@@ -24,6 +24,12 @@ extension ByteWriter {
         writer.write(label.name)
       }
     case .composite: write(UInt8(140))
+    case .auxiliary(let auxiliary):
+      write(UInt8(150))
+      write(auxiliary)
+    case .range(let range):
+      write(UInt8(151))
+      write(range)
     case .collation(let collation):
       write(UInt8(141))
       write(collation.definition)
@@ -149,6 +155,8 @@ extension ByteReader {
           EnumerationLabel(number: try reader.readNarrow(), name: try reader.readString())
         })
     case 140: return .composite
+    case 150: return .auxiliary(try readAuxiliary())
+    case 151: return .range(try readRangeDescriptor())
     case 141:
       return .collation(
         CollationDescriptor(try readCollation(), provider: try readBool() ? .icu : .libc, localeName: try readString()))

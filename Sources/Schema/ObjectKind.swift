@@ -17,7 +17,9 @@ package enum ObjectKind: Sendable {
   case enumeration([EnumerationLabel])
   /// A type whose values are rows. Its attributes are the descriptor's columns.
   case composite
+  case range(RangeDescriptor)
   case collation(CollationDescriptor)
+  case auxiliary(Auxiliary)
   /// Says that a database has the extension of this name, in the descriptor's schema.
   case installedExtension(String)
   /// Some of the rows of a partitioned table.
@@ -184,7 +186,9 @@ extension TableDescriptor {
       let own: [ObjectPart] = checks.map { .constraint($0.name) } + traits.policies.map { .policy($0.name) }
       return [.rowType, .rowArrayType] + own
     case .sequence, .schema, .enumeration, .function, .shared: return []
-    case .composite, .collation, .installedExtension: return []
+    case .composite, .collation, .installedExtension, .auxiliary: return []
+    // The id by which `pg_range` names its multirange type.
+    case .range: return [.rowArrayType]
     case .domain(let domain): return domain.checks.map { .constraint($0.name) } + [.rowArrayType]
     case .table where isIndex: return []
     case .table:

@@ -64,6 +64,7 @@ extension CatalogSnapshot {
         all.append(Reference(dependency.relation, .columnType(id, column.type)))
       }
     }
+    all += needs(ofAuxiliary: object).map { Reference($0) }
     all += object.triggers.flatMap(\.functions).map { Reference($0) }
     if object.isComposite {
       return all + object.visibleColumns.compactMap(\.type.ownObject).map { Reference(TableID($0)) }

@@ -41,7 +41,9 @@ extension TableDescriptor {
 
   /// As statements name it.
   package var plainName: String {
-    guard case .collation = kind, name.hasSuffix(Self.collationSuffix) else { return extensionName ?? name }
+    guard case .collation = kind, name.hasSuffix(Self.collationSuffix) else {
+      return extensionName ?? auxiliary?.shownName ?? name
+    }
     return String(decoding: name.utf8.dropLast(Self.collationSuffix.utf8.count), as: UTF8.self)
   }
 
@@ -69,7 +71,9 @@ package struct TypeNeeds {
     self.catalog = catalog
     for object in catalog.tables.values {
       if let name = object.extensionName { extensions[Self.database(of: object) + name] = object.id }
-      hasObjects = hasObjects || object.extensionName != nil || object.collation != nil || object.isComposite
+      hasObjects =
+        hasObjects || object.extensionName != nil || object.collation != nil || object.isComposite
+        || object.rangeType != nil
     }
   }
 
@@ -85,7 +89,10 @@ package struct TypeNeeds {
 
   package func of(_ type: SQLType, in user: TableDescriptor) -> [TableID] {
     let collation = type.kind.collation.flatMap { catalog.tables[TableID($0.oid)]?.id }
-    return [type.composite.map { TableID($0) }, collation, installed(owning: type.kind.oid, for: user)].compactMap {
+    return [
+      (type.composite ?? type.kind.ownRange).map { TableID($0) }, collation,
+      installed(owning: type.kind.oid, for: user),
+    ].compactMap {
       $0
     }
   }
@@ -119,4 +126,9 @@ package struct TypeNeeds {
     if object.view != nil { types = object.columns.map(\.type) }
     return Set(types.flatMap { of($0, in: object) }).sorted()
   }
+}
+
+extension TableDescriptor {
+  /// Whether its name stands alone in statements.
+  package var isOfNoSchema: Bool { extensionName != nil || auxiliary?.kind == .cast }
 }

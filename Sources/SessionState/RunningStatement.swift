@@ -7,10 +7,13 @@ package final class RunningStatement: Sendable {
     case userRequest
     case timeout
     case transactionTimeout
+    /// `pg_terminate_backend`.
+    case termination
 
     package var error: SQLError {
       switch self {
       case .userRequest: SQLError(.queryCanceled, "canceling statement due to user request")
+      case .termination: SQLError(.adminShutdown, "terminating connection due to administrator command")
       case .timeout: SQLError(.queryCanceled, "canceling statement due to statement timeout")
       case .transactionTimeout:
         SQLError(SQLState(code: "25P04"), "terminating connection due to transaction timeout")

@@ -102,7 +102,7 @@ package final class SessionActivity: Sendable {
 package final class SessionRegistry: Sendable {
   private struct Entry {
     var activity: SessionActivity
-    var cancel: @Sendable () -> Void
+    var cancel: @Sendable (RunningStatement.Reason) -> Void
     var client: SessionClient?
     var channels: TextSet = []
     /// Of the channels.
@@ -130,7 +130,7 @@ package final class SessionRegistry: Sendable {
 
   package func countRestart() { restarts.add(1, ordering: .relaxed) }
 
-  package func add(_ activity: SessionActivity, cancel: @escaping @Sendable () -> Void) {
+  package func add(_ activity: SessionActivity, cancel: @escaping @Sendable (RunningStatement.Reason) -> Void) {
     entries.withLock { $0[activity.processID] = Entry(activity: activity, cancel: cancel) }
   }
 
@@ -188,10 +188,9 @@ package final class SessionRegistry: Sendable {
   /// - Returns: whether there is such a session.
   package func signal(_ signal: SessionSignal, to processID: Int32) -> Bool {
     guard let entry = entries.withLock({ $0[processID] }) else { return false }
-    if signal == .terminate {
-      entry.client?.end(SQLError(.adminShutdown, "terminating connection due to administrator command"))
-    }
-    entry.cancel()
+    let reason: RunningStatement.Reason = signal == .terminate ? .termination : .userRequest
+    if signal == .terminate { entry.client?.end(reason.error) }
+    entry.cancel(reason)
     return true
   }
 }

@@ -44,6 +44,8 @@ package struct Settings: Sendable {
   package private(set) var forbidsViews = false
   /// `session_replication_role = replica`: ordinary triggers do not fire, and foreign keys are not checked.
   package private(set) var isReplica = false
+  /// `standard_conforming_strings`.
+  package private(set) var hasStandardStrings = true
   /// Counts changes of what binding depends on: plans of another generation are stale.
   package private(set) var generation = 0
   /// Counts all changes.
@@ -315,7 +317,8 @@ package struct Settings: Sendable {
       return format.dateStyleName
     case "default_text_search_config":
       guard let language = try? SearchLanguage.named(value, as: .regconfig) else {
-        throw Self.invalid(definition.name, value)
+        throw Self.invalid(
+          definition.name, value, hint: "It has to be a built-in configuration. Name your own in each call.")
       }
       return "pg_catalog." + language.name
     case "intervalstyle":
@@ -328,13 +331,6 @@ package struct Settings: Sendable {
     case "timezone":
       guard let zone = Self.timeZone(trimmed) else { throw Self.invalid("TimeZone", value) }
       return zone.name
-    case "standard_conforming_strings":
-      let isOn = try Self.boolean(definition.name, trimmed)
-      guard isOn == "on" else {
-        throw .unsupported(
-          "standard_conforming_strings = off", hint: "Write E'…' for strings with backslash escapes.")
-      }
-      return isOn
     case "jit":
       // There is nothing to compile; clients switch it off around introspection and back.
       return try Self.boolean(definition.name, trimmed)
@@ -447,6 +443,7 @@ package struct Settings: Sendable {
       clientEncoding = ClientEncoding(named: current("client_encoding")) ?? .utf8
     }
     format.search = SearchSettings(current)
+    hasStandardStrings = current("standard_conforming_strings") != "off"
     format.extraFloatDigits = Int(current("extra_float_digits")) ?? 1
     format.byteaOutput = current("bytea_output") == "escape" ? .escape : .hex
     let oldRoles = (sessionRole, chosenRole)

@@ -24,6 +24,8 @@ package struct Lexer {
   private var position = 0
   /// The comments met so far, without the end of line behind those that begin with two hyphens.
   package private(set) var comments: [Range<Int>] = []
+  /// `standard_conforming_strings = off`.
+  var escapesInPlainStrings = false
 
   package init(_ bytes: [UInt8], from position: Int = 0) {
     self.bytes = bytes
@@ -82,7 +84,7 @@ package struct Lexer {
   private mutating func scan() -> Token.Kind {
     switch byte() {
     case UInt8(ascii: "'"):
-      skipQuoted(UInt8(ascii: "'"), backslashEscapes: false)
+      skipQuoted(UInt8(ascii: "'"), backslashEscapes: escapesInPlainStrings)
       return .string
     case UInt8(ascii: "\""):
       skipQuoted(UInt8(ascii: "\""), backslashEscapes: false)
@@ -96,7 +98,7 @@ package struct Lexer {
       return scanWord()
     case let prefix where Self.prefixesString(prefix) && byte(1) == UInt8(ascii: "'"):
       position += 1
-      skipQuoted(UInt8(ascii: "'"), backslashEscapes: false)
+      skipQuoted(UInt8(ascii: "'"), backslashEscapes: escapesInPlainStrings)
       return .string
     case UInt8(ascii: "u"), UInt8(ascii: "U"):
       if byte(1) == UInt8(ascii: "&"), byte(2) == UInt8(ascii: "'") || byte(2) == UInt8(ascii: "\"") {

@@ -627,14 +627,13 @@ package struct DeclareCursorSyntax: Sendable {
   package var isHeld: Bool
   /// Nil without `SCROLL` and `NO SCROLL`.
   package var isScrolled: Bool?
-  /// The first of its options that is not supported, as `BINARY`.
-  package var unsupportedOption: String?
+  package var isBinary: Bool
 
   package init(
-    name: String, query: StatementSyntax, isHeld: Bool = false, isScrolled: Bool?, unsupportedOption: String? = nil
+    name: String, query: StatementSyntax, isHeld: Bool = false, isScrolled: Bool?, isBinary: Bool = false
   ) {
     (self.name, self.query, self.isHeld) = (name, query, isHeld)
-    (self.isScrolled, self.unsupportedOption) = (isScrolled, unsupportedOption)
+    (self.isScrolled, self.isBinary) = (isScrolled, isBinary)
   }
 }
 

@@ -156,7 +156,7 @@ extension TreeReader {
     return type
   }
 
-  private func name(ofFunction body: ParseNode) -> FunctionNameSyntax {
+  func name(ofFunction body: ParseNode) -> FunctionNameSyntax {
     FunctionNameSyntax(
       name: relation(named: body.names("objname")),
       arguments: body.bool("args_unspecified") ? nil : body.list("objargs").map(parameterType))

@@ -192,7 +192,7 @@ extension TreeReader {
       DeclareCursorSyntax(
         name: body.string("portalname") ?? "", query: try statement(query),
         isHeld: options & 0x20 != 0, isScrolled: options & 0x06 == 0 ? nil : options & 0x02 != 0,
-        unsupportedOption: options & 0x01 != 0 ? "a BINARY cursor" : nil))
+        isBinary: options & 0x01 != 0))
   }
 
   private func fetch(_ body: ParseNode) -> StatementSyntax {
@@ -213,9 +213,6 @@ extension TreeReader {
   private static func commandName(of tag: String) -> String {
     switch tag {
     case "RuleStmt": return "CREATE RULE"
-    case "CreateRangeStmt": return "CREATE TYPE … AS RANGE"
-    case "AlterTSConfigurationStmt": return "ALTER TEXT SEARCH CONFIGURATION"
-    case "AlterTSDictionaryStmt": return "ALTER TEXT SEARCH DICTIONARY"
     case "SecLabelStmt": return "SECURITY LABEL"
     case "CreatePLangStmt": return "CREATE LANGUAGE"
     case "CreateEventTrigStmt": return "CREATE EVENT TRIGGER"

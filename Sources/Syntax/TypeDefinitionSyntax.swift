@@ -1,13 +1,15 @@
 import Schema
 import Values
 
-/// A statement about a composite type, a collation or an extension. What composite types share with all types, such as `DROP TYPE`,
+/// A statement about a composite or range type, a collation, an extension or an auxiliary object. What composite types share with all types, such as `DROP TYPE`,
 /// is not here.
 package enum TypeDefinitionSyntax: Sendable {
   case createComposite(RelationSyntax, [ColumnSyntax])
   /// `ADD`, `DROP` and `ALTER ATTRIBUTE` are as for the columns of a table.
   case alterComposite(RelationSyntax, [AlterationSyntax])
   case renameAttribute(RelationSyntax, String, to: String)
+  case createRange(RelationSyntax, [AuxiliarySyntax.Attribute])
+  case auxiliary(AuxiliarySyntax)
   case createCollation(RelationSyntax, [OptionSyntax], ifNotExists: Bool)
   case createExtension(String, [OptionSyntax], ifNotExists: Bool)
   /// The type is `.collation` or `.extension`.
@@ -24,7 +26,8 @@ package enum TypeDefinitionSyntax: Sendable {
 
   package var command: String {
     switch self {
-    case .createComposite: "CREATE TYPE"
+    case .createComposite, .createRange: "CREATE TYPE"
+    case .auxiliary(let syntax): syntax.command
     case .alterComposite, .renameAttribute: "ALTER TYPE"
     case .createCollation: "CREATE COLLATION"
     case .createExtension: "CREATE EXTENSION"
@@ -38,7 +41,10 @@ package enum TypeDefinitionSyntax: Sendable {
 extension TreeReader {
   /// Nil for any other statement.
   mutating func typeDefinition(_ tag: String, _ body: ParseNode) throws(SQLError) -> TypeDefinitionSyntax? {
+    if let own = try auxiliary(tag, body) { return .auxiliary(own) }
     switch tag {
+    case "CreateRangeStmt":
+      return .createRange(relation(named: body.names("typeName")), attributes(body.list("params")))
     case "CompositeTypeStmt":
       var attributes: [ColumnSyntax] = []
       for node in body.list("coldeflist") { attributes.append(try column(node.tagged.body)) }

@@ -86,7 +86,7 @@ extension CatalogNames {
     case "pg_table_is_visible": return isVisible(relation: oid).map { .bool($0) } ?? .null
     case "pg_type_is_visible":
       if let kind = TypeCatalog.kind(oid: oid) {
-        guard let own = kind.ownEnumeration else {
+        guard let own = kind.ownObject else {
           return catalog.schema(ofBuiltIn: oid).map { .bool(isOnPath($0)) } ?? .null
         }
         return catalog.tables[TableID(own)].map { .bool(isVisible($0)) } ?? .null
@@ -96,8 +96,8 @@ extension CatalogNames {
       if let own = catalog.tables[TableID(oid)], own.function != nil { return .bool(searchPath.contains(own.schema)) }
       return FunctionCatalog.function(FunctionID(oid)) == nil ? .null : .bool(qualifier(ofBuiltIn: oid).isEmpty)
     case "pg_collation_is_visible": return catalog.collationName(oid) == nil ? .null : .bool(isVisible(collation: oid))
-    // All others are built in.
-    default: return .bool(true)
+    // Any other is built in.
+    default: return .bool(catalog.tables[TableID(oid)].map { $0.auxiliary == nil || isInReach($0) } ?? true)
     }
   }
 

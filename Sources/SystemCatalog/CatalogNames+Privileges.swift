@@ -117,7 +117,7 @@ extension CatalogNames {
       }
     case "type":
       return try id(of: named, as: .regtype).map { oid in
-        let id = TypeCatalog.kind(oid: oid)?.ownEnumeration.map { TableID($0) } ?? catalog.declaredType(oid: oid)?.id
+        let id = TypeCatalog.kind(oid: oid)?.ownObject.map { TableID($0) } ?? catalog.declaredType(oid: oid)?.id
         return id.flatMap { catalog.tables[$0] }.flatMap { $0.isType ? $0 : nil } ?? builtIn(.enumeration([]), .usage)
       }
     case "database": return try database(named)

@@ -9,7 +9,7 @@ import Values
 extension CatalogNames {
   /// SQL with names in the place of its marks and numbers. What stands inside of other strings stays as it is.
   package func naming(_ sql: String) -> String {
-    let bytes = namingOperators(in: Array(sql.utf8))
+    let bytes = namingOwnOperators(in: namingOperators(in: Array(sql.utf8)))
     let tokens = Lexer.tokens(of: bytes)
     return bytes.replacingTokens(tokens) { index in
       let text = bytes[tokens[index].start..<tokens[index].end]
@@ -43,7 +43,7 @@ extension CatalogNames {
     return function.body
   }
 
-  private func object(markedBy text: ArraySlice<UInt8>) -> TableDescriptor? {
+  func object(markedBy text: ArraySlice<UInt8>) -> TableDescriptor? {
     guard text.starts(with: "\"#".utf8) else { return nil }
     return StoredQuery.id(of: RelationSyntax(name: SQLText.unquoted(text))).flatMap { catalog.tables[$0] }
   }

@@ -83,12 +83,13 @@ package final class CatalogNames: ObjectNames.Source {
     case .regclass: relationName(oid)
     case .regtype:
       TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
-        ?? catalog.declaredType(oid: oid).map { naming($0.mark) }
+        ?? catalog.declaredType(oid: oid).map { naming($0.mark) } ?? multirangeName(oid)
     case .regnamespace: schemas.first { $0.value == oid }.map { Deparser.quoted($0.key) }
     case .regrole: facts.name(of: RoleID(oid), in: catalog).map(Deparser.quoted)
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
     case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
     case .regcollation: collationName(oid)
+    case .regconfig, .regdictionary: searchName(oid)
     default: labels(of: type).first { $0.number == oid }?.name
     }
   }
@@ -122,7 +123,7 @@ package final class CatalogNames: ObjectNames.Source {
     if object.function != nil {
       return searchPath.first { catalog.relation(schema: $0, name: object.name) != nil } == object.schema
     }
-    if object.labels != nil || object.domain != nil {
+    if object.hasOwnType || object.domain != nil {
       return catalog.type(named: [object.name], searchPath: searchPath) { $0.isType }?.id == object.id
     }
     return isVisible(relation: object.id.rawValue) ?? false
@@ -137,6 +138,7 @@ package final class CatalogNames: ObjectNames.Source {
       let (type, declared) = try self.type(named: name)
       return declared.map(catalog.oid) ?? type.kind.oid
     case .regoper, .regoperator: return try operatorID(named: name, hasOperands: type == .regoperator)
+    case .regconfig, .regdictionary: return try searchID(named: name, as: type)
     case .regproc: return try functionID(named: name)
     case .regprocedure: return try procedureID(named: name)
     case .regnamespace:

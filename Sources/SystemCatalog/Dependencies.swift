@@ -12,9 +12,14 @@ struct Dependencies {
     case function = 1255
     case relation = 1259
     case columnDefault = 2604
+    case cast = 2605
     case constraint = 2606
     case schema = 2615
+    case `operator` = 2617
     case rule = 2618
+    case installedExtension = 3079
+    case dictionary = 3600
+    case configuration = 3602
   }
   private typealias Object = (kind: Class, oid: UInt32)
 
@@ -24,7 +29,8 @@ struct Dependencies {
   init(of object: TableDescriptor, _ input: VirtualTables.Input) {
     catalog = input.catalog
     // `TypeObjectCatalog` has those of composite types, collations and extensions.
-    guard object.isRelation || object.isType || object.function != nil, !object.isComposite else { return }
+    guard object.isRelation || object.isType || object.function != nil || object.auxiliary != nil, !object.isComposite
+    else { return }
     let whole = Self.entry(of: object)
     add(whole, on: (.schema, RelationCatalog.schemaOID(object.schema, in: catalog)))
     addTypes(of: object)
@@ -50,7 +56,9 @@ struct Dependencies {
 
   private static func entry(of object: TableDescriptor) -> Object {
     if object.isComposite { return (.type, SQLType(composite: object.id.rawValue).oid) }
-    if object.labels != nil { return (.type, object.ownType.oid) }
+    if object.hasOwnType { return (.type, object.ownType.oid) }
+    if let kind = object.auxiliary.flatMap({ Class(rawValue: $0.kind.classID) }) { return (kind, object.id.rawValue) }
+    if object.extensionName != nil { return (.installedExtension, object.id.rawValue) }
     return (object.function != nil ? .function : object.isType ? .type : .relation, object.id.rawValue)
   }
 

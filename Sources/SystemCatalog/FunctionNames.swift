@@ -62,6 +62,10 @@ extension CatalogNames {
   }
 
   func operatorName(_ oid: UInt32, withOperands: Bool) -> String? {
+    if let object = catalog.tables[TableID(oid)], let own = object.auxiliary {
+      return (isInReach(object) ? "" : Deparser.quoted(object.schema) + ".")
+        + (withOperands ? naming(own.shownName) : own.name)
+    }
     guard let found = FunctionCatalog.operators.first(where: { $0.oid == oid }) else { return nil }
     if withOperands {
       return "\(found.name)(\(found.left.map(TypeCatalog.name) ?? "NONE"),\(TypeCatalog.name(found.right)))"

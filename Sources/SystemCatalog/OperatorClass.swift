@@ -35,6 +35,7 @@ package struct OperatorClass: Sendable {
       made(15_200, .gin, "gin_trgm_ops", .text), made(15_201, .gist, "gist_trgm_ops", .text),
       made(15_599, .hash, "citext_ops", .citext), made(15_698, .gin, "gin_hstore_ops", .hstore),
       made(15_699, .gist, "gist_hstore_ops", .hstore), made(15_899, .gist, "gist_ltree_ops", .ltree),
+      made(15_971, .bloom, "int4_ops", .int4), made(15_972, .bloom, "text_ops", .text),
     ]
     for (place, type) in scalars.enumerated() {
       let name = type == .anyEnum ? "enum" : TypeCatalog.entry(type).internalName
@@ -47,7 +48,7 @@ package struct OperatorClass: Sendable {
   package static func with(oid: UInt32) -> OperatorClass? { all.first { $0.oid == oid } }
 
   /// The class that a btree on a type has where none is named.
-  static func standard(for kind: TypeKind) -> OperatorClass? {
+  package static func standard(for kind: TypeKind) -> OperatorClass? {
     all.first { $0.method == .btree && $0.isStandard && $0.accepts(kind) }
   }
 
@@ -99,6 +100,7 @@ extension IndexMethod.Name {
     case .gin: (2742, "ginhandler")
     case .spgist: (4000, "spghandler")
     case .brin: (3580, "brinhandler")
+    case .bloom: (15_970, "blhandler")
     }
   }
 }

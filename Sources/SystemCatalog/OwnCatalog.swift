@@ -97,20 +97,21 @@ enum OwnCatalog {
   }
 
   private static let ranges = VirtualTable(
-    "pg_range", from: .program,
+    "pg_range",
     ["rngtypid", "rngsubtype", "rngmultitypid", "rngcollation", "rngsubopc", "rngcanonical", "rngsubdiff"]
-  ) { _ in
+  ) { input in
     // Type, type of several, operator class, and the functions of PostgreSQL that make ranges alike and measure them.
     let known: [(TypeKind, UInt32, UInt32, UInt32, UInt32)] = [
       (.int4Range, 4451, 1978, 3914, 3922), (.numRange, 4532, 3125, 0, 3924), (.tsRange, 4533, 3128, 0, 3929),
       (.tstzRange, 4534, 3127, 0, 3930), (.dateRange, 4535, 3122, 3915, 3925), (.int8Range, 4536, 3124, 3928, 3923),
     ]
-    return known.map { type, several, order, canonical, difference in
-      [
-        .oid(type.oid), .oid(type.rangeSubtype?.oid ?? 0), .oid(several), .oid(0), .oid(order), .oid(canonical),
-        .oid(difference),
-      ]
-    }
+    return AuxiliaryCatalog.ranges(in: input.catalog)
+      + known.map { type, several, order, canonical, difference -> Row in
+        [
+          .oid(type.oid), .oid(type.rangeSubtype?.oid ?? 0), .oid(several), .oid(0), .oid(order), .oid(canonical),
+          .oid(difference),
+        ]
+      }
   }
 }
 

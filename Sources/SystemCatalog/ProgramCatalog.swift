@@ -56,9 +56,9 @@ enum ProgramCatalog {
         for place in first..<rows.count { rows[place][21] = object.ownerOID }
         if object.isType { rows[first].append(input.acl(object.access.grants)) }
       }
-      if object.labels != nil {
+      if object.hasOwnType {
         rows += [
-          enumeration(object, in: input.catalog) + end, enumeration(object, isArray: true, in: input.catalog) + end,
+          ownType(object, in: input.catalog) + end, ownType(object, isArray: true, in: input.catalog) + end,
         ]
       }
       if let domain = object.domain {
@@ -86,8 +86,7 @@ enum ProgramCatalog {
     return rows
   }
 
-  private static func enumeration(_ object: TableDescriptor, isArray: Bool = false, in catalog: CatalogSnapshot) -> Row
-  {
+  private static func ownType(_ object: TableDescriptor, isArray: Bool = false, in catalog: CatalogSnapshot) -> Row {
     let (type, array) = (object.ownType.oid, object.ownType.array?.oid ?? 0)
     guard let entry = TypeCatalog.entry(oid: isArray ? array : type) else { return [] }
     let names: Row = [
@@ -163,23 +162,24 @@ enum ProgramCatalog {
     }.filter { !$0[0].isOfExtension }
 
   static let operators = VirtualTable(
-    "pg_operator", from: .program,
+    "pg_operator",
     [
       "oid", "oprname", "oprkind", "oprcanmerge", "oprcanhash", "oprleft", "oprright", "oprresult", "oprcom",
-      "oprnegate", "oprcode", "oprnamespace", "oprowner",
+      "oprnegate", "oprcode", "oprnamespace", "oprowner", "oprrest", "oprjoin",
     ]
-  ) { _ in
+  ) { input in builtInOperators + AuxiliaryCatalog.operators(in: input.catalog) }
+
+  private static let builtInOperators: [Row] =
     CatalogTable.operators.rows { row -> Row in
       let (oid, name, kind) = (row.number(), row.text(), row.character())
       var values: Row = [.oid(oid), .text(name), .text(String(kind)), .bool(row.flag()), .bool(row.flag())]
       for _ in 0..<6 { values.append(.oid(row.number())) }
       return values + [schema, .owner]
     }.filter { !$0[0].isOfExtension }
-  }
 
   static let casts = VirtualTable(
-    "pg_cast", from: .program, ["oid", "castsource", "casttarget", "castfunc", "castcontext", "castmethod"]
-  ) { _ in
+    "pg_cast", ["oid", "castsource", "casttarget", "castfunc", "castcontext", "castmethod"]
+  ) { input in
     var oid: UInt32 = 9_999
     return CatalogTable.casts.rows { row -> Row in
       oid += 1
@@ -187,7 +187,7 @@ enum ProgramCatalog {
         .oid(oid), .oid(row.number()), .oid(row.number()), .oid(row.number()), .text(String(row.character())),
         .text(String(row.character())),
       ]
-    }.filter { !$0[1].isOfExtension && !$0[2].isOfExtension }
+    }.filter { !$0[1].isOfExtension && !$0[2].isOfExtension } + AuxiliaryCatalog.casts(in: input.catalog)
   }
 
   static let aggregates = VirtualTable(
@@ -212,10 +212,10 @@ enum ProgramCatalog {
       }
   }
 
-  static let methods = VirtualTable("pg_am", from: .program, ["oid", "amname", "amhandler", "amtype"]) { _ in
+  static let methods = VirtualTable("pg_am", ["oid", "amname", "amhandler", "amtype"]) { input in
     let heap: Row = [.oid(2), .text("heap"), function("heap_tableam_handler"), .text("t")]
     return [heap]
-      + IndexMethod.Name.allCases.map {
+      + IndexMethod.Name.allCases.filter { input.catalog.schema(ofBuiltIn: $0.listed.oid) != nil }.map {
         [.oid($0.listed.oid), .text($0.rawValue), function($0.listed.handler), .text("i")]
       }
   }

@@ -78,6 +78,9 @@ enum RelationCatalog {
             row(index.oid, index.name, object.schema, kind, index.keys.count + index.includes.count)
             + rest(method: method, file: index.oid, tablespace: index.tablespace)
           own[18] = .bool(index.parent != nil)
+          if let options = index.index?.method?.options, !options.isEmpty {
+            own += [.null, .bool(false), .bool(false), .array(ArrayValue(options.map { .text($0) }, of: .text))]
+          }
           rows.append(own)
         }
       }
@@ -103,7 +106,7 @@ enum RelationCatalog {
           row(oid, object.name, object.schema, "v", object.columns.count)
             + rest(type: type, isView: true, hasForeignKeys: catalog.hasTriggers(object)))
       case .composite: rows.append(row(oid, object.name, object.schema, "c", object.columns.count) + rest(type: type))
-      case .collation, .installedExtension: break
+      case .range, .collation, .installedExtension, .auxiliary: break
       case .sequence: rows.append(row(oid, object.name, object.schema, "S", 3) + rest(file: oid))
       case .partition(let partition):
         guard let table = catalog.tables[partition.table] else { continue }
@@ -323,7 +326,9 @@ extension DefaultValue {
 extension TableDescriptor {
   /// Whether `pg_class` has it.
   package var isRelation: Bool {
-    isComposite || !isSchema && !isShared && !isType && function == nil && collation == nil && extensionName == nil
+    isComposite
+      || !isSchema && !isShared && !isType && function == nil && collation == nil && extensionName == nil
+        && auxiliary == nil
   }
 
   /// Whether `pg_type` has a composite type for it.
@@ -344,7 +349,9 @@ extension TableDescriptor {
     var listed: [ListedComment] = []
     for (part, text) in comments {
       switch part {
-      case .whole where labels != nil: listed.append(ListedComment(oid: ownType.oid, relation: types, text: text))
+      case .whole where auxiliary != nil:
+        listed.append(ListedComment(oid: id.rawValue, relation: auxiliary?.kind.classID ?? 0, text: text))
+      case .whole where hasOwnType: listed.append(ListedComment(oid: ownType.oid, relation: types, text: text))
       case .whole where isComposite:
         listed.append(ListedComment(oid: SQLType(composite: id.rawValue).oid, relation: types, text: text))
       case .whole where collation != nil || extensionName != nil:

@@ -10,7 +10,7 @@ enum TypeObjectCatalog {
 
   /// The ids of the catalogs, as `pg_depend` and `pg_description` name them.
   static let (types, functions, classes): (UInt32, UInt32, UInt32) = (1247, 1255, 1259)
-  static let (collationClass, extensionClass): (UInt32, UInt32) = (3456, 3079)
+  static let (collationClass, extensionClass, templateClass): (UInt32, UInt32, UInt32) = (3456, 3079, 3764)
 
   // MARK: - Collations
 
@@ -123,6 +123,11 @@ enum TypeObjectCatalog {
       let id = object.id.rawValue
       rows.append(row(extensionClass, id, on: 2615, RelationCatalog.schemaOID(object.schema, in: catalog), "n"))
       rows += known.functions.map { row(functions, $0.id.rawValue, on: extensionClass, id, "e") }
+      if known.name == SearchLanguage.unaccent.name {
+        rows.append(
+          row(Auxiliary.Kind.dictionary.classID, SearchLanguage.unaccent.dictionaryOID, on: extensionClass, id, "e"))
+        rows.append(row(templateClass, SearchDictionary.Template.unaccent.oid, on: extensionClass, id, "e"))
+      }
       rows += TypeCatalog.all.filter { known.oids.contains($0.oid) }.map {
         row(types, $0.oid, on: extensionClass, id, "e")
       }

@@ -328,7 +328,8 @@ package enum BinaryFormat {
     }
     let lower = try bound(RangeFlag.lowerInfinite, RangeFlag.lowerInclusive)
     return try RangeValue.made(
-      of: subtype, from: lower, to: try bound(RangeFlag.upperInfinite, RangeFlag.upperInclusive))
+      of: subtype, from: lower, to: try bound(RangeFlag.upperInfinite, RangeFlag.upperInclusive),
+      keepsBounds: type.kind.ownRange != nil)
   }
 
   private static func readZonedTime(_ bytes: [UInt8]) throws(SQLError) -> ZonedTime {

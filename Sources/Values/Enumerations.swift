@@ -22,19 +22,23 @@ extension TypeKind {
 
   /// The type of the copy of its object.
   package func renumbered(by renumbering: Renumbering) -> TypeKind {
-    ownEnumeration == nil ? self : TypeKind(renumbering.oid(oid), representation)
+    ownObject == nil ? self : TypeKind(renumbering.oid(oid), representation)
   }
 
   /// The type with an object id, if that is one of those.
   static func made(oid: UInt32) -> TypeKind? {
+    if oid >> 28 == 1 { return TypeKind(oid, oid & 1 == 0 ? .range : .array) }
     guard oid >= enumerationBase, oid < enumerationBase << 1 else { return nil }
     return TypeKind(oid, oid & 1 == 0 ? .oid : .array)
   }
 }
 
 extension Renumbering {
-  /// The same as `id`, also for the object ids of such types, of composite types, and of their arrays.
+  /// The same as `id`, also for the object ids of such types, of composite and range types, and of their arrays.
   package func oid(_ oid: UInt32) -> UInt32 {
+    if let object = TypeKind.made(oid: oid)?.ownRange {
+      return TypeKind.rangeBase | (id(object) & TypeKind.rangeObjectMax) << 5 | oid & 31
+    }
     guard let base = [TypeKind.enumerationBase, SQLType.compositeBase].first(where: { oid / $0 == 1 }) else {
       return id(oid)
     }

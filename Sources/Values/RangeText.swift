@@ -15,7 +15,7 @@ enum RangeText {
         try TextFormat.parse(text, as: SQLType(subtype), settings: settings, now: now), isInclusive: read.isInclusive)
     }
     let from = try bound(lower)
-    return try RangeValue.made(of: subtype, from: from, to: try bound(upper))
+    return try RangeValue.made(of: subtype, from: from, to: try bound(upper), keepsBounds: type.ownRange != nil)
   }
 
   static func write(_ range: RangeValue, settings: FormatSettings, into bytes: inout [UInt8]) {
@@ -35,7 +35,9 @@ enum RangeText {
     guard let bound else { return }
     let start = bytes.count
     TextFormat.write(bound.value, as: type, settings: settings, into: &bytes)
-    if bytes[start...].contains(where: { marks.contains($0) || $0.isASCIISpace }) { bytes.quote(from: start) }
+    if bytes.count == start || bytes[start...].contains(where: { marks.contains($0) || $0.isASCIISpace }) {
+      bytes.quote(from: start)
+    }
   }
 }
 

@@ -1,10 +1,10 @@
 package import Coding
 
 extension ByteWriter {
-  /// The subtype, whether it is empty, then each bound behind a presence byte: whether it is inclusive, and its value.
+  /// The subtype, a byte (1: it is empty; 2: it keeps its bounds), then each bound behind a presence byte: whether it is inclusive, and its value.
   package mutating func write(_ range: RangeValue) {
     write(range.subtype)
-    write(range.isEmpty)
+    write(UInt8(range.isEmpty ? 1 : range.keepsBounds ? 2 : 0))
     for bound in [range.lower, range.upper] {
       writeOptional(bound) { writer, bound in
         writer.write(bound.isInclusive)
@@ -18,7 +18,8 @@ extension ByteReader {
   /// - Throws: `malformed` for bounds that `write` never produces.
   package mutating func readRangeValue() throws(CodingError) -> RangeValue {
     let subtype = try readTypeKind()
-    let isEmpty = try readBool()
+    let form = try readByte()
+    let isEmpty = form == 1
     func bound(_ reader: inout ByteReader) throws(CodingError) -> RangeValue.Bound? {
       try reader.readOptional { reader throws(CodingError) in
         let isInclusive = try reader.readBool()
@@ -27,9 +28,12 @@ extension ByteReader {
     }
     let lower = try bound(&self)
     let upper = try bound(&self)
-    guard subtype.range != nil, !isEmpty || lower == nil && upper == nil else { throw .malformed(what: "range") }
+    let isKnown = form == 0 ? subtype.range != nil : form <= 2 && TypeKind.ownSubtypes.contains(subtype)
+    guard isKnown, !isEmpty || lower == nil && upper == nil else { throw .malformed(what: "range") }
     if isEmpty { return RangeValue(emptyOf: subtype) }
-    guard let range = try? RangeValue.made(of: subtype, from: lower, to: upper) else { throw .malformed(what: "range") }
+    guard let range = try? RangeValue.made(of: subtype, from: lower, to: upper, keepsBounds: form == 2) else {
+      throw .malformed(what: "range")
+    }
     return range
   }
 
@@ -37,7 +41,8 @@ extension ByteReader {
     let value = try readDatum()
     switch (subtype.representation, value) {
     case (.int4, .int4), (.int8, .int8), (.numeric, .numeric), (.date, .date), (.timestamp, .timestamp),
-      (.timestampTZ, .timestampTZ):
+      (.timestampTZ, .timestampTZ), (.int2, .int2), (.float4, .float4), (.float8, .float8), (.text, .text),
+      (.uuid, .uuid), (.time, .time), (.bytes, .bytes), (.interval, .interval):
       return value
     default: throw .malformed(what: "bound of a range")
     }

@@ -54,7 +54,7 @@ extension RangeValue {
     guard overlaps(other) else { return RangeValue(emptyOf: subtype) }
     return try .made(
       of: subtype, from: End.compare(lowerEnd, other.lowerEnd) >= 0 ? lower : other.lower,
-      to: End.compare(upperEnd, other.upperEnd) <= 0 ? upper : other.upper)
+      to: End.compare(upperEnd, other.upperEnd) <= 0 ? upper : other.upper, keepsBounds: keepsBounds)
   }
 
   /// The smallest range that has both (`range_merge`).
@@ -63,7 +63,7 @@ extension RangeValue {
     if other.isEmpty { return self }
     return try .made(
       of: subtype, from: End.compare(lowerEnd, other.lowerEnd) <= 0 ? lower : other.lower,
-      to: End.compare(upperEnd, other.upperEnd) >= 0 ? upper : other.upper)
+      to: End.compare(upperEnd, other.upperEnd) >= 0 ? upper : other.upper, keepsBounds: keepsBounds)
   }
 
   /// `+`.
@@ -85,8 +85,8 @@ extension RangeValue {
     switch (keepsBelow, keepsAbove) {
     case (true, true):
       throw SQLError(SQLState(code: "22000"), "result of range difference would not be contiguous")
-    case (true, false): return try .made(of: subtype, from: lower, to: end(other.lower))
-    case (false, true): return try .made(of: subtype, from: end(other.upper), to: upper)
+    case (true, false): return try .made(of: subtype, from: lower, to: end(other.lower), keepsBounds: keepsBounds)
+    case (false, true): return try .made(of: subtype, from: end(other.upper), to: upper, keepsBounds: keepsBounds)
     case (false, false): return RangeValue(emptyOf: subtype)
     }
   }

@@ -1,6 +1,6 @@
 /// A value of a range type: all values of its subtype between two bounds.
 ///
-/// Ranges of integers and dates are kept with an inclusive lower and an exclusive upper bound, so that equal ranges look alike.
+/// The built-in ranges of integers and dates are kept with an inclusive lower and an exclusive upper bound, so that equal ranges look alike.
 public final class RangeValue: Sendable {
   public struct Bound: Sendable {
     public var value: Datum
@@ -17,8 +17,11 @@ public final class RangeValue: Sendable {
   public let upper: Bound?
   /// It contains nothing, and has no bounds.
   public let isEmpty: Bool
+  /// Whether it is of a user's type, whose bounds stay as they were given. Not set for the empty range.
+  let keepsBounds: Bool
 
-  private init(_ subtype: TypeKind, _ lower: Bound?, _ upper: Bound?, isEmpty: Bool) {
+  private init(_ subtype: TypeKind, _ lower: Bound?, _ upper: Bound?, isEmpty: Bool, keepsBounds: Bool = false) {
+    self.keepsBounds = keepsBounds
     self.subtype = subtype
     self.lower = lower
     self.upper = upper
@@ -28,7 +31,9 @@ public final class RangeValue: Sendable {
   package convenience init(emptyOf subtype: TypeKind) { self.init(subtype, nil, nil, isEmpty: true) }
 
   /// - Throws: 22000 where the lower bound is above the upper one; 22003 or 22008 where a bound has no successor.
-  package static func made(of subtype: TypeKind, from lower: Bound?, to upper: Bound?) throws(SQLError) -> RangeValue {
+  package static func made(of subtype: TypeKind, from lower: Bound?, to upper: Bound?, keepsBounds: Bool = false)
+    throws(SQLError) -> RangeValue
+  {
     if let lower, let upper {
       let order = Datum.compare(lower.value, upper.value)
       guard order <= 0 else {
@@ -37,6 +42,7 @@ public final class RangeValue: Sendable {
       }
       if order == 0, !(lower.isInclusive && upper.isInclusive) { return RangeValue(emptyOf: subtype) }
     }
+    if keepsBounds { return RangeValue(subtype, lower, upper, isEmpty: false, keepsBounds: true) }
     var (lower, upper) = (lower, upper)
     if let bound = lower, !bound.isInclusive, let next = try successor(of: bound.value) {
       lower = Bound(next, isInclusive: true)
@@ -75,7 +81,7 @@ extension TypeKind {
 
   /// What a range type has ranges of; nil for all other types.
   package var rangeSubtype: TypeKind? {
-    representation == .range ? Self.ranges.first { $0.range == self }?.subtype : nil
+    representation == .range ? ownSubtype ?? Self.ranges.first { $0.range == self }?.subtype : nil
   }
 
   /// The type of ranges of this type's values; nil where there is none.

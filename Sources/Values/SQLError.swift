@@ -86,3 +86,8 @@ extension SQLError: CustomStringConvertible {
   /// For logs: code, message and detail.
   public var description: String { "\(state.code): \(message)" + (detail.map { " (\($0))" } ?? "") }
 }
+
+extension SQLError {
+  /// A prepared statement would yield other columns than it was described with.
+  package static let changedResult = SQLError(.featureNotSupported, "cached plan must not change result type")
+}

@@ -92,7 +92,11 @@ package enum TextFormat {
     if type.enumeration != nil, let names = settings.names { return try names.objectID(of: text, as: type) }
     if text == "-" { return 0 }
     if text.utf8.first?.isASCIIDigit == true, text.utf8.allSatisfy(\.isASCIIDigit) { return try parseOID(text) }
-    if type.isSearchName { return try SearchLanguage.named(text, as: type).oid(as: type) }
+    if type.isSearchName {
+      do throws(SQLError) { return try SearchLanguage.named(text, as: type).oid(as: type) } catch {
+        if settings.names == nil { throw error }
+      }
+    }
     guard let names = settings.names else {
       throw SQLError(.featureNotSupported, "names of type \(TypeCatalog.format(SQLType(type))) are not known here")
     }
@@ -122,7 +126,7 @@ package enum TextFormat {
     case .oid(let value):
       if type.kind.isObjectName {
         var name = value == 0 ? "-" : settings.names?.name(of: value, as: type.kind)
-        if type.kind.isSearchName, let language = SearchLanguage.with(oid: value, as: type.kind) {
+        if name == nil, type.kind.isSearchName, let language = SearchLanguage.with(oid: value, as: type.kind) {
           name = language.name(as: type.kind)
         }
         // Types are known without the catalog.

@@ -56,18 +56,20 @@ package enum TypeCatalog {
       sqlName = TypeCatalog.sqlNames[oid] ?? internalName
     }
 
-    /// What all enumerations have in common, or all arrays of them.
-    fileprivate init(ofEnumerations kind: TypeKind) {
-      let isArray = kind.representation == .array
+    /// What all enumerations have in common, all range types of users, or all arrays of these.
+    fileprivate init(ofUsers kind: TypeKind) {
+      let (isArray, isRange) = (kind.representation == .array, kind.representation == .range)
+      let prefix = isRange ? "range" : "enum"
       self.kind = kind
       (internalName, sqlName) = ("", "")
-      (length, isByValue, type, category) = isArray ? (-1, false, "b", "A") : (4, true, "e", "E")
+      (length, isByValue, type, category) =
+        isArray ? (-1, false, "b", "A") : isRange ? (-1, false, "r", "R") : (4, true, "e", "E")
       (isPreferred, delimiter, relation, elementOID, arrayOID) = (false, UInt8(ascii: ","), 0, 0, 0)
       functions =
         isArray
         ? ("array_subscript_handler", "array_in", "array_out", "array_recv", "array_send")
-        : ("-", "enum_in", "enum_out", "enum_recv", "enum_send")
-      (alignment, storage, baseType, collation) = ("i", isArray ? "x" : "p", 0, 0)
+        : ("-", "\(prefix)_in", "\(prefix)_out", "\(prefix)_recv", "\(prefix)_send")
+      (alignment, storage, baseType, collation) = ("i", isArray || isRange ? "x" : "p", 0, 0)
     }
   }
 
@@ -106,13 +108,16 @@ package enum TypeCatalog {
     return places
   }()
 
-  private static let enumeration = Entry(ofEnumerations: .enumeration(0))
-  private static let enumerationArray = Entry(ofEnumerations: TypeKind(TypeKind.enumerationBase + 1, .array))
+  private static let enumeration = Entry(ofUsers: .enumeration(0))
+  private static let ownRange = Entry(ofUsers: .range(0, of: .int2))
+  private static let ownArray = Entry(ofUsers: TypeKind(TypeKind.enumerationBase + 1, .array))
 
-  /// Of a built-in type. Enumerations share one entry, as do their arrays: what differs is in their kinds.
+  /// Of a built-in type. Enumerations share one entry, as do ranges of users and the arrays of both: what differs is in their kinds.
   package static func entry(oid: UInt32) -> Entry? {
     guard oid < places.count, places[Int(oid)] != 255 else {
-      return TypeKind.made(oid: oid).map { $0.representation == .array ? enumerationArray : enumeration }
+      return TypeKind.made(oid: oid).map {
+        $0.representation == .array ? ownArray : $0.representation == .range ? ownRange : enumeration
+      }
     }
     return all[Int(places[Int(oid)])]
   }
@@ -127,7 +132,8 @@ package enum TypeCatalog {
 
   /// As SQL writes it. The names of enumerations are in the catalog: `"#16384"` stands for one, by the catalog's object.
   package static func name(_ kind: TypeKind) -> String {
-    (kind.isOfExtension ? kind.oid : kind.enumeration).map { "\"#\($0)\"" } ?? entry(kind).sqlName
+    (kind.isOfExtension ? kind.oid : kind.representation == .array ? nil : kind.ownObject).map { "\"#\($0)\"" }
+      ?? entry(kind).sqlName
   }
 
   /// As PostgreSQL's `format_type`: `character varying(10)`, `timestamp(3) without time zone`, `integer[]`.
@@ -263,7 +269,7 @@ extension TypeKind {
   /// The type of an array's elements; nil for types that are no arrays, and for `anyarray`, whose values differ in it.
   package var element: TypeKind? {
     guard representation == .array else { return nil }
-    if oid >= Self.enumerationBase { return .made(oid: oid - 1) }
+    if oid >= Self.rangeBase { return .made(oid: oid - 1) }
     var element = TypeCatalog.kind(oid: TypeCatalog.entry(self).elementOID)
     element?.collationNumber = collationNumber
     element?.hasExplicitCollation = hasExplicitCollation
@@ -272,7 +278,7 @@ extension TypeKind {
 
   /// The type of arrays of it; nil where there is none.
   package var array: TypeKind? {
-    enumeration == nil
+    oid < Self.rangeBase || representation == .array
       ? TypeCatalog.kind(oid: TypeCatalog.entry(self).arrayOID)?.collated(like: self) : .made(oid: oid + 1)
   }
 

@@ -94,7 +94,14 @@ struct BranchTests {
         UNION ALL SELECT relname FROM pg_class WHERE oid = 'n'::named
         UNION ALL SELECT typname FROM pg_type WHERE oid = 'n'::regtype
         UNION ALL SELECT (pg_relation_size('n') >= 0)::text::name
-        UNION ALL SELECT indisreplident::text::name FROM pg_index WHERE indrelid = 'n'::regclass
+        UNION ALL SELECT indisreplident::text::name FROM pg_index WHERE indrelid = 'n'::regclass;
+      CREATE TEXT SEARCH DICTIONARY stems (TEMPLATE = snowball, LANGUAGE = english); CREATE TEXT SEARCH CONFIGURATION own (COPY = simple);
+      ALTER TEXT SEARCH CONFIGURATION own ALTER MAPPING FOR asciiword WITH stems; CREATE TYPE span AS RANGE (subtype = int);
+      CREATE OPERATOR !! (FUNCTION = f, RIGHTARG = int); CREATE CAST (varchar AS e) WITH INOUT AS IMPLICIT;
+      CREATE TABLE uses (
+        part span PRIMARY KEY, parts span[], body text, kind e, words tsvector GENERATED ALWAYS AS (to_tsvector('own', body)) STORED);
+      INSERT INTO uses VALUES ('(1,2]', '{"[3,4]"}', 'flying');
+      CREATE VIEW used AS SELECT *, !! 2 AS one, to_tsvector('own', body), part && span(0, 2, '[]') AS meets FROM uses
       """)
     let id = try #require(try origin.execute("SELECT 'n'::regclass::oid").rows[0][0])
     _ = try origin.execute(
@@ -107,6 +114,8 @@ struct BranchTests {
     for sql in [
       "SELECT * FROM v ORDER BY 1", "SELECT *, g() FROM texts", "INSERT INTO defaults DEFAULT VALUES RETURNING *",
       "SELECT pg_get_viewdef('v'), (SELECT prosrc FROM pg_proc WHERE proname = 'g')",
+      "INSERT INTO uses VALUES ('[5,6]', NULL, 'owls', 'a'::varchar) RETURNING *",
+      "SELECT *, pg_typeof(parts[1]) FROM used",
       "SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef ORDER BY 1",
     ] {
       #expect(try branch.execute(sql).rows == origin.execute(sql).rows, "\(sql)")

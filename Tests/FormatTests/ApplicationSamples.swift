@@ -32,6 +32,16 @@ extension Sample {
     var ordered = Partition(table: TableID(61), number: 2, bound: .others, condition: Example.condition)
     ordered.columnOrder = [1, 0]
 
+    var dictionary = SearchDictionary(.snowball)
+    (dictionary.stemmer, dictionary.stopWords) = ("english", "german")
+    var plus = OperatorDescriptor(left: .text, right: .int4, function: TableID(16_501))
+    (plus.commutator, plus.negator, plus.restriction, plus.join, plus.hashes) = ("+", "-", 101, 105, true)
+    let cast = CastDescriptor(source: .int4, target: .uuid, function: TableID(16_501), context: .assignment)
+    func auxiliary(_ definition: Auxiliary.Definition) -> TableDescriptor {
+      object(.auxiliary(Auxiliary(name: "own", definition, needs: [TableID(16_501)])))
+    }
+    let range = RangeDescriptor(subtype: .float8, difference: TableID(219), multirangeName: "spans")
+
     let objects: KeyValuePairs<String, TableDescriptor> = [
       "procedure": object(.function(function)), "aggregate": aggregate, "view with options": options,
       "composite type": composite, "collation": object(.collation(collation)),
@@ -40,6 +50,9 @@ extension Sample {
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
       "table that sets some columns of a key": withColumnsSetOnDelete,
+      "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
+      "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
+      "operator": auxiliary(.operator(plus)), "cast": auxiliary(.cast(cast)), "range type": object(.range(range)),
     ]
     return objects.map { ($0, .table($1)) }
   }

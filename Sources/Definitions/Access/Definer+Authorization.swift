@@ -87,7 +87,8 @@ extension Definer {
     case .tablespace(let name, _, _): throw .denied("must be owner of tablespace \(name)")
     // These check for themselves.
     case .access, .trigger: break
-    case .typeDefinition(.createComposite(let name, _)): try requireCreation(of: name)
+    case .typeDefinition(.createComposite(let name, _)), .typeDefinition(.createRange(let name, _)):
+      try requireCreation(of: name)
     case .typeDefinition: break
     default: try rights.requireSuperuser(to: "run this statement")
     }

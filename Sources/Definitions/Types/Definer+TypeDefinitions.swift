@@ -11,6 +11,8 @@ extension Definer {
   func define(_ syntax: TypeDefinitionSyntax) async throws(SQLError) {
     switch syntax {
     case .createComposite(let name, let attributes): try await createComposite(name, attributes)
+    case .createRange(let name, let attributes): try await createRange(name, attributes)
+    case .auxiliary(let syntax): try await define(syntax)
     case .alterComposite(let name, let alterations): try await alterComposite(name, alterations)
     case .renameAttribute(let name, let old, let new): try await renameAttribute(old, of: name, to: new)
     case .createCollation(let name, let options, let ifNotExists):

@@ -6,8 +6,11 @@ package protocol Overload {
   var types: [TypeKind] { get }
 }
 
+/// The pairs of types between which users have made implicit casts.
+package typealias ImplicitCasts = [(from: TypeKind, to: TypeKind)]
+
 extension Overload {
-  fileprivate func accepts(_ arguments: [TypeKind]) -> Bool {
+  fileprivate func accepts(_ arguments: [TypeKind], _ casts: ImplicitCasts) -> Bool {
     var isGeneric = false
     for (type, argument) in zip(types, arguments) {
       if type == .any { continue }
@@ -15,7 +18,10 @@ extension Overload {
         isGeneric = true
         continue
       }
-      guard argument == .unknown || FunctionCatalog.canCoerce(argument, to: type, .implicit) else { return false }
+      guard
+        argument == .unknown || FunctionCatalog.canCoerce(argument, to: type, .implicit)
+          || casts.contains(where: { $0.from == argument && $0.to == type })
+      else { return false }
     }
     return !isGeneric || (try? Polymorphism(types, arguments)) != nil
   }
@@ -33,10 +39,10 @@ package enum OverloadSelection<Candidate> {
 }
 
 /// The rules 10.2 (3) and 10.3 (4) of the PostgreSQL manual, in their order.
-package func selectOverload<Candidate: Overload>(_ all: [Candidate], for arguments: [TypeKind]) -> OverloadSelection<
-  Candidate
-> {
-  var candidates = all.filter { $0.accepts(arguments) }
+package func selectOverload<Candidate: Overload>(
+  _ all: [Candidate], for arguments: [TypeKind], casts: ImplicitCasts = []
+) -> OverloadSelection<Candidate> {
+  var candidates = all.filter { $0.accepts(arguments, casts) }
   if candidates.count <= 1 { return OverloadSelection(candidates) }
 
   // Those with most exact matches, then those with most exact or preferred types.
@@ -77,7 +83,7 @@ package func selectOverload<Candidate: Overload>(_ all: [Candidate], for argumen
   let known = Set(arguments.filter { $0 != .unknown })
   if known.count == 1, let type = known.first {
     let assumed = Array(repeating: type, count: arguments.count)
-    let fitting = candidates.filter { $0.accepts(assumed) }
+    let fitting = candidates.filter { $0.accepts(assumed, casts) }
     if fitting.count == 1 { return .one(fitting[0]) }
   }
   return .several

@@ -44,7 +44,8 @@ extension FunctionCatalog {
   /// Finds the operator for operands of these types; `left` is nil for a prefix operator.
   /// - Throws: 42883 where none fits, 42725 where several fit equally, 0A000 for one that PostgreSQL has alone.
   package static func resolveOperator(
-    _ name: String, left: SQLType?, right: SQLType, where isThere: (FunctionID) -> Bool = { _ in true }
+    _ name: String, left: SQLType?, right: SQLType, casts: ImplicitCasts = [],
+    where isThere: (FunctionID) -> Bool = { _ in true }
   ) throws(SQLError) -> ResolvedCall {
     let name = name == "!=" ? "<>" : name
     let operands = (left.map { [$0] } ?? []) + [right]
@@ -67,7 +68,8 @@ extension FunctionCatalog {
       guard let candidate = Candidate(exact) else { throw .lost }
       return try candidate.call(operands, "operator \(described())")
     }
-    switch selectOverload(named.filter { isThere($0.function) }.compactMap { Candidate($0) }, for: operands.map(\.kind))
+    switch selectOverload(
+      named.filter { isThere($0.function) }.compactMap { Candidate($0) }, for: operands.map(\.kind), casts: casts)
     {
     case .one(let winner): return try winner.call(operands, "operator \(described())")
     case .none:
@@ -87,7 +89,7 @@ extension FunctionCatalog {
   /// - Parameter hasArrayOfRest: `VARIADIC` stands before the last argument.
   /// - Throws: 42883 where none fits, 42725 where several fit equally, 0A000 for one that PostgreSQL has alone.
   package static func resolveFunction(
-    _ name: String, _ arguments: [SQLType], hasArrayOfRest: Bool = false
+    _ name: String, _ arguments: [SQLType], hasArrayOfRest: Bool = false, casts: ImplicitCasts = []
   ) throws(SQLError) -> ResolvedCall {
     let all = overloads(name, for: arguments).filter { $0.kind != .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: hasArrayOfRest)
@@ -101,7 +103,7 @@ extension FunctionCatalog {
       return try exact.call(arguments, described(name, kinds))
     }
     if arguments.count == 1, let cast = try castCall(name, arguments[0]) { return cast }
-    return try resolve(name, arguments, candidates).call(arguments, described(name, kinds))
+    return try resolve(name, arguments, candidates, casts).call(arguments, described(name, kinds))
   }
 
   /// `text(5)`, `date('2024-05-17')`: where no function fits exactly, the name of a type converts the argument, if that takes
@@ -125,11 +127,13 @@ extension FunctionCatalog {
 
   /// Finds the aggregate for arguments of these types; `count(*)` has none.
   /// - Throws: as `resolveFunction`.
-  package static func resolveAggregate(_ name: String, _ arguments: [SQLType]) throws(SQLError) -> ResolvedAggregate {
+  package static func resolveAggregate(_ name: String, _ arguments: [SQLType], casts: ImplicitCasts = [])
+    throws(SQLError) -> ResolvedAggregate
+  {
     let candidates = overloads(name, for: arguments).filter { $0.kind == .aggregate }.compactMap {
       Candidate($0, argumentCount: arguments.count, hasArrayOfRest: false)
     }
-    let winner = try resolve(name, arguments, candidates)
+    let winner = try resolve(name, arguments, candidates, casts)
     let id = AggregateID(winner.function.id.rawValue)
     guard tables.aggregates[id] != nil else {
       throw .notImplemented("the aggregate \(described(name, arguments.map(\.kind)))")
@@ -152,11 +156,11 @@ extension FunctionCatalog {
   }
 
   private static func resolve(
-    _ name: String, _ arguments: [SQLType], _ candidates: [Candidate]
+    _ name: String, _ arguments: [SQLType], _ candidates: [Candidate], _ casts: ImplicitCasts
   ) throws(SQLError) -> Candidate {
     let kinds = arguments.map(\.kind)
     if !kinds.contains(.unknown), let exact = candidates.first(where: { $0.types == kinds }) { return exact }
-    switch selectOverload(candidates, for: kinds) {
+    switch selectOverload(candidates, for: kinds, casts: casts) {
     case .one(let winner): return winner
     case .none:
       throw SQLError(

@@ -115,6 +115,9 @@ extension BuiltinFunction {
         id: .withElements, name: "with_elements", kind: .function, argumentTypes: [.oid], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .stable),
       FunctionSignature(
+        id: .ownRange, name: "own_range", kind: .function, argumentTypes: [.anyElement, .anyElement, .text],
+        variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .immutable),
+      FunctionSignature(
         id: .routine, name: "routine_call", kind: .function, argumentTypes: [.oid], variadicType: .any,
         returnType: .anyElement, isStrict: false, volatility: .volatile),
       FunctionSignature(
@@ -181,4 +184,6 @@ extension FunctionID {
   package static let withFunctions = FunctionID(9041)
   /// Calls the function of the id in its first argument, with the elements of its last one as further arguments (`VARIADIC`).
   package static let withElements = FunctionID(9165)
+  /// The constructor of a user's range type: the two bounds, and a text such as `[)`.
+  package static let ownRange = FunctionID(9190)
 }

@@ -41,6 +41,9 @@ extension FunctionCatalog {
     return Dictionary(uniqueKeysWithValues: rows.compactMap { $0 }.map { (TypePair(from: $0.from, to: $0.to), $0) })
   }()
 
+  /// Whether `pg_cast` has a built-in cast between two types.
+  package static func listsCast(from: TypeKind, to: TypeKind) -> Bool { casts[TypePair(from: from, to: to)] != nil }
+
   /// The cast between two types: one of `pg_cast`, one of the elements of two arrays, or one made by the general rule that
   /// every type has a text form; nil where there is none. A type casts to itself, for the sake of its modifier.
   package static func cast(from: TypeKind, to: TypeKind) -> BuiltinCast? {

@@ -132,7 +132,7 @@ struct Cast: Sendable {
     // And it always has the bits of an address.
     case .bytes where from.kind == .inet: return .text(try datum.network().text(isNetwork: true))
     default:
-      if from.kind.isObjectName, !from.kind.isSearchName, context.settings.names == nil {
+      if from.kind.isObjectName, context.settings.names == nil, !datum.isBuiltInSearchObject(of: from.kind) {
         throw SQLError(
           .featureNotSupported, "names of type \(from.kind.sqlName) are not known where the table's rows are")
       }
@@ -282,4 +282,11 @@ extension Cast {
   }
 
   private func isFinite(_ timestamp: Int64) -> Bool { timestamp != .min && timestamp != .max }
+}
+
+extension Datum {
+  /// The names of these need no catalog.
+  fileprivate func isBuiltInSearchObject(of type: TypeKind) -> Bool {
+    if case .oid(let oid) = self, type.isSearchName { SearchLanguage.with(oid: oid, as: type) != nil } else { false }
+  }
 }

@@ -238,7 +238,9 @@ extension BuiltinFunction {
   }
 
   func accepts(argumentCount count: Int) -> Bool {
-    variadicType == .any ? count >= argumentTypes.count : count == argumentTypes.count
+    variadicType == .any
+      ? count >= argumentTypes.count
+      : count == argumentTypes.count || count == argumentTypes.count + 2 && takesSearchObject
   }
 
   /// The rows of a function that yields them.

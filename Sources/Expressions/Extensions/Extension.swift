@@ -20,6 +20,8 @@ package struct Extension: Sendable {
   package static let all: [Extension] = [
     language,
     Extension(
+      name: "bloom", version: "1.0", comment: "bloom access method - signature file based index", oids: 15_970..<15_980),
+    Extension(
       name: "btree_gin", version: "1.3", comment: "support for indexing common datatypes in GIN", oids: 15_210..<15_260),
     Extension(
       name: "btree_gist", version: "1.7", comment: "support for indexing common datatypes in GiST",

@@ -20,30 +20,11 @@ extension FunctionCatalog.Tables {
 
   /// `int4range(1, 5)` and `int4range(1, 5, '[]')`, and their like: NULL is no bound.
   private mutating func defineRangeMakers() {
-    for routine in ["range_constructor2", "range_constructor3"] {
-      typed(Routine(name: routine)) { (arguments, types, _) throws(SQLError) in
-        guard let subtype = types.first?.kind, subtype.range != nil else { throw Datum.mismatch("a range's bound") }
-        var flags = "[)"
-        if arguments.count > 2 {
-          guard !arguments[2].isNull else {
-            throw SQLError("22000", "range constructor flags argument must not be null")
-          }
-          flags = try arguments[2].string()
-        }
-        guard ["[]", "[)", "(]", "()"].contains(flags) else {
-          throw SQLError(
-            .syntaxError, "invalid range bound flags",
-            hint: "Valid values are \"[]\", \"[)\", \"(]\", and \"()\".")
-        }
-        func bound(_ value: Datum, isInclusive: Bool) -> RangeValue.Bound? {
-          value.isNull ? nil : RangeValue.Bound(value, isInclusive: isInclusive)
-        }
-        return .range(
-          try .made(
-            of: subtype, from: bound(try arguments.argument(0), isInclusive: flags.hasPrefix("[")),
-            to: bound(try arguments.argument(1), isInclusive: flags.hasSuffix("]"))))
-      }
+    for routine: Routine in ["range_constructor2", "range_constructor3"] {
+      typed(routine) { (arguments, types, _) throws(SQLError) in try made(arguments, types, keepsBounds: false) }
     }
+    define(
+      .ownRange, .typed { (arguments, types, _) throws(SQLError) in try made(arguments, types, keepsBounds: true) })
   }
 
   private mutating func defineRangeTests() {
@@ -69,4 +50,25 @@ extension FunctionCatalog.Tables {
     binary("range_contains_elem") { (a, b) throws(SQLError) in .bool(try a.range().contains(b)) }
     binary("elem_contained_by_range") { (a, b) throws(SQLError) in .bool(try b.range().contains(a)) }
   }
+}
+
+private func made(_ arguments: [Datum], _ types: [SQLType], keepsBounds: Bool) throws(SQLError) -> Datum {
+  guard let subtype = types.first?.kind, keepsBounds ? TypeKind.ownSubtypes.contains(subtype) : subtype.range != nil
+  else { throw SQLError(.datatypeMismatch, "there is no range of such bounds") }
+  var flags = "[)"
+  if arguments.count > 2 {
+    guard !arguments[2].isNull else { throw SQLError("22000", "range constructor flags argument must not be null") }
+    flags = try arguments[2].string()
+  }
+  guard ["[]", "[)", "(]", "()"].contains(flags) else {
+    throw SQLError(
+      .syntaxError, "invalid range bound flags", hint: "Valid values are \"[]\", \"[)\", \"(]\", and \"()\".")
+  }
+  func bound(_ value: Datum, isInclusive: Bool) -> RangeValue.Bound? {
+    value.isNull ? nil : RangeValue.Bound(value, isInclusive: isInclusive)
+  }
+  return .range(
+    try .made(
+      of: subtype, from: bound(try arguments.argument(0), isInclusive: flags.hasPrefix("[")),
+      to: bound(try arguments.argument(1), isInclusive: flags.hasSuffix("]")), keepsBounds: keepsBounds))
 }

@@ -29,7 +29,10 @@ extension Expression {
     {
       return true
     }
-    return contains { $0.type.hasObjectNames(names) }
+    // A call has the definition of a constant text search object with it.
+    return contains {
+      $0.type.hasObjectNames(names) || ($0.type.kind.element ?? $0.type.kind).isSearchName && !$0.isConstant
+    }
   }
 }
 

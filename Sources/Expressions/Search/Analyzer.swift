@@ -3,7 +3,7 @@ import Values
 
 extension SearchLanguage {
   /// The dictionary that this configuration has for a kind of token; nil for a kind that it leaves out.
-  package func dictionary(for kind: TokenKind) -> SearchLanguage? {
+  func dictionary(for kind: TokenKind) -> SearchLanguage? {
     switch kind {
     case .blank, .tag, .scheme, .entity: nil
     case .asciiWord, .asciiPart, .asciiCompound: name == "russian" || name == "hindi" ? .english : self
@@ -11,56 +11,55 @@ extension SearchLanguage {
     default: .simple
     }
   }
-
-  fileprivate static let stopWords: [String: Set<[UInt8]>] = Dictionary(
-    uniqueKeysWithValues: CatalogTable.stopWords.rows { row in
-      (row.text(), Set(row.text().utf8.split(separator: UInt8(ascii: " ")).map { Array($0) }))
-    })
-
-  init(_ datum: Datum, as type: TypeKind = .regconfig) throws(SQLError) {
-    let oid = UInt32(truncatingIfNeeded: try datum.integer())
-    guard let language = Self.with(oid: oid, as: type) else {
-      throw SQLError(.undefinedObject, "text search object \(oid) does not exist")
-    }
-    self = language
-  }
 }
 
 /// Turns texts into lexemes by one configuration. It owns Snowball's stemmers, so it serves one call.
 final class Analyzer {
-  let language: SearchLanguage
+  let configuration: SearchConfiguration
   let context: EvaluationContext
-  private var stemmers: [UInt32: OpaquePointer] = [:]
+  private var stemmers: [String: OpaquePointer] = [:]
   /// The position of the last word. Stop words count.
   var place = 0
 
   /// Longer words are no words of a language.
   private static let stemmedBytesMax = 1_000
 
-  init(_ language: SearchLanguage, _ context: EvaluationContext) {
-    self.language = language
+  init(_ configuration: SearchConfiguration, _ context: EvaluationContext) {
+    self.configuration = configuration
     self.context = context
   }
 
   deinit { for stemmer in stemmers.values { sb_stemmer_delete(stemmer) } }
 
-  /// Empty for a stop word.
-  func lexeme(of word: ArraySlice<UInt8>, in dictionary: SearchLanguage) throws(SQLError) -> [UInt8] {
+  /// Empty for a stop word; nil for a word that the dictionary does not know.
+  func lexeme(of word: ArraySlice<UInt8>, in dictionary: SearchDictionary) throws(SQLError) -> [UInt8]? {
     let text = String(decoding: word, as: UTF8.self)
-    if dictionary.dictionaryOID == SearchLanguage.unaccent.dictionaryOID { return Array(withoutAccents(text).utf8) }
+    if dictionary.template == .unaccent {
+      let plain = Array(withoutAccents(text).utf8)
+      return plain.elementsEqual(word) ? nil : plain
+    }
     let folded = Array(lowercase(text).utf8)
-    if dictionary.dictionaryOID == SearchLanguage.simple.dictionaryOID || word.count > Self.stemmedBytesMax {
-      return folded
+    if SearchDictionary.stopLists[dictionary.stopWords]?.contains(folded) == true { return [] }
+    if dictionary.template == .simple { return dictionary.accepts ? folded : nil }
+    if word.count > Self.stemmedBytesMax { return folded }
+    if stemmers[dictionary.stemmer] == nil {
+      stemmers[dictionary.stemmer] = sb_stemmer_new(dictionary.stemmer, "UTF_8")
     }
-    if SearchLanguage.stopWords[dictionary.name]?.contains(folded) == true { return [] }
-    if stemmers[dictionary.dictionaryOID] == nil {
-      stemmers[dictionary.dictionaryOID] = sb_stemmer_new(dictionary.name, "UTF_8")
-    }
-    guard let stemmer = stemmers[dictionary.dictionaryOID],
-      let stem = sb_stemmer_stem(stemmer, folded, Int32(folded.count))
-    else { throw SQLError(.featureNotSupported, "libstemmer has no stemmer for \(dictionary.name)") }
+    guard let stemmer = stemmers[dictionary.stemmer], let stem = sb_stemmer_stem(stemmer, folded, Int32(folded.count))
+    else { throw SQLError(.featureNotSupported, "libstemmer has no stemmer for \(dictionary.stemmer)") }
     let count = Int(sb_stemmer_length(stemmer))
     return count == 0 ? folded : Array(UnsafeBufferPointer(start: stem, count: count))
+  }
+
+  /// By the first dictionary that knows the word. `unaccent` only changes the word for those behind it.
+  private func lexeme(of token: ArraySlice<UInt8>, kind: TokenKind) throws(SQLError) -> [UInt8]? {
+    var word = token
+    for dictionary in configuration.dictionaries[kind] ?? [] {
+      guard let found = try lexeme(of: word, in: dictionary) else { continue }
+      guard dictionary.template == .unaccent else { return found }
+      word = found[...]
+    }
+    return nil
   }
 
   /// Passes each token on with its lexeme, which is empty where it has none.
@@ -71,12 +70,9 @@ final class Analyzer {
       try context.checkCancellation()
       guard token.range.count <= TextVector.wordBytesMax else { continue }
       let word = tokens.bytes[token.range]
-      var lexeme: [UInt8] = []
-      if let dictionary = language.dictionary(for: token.kind) {
-        place += 1
-        lexeme = try self.lexeme(of: word, in: dictionary)
-      }
-      take(token.kind, word, lexeme)
+      let lexeme = try self.lexeme(of: word, kind: token.kind)
+      if lexeme != nil { place += 1 }
+      take(token.kind, word, lexeme ?? [])
     }
   }
 

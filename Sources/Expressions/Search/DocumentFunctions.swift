@@ -19,7 +19,9 @@ extension FunctionCatalog.Tables {
     for routine in routines {
       general(routine) { (arguments, context) throws(SQLError) in
         guard case .oid? = arguments.first else { return try body(try Analyzer(context), arguments) }
-        return try body(Analyzer(try SearchLanguage(arguments[0]), context), Array(arguments.dropFirst()))
+        var arguments = arguments
+        let configuration = try SearchConfiguration(named: &arguments)
+        return try body(Analyzer(configuration, context), Array(arguments.dropFirst()))
       }
     }
   }
@@ -78,9 +80,11 @@ extension FunctionCatalog.Tables {
 
   private mutating func defineParserFunctions() {
     general("ts_lexize") { (arguments, context) throws(SQLError) in
-      let dictionary = try SearchLanguage(try arguments.argument(0), as: .regdictionary)
+      var arguments = arguments
+      let holder = try SearchConfiguration(named: &arguments, as: .regdictionary)
+      guard let dictionary = holder.dictionaries[.asciiWord]?.first else { return .null }
       let word = Array(try arguments.argument(1).string().utf8)
-      return lexemeArray(try Analyzer(dictionary, context).lexeme(of: word[...], in: dictionary))
+      return try Analyzer(holder, context).lexeme(of: word[...], in: dictionary).map(lexemeArray) ?? .null
     }
     for suffix in ["byid", "byname"] {
       define(
@@ -107,16 +111,13 @@ extension FunctionCatalog.Tables {
       define(
         routine,
         .rows { (arguments, _, context) throws(SQLError) in
+          var arguments = arguments
           let analyzer =
-            arguments.count > 1 ? Analyzer(try SearchLanguage(arguments[0]), context) : try Analyzer(context)
-          var rows: [Row] = []
-          try analyzer.read(try (arguments.last ?? .null).string()) { kind, token, lexeme in
-            let dictionary = analyzer.language.dictionary(for: kind).map { Datum.oid($0.dictionaryOID) }
-            let listed = Datum.array(ArrayValue(dictionary.map { [$0] } ?? [], of: .regdictionary))
-            rows.append([
-              .text(kind.names.alias), .text(kind.names.description), Datum(utf8: token), listed, dictionary ?? .null,
-              dictionary == nil ? .null : lexemeArray(lexeme),
-            ])
+            arguments.count > 1 ? Analyzer(try SearchConfiguration(named: &arguments), context) : try Analyzer(context)
+          var (tokens, rows): (Tokenizer, [Row]) = (Tokenizer(try (arguments.last ?? .null).string()), [])
+          while let token = tokens.next() {
+            try context.checkCancellation()
+            rows.append(try analyzer.explanation(of: tokens.bytes[token.range], kind: token.kind))
           }
           return FunctionRows(rows)
         })
@@ -127,7 +128,21 @@ extension FunctionCatalog.Tables {
 extension Analyzer {
   /// With `default_text_search_config`.
   fileprivate convenience init(_ context: EvaluationContext) throws(SQLError) {
-    self.init(try SearchLanguage(.oid(context.settings.search.configurationOID)), context)
+    var name: [Datum] = [.oid(context.settings.search.configurationOID)]
+    self.init(try SearchConfiguration(named: &name), context)
+  }
+
+  /// A row of `ts_debug`, with the first dictionary that knows the token.
+  fileprivate func explanation(of token: ArraySlice<UInt8>, kind: TokenKind) throws(SQLError) -> Row {
+    let all = configuration.dictionaries[kind] ?? []
+    let listed = Datum.array(ArrayValue(all.map { .oid($0.oid) }, of: .regdictionary))
+    let front: Row = [.text(kind.names.alias), .text(kind.names.description), Datum(utf8: token), listed]
+    for dictionary in all {
+      if let found = try lexeme(of: token, in: dictionary) {
+        return front + [.oid(dictionary.oid), lexemeArray(found)]
+      }
+    }
+    return front + [.null, .null]
   }
 }
 

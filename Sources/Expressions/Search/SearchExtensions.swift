@@ -93,8 +93,12 @@ extension FunctionCatalog.Tables {
     }
     general(15_031) { _, context in .float4(Float(context.settings.search.similarity)) }
     general(15_440, 15_441) { (arguments, _) throws(SQLError) in
-      if arguments.count > 1, try arguments[0].integer() != SearchLanguage.unaccent.dictionaryOID {
-        throw SQLError(.featureNotSupported, "unaccent with another dictionary than \"unaccent\" is not supported")
+      var arguments = arguments
+      if arguments.count > 1,
+        try SearchConfiguration(named: &arguments, as: .regdictionary).dictionaries[.asciiWord]?.first?.template
+          != .unaccent
+      {
+        throw SQLError(.featureNotSupported, "unaccent with a dictionary of another template is not supported")
       }
       return .text(withoutAccents(try (arguments.last ?? .null).string()))
     }

@@ -5,7 +5,7 @@ package enum TokenKind: Int, CaseIterable, Sendable {
   case asciiCompound, compound, urlPath, file, decimal, signed, unsigned, entity
 
   /// As `ts_token_type` lists it.
-  var names: (alias: String, description: String) {
+  package var names: (alias: String, description: String) {
     switch self {
     case .asciiWord: ("asciiword", "Word, all ASCII")
     case .word: ("word", "Word, all letters")

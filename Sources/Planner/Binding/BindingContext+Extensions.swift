@@ -50,7 +50,7 @@ extension BindingContext {
     let plain = name.withoutSchema
     let call: ResolvedCall
     do {
-      call = try FunctionCatalog.resolveOperator(plain, left: left, right: right) { function in
+      call = try FunctionCatalog.resolveOperator(plain, left: left, right: right, casts: implicitCasts) { function in
         Extension.owning(function.rawValue).map { catalog.installed(extension: $0.name) != nil } ?? true
       }
     } catch {

@@ -29,8 +29,10 @@ extension ExpressionBinder {
     let shape = wanted.hasShape ? wanted.modifier : .none
     let type = SQLType(try arrayType(of: wanted, at: location), shape)
     if elements.isEmpty { return .constant(.array(ArrayValue([], of: wanted.kind)), type) }
+    // Beside an array, a string is one, too.
+    let hasArrays = bound.contains { $0.type.kind.element != nil }
     for (index, element) in elements.enumerated() {
-      let isArray = bound[index].type.kind.element != nil
+      let isArray = bound[index].type.kind.element != nil || hasArrays && bound[index].type.kind == .unknown
       bound[index] = try coerce(
         bound[index], to: isArray ? type : SQLType(wanted.kind, shape), .explicit, at: element.location)
     }
@@ -62,6 +64,7 @@ extension ExpressionBinder {
     } else {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires array on right side", at: location)
     }
+    try context.requireBuiltInOperator(name, [value.type, element], in: "ANY or ALL", at: location)
     let resolved = try context.resolveOperator(name, left: value.type, right: element, at: location)
     guard resolved.resultType == .boolean, let function = resolved.function else {
       throw SQLError(.wrongObjectType, "op ANY/ALL (array) requires operator to yield boolean", at: location)

@@ -7,7 +7,8 @@ import Syntax
 import Values
 
 extension ExpressionBinder {
-  package mutating func function(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+  package mutating func function(_ written: FunctionCallSyntax) throws(SQLError) -> Expression {
+    let call = try withoutVoidParameters(written)
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
     if let aggregate = try ownAggregate(call) { return aggregate }
@@ -53,6 +54,22 @@ extension ExpressionBinder {
     return try builtInOrOwnFunction(name, call)
   }
 
+  /// JDBC passes a parameter of type `void` in the place of each `OUT` parameter, and PostgreSQL leaves these out.
+  mutating func withoutVoidParameters(_ written: FunctionCallSyntax) throws(SQLError) -> FunctionCallSyntax {
+    guard written.argumentNames.isEmpty, context.arguments == nil else { return written }
+    var call = written
+    for place in call.arguments.indices.reversed() {
+      switch call.arguments[place] {
+      case .parameter(let number, _) where (1..<parameters.userCount + 1).contains(number):
+        if parameters.types[number - 1].kind == .void { call.arguments.remove(at: place) }
+      case .cast(.parameter, let type, _) where type.names.last == "void":
+        _ = try bindUnsettled(call.arguments.remove(at: place))
+      default: break
+      }
+    }
+    return call
+  }
+
   /// Finds the function, and coerces the arguments.
   mutating func resolvedCall(
     _ name: String, _ call: FunctionCallSyntax
@@ -64,7 +81,7 @@ extension ExpressionBinder {
     let resolved: ResolvedCall
     do {
       resolved = try FunctionCatalog.resolveFunction(
-        name, arguments.map(\.type), hasArrayOfRest: call.isVariadic && !takesElements)
+        name, arguments.map(\.type), hasArrayOfRest: call.isVariadic && !takesElements, casts: context.implicitCasts)
     } catch { throw error.at(call.location) }
     let bound = try self.call(resolved, arguments, syntax: call.arguments)
     guard takesElements, let id = resolved.function, FunctionCatalog.function(id)?.variadicType == .any else {
@@ -150,7 +167,7 @@ extension ExpressionBinder {
     let arguments = try unsettled(call.arguments)
     let resolved: ResolvedAggregate
     do {
-      resolved = try FunctionCatalog.resolveAggregate(name, arguments.map(\.type))
+      resolved = try FunctionCatalog.resolveAggregate(name, arguments.map(\.type), casts: context.implicitCasts)
     } catch { throw error.at(call.location) }
     if arguments.isEmpty, !call.isStar {
       throw SQLError(

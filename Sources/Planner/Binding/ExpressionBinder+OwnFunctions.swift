@@ -10,6 +10,7 @@ import Values
 extension ExpressionBinder {
   /// - Returns: nil where no function of a user has this name.
   mutating func ownFunction(_ given: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    if let range = try rangeConstructor(given) { return range }
     guard let call = try resolvedOwnFunction(given) else { return nil }
     let value = try value(of: call)
     guard call.function.returnsSet else { return value }
@@ -114,7 +115,7 @@ extension ExpressionBinder {
     -> Expression
   {
     func converted(_ value: Expression, to type: SQLType, _ declared: DeclaredType?) throws(SQLError) -> Expression {
-      guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: type.kind, .assignment) else {
+      guard context.canAssign(value.type, to: type) else {
         throw .returnMismatch(function, "Actual return type is \(TypeCatalog.format(SQLType(value.type.kind))).")
       }
       let value = try coerce(value, to: type, .assignment, at: nil)

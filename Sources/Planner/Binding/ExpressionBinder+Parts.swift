@@ -34,7 +34,7 @@ extension ExpressionBinder {
     // Each assignment to a part of the column holds the one before it.
     _ = try bounded(old, at: target.location)
     let wanted = type.part(at: subscripts)
-    guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: wanted.kind, .assignment) else {
+    guard context.canAssign(value.type, to: wanted) else {
       throw SQLError(
         .datatypeMismatch,
         "subscripted assignment to \"\(column.name)\" requires type \(TypeCatalog.format(SQLType(wanted.kind)))"

@@ -145,7 +145,9 @@ extension ExpressionBinder {
     let columns = type.composite.flatMap { context.catalog.tables[TableID($0)]?.visibleColumns }
     var values: [Expression] = []
     for (place, (value, field)) in zip(given, wanted).enumerated() {
-      guard value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: field.type.kind, castContext)
+      guard
+        value.type.kind == .unknown || FunctionCatalog.canCoerce(value.type.kind, to: field.type.kind, castContext)
+          || context.ownCast(from: value.type, to: field.type, castContext) != nil
       else {
         throw mismatch(
           "Cannot cast type \(TypeCatalog.format(value.type.unmodified)) to \(TypeCatalog.format(field.type.unmodified)) "

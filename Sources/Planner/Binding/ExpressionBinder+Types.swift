@@ -11,7 +11,7 @@ extension ExpressionBinder {
   package func type(_ syntax: TypeNameSyntax) throws(SQLError) -> (SQLType, DeclaredType?) {
     let (type, declared) = try context.valueType(syntax)
     let provided = type.kind.isOfExtension ? (type.kind.element ?? type.kind).oid : nil
-    if let own = declared?.id ?? (provided ?? type.kind.ownEnumeration).map({ TableID($0) }) {
+    if let own = declared?.id ?? (provided ?? type.kind.ownObject).map({ TableID($0) }) {
       context.names?.note(object: own, at: syntax.location)
     }
     return (type, declared)
@@ -67,13 +67,13 @@ extension BindingContext {
     let type = try ExpressionBinder.type(syntax) { names in
       own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
       guard let own else { return extensionType(named: names).map { SQLType($0) } }
-      return own.domain?.type ?? (own.labels == nil ? rowType(of: own) : SQLType(own.ownType))
+      return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own))
     }
     let isRestricted = if case .fields = type.modifier { true } else { false }
     if isRestricted || TypeKind.further.contains(type.kind.element ?? type.kind) {
       try catalog.requireUpgrade(for: "values of type \(TypeCatalog.format(type))")
     }
-    guard let own, own.labels == nil else { return (type, nil) }
+    guard let own, !own.hasOwnType else { return (type, nil) }
     if syntax.isArray, own.domain?.type.kind.element != nil {
       throw .unsupported(
         "an array of a domain over an array", hint: "Use an array of two dimensions.", at: syntax.location)

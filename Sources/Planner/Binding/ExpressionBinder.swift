@@ -119,6 +119,14 @@ package struct ExpressionBinder {
   /// Binds a condition.
   package mutating func bindCondition(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
     let bound = try bindUnsettled(syntax)
+    // As in PostgreSQL, a constant condition fails even where there are no rows.
+    if clause == "WHERE", !context.isForDefinition, !bound.readsColumns, bound.isCheap, bound.volatility == .immutable,
+      !bound.contains(where: { if case .parameter = $0 { true } else { false } })
+    {
+      let evaluation = EvaluationContext(
+        statementTime: context.now, transactionTime: context.now, settings: context.format)
+      _ = try bound.foldConstants(evaluation, includingStable: false).evaluate(row: [], evaluation)
+    }
     return try booleanOperand(bound, of: clause, at: syntax.location)
   }
 
@@ -133,8 +141,7 @@ package struct ExpressionBinder {
   package mutating func assignment(
     _ bound: Expression, to column: ColumnDescriptor, at location: Int?
   ) throws(SQLError) -> Expression {
-    guard bound.type.kind == .unknown || FunctionCatalog.canCoerce(bound.type.kind, to: column.type.kind, .assignment)
-    else {
+    guard context.canAssign(bound.type, to: column.type) else {
       throw SQLError(
         .datatypeMismatch,
         "column \"\(column.name)\" is of type \(TypeCatalog.format(column.type.unmodified)) but expression is of type "
@@ -158,6 +165,7 @@ package struct ExpressionBinder {
     if case .constant(.text(let text), let from) = expression, from.kind == .unknown, isRelativeTime(text, type) {
       dependsOnTime = true
     }
+    if let converted = try ownCast(of: expression, to: type, castContext) { expression = converted }
     do {
       let given = expression
       var plain = given.type.kind == type.kind ? SQLType(type.kind) : type.forInput
@@ -297,7 +305,7 @@ package struct ExpressionBinder {
       try context.shapes.requireComparable(bound.map(\.type))
       return isGreatest ? .greatest(bound, type) : .least(bound, type)
     case .nullIf(let left, let right, let at):
-      let equality = try operation("=", [left, right], at: at)
+      let equality = try builtInEquality(left, right, in: "NULLIF", at: at)
       guard case .call(_, let operands, _) = equality, operands.count == 2 else { return equality }
       let value = operands[0]
       return try bounded(
@@ -331,6 +339,11 @@ package struct ExpressionBinder {
       bound = try array(elements, of: SQLType(element, target.modifier), at: at)
     } else {
       bound = try bindUnsettled(operand, for: target, .explicit)
+    }
+    if target.kind.isPolymorphic, bound.type.kind != .unknown,
+      (try? Polymorphism([target.kind], [bound.type.kind])) != nil
+    {
+      return bound
     }
     // What is wrong inside a literal is shown there.
     let value = try coerce(
@@ -391,11 +404,13 @@ package struct ExpressionBinder {
   package mutating func operation(
     _ name: String, left: Expression?, right: Expression, operands: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression {
+    let given = (left.map { [$0] } ?? []) + [right]
+    if let own = try ownOperation(name, given, syntax: operands, at: location) { return own }
     let call = try context.resolveOperator(name, left: left?.type, right: right.type, at: location)
     if let left, right.type.holdsRows, call.resultType == .boolean {
       try context.shapes.requireComparable([left.type, right.type])
     }
-    return try self.call(call, (left.map { [$0] } ?? []) + [right], syntax: operands)
+    return try self.call(call, given, syntax: operands)
   }
 
   package mutating func call(
@@ -406,6 +421,11 @@ package struct ExpressionBinder {
     for (index, argument) in arguments.enumerated() {
       let location = index < syntax.count ? syntax[index].location : nil
       coerced.append(try coerce(argument, to: call.argumentTypes[index], .implicit, at: location))
+    }
+    if let name = coerced.first, name.type.kind.isSearchName,
+      let function = call.function.flatMap(FunctionCatalog.function), function.takesSearchObject
+    {
+      coerced += context.searchDefinitions(for: function, naming: name)
     }
     let made = call.expression(coerced)
     guard case .call(let id, let operands, let type) = made, type.holdsRows else { return made }
@@ -456,11 +476,21 @@ package struct ExpressionBinder {
     }
   }
 
+  private mutating func builtInEquality(
+    _ left: ExpressionSyntax, _ right: ExpressionSyntax, in construct: String, at location: Int?
+  ) throws(SQLError) -> Expression {
+    if let comparison = try rowComparison("=", [left, right], at: location) { return comparison }
+    let operands = try unsettled([left, right])
+    try context.requireBuiltInOperator("=", operands.map(\.type), in: construct, at: location)
+    return try operation("=", left: operands[0], right: operands[1], operands: [left, right], at: location)
+  }
+
   /// Both operands in the type in which `=` compares them.
   private mutating func comparable(
     _ left: ExpressionSyntax, _ right: ExpressionSyntax, at location: Int?
   ) throws(SQLError) -> (Expression, Expression) {
     let operands = try unsettled([left, right])
+    try context.requireBuiltInOperator("=", operands.map(\.type), in: "IS DISTINCT FROM", at: location)
     // Checks that they can be compared at all.
     let equality = try operation("=", left: operands[0], right: operands[1], operands: [left, right], at: location)
     guard case .call(_, let bound, _) = equality, bound.count == 2 else { return (operands[0], operands[1]) }

@@ -77,15 +77,23 @@ private struct Candidate: Overload {
 extension ExpressionBinder {
   /// Finds the function that a call means (PostgreSQL manual, 10.3).
   /// - Returns: nil where no function of a user has the name.
-  mutating func resolvedOwnFunction(_ call: FunctionCallSyntax, isProcedure: Bool = false) throws(SQLError) -> OwnCall?
+  mutating func resolvedOwnFunction(_ written: FunctionCallSyntax, isProcedure: Bool = false) throws(SQLError)
+    -> OwnCall?
   {
+    let call = isProcedure ? written : try withoutVoidParameters(written)
     try context.requireUsage(ofSchema: call.name.dropLast().last, at: call.location)
     let named = context.ownFunctions(named: call.name)
     if named.isEmpty { return nil }
     if call.argumentNames.drop(while: \.isEmpty).contains("") {
       throw SQLError(.syntaxError, "positional argument cannot follow named argument", at: call.location)
     }
-    let given = try unsettled(call.arguments)
+    return try ownCall(call, among: named, try unsettled(call.arguments), isProcedure: isProcedure)
+  }
+
+  /// The same for arguments that are bound already.
+  mutating func ownCall(
+    _ call: FunctionCallSyntax, among named: [TableDescriptor], _ given: [Expression], isProcedure: Bool = false
+  ) throws(SQLError) -> OwnCall {
     let chosen: Candidate
     do throws(SQLError) {
       chosen = try choose(among: named.compactMap { Candidate($0, for: call) }, given.map(\.type), call)
@@ -168,7 +176,7 @@ extension ExpressionBinder {
       let first = same.filter { $0.object.schema == same[0].object.schema }
       return candidate.object.schema == same[0].object.schema && (!candidate.isPacked || first.allSatisfy(\.isPacked))
     }
-    switch selectOverload(visible, for: types.map(\.kind)) {
+    switch selectOverload(visible, for: types.map(\.kind), casts: context.implicitCasts) {
     case .one(let chosen): return chosen
     case .none: throw try undefinedFunction(call)
     case .several:

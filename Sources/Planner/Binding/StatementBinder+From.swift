@@ -338,6 +338,7 @@ extension ExpressionBinder {
     }
     let (a, leftColumn) = try find(left, "left")
     let (b, rightColumn) = try find(right, "right")
+    try context.requireBuiltInOperator("=", [a.type, b.type], in: "USING", at: nil)
     let equality = try operation("=", left: a, right: b, operands: [], at: nil)
     let (values, type) = try unified([a, b], [nil, nil], "JOIN/USING", at: nil)
     var column = kind == .right ? rightColumn : leftColumn

@@ -363,7 +363,7 @@ extension BindingContext {
     case .enumeration, .domain, .function, .shared:
       throw SQLError(.undefinedTable, "relation \"\(syntax.name)\" does not exist", at: syntax.location)
     case .composite: throw SQLError(.wrongObjectType, "\"\(syntax.name)\" is a composite type", at: syntax.location)
-    case .collation, .installedExtension:
+    case .range, .collation, .installedExtension, .auxiliary:
       throw SQLError(.undefinedTable, "relation \"\(syntax.name)\" does not exist", at: syntax.location)
     case .table, .schema:
       throw SQLError(

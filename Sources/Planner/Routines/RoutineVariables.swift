@@ -123,7 +123,7 @@ extension ExpressionBinder {
     -> Expression
   {
     var value = value
-    if value.type.kind != .unknown, !FunctionCatalog.canCoerce(value.type.kind, to: type.kind, .assignment) {
+    if !context.canAssign(value.type, to: type) {
       value = try coerce(try coerce(value, to: .text, .explicit, at: nil), to: SQLType(type.kind), .explicit, at: nil)
     }
     return checked(try coerce(value, to: type, .assignment, at: nil), as: declared)

@@ -24,6 +24,7 @@ package struct Deparser {
     case .constant(let datum, let type): return constant(datum, type)
     case .column(let index, _): return columns.indices.contains(index) ? columns[index] : further[index] ?? "?column?"
     case .parameter(let index, _): return parameters[index] ?? "$\(index + 1)"
+    case .call(.ownRange, let arguments, let type): return "\(TypeCatalog.format(type))(\(list(arguments)))"
     case .call(let id, let arguments, _): return call(id, arguments)
     case .cast(let operand, let type, _)
     where type == operand.type && !type.kind.hasSameCollation(as: operand.type.kind):
@@ -112,7 +113,9 @@ package struct Deparser {
       default: break
       }
     }
-    return "\(FunctionCatalog.function(id)?.name ?? "function")(\(list(arguments)))"
+    let function = FunctionCatalog.function(id)
+    let written = function?.takesSearchObject == true ? function?.argumentTypes.count : nil
+    return "\(function?.name ?? "function")(\(list(Array(arguments.prefix(written ?? arguments.count)))))"
   }
 
   private func slice(_ arguments: [Expression]) -> String {

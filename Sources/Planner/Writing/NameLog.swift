@@ -72,8 +72,9 @@ package final class NameLog: Sendable {
     var collations: [[String]: TableID] = [:]
     /// The functions of the operators of extensions.
     var operators: [Int: FunctionID] = [:]
+    var ownOperators: [Int: TableID] = [:]
     /// What the text needs without a mark for it.
-    fileprivate var needed: Set<TableID> = []
+    fileprivate(set) var needed: Set<TableID> = []
     fileprivate var read: [TableID: TextSet] = [:]
     fileprivate var grouped: Set<TableID> = []
   }
@@ -155,6 +156,11 @@ package final class NameLog: Sendable {
     state.withLock { $0.operators[location] = function }
   }
 
+  func note(ownOperator id: TableID, at location: Int?) {
+    note(needed: id)
+    if let location { state.withLock { $0.ownOperators[location] = id } }
+  }
+
   func note(systemSchema: String, at location: Int?) {
     guard let location else { return }
     state.withLock { $0.systemSchemas[location] = systemSchema }
@@ -229,7 +235,7 @@ package final class NameLog: Sendable {
       if let object = catalog.installed(extension: owner.name) { objects.insert(object.id) }
     }
     for case let literal? in findings.literals.values {
-      guard literal.type.kind == .regclass, case .oid(let oid) = literal.value,
+      guard literal.type.kind == .regclass || literal.type.kind.isSearchName, case .oid(let oid) = literal.value,
         let relation = catalog.tables[TableID(oid)], !relation.isIndex
       else { continue }
       objects.insert(relation.id)

@@ -193,7 +193,10 @@ struct Spelling {
   }
 
   func `operator`(_ name: String, at location: Int?) -> String {
-    Deparser.marked(name.withoutSchema, of: location.flatMap { findings.operators[$0] })
+    if let id = location.flatMap({ findings.ownOperators[$0] }) {
+      return "OPERATOR(\(SQLText.identifier(StoredQuery.name(of: id))).\(name.withoutSchema))"
+    }
+    return Deparser.marked(name.withoutSchema, of: location.flatMap { findings.operators[$0] })
   }
 
   /// A string constant. One whose value depends on settings, the time or names in the catalog is written as that value.

@@ -36,7 +36,8 @@ extension ExpressionBinder {
     deparser.marksOperators = true
     let text = deparser.text(bound)
     if findings.collations.isEmpty, !bound.functions.contains(.withElements),
-      findings.objects.values.allSatisfy({ context.catalog.tables[$0].map { $0.labels != nil } ?? true }),
+      findings.needed.allSatisfy({ context.catalog.tables[$0]?.auxiliary == nil }),
+      findings.objects.values.allSatisfy({ context.catalog.tables[$0].map { $0.hasOwnType } ?? true }),
       let again = (try? context.syntax(of: text)).flatMap({ rebound($0, noting: nil) }),
       deparser.text(again) == text, again.functions == bound.functions
     {

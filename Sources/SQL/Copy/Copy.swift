@@ -39,9 +39,6 @@ extension SQLSession {
     // Names mean what they meant at that time.
     if readTime != nil { try beginData() }
     let (plan, slots) = try outputPlan(copy)
-    for column in plan.columns where column.type.kind == .void {
-      throw .unsupported("COPY of a column of type void")
-    }
     try plan.columns.requireSendable()
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)

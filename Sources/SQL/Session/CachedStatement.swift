@@ -87,13 +87,11 @@ final class CachedStatement {
       made = try Self.bind(statement, given: given, context: context)
     } catch { throw error.located(in: text) }
     if isPrepared, let plan, !plan.yieldsSameColumns(as: made) {
-      throw Self.changedResult
+      throw .changedResult
     }
     keep(made, context.catalog, viewOf, settingsGeneration, nanoseconds: clock.monotonicNanoseconds() &- start)
     return made
   }
-
-  static var changedResult: SQLError { SQLError(.featureNotSupported, "cached plan must not change result type") }
 
   /// Makes the first plan of a client's statement on another thread.
   func plan(

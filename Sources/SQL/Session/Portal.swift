@@ -25,6 +25,8 @@ final class Portal {
   var readsInSteps = false
   /// `WITH HOLD`: it outlives its transaction, if that commits.
   var hold = Hold.none
+  /// `BINARY`: the format of a `FETCH` in a simple query.
+  var isBinary = false
   /// Without `rows`, it has failed or is about to have them.
   var isStarted = false
   /// It ran to its end and cannot run again.

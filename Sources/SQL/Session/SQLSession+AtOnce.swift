@@ -46,6 +46,7 @@ extension SQLSession {
   package nonisolated func queryAtOnce(_ sql: String) -> ImmediateResult? {
     assumeIsolated { session in
       guard sql.utf8.count <= Self.shortTextBytesMax, !session.settings.clientEncoding.converts,
+        session.settings.hasStandardStrings,
         session.transaction == nil || session.transaction?.phase == .block
       else { return nil }
       session.portals[""] = nil

@@ -8,9 +8,6 @@ import Values
 
 extension SQLSession {
   func declare(_ cursor: DeclareCursorSyntax, _ execution: Execution, sink: any ResultSink) async throws(SQLError) {
-    if let option = cursor.unsupportedOption {
-      throw .unsupported(option, hint: "Declare it without the option.")
-    }
     guard cursor.isHeld || transaction?.phase == .block || !place.isAlone else {
       throw SQLError(.noActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks")
     }
@@ -48,7 +45,7 @@ extension SQLSession {
     let portal = Portal(
       statement: begun.statement, parameters: parameters,
       columns: columns.map { Array($0.dropLast(current?.count ?? 0)) })
-    portal.current = current
+    (portal.current, portal.isBinary) = (current, cursor.isBinary)
     portal.readsInSteps = begun.plan.readsInSteps
     let portalRows = PortalRows(cursor: rows, tagName: .select, count: nil, memory: limits.execution.memory)
     portal.rows = portalRows
@@ -106,7 +103,8 @@ extension SQLSession {
       if !scrolled.isOnRow { _ = portal.shown([]) }
     }
     guard fetch.isMove else {
-      return .rows(cursor, columns: try portal.columns?.formatted([.text]), .fetch, count: nil)
+      return .rows(
+        cursor, columns: try portal.columns?.formatted([portal.isBinary ? .binary : .text]), .fetch, count: nil)
     }
     var moved = 0
     while let batch = try await cursor.next() { moved += batch.count }

@@ -11,7 +11,7 @@ import Values
 extension SQLSession {
   package func parse(name: String, sql: String, parameterTypes: [UInt32]) async throws(SQLError) {
     do throws(SQLError) {
-      try await parsePrepared(name: name, sql: sql, parameterTypes: parameterTypes)
+      try await parsePrepared(name: name, sql: standardText(sql), parameterTypes: parameterTypes)
     } catch {
       // A Bind that follows must not run the statement before.
       if name.isEmpty { close(statement: name) }
@@ -189,7 +189,10 @@ extension SQLSession {
     portal name: String, maxRows: Int, syncFollows: Bool, sink: any ResultSink
   ) async throws(SQLError) -> ExecuteOutcome {
     do throws(SQLError) {
-      guard let portal = portals[name] else { throw Self.noPortal(name) }
+      guard let portal = portals[name] else {
+        // A failure drops the portals of its transaction.
+        throw transaction?.phase == .failed ? Self.abortedTransaction : Self.noPortal(name)
+      }
       if portal.statement.isEmpty { return .empty }
       messageCame(portal.sentText ?? portal.statement.text)
       if portal.isDone {

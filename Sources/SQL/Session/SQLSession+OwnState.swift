@@ -9,7 +9,7 @@ extension SQLSession {
       cursors.map { name, portal in
         [
           ("name", .string(name)), ("statement", .string(portal.statement.statement.text)),
-          ("is_holdable", .bool(portal.hold != .none)), ("is_binary", .bool(false)),
+          ("is_holdable", .bool(portal.hold != .none)), ("is_binary", .bool(portal.isBinary)),
           ("is_scrollable", .bool(portal.scrolled.map { $0.history != .none } ?? false)),
           ("creation_time", time(portal.began)),
         ]

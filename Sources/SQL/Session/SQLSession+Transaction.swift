@@ -135,9 +135,11 @@ extension SQLSession {
     }
     guard transaction?.phase == .failed, !statement.isEmpty else { return }
     if case .transaction(let command) = statement.statement.syntax, command.endsFailure { return }
-    throw SQLError(
-      .inFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
+    throw Self.abortedTransaction
   }
+
+  static let abortedTransaction = SQLError(
+    .inFailedTransaction, "current transaction is aborted, commands ignored until end of transaction block")
 
   // MARK: - What the data plane is told
 

@@ -4,6 +4,7 @@ import Keys
 import Runtime
 import Schema
 import SessionState
+import Syntax
 import SystemCatalog
 import Values
 
@@ -95,7 +96,7 @@ package actor SQLSession: Session {
     self.registry = registry
     meter = registry.statements.meter(of: loop)
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
-    registry.add(activity, cancel: { [running] in running.cancel(.userRequest) })
+    registry.add(activity, cancel: { [running] in running.cancel($0) })
   }
 
   package func reportedSettings() -> [(name: String, value: String)] { settings.reported }
@@ -119,7 +120,8 @@ package actor SQLSession: Session {
 
   // MARK: - Simple query
 
-  package func simpleQuery(_ sql: String, sink: any ResultSink) async throws(SQLError) {
+  package func simpleQuery(_ sent: String, sink: any ResultSink) async throws(SQLError) {
+    let sql = standardText(sent)
     portals[""] = nil
     messageCame(sql)
     do throws(SQLError) {
@@ -148,6 +150,9 @@ package actor SQLSession: Session {
       throw error
     }
   }
+
+  /// A client's text, with its strings as the parser reads them.
+  func standardText(_ sql: String) -> String { settings.hasStandardStrings ? sql : SQLParser.withStandardStrings(sql) }
 
   func messageCame(_ sql: String) {
     statementTime = now()

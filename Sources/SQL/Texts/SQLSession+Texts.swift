@@ -72,7 +72,7 @@ extension SQLSession {
     try requireNotFailed(statement)
     guard let written = try SQLParser.parse(sql).statements.first else { throw Self.noStatement(name) }
     let own = CachedStatement(written, text: sql)
-    guard try plan(of: own).yieldsSameColumns(as: lifted.plan) else { throw CachedStatement.changedResult }
+    guard try plan(of: own).yieldsSameColumns(as: lifted.plan) else { throw .changedResult }
     try store(own, as: name)
     return (own, nil)
   }
@@ -188,7 +188,7 @@ extension SQLSession {
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
     // A client of the extended protocol may have been told of the columns.
     if execution.statement.isPrepared, !plan.yieldsSameColumns(as: execution.plan) {
-      throw CachedStatement.changedResult
+      throw .changedResult
     }
     guard plan.slots.isEmpty else { throw SQLError(.serializationFailure, "the statement has another meaning by now") }
     return Execution(plan: plan, statement: statement, executor: execution.executor.with(parameters: []))

@@ -109,7 +109,7 @@ extension TableDescriptor {
     case .table, .view, .materializedView, .partition: .table
     case .sequence: .sequence
     case .schema: .schema
-    case .enumeration, .domain, .composite, .collation, .installedExtension: .type
+    case .enumeration, .domain, .composite, .range, .collation, .installedExtension, .auxiliary: .type
     case .function: .function
     case .shared(.tablespace): .tablespace
     case .shared: .database
@@ -130,7 +130,8 @@ extension TableDescriptor {
     case .materializedView: "materialized view"
     case .sequence: "sequence"
     case .schema: "schema"
-    case .enumeration, .domain, .composite: "type"
+    case .enumeration, .domain, .composite, .range: "type"
+    case .auxiliary(let own): own.kind.rawValue
     case .collation: "collation"
     case .installedExtension: "extension"
     case .function(let function): function.traits.isProcedure ? "procedure" : "function"

@@ -1,8 +1,8 @@
 import Coding
 
-/// What an index has beyond a btree: another access method, or an exclusion constraint.
+/// What an index has beyond a btree: another access method, an exclusion constraint, or operator classes and options to show.
 package struct IndexMethod: Sendable {
-  package enum Name: String, Sendable, CaseIterable { case btree, hash, gist, gin, spgist, brin }
+  package enum Name: String, Sendable, CaseIterable { case btree, hash, gist, gin, spgist, brin, bloom }
 
   package struct Key: Sendable {
     /// `pg_opclass.oid`.
@@ -35,8 +35,10 @@ package struct IndexMethod: Sendable {
 
   package var isExclusion: Bool { keys.first?.exclusionOperator != nil }
 
-  /// Whether a row has an entry for each of its terms. An ordered index serves one key that is compared as a whole.
-  package var isInverted: Bool { isExclusion || keys.count > 1 || keys.contains { $0.terms != .value } }
+  /// Whether a row has an entry for each of its terms. An ordered index serves a btree, or one key that is compared as a whole.
+  package var isInverted: Bool {
+    isExclusion || name != .btree && (keys.count > 1 || keys.contains { $0.terms != .value })
+  }
 }
 
 extension IndexDescriptor {

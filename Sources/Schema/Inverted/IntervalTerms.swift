@@ -31,8 +31,15 @@ struct IntervalTerms {
     case .int4(let number), .date(let number): return place(of: .int8(Int64(number)))
     case .int8(let number), .timestamp(let number), .timestampTZ(let number):
       return UInt64(bitPattern: number) ^ (1 << 63)
-    case .numeric(let number):
-      let bits = (number.toDouble + 0).bitPattern
+    case .int2(let number): return place(of: .int8(Int64(number)))
+    case .time(let number): return place(of: .int8(number))
+    case .uuid(let id): return id.high
+    case .text(let text):
+      return (Array(text.utf8.prefix(8)) + [UInt8](repeating: 0, count: 8)).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    case .numeric(let number): return number.isNaN ? .max : place(of: .float8(number.toDouble))
+    case .float4(let number): return place(of: .float8(Double(number)))
+    case .float8(let number):
+      let bits = (number + 0).bitPattern
       return number.isNaN ? .max : bits >> 63 == 0 ? bits | 1 << 63 : ~bits
     default: return nil
     }

@@ -134,7 +134,9 @@ package struct Dependents {
         for function in object.functionsOfDefaults where catalog.tables[function]?.function != nil {
           users[function, default: []].append(whole)
         }
-        for needed in needs.of(whole: object) { users[needed, default: []].append(whole) }
+        for needed in needs.of(whole: object) + catalog.needs(ofAuxiliary: object) {
+          users[needed, default: []].append(whole)
+        }
         for relation in Set(object.dependencies.map(\.relation)) {
           users[relation, default: []].append(whole)
         }
@@ -253,7 +255,7 @@ extension TableDescriptor {
   package var shownKind: String {
     let isPlain =
       schema.isEmpty || schema == TableDescriptor.publicSchema.name || TemporarySchema.processID(of: schema) != nil
-    let name = isPlain || extensionName != nil ? plainName : "\(schema).\(plainName)"
+    let name = isPlain || isOfNoSchema ? plainName : "\(schema).\(plainName)"
     return "\(kindName) \(isShared ? self.name : name)"
   }
 }

@@ -46,8 +46,8 @@ package struct SearchLanguage: Hashable, Sendable {
     return language
   }
 
-  func oid(as type: TypeKind) -> UInt32 { type == .regconfig ? configurationOID : dictionaryOID }
-  func name(as type: TypeKind) -> String { type == .regconfig ? name : dictionaryName }
+  package func oid(as type: TypeKind) -> UInt32 { type == .regconfig ? configurationOID : dictionaryOID }
+  package func name(as type: TypeKind) -> String { type == .regconfig ? name : dictionaryName }
 }
 
 /// `default_text_search_config`, and the thresholds of `pg_trgm`.

@@ -35,8 +35,8 @@ extension SQLType {
   /// As a text is read: an interval's fields decide what a number means.
   package var forInput: SQLType { element(kind) }
 
-  /// The catalog's object that a user made for it or for its elements: an enumeration or a composite type.
-  package var ownObject: UInt32? { composite ?? kind.ownEnumeration }
+  /// The catalog's object that a user made for it or for its elements: an enumeration, a range or a composite type.
+  package var ownObject: UInt32? { composite ?? kind.ownObject }
 
   /// The type of an array's elements for reading and writing them: a length or a precision is applied to the whole.
   package func element(_ kind: TypeKind) -> SQLType {

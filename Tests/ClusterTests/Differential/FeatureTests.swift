@@ -19,6 +19,7 @@ extension ClusterTests {
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
         "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
         "sequences", "constraints", "roles", "lookups",
+        "search_objects", "own_operators", "own_ranges", "drivers",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")

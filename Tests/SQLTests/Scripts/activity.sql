@@ -62,6 +62,7 @@ SELECT 1
 SELECT name, installed_version IS NOT NULL AS is_installed FROM pg_available_extensions ORDER BY name;
 ----
 name:name|is_installed:boolean
+bloom|f
 btree_gin|f
 btree_gist|f
 citext|f
@@ -77,5 +78,5 @@ plpgsql|t
 tsm_system_rows|f
 unaccent|f
 uuid-ossp|f
-SELECT 15
+SELECT 16
 

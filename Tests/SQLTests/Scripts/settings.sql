@@ -78,8 +78,19 @@ HINT: Use UTF8.
 
 SET standard_conforming_strings = off;
 ----
-ERROR: 0A000: standard_conforming_strings = off is not supported
-HINT: Write E'…' for strings with backslash escapes.
+PARAMETER: standard_conforming_strings = off
+SET
+
+SELECT 'it\'s\x21' AS said;
+----
+said:text
+it's!
+SELECT 1
+
+RESET standard_conforming_strings;
+----
+PARAMETER: standard_conforming_strings = on
+RESET
 
 SET extra_float_digits = 9;
 ----

@@ -54,7 +54,7 @@ struct CatalogFacts {
         guard object.name == "counter", let sequence = object.sequence else { continue }
         values["increment"] = sequence.increment == 1 ? nil : "\(sequence.increment)"
         values["maximum"] = sequence.maximum == .max ? nil : "\(sequence.maximum)"
-      case .composite, .collation, .installedExtension: break
+      case .composite, .range, .collation, .installedExtension, .auxiliary: break
       case .schema, .materializedView, .shared: break
       }
     }
