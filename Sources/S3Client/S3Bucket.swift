@@ -33,7 +33,10 @@ package final class S3Bucket {
         parts += "<Part><PartNumber>\(index + 1)</PartNumber><ETag>\(part.tag ?? "")</ETag></Part>"
       }
       let list = "<CompleteMultipartUpload>\(parts)</CompleteMultipartUpload>"
-      _ = try connection.request("POST", key, query: ["uploadId": upload], body: Array(list.utf8))
+      let answer = try connection.request("POST", key, query: ["uploadId": upload], body: Array(list.utf8))
+      guard !answer.values("CompleteMultipartUploadResult").isEmpty else {
+        throw S3Error(code: "", description: "the store has not confirmed the upload of \(key)")
+      }
     } catch {
       // The answer to the completion was lost.
       if error.code == "NoSuchUpload", try get(key) == bytes { return }

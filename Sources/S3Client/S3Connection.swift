@@ -10,10 +10,32 @@ final class S3Connection {
     var body: [UInt8]
     var tag: String?
 
-    /// The texts of all elements of a name.
+    /// The texts of all elements of a name. There are none in an answer that is no XML, as that of a proxy.
     func values(_ name: String) -> [String] {
-      let nodes = try? XMLDocument(data: Data(body)).nodes(forXPath: "//*[local-name()='\(name)']")
-      return nodes?.compactMap(\.stringValue) ?? []
+      let (parser, texts) = (XMLParser(data: Data(body)), ElementTexts(of: name))
+      parser.shouldProcessNamespaces = true
+      parser.delegate = texts
+      return !body.isEmpty && parser.parse() ? texts.all : []
+    }
+  }
+
+  /// Not `XMLDocument`, which ends the process where its input is no XML.
+  private final class ElementTexts: NSObject, XMLParserDelegate {
+    private let name: String
+    private var text = ""
+    private(set) var all: [String] = []
+
+    init(of name: String) { self.name = name }
+
+    func parser(
+      _ parser: XMLParser, didStartElement element: String, namespaceURI: String?, qualifiedName: String?,
+      attributes: [String: String]
+    ) { text = "" }
+
+    func parser(_ parser: XMLParser, foundCharacters characters: String) { text += characters }
+
+    func parser(_ parser: XMLParser, didEndElement element: String, namespaceURI: String?, qualifiedName: String?) {
+      if element == name { all.append(text) }
     }
   }
 
@@ -31,7 +53,8 @@ final class S3Connection {
     guard let credentials = settings.credentials else {
       throw S3Error(
         code: "",
-        description: "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE")
+        description: "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, "
+          + "or AWS_PROFILE to a profile that ~/.aws/credentials has")
     }
     guard
       [credentials.keyID, credentials.secret, credentials.token ?? ""].allSatisfy({ $0.utf8.allSatisfy { $0 > 32 } })
