@@ -12,6 +12,8 @@ struct CatalogImage: Sendable {
   let time: HybridTime
   private(set) var catalog: CatalogSnapshot
   let positions: [TableID: SequencePosition]
+  /// The greatest id that a tablet has ever had.
+  private(set) var newestTablet = TabletID.catalog
 
   /// - Parameter runs: versions of the catalog's records, newer runs first.
   init(at time: HybridTime, from runs: [[UInt8]]) throws {
@@ -34,6 +36,7 @@ struct CatalogImage: Sendable {
         case .tablespace(let tablespace): tablespaces[tablespace.id] = tablespace
         case .statistics(let id, let found): statistics[id] = found
         case .node(let node): nodes[node.id] = node
+        case .counters(let counters): newestTablet = TabletID(counters.tablet)
         default: break
         }
       }

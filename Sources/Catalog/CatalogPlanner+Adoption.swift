@@ -50,13 +50,15 @@ extension CatalogPlanner {
       if object.isStored {
         let table = object.indexedTable.flatMap { planner.catalog.tables[$0] } ?? object
         let links = linked[object.id] ?? []
-        let own = adoption.defersPlacement ? nil : links.isEmpty ? splits[object.id] : []
+        let own = links.isEmpty ? splits[object.id] : []
         let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
         object.storage = counters.drawStorage(
           sharing: shares ? object.tablespace : nil, behind: object.indexedTable.flatMap { storages[$0] })
         storages[object.id] = object.storage
+        var placed = object
+        if adoption.defersPlacement { placed.tablespace = TablespaceDescriptor.clusterID }
         try planner.addTablets(
-          for: object, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)
+          for: placed, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)
         for range in links { link(object, to: range, in: &plan, counters: &counters) }
       }
       plan.puts.append(.table(object))

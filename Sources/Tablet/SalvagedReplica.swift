@@ -14,9 +14,11 @@ package final class SalvagedReplica {
   package private(set) var position = LogPosition.zero
   /// Of its last record.
   package private(set) var time = HybridTime.zero
-  /// Nothing is known of transactions that had ended here by this time.
+  /// Only times are known of transactions that had ended here by this time.
   package private(set) var flushedTime = HybridTime.zero
   package private(set) var historyCutoff = HybridTime.zero
+  /// Of those transactions.
+  package let sharedCommits: SharedCommits
   package private(set) var ledger = TransactionLedger()
   /// Those that it has made, also the ones that it has forgotten since.
   package private(set) var decisions: [Decision] = []
@@ -48,6 +50,7 @@ package final class SalvagedReplica {
     defer { original.close() }
     try original.checkpoint(to: scratch)
     store = try engine.openStore(at: scratch, options: StoreOptions())
+    sharedCommits = try SharedCommits(decoding: try store.get(.regular, SharedCommits.key) ?? [])
     if let meta = try store.get(.regular, TabletMeta.key).map(TabletMeta.init(decoding:)) {
       (position, time, flushedTime, historyCutoff) = (meta.position, meta.time, meta.time, meta.historyCutoff)
       (ledger, decisions, children) = (meta.ledger, Array(meta.ledger.decisions.values), Set(meta.cuts.map(\.child)))

@@ -48,7 +48,7 @@ extension TabletHost {
     } catch StorageError.noSpace {
       replica.storeIsFull = true
     } catch {
-      replica.storeFailed(error, "cannot write to its store")
+      if !isStopped { replica.storeFailed(error, "cannot write to its store") }
     }
   }
 
@@ -67,6 +67,8 @@ extension TabletHost {
       replica.storeIsFull = true
       environment.logger.warning(
         "no room to flush a store; it is tried again", metadata: ["tablet": "\(tablet)", "reason": "\(error)"])
+    // It has begun while the node was stopping. The log has all that it would have saved.
+    case .failure where isStopped: replica.isFlushing = false
     case .failure(let error): replica.storeFailed(error, "cannot flush its store")
     }
   }

@@ -33,6 +33,11 @@ extension TabletReplica {
       handedOver: handedOver.flatMap { $0.index == position.index ? $0.transactions : nil })
     var batch = WriteBatch()
     batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
+    if !ledger.sharedCommits.spans.isEmpty {
+      var all = try SharedCommits(decoding: try store.get(.regular, SharedCommits.key) ?? [])
+      all.add(ledger.sharedCommits)
+      batch.put(.regular, key: SharedCommits.key, value: all.encoded())
+    }
     try store.write(batch, frontier: frontier(at: position, of: store))
     unflushedRunBytes = 0
     return FlushMark(position: position, cutoff: historyCutoff, cuts: cuts)

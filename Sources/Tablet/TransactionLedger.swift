@@ -26,6 +26,8 @@ package struct TransactionLedger: Sendable {
 
   package private(set) var staged: [TransactionID: Staged] = [:]
   package private(set) var decisions: [TransactionID: Decision] = [:]
+  /// Since the replica was opened. A flush adds them to those of its store.
+  private(set) var sharedCommits = SharedCommits()
 
   package init() {}
 
@@ -66,12 +68,18 @@ package struct TransactionLedger: Sendable {
       // part of that, must be in the order of the log. Otherwise it is the commit time itself.
       return Outcome(documents: documents, time: write.time)
     case .resolve(let transaction, let commitTime, let count):
+      noteAnchor(of: transaction, at: commitTime)
       return resolve(transaction, commitTime: commitTime, count: count)
     case .spill(let transaction, let intents): return spill(transaction, intents, at: write.time)
     case .resolveSpilled(let transaction, let commitTime, let part):
+      noteAnchor(of: transaction, at: commitTime)
       return resolve(transaction, commitTime: commitTime, part)
     case .forget(let transactions):
-      for transaction in transactions { decisions[transaction] = nil }
+      for decision in transactions.compactMap({ decisions.removeValue(forKey: $0) }) {
+        for tablet in decision.participants {
+          sharedCommits.add(decision.commitTime...decision.commitTime, with: tablet)
+        }
+      }
       return Outcome()
     case .split(let cut, _):
       staged = spills(in: cut.kept)
@@ -139,6 +147,12 @@ package struct TransactionLedger: Sendable {
   /// Behind all intents of a document.
   private static func end(of documentKey: [UInt8]) -> [UInt8] {
     KeyRange.successor(ofPrefix: documentKey) ?? [UInt8](repeating: 0xff, count: documentKey.count + 1)
+  }
+
+  private mutating func noteAnchor(of transaction: TransactionID, at commitTime: HybridTime?) {
+    if let commitTime, let anchor = staged[transaction]?.anchor {
+      sharedCommits.add(commitTime...commitTime, with: anchor)
+    }
   }
 
   private mutating func resolve(

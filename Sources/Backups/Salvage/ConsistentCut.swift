@@ -15,8 +15,9 @@ struct ConsistentCut {
   }
 
   /// Commits what was prepared and is known to have committed.
+  /// - Parameter holders: the replica that has the rows of each tablet. That of a new one may be its parent's.
   /// - Returns: the last time before the first transaction that may be incomplete.
-  func settle() throws -> HybridTime {
+  func settle(holders: [TabletID: SalvagedReplica]) throws -> HybridTime {
     var end = HybridTime.max
     var committed: [TransactionID: HybridTime] = [:]
     let decisions = replicas.values.flatMap(\.decisions)
@@ -38,6 +39,11 @@ struct ConsistentCut {
       if !(isForgotten ?? (resolution.anchor <= newestTablet)) { end = min(end, resolution.commitTime.previous) }
     }
     for replica in replicas.values {
+      for id in replica.sharedCommits.spans.keys {
+        // A tablet that the catalog does not know is newer than the catalog's last record.
+        guard let time = (holders[id] ?? (id > newestTablet ? replicas[.catalog] : nil))?.time else { continue }
+        end = min(end, replica.sharedCommits.end(forReplicaOf: id, at: time))
+      }
       for (id, staged) in replica.ledger.staged {
         guard let prepared = staged.prepareTime, !staged.documents.isEmpty || staged.spill != nil else { continue }
         if let time = committed[id] {

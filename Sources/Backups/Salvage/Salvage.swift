@@ -59,7 +59,8 @@ package final class Salvage: @unchecked Sendable {
     guard let catalog = replicas[.catalog], catalog.time > .zero else {
       throw NodeStartError("no directory has a readable copy of the catalog", hint: "Restore a backup.")
     }
-    let newest = try Self.image(in: catalog, at: .max).catalog
+    let last = try Self.image(in: catalog, at: .max)
+    let newest = last.catalog
     let survivors = identities.map(\.identity.node)
     report.survivors = survivors.compactMap { newest.nodes[$0] }
     report.lostNodes = newest.nodes.keys.filter { !survivors.contains($0) }.sorted()
@@ -67,7 +68,7 @@ package final class Salvage: @unchecked Sendable {
       holders[tablet.id] = Self.holder(of: tablet, among: replicas)
     }
     report.newest = replicas.values.map(\.time).max() ?? .zero
-    let end = try ConsistentCut(replicas, newestTablet: newest.tablets.keys.max() ?? .catalog).settle()
+    let end = try ConsistentCut(replicas, newestTablet: last.newestTablet).settle(holders: holders)
     report.time = min(report.newest, end)
     if let cutoff = ([catalog] + holders.values).map(\.historyCutoff).max(), cutoff > report.time {
       report.losses.append(
@@ -76,7 +77,7 @@ package final class Salvage: @unchecked Sendable {
     }
     image = try Self.image(in: catalog, at: report.time)
     map = newest.map
-    leaveOutLosses()
+    leaveOutLosses(by: newest)
     report.tableCount = image.catalog.tables.values.count(where: \.isTable)
   }
 
@@ -135,10 +136,17 @@ package final class Salvage: @unchecked Sendable {
   }
 
   /// A table that has lost rows keeps the others. Its indexes go, and so do foreign keys to it and indexes that have lost entries.
-  private func leaveOutLosses() {
+  private func leaveOutLosses(by newest: CatalogSnapshot) {
     let catalog = image.catalog
     let placed = catalog.tables.values.flatMap(catalog.placedRanges)
-    let lost = Set(placed.filter { map.parts(of: $0.range).contains { holders[$0.tablet] == nil } }.map(\.relation))
+    func isLost(_ range: KeyRange) -> Bool {
+      // Tablets of its own may have gone with a later drop. Their keys then fall to a shared one.
+      let hadOwn = catalog.map.parts(of: range).allSatisfy { catalog.tablets[$0.tablet]?.table != nil }
+      return map.parts(of: range).contains {
+        holders[$0.tablet] == nil || hadOwn && newest.tablets[$0.tablet]?.table == nil
+      }
+    }
+    let lost = Set(placed.filter { isLost($0.range) }.map(\.relation))
     var losses: [String] = []
     image.edit { tables in
       for var table in catalog.tables.values.sorted(by: { $0.id < $1.id }) where table.isTable {
