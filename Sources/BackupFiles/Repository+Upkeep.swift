@@ -65,7 +65,9 @@ extension Repository {
   package func prune(before start: HybridTime, isDryRun: Bool = false) throws -> [BackupName] {
     let chains = try names()
     let expired = chains.expired(before: start)
-    if !expired.isEmpty, let tip = chains.tip { try requireFiles(of: try chains.chain(of: tip)) }
+    if !expired.isEmpty, let tip = chains.tip, let file = try missingFile(in: try chains.chain(of: tip)) {
+      throw SQLError("58P01", "the newest backup lacks \(file), so the older ones stay", hint: "Make a full backup.")
+    }
     for name in expired where !isDryRun {
       // Without its manifest, only the files in the repository's own place are known.
       let files =
@@ -79,17 +81,18 @@ extension Repository {
   }
 
   /// Reads the manifests, and looks for their data files without reading these.
-  private func requireFiles(of backups: [BackupName]) throws {
+  /// - Returns: the first one that is not there.
+  package func missingFile(in backups: [BackupName]) throws -> String? {
     var listed: [String?: Set<String>] = [:]
     for name in backups {
-      for file in try manifest(name).files {
-        if listed[file.location] == nil { listed[file.location] = Set(try destination(file.location).list("data")) }
-        guard listed[file.location]?.contains(file.name) == true else {
-          throw SQLError(
-            "58P01", "the newest backup lacks data/\(file.name), so the older ones stay", hint: "Make a full backup.")
-        }
+      guard let manifest = try soundManifest(name) else { return "manifests/\(name)" }
+      for file in manifest.files {
+        let folder = Self.folder(at: file.location)
+        if listed[file.location] == nil { listed[file.location] = Set(try destination(file.location).list(folder)) }
+        guard listed[file.location]?.contains(file.name) == true else { return "\(folder)/\(file.name)" }
       }
     }
+    return nil
   }
 
   package var noBackups: SQLError { SQLError("58P01", "there is no backup in \(access.location)") }

@@ -66,25 +66,28 @@ package final class Repository: @unchecked Sendable {
 
   // MARK: Data files
 
+  /// A tablespace's destination may be another repository, too, which would take these files for its own leftovers.
+  static func folder(at location: String?) -> String { location == nil ? "data" : "placed" }
+
   /// - Parameter part: tells it from the backup's other files.
   package func put(
     _ content: [UInt8], of backup: BackupName, part: String, at location: String?, ranges: [KeyRange], isWhole: Bool
   ) throws -> DataFile {
     let name = "\(backup).\(part)"
-    let sealed = try write(content, as: "data/\(name)", at: location)
+    let sealed = try write(content, as: "\(Self.folder(at: location))/\(name)", at: location)
     return DataFile(
       name: name, location: location, isWhole: isWhole, ranges: ranges, contentBytes: content.count,
       storedBytes: sealed.count, checksum: Envelope.checksum(of: sealed))
   }
 
   package func content(of file: DataFile) throws -> [UInt8] {
-    try read("data/\(file.name)", at: file.location, checksum: file.checksum).content
+    try read("\(Self.folder(at: file.location))/\(file.name)", at: file.location, checksum: file.checksum).content
   }
 
   /// The data files of a place, by their backups.
   package func dataFiles(at location: String?) throws -> [BackupName: [String]] {
     var files: [BackupName: [String]] = [:]
-    for name in try destination(location).list("data") {
+    for name in try destination(location).list(Self.folder(at: location)) {
       if let backup = BackupName(name.prefix { $0 != "." }) { files[backup, default: []].append(name) }
     }
     return files
@@ -96,7 +99,7 @@ package final class Repository: @unchecked Sendable {
   }
 
   func delete(dataFile name: String, at location: String?) throws {
-    try destination(location).delete("data/\(name)")
+    try destination(location).delete("\(Self.folder(at: location))/\(name)")
   }
 
   private func write(_ content: [UInt8], as name: String, at location: String?) throws -> [UInt8] {

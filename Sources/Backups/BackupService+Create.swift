@@ -34,8 +34,20 @@ extension BackupService {
         throw SQLError(.invalidCatalogName, "database \"\(database.name)\" does not exist")
       }
       let repository = repository(order.access)
-      let parent = try await parent(for: order, in: repository, job)
-      if cleansUp { try await removeLeftovers(in: repository, job) }
+      var (parent, warnings) = (try await parent(for: order, in: repository, job), [String]())
+      if cleansUp {
+        try await removeLeftovers(in: repository, job)
+        if let tip = parent?.name,
+          let file = try await job.perform({ try repository.missingFile(in: try repository.names().chain(of: tip)) })
+        {
+          (parent, warnings) = (nil, ["the backups before lack \(file), so this one is full"])
+        }
+      }
+      // The schedule's next increment follows a full backup, so this one has to cover the time before itself.
+      let isScheduled = schedule?.order.access.location == order.access.location
+      let earlier =
+        order.isFull && isScheduled ? record.scheduled.map { gateway.holdHistory(from: HybridTime(rawValue: $0)) } : nil
+      defer { extendLifetime(earlier) }
       let time = try await gateway.timeForBackup()
       let hold = gateway.holdHistory(from: parent?.name.time ?? time)
       defer { extendLifetime(hold) }
@@ -45,14 +57,33 @@ extension BackupService {
       let manifest = try await write(name, after: parent, order, job) { order.database == nil || $0.isIn(database) }
       try await note { $0.attempted = max($0.attempted ?? 0, time.rawValue) }
       try await job.perform { try repository.put(manifest) }
+      if earlier != nil { try await cover(upTo: time, order, job) { order.database == nil || $0.isIn(database) } }
       try? await note { $0.newest = max($0.newest ?? 0, time.rawValue) }
       return BackupOutcome(
         name: name.description, time: time.rawValue, isFull: parent == nil,
         contentBytes: manifest.files.reduce(0) { $0 + $1.contentBytes }, storedBytes: manifest.storedBytes,
-        warnings: status.tablespaces.filter { $0.value == nil }.keys.sorted().map {
-          "tablespace \"\($0)\" names places and no backup_destination, so its rows go with all others"
-        })
+        warnings: warnings
+          + status.tablespaces.filter { $0.value == nil }.keys.sorted().map {
+            "tablespace \"\($0)\" names places and no backup_destination, so its rows go with all others"
+          })
     }
+  }
+
+  /// Adds an increment that ends with a full backup, unless another one has the times just before that.
+  private func cover(
+    upTo time: HybridTime, _ order: BackupOrder, _ job: Job, where isWanted: (TableDescriptor) -> Bool
+  ) async throws {
+    let repository = repository(order.access)
+    let last = try await job.perform {
+      let all = try repository.names().all
+      if all.contains(where: { $0.since ?? .max < time && time <= $0.time }) { return Manifest?.none }
+      return try all.last { $0.time < time }.flatMap(repository.soundManifest)
+    }
+    guard let last else { return }
+    let name = BackupName(time: time, since: last.name.time, node: node.configuration.node)
+    job.progress.withLock { $0.backup = name.description }
+    let manifest = try await write(name, after: last, order, job, where: isWanted)
+    try await job.perform { try repository.put(manifest) }
   }
 
   /// - Throws: where the destination has backups of another cluster or database, or with another key.

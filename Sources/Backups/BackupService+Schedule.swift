@@ -98,7 +98,7 @@ extension BackupService {
     try await note { ($0.scheduled, $0.failure) = (made.time, nil) }
   }
 
-  /// Begins a new chain where the newest is old, or its increments have outgrown it. Then deletes what has expired.
+  /// Begins a new chain where the newest is old, lacks a file, or its increments have outgrown it. Then deletes what has expired.
   private func renew(_ schedule: BackupSchedule) async throws {
     let repository = repository(schedule.order.access)
     let now = node.clock.latest()
@@ -107,8 +107,9 @@ extension BackupService {
         let chains = try repository.names()
         guard let full = chains.newestFull, let tip = chains.tip else { return false }
         let bytes = try repository.manifest(tip).chainBytes
-        return full.time < now.subtracting(microseconds: UInt64(schedule.fullSeconds) * 1_000_000)
+        return try full.time < now.subtracting(microseconds: UInt64(schedule.fullSeconds) * 1_000_000)
           || bytes.increments > max(4 * bytes.full, 1 << 30)
+          || repository.missingFile(in: try chains.chain(of: tip)) != nil
       }
     }
     if isDue {

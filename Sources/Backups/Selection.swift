@@ -89,7 +89,17 @@ struct Selection {
     self.init(image, live)
     try requireDatabase(source)
     guard let table = image.catalog.table(schema: source?.outer(name.schema) ?? name.schema, name: name.name) else {
+      if let id = image.catalog.relation(schema: source?.outer(name.schema) ?? name.schema, name: name.name)?.partition?
+        .table
+      {
+        throw SQLError(
+          .featureNotSupported, "\"\(name.name)\" is a partition",
+          hint: "Restore its table \"\(image.catalog.tables[id]?.name ?? "")\" under a new name.")
+      }
       throw SQLError(.undefinedTable, "there is no table \"\(name.schema).\(name.name)\" as of \(image.time.utc)")
+    }
+    if let target, live.schema(named: target.prefix) == nil {
+      throw SQLError(.invalidCatalogName, "database \"\(target.name)\" does not exist")
     }
     let schema = target?.outer(newName.schema) ?? newName.schema
     guard live.schema(named: schema) != nil else {
@@ -209,6 +219,7 @@ extension TableDescriptor {
       if let domain = object.domain {
         return ["domain", shape(domain.type), "\(domain.isNotNull)"] + domain.checks.map(\.sql)
       }
+      if let function = object.function { return ["function", shape(function.result)] }
       if let rules = object.collation?.definition {
         return ["collation", rules.locale ?? "", "\(rules.isDeterministic)"]
       }
@@ -220,14 +231,16 @@ extension TableDescriptor {
     guard facts(self) == facts(old), (old.labels ?? []).allSatisfy({ names[$0.number] == $0.name }) else {
       return false
     }
-    func definition(of column: ColumnDescriptor, in catalog: CatalogSnapshot) -> TableDescriptor? {
-      catalog.tables[TableID((column.type.kind.element ?? column.type.kind).oid)]
+    func definition(of type: SQLType, in catalog: CatalogSnapshot) -> TableDescriptor? {
+      catalog.tables[TableID((type.kind.element ?? type.kind).oid)]
     }
-    return !isComposite
-      || zip(visibleColumns, old.visibleColumns).allSatisfy { field, oldField in
-        guard let oldType = definition(of: oldField, in: oldCatalog) else { return true }
-        return definition(of: field, in: catalog)?.canStandIn(for: oldType, in: catalog, and: oldCatalog) == true
-      }
+    func parts(_ object: TableDescriptor) -> [SQLType] {
+      object.isComposite ? object.visibleColumns.map(\.type) : object.domain.map { [$0.type] } ?? []
+    }
+    return zip(parts(self), parts(old)).allSatisfy { part, oldPart in
+      guard let oldType = definition(of: oldPart, in: oldCatalog) else { return true }
+      return definition(of: part, in: catalog)?.canStandIn(for: oldType, in: catalog, and: oldCatalog) == true
+    }
   }
 }
 

@@ -15,8 +15,8 @@ actor Trash {
   private let place: Place
   private let directory: TabletDirectory
   private var catalog: CatalogSnapshot?
-  /// The tablets that the catalog before this one had.
-  private var earlierTablets: [TabletID: TabletDescriptor] = [:]
+  /// The catalog before this one.
+  private var earlier = CatalogSnapshot.empty
   /// A rule that admitted this node does so no longer. The rows of dropped tables follow it, too.
   private var hasLostRule = false
   /// True at first: an earlier process may have left stores.
@@ -35,7 +35,7 @@ actor Trash {
       let lost = forbidding(in: newer).subtracting(before)
       if lost.contains(where: older.hasTablespace) { hasLostRule = true }
     }
-    earlierTablets = catalog?.tablets ?? [:]
+    earlier = catalog ?? .empty
     catalog = newer
     sweepSoon()
   }
@@ -43,9 +43,12 @@ actor Trash {
   /// Called before this node's replica of a tablet is removed.
   func keepIfDropped(_ id: TabletID) async {
     // A tablet that has moved or was merged has its rows elsewhere.
-    guard let catalog, catalog.tablets[id] == nil, let tablet = earlierTablets[id], !tablet.isMerged else { return }
+    guard let catalog, catalog.tablets[id] == nil, let tablet = earlier.tablets[id], !tablet.isMerged else { return }
     let home = tablet.homeOfKeys
-    if forbiddenHomes(in: catalog).contains(home) { return }
+    let lostRules = forbidding(in: catalog).subtracting(forbidding(in: earlier)).filter(earlier.hasTablespace)
+    if forbiddenHomes(in: catalog).contains(home) || earlier.isMisplaced(dropped: tablet) || !lostRules.isEmpty {
+      return
+    }
     await directory.host(of: id).keepInTrash(id, home: home)
     mayHaveStores = true
     sweepSoon()

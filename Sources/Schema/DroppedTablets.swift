@@ -24,6 +24,12 @@ extension CatalogSnapshot {
     return kept
   }
 
+  /// Whether a tablet of a dropped or emptied relation has a replica where a rule forbids it by now.
+  package func isMisplaced(dropped tablet: TabletDescriptor) -> Bool {
+    guard hasConfiningRule, !isCurrent(tablet), let old = retiredOwner(of: tablet.id) else { return false }
+    return !keepsRules(tablet, of: old)
+  }
+
   /// Both rules count: that of its rows when they were dropped, and that of an emptied relation now.
   private func keepsRules(_ tablet: TabletDescriptor, of old: RetiredRelation) -> Bool {
     let parts = lastKeeper(of: tablet)?.partitions ?? old.partitions + partitions(of: old.relation)

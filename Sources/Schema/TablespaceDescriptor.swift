@@ -22,6 +22,19 @@ package struct TablespaceDescriptor: Sendable, Hashable {
     if let place = backupDestination, !place.hasPrefix("/"), !place.hasPrefix("s3://") {
       throw SQLError(.invalidParameterValue, "\(Self.backupOption) is an absolute directory, or s3://bucket/path")
     }
+    // Every role can read it.
+    if let place = backupDestination, place.hasPrefix("s3://") {
+      let halves = place.split(separator: "?", maxSplits: 1)
+      let options = halves.dropFirst().flatMap { $0.split(separator: "&") }
+      guard !place.contains("@"), !place.contains("%40"),
+        !halves[0].dropFirst(5).prefix(while: { $0 != "/" }).contains(":"),
+        options.allSatisfy({ $0.hasPrefix("region=") || $0.hasPrefix("endpoint=") })
+      else {
+        throw SQLError(
+          .invalidParameterValue, "\(Self.backupOption) has at most a region and an endpoint, and no credentials",
+          hint: "Give them to the backup's command, or to the nodes.")
+      }
+    }
   }
 
   /// Where backups put its rows, if not with all others.

@@ -8,6 +8,8 @@ package struct NeededHistory: Sendable {
   package var windowStart: HybridTime
   /// The read times of open snapshots and running statements.
   package var holds: [HybridTime]
+  /// The earliest of those that are a backup's. It reads all later times, too.
+  package var backupStart = HybridTime.max
   /// The nodes whose disks have no room for the tablets of dropped tables.
   package var crampedNodes: Set<NodeID> = []
 
@@ -27,7 +29,7 @@ package struct NeededHistory: Sendable {
     // An earlier state of a partitioned table has rows in the same storage.
     let from = retired.relation.partitioning == nil ? retired.relation.readableFrom : .zero
     let first = from.subtracting(microseconds: Self.marginMicroseconds)
-    return holds.contains { first <= $0 && $0 < retired.until }
+    return backupStart < retired.until || holds.contains { first <= $0 && $0 < retired.until }
   }
 }
 

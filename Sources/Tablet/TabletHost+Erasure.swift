@@ -118,9 +118,16 @@ extension TabletHost {
         $0.goal(of: id) == recordedGoal(of: replica) && erasure.goals.catalogIsClean(after: $0)
       } == true
     if goal != 0, !isClean {
+      let (began, giveUp) = (replica.appliedTime, replica.now + Self.backupPatience)
       await forgetPast(of: replica)
-      // The flush records it, so that a backup knows after a restart too which deletions are gone.
-      if id == .catalog { replica.historyCutoff = max(replica.historyCutoff, replica.appliedTime) }
+      if id == .catalog {
+        // Otherwise no time of the schedule's interval could be restored.
+        while neededHistory.backupStart < began, replica.now < giveUp, mayErase(replica) {
+          guard await loop.sleep(nanoseconds: 100_000_000) else { return }
+        }
+        // The flush records it, so that a backup knows after a restart too which deletions are gone.
+        replica.historyCutoff = max(replica.historyCutoff, began)
+      }
       guard await flushAndWait(replica, store), await rewrite(store, of: replica, for: goal) else { return }
     }
     guard mayErase(replica), replica.store === store, replica.unwritten == nil else { return }
@@ -136,6 +143,8 @@ extension TabletHost {
     replica.probe("a store is erased")
   }
 
+  /// For so long the catalog keeps its history for the next increment.
+  private static var backupPatience: UInt64 { 120_000_000_000 }
   /// A request whose answer was lost is repeated within this time, also at a new leader.
   private static var answerNanoseconds: UInt64 { 5_000_000_000 }
   /// Followers that are not away have an entry after this time.

@@ -27,11 +27,13 @@ extension Gateway {
   func neededHistory() async -> NeededHistory {
     let windowStart = clock.latest().subtracting(microseconds: windowMicroseconds)
     let reports = await historyReports()
-    let holds = reports.mapValues(\.holds)
+    let cramped = Set(reports.filter(\.value.isCramped).keys)
+    // A destination that is away must not fill a disk.
+    let holds = reports.mapValues { $0.holds.filter { cramped.isEmpty || $0.kind != .backup } }
     var needed = history.record(
       holds, of: Set(catalog.nodes.keys).union(holds.keys), windowStart: windowStart,
       now: catalogIsCurrent ? router.now : nil, grace: min(windowMicroseconds * 1_000, Self.graceMax))
-    needed.crampedNodes = Set(reports.filter(\.value.isCramped).keys)
+    needed.crampedNodes = cramped
     return needed
   }
 

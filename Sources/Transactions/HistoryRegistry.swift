@@ -72,7 +72,9 @@ final class HistoryRegistry: Sendable {
         state.reports[node] = report
         if let now, let since = report.silentSince, now > since + grace { continue }
         needed.windowStart = min(needed.windowStart, report.windowStart)
-        needed.holds += report.holds.filter { !$0.isExpired }.map(\.time)
+        let holds = report.holds.filter { !$0.isExpired }
+        needed.holds += holds.map(\.time)
+        needed.backupStart = holds.filter { $0.kind == .backup }.map(\.time).reduce(needed.backupStart, min)
       }
       return needed
     }

@@ -77,10 +77,12 @@ struct PlacementText {
     var text = "\(audit.goodCount) replicas are where their rules allow them\n"
     text +=
       "also audited: \(audit.checkpointCount) checkpoints, \(audit.spillFileCount) spill files, and the log of each node\n"
-    if let backups = status.backups, backups.schedule != nil || backups.record.newest != nil {
-      for (tablespace, destination) in backups.tablespaces.sorted(by: { $0.key < $1.key }) {
+    if let backups = status.backups {
+      let hasBackups = backups.schedule != nil || backups.record.newest != nil
+      for (tablespace, destination) in backups.tablespaces.sorted(by: { $0.key < $1.key })
+      where hasBackups || destination != nil {
         text +=
-          destination.map { "backups of \(tablespace) go to \($0) alone\n" }
+          destination.map { "new backups of \(tablespace) go to \($0) alone\n" }
           ?? "warning: backups of \(tablespace) go with all others, as it has no backup_destination\n"
       }
     }

@@ -44,11 +44,19 @@ extension BranchTests {
     let interrupted = try files(main + "/manifests")[0]
     try FileManager.default.removeItem(atPath: "\(main)/manifests/\(interrupted)")
     let foreign = "19700101T000000Z-1000-full-n1.0.0"
-    #expect(FileManager.default.createFile(atPath: "\(apart)/data/\(foreign)", contents: Data()))
+    #expect(FileManager.default.createFile(atPath: "\(apart)/placed/\(foreign)", contents: Data()))
     try apus("backup", "create", "--to", main)
-    #expect(try (files(main + "/data") + files(apart + "/data")).allSatisfy { !$0.hasPrefix(interrupted) })
-    #expect(try files(apart + "/data").contains(foreign))
+    #expect(try (files(main + "/data") + files(apart + "/placed")).allSatisfy { !$0.hasPrefix(interrupted) })
+    #expect(try files(apart + "/placed").contains(foreign))
     #expect(try find(main, "-size", "+500k").isEmpty && !find(apart, "-size", "+500k").isEmpty)
+    // The destination serves as a repository, too. A backup whose chain lacks a file is full.
+    try apus("backup", "create", "--to", apart)
+    let damaged = try files(apart + "/data").last ?? ""
+    try FileManager.default.removeItem(atPath: "\(apart)/data/\(damaged)")
+    #expect(try apus("backup", "create", "--to", apart).contains("lack data/\(damaged), so this one is full"))
+    #expect(throws: (any Error).self) {
+      try run("ALTER TABLESPACE here SET (backup_destination = 's3://key:secret@bucket')")
+    }
     let warning = try apus("restore", "--from", main, "--only", "apus", "--as", "restored")
     #expect(warning.contains("column \"relation\" of \"plain\" keeps the OIDs"))
     #expect(try run(digest, in: "restored") == rows)
@@ -65,6 +73,19 @@ extension BranchTests {
     #expect(try run(digest, in: "before") == rows)
     let linkedCount = try find(cluster.directory.path, "-name", "linked").split(separator: "\n").count
     #expect(linkedCount == 18, "two branches have three tablets on each of three nodes")
+
+    #expect(try apus("branch", "diff", "before", "--from", "first") == "no differences\n")
+    for sql in [
+      "ALTER TABLE plain ENABLE ROW LEVEL SECURITY", "GRANT SELECT ON plain TO public",
+      "COMMENT ON COLUMN plain.id IS 'one'",
+      "CREATE EXTENSION citext", "CREATE SEQUENCE s INCREMENT 7",
+    ] { _ = try run(sql, in: "before") }
+    let differences = try apus("branch", "diff", "before", "--from", "first", status: 1)
+    for text in [
+      "ROW LEVEL SECURITY", "=r/apus", "comment on public.plain.id 'one'", "extension citext", "INCREMENT 7",
+    ] {
+      #expect(differences.contains(text), "\(differences)")
+    }
 
     // Linked files of the tablespace may have the rows of its other tables, so they do not leave it.
     _ = try run("ALTER TABLE sharing SET TABLESPACE pg_default", in: "before")

@@ -29,6 +29,7 @@ struct DatabaseComparison {
   /// Each yields a line for each definition of its kind.
   private static let definitions = [
     "SELECT 'schema ' || quote_ident(nspname) FROM pg_namespace n WHERE \(isOwn)",
+    "SELECT 'extension ' || quote_ident(extname) || ' in ' || extnamespace::regnamespace::text FROM pg_extension",
     """
     SELECT CASE relkind WHEN 'S' THEN 'sequence ' WHEN 'r' THEN 'table ' WHEN 'p' THEN 'table ' ELSE 'view ' END || c.oid::regclass::text
       || coalesce(' ' || pg_get_expr(relpartbound, c.oid), '') || CASE WHEN relkind IN ('v', 'm') THEN ' AS' || pg_get_viewdef(c.oid) ELSE '' END
@@ -37,6 +38,9 @@ struct DatabaseComparison {
     """
     SELECT 'column ' || c.oid::regclass::text || '.' || quote_ident(attname) || ' ' || format_type(atttypid, atttypmod)
       || CASE WHEN attnotnull THEN ' NOT NULL' ELSE '' END || coalesce(' DEFAULT ' || pg_get_expr(adbin, adrelid), '')
+      || CASE attidentity WHEN 'a' THEN ' IDENTITY ALWAYS' WHEN 'd' THEN ' IDENTITY' ELSE '' END
+      || CASE attgenerated WHEN 's' THEN ' STORED' ELSE '' END || coalesce(' GRANTED ' || attacl::text, '')
+      || coalesce(' COLLATE ' || (SELECT quote_ident(collname) FROM pg_collation WHERE oid = attcollation AND collname <> 'default'), '')
     FROM \(relations) JOIN pg_attribute a ON attrelid = c.oid LEFT JOIN pg_attrdef d ON adrelid = c.oid AND adnum = attnum
     WHERE \(isOwn) AND relkind IN ('r', 'p', 'c') AND attnum > 0 AND NOT attisdropped
     """,
@@ -48,12 +52,46 @@ struct DatabaseComparison {
     """
     SELECT pg_get_functiondef(p.oid) FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE \(isOwn) AND prokind <> 'a'
     """,
-    "SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE NOT tgisinternal",
+    """
+    SELECT pg_get_triggerdef(oid) || CASE tgenabled WHEN 'D' THEN ' DISABLED' WHEN 'R' THEN ' REPLICA' WHEN 'A' THEN ' ALWAYS' ELSE '' END
+    FROM pg_trigger WHERE NOT tgisinternal
+    """,
     "SELECT 'policy ' || p::text FROM pg_policies p",
     """
     SELECT 'type ' || t.oid::regtype::text || ' ' || CASE typtype WHEN 'd' THEN format_type(typbasetype, typtypmod)
+        || CASE WHEN typnotnull THEN ' NOT NULL' ELSE '' END || coalesce(' DEFAULT ' || typdefault, '')
       ELSE (SELECT coalesce(array_agg(enumlabel ORDER BY enumsortorder)::text, '{}') FROM pg_enum WHERE enumtypid = t.oid) END
     FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE \(isOwn) AND typtype IN ('d', 'e')
+    """,
+    """
+    SELECT 'options of ' || c.oid::regclass::text || ' ' || options FROM \(relations), concat_ws(' ',
+      CASE WHEN relrowsecurity THEN 'ROW LEVEL SECURITY' END, CASE WHEN relforcerowsecurity THEN 'FORCED' END, reloptions::text,
+      (SELECT 'TABLESPACE ' || quote_ident(spcname) FROM pg_tablespace WHERE oid = reltablespace),
+      'PARTITION BY ' || pg_get_partkeydef(c.oid), (SELECT 'OF ' || inhparent::regclass::text FROM pg_inherits WHERE inhrelid = c.oid),
+      (SELECT concat_ws(' ', format_type(seqtypid, NULL), 'START', seqstart, 'INCREMENT', seqincrement, 'FROM', seqmin, 'TO', seqmax,
+        CASE WHEN seqcycle THEN 'CYCLE' END) FROM pg_sequence WHERE seqrelid = c.oid)) options
+    WHERE \(isOwn) AND options <> ''
+    """,
+    """
+    SELECT concat_ws(' ', 'owner of', name, pg_get_userbyid(owner), 'GRANTED ' || granted) FROM (
+      SELECT c.oid::regclass::text, relowner, relacl::text FROM \(relations) WHERE \(isOwn) AND relkind IN ('r', 'p', 'v', 'm', 'S')
+      UNION ALL SELECT 'schema ' || quote_ident(nspname), nspowner, nspacl::text FROM pg_namespace n WHERE \(isOwn)
+      UNION ALL SELECT p.oid::regprocedure::text, proowner, proacl::text
+        FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace WHERE \(isOwn)
+      UNION ALL SELECT 'type ' || t.oid::regtype::text, typowner, typacl::text
+        FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE \(isOwn) AND typtype IN ('d', 'e')) o (name, owner, granted)
+    """,
+    """
+    SELECT concat_ws(' ', 'default privileges of', pg_get_userbyid(defaclrole), nullif(defaclnamespace, 0)::regnamespace, defaclobjtype, defaclacl)
+    FROM pg_default_acl
+    """,
+    """
+    SELECT 'comment on ' || coalesce(CASE classoid::regclass::text
+      WHEN 'pg_class' THEN objoid::regclass::text
+        || coalesce('.' || (SELECT quote_ident(attname) FROM pg_attribute WHERE attrelid = objoid AND attnum = objsubid), '')
+      WHEN 'pg_proc' THEN objoid::regprocedure::text WHEN 'pg_type' THEN objoid::regtype::text
+      WHEN 'pg_namespace' THEN objoid::regnamespace::text END, 'an object of ' || classoid::regclass::text) || ' ' || quote_literal(description)
+    FROM pg_description WHERE objoid >= 16384 AND description <> 'standard public schema'
     """,
   ]
 
