@@ -104,7 +104,9 @@ extension BackupService {
       guard let found = old.tables[id].flatMap(old.statistics(of:)), let table = gateway.catalog.tables[new],
         gateway.catalog.statistics[new] == nil
       else { continue }
-      let columns = found.columns.filter { table.column(id: $0.key)?.type.kind == $0.value.type }
+      let columns = found.columns.filter {
+        $0.key == TableStatistics.partitionsID || table.column(id: $0.key)?.type.kind == $0.value.type
+      }
       let statistics = TableStatistics(storage: table.storage, rowCount: found.rowCount, columns: columns)
       _ = try? await gateway.change(.describe(new, statistics), deadline: nil)
     }

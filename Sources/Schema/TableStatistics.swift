@@ -22,7 +22,7 @@ package struct TableStatistics: Sendable {
 
 extension TableStatistics {
   /// No column has this id. Its entry lists the numbers of the partitions as common values.
-  private static let partitionsID: UInt16 = 0
+  package static let partitionsID: UInt16 = 0
 
   /// - Parameter counts: by the numbers of all partitions that are not divided again.
   package mutating func setRowCounts(ofPartitions counts: [Int16: Double]) {
