@@ -41,6 +41,7 @@ extension CatalogPlanner {
       planner.catalog = catalog.applying(Plan(putting: plan.puts + objects.map { .table($0) }))
     }
     let splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
+    let byID = Dictionary(objects.map { ($0.id, $0) }) { first, _ in first }
     var storages: [TableID: StorageID] = [:]
     var linked: [TableID: [KeyRange]] = [:]
     for old in adoption.objects where old.isStored {
@@ -48,7 +49,7 @@ extension CatalogPlanner {
     }
     for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
       if object.isStored {
-        let table = object.indexedTable.flatMap { planner.catalog.tables[$0] } ?? object
+        let table = object.indexedTable.flatMap { byID[$0] ?? catalog.tables[$0] } ?? object
         let links = linked[object.id] ?? []
         let own = links.isEmpty ? splits[object.id] : []
         let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
