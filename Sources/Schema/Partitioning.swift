@@ -253,8 +253,14 @@ extension CatalogSnapshot {
     func isMeant(_ object: TableDescriptor) -> Bool {
       object.partition.map { $0.table == table && $0.number == number } ?? false
     }
-    return partitions(of: relation).first(where: isMeant)
-      ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first(where: isMeant)
+    let committed = partitions(of: relation).first(where: isMeant)
+    // Storage that an open transaction has made lies where that transaction has put the partition.
+    let isNew = tables[relation.id]?.storage != relation.storage
+    let moved = committed.flatMap { pending[$0.id] }.flatMap {
+      $0.owner == pending[relation.id]?.owner ? $0.newest : nil
+    }
+    if isNew, let moved, isMeant(moved) { return moved }
+    return committed ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first(where: isMeant)
   }
 
   /// The tablets that have rows of a table, an index or a partition: what partitions have of a table and its indexes is theirs.

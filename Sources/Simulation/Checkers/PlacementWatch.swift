@@ -36,7 +36,8 @@ package final class PlacementWatch: Sendable {
           guard let rule = catalog.rule(for: tablet),
             catalog.nodes[new.node].map({ rule.admits($0.place, asReader: new.isReader) }) != true
           else { continue }
-          return "\(tablet.id) gets a replica on \(new.node), against its rule: \(rule.words) (I-PLACE)"
+          let owner = catalog.owner(of: tablet).map { " of \($0.name)" } ?? ""
+          return "\(tablet.id)\(owner) gets a replica on \(new.node), against its rule: \(rule.words) (I-PLACE)"
         }
         state.named[tablet.id, default: []].formUnion(tablet.replicas.map(\.replica))
       }
