@@ -56,6 +56,8 @@ extension TabletHost {
   /// Returns when a copy of the replica's files would take no foreign values along, or it does not lead any more.
   func awaitErasure(of id: TabletID) async {
     while let replica = replicas[id], replica.leads, mustErase(replica), !isStopped {
+      // The catalog's erasure may wait long for a backup. All nodes have its values, and the copy erases them, too.
+      if id == .catalog, neededHistory.backupStart < replica.appliedTime { return }
       await loop.sleep(nanoseconds: 20_000_000)
     }
   }
