@@ -13,8 +13,8 @@ struct ExtremeCallTests {
   @Test("Every function answers or refuses, soon, with a value of its type", arguments: UInt64(1)...2)
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
-    // Only the planner calls these, with a collation or the step of an aggregate.
-    let planned: Set<UInt32> = [9146, 9147, 9148, 9181]
+    // Only the planner calls these, with a collation, the step of an aggregate or the id of a function.
+    let planned: Set<UInt32> = [9146, 9147, 9148, 9165, 9181]
     for function in FunctionCatalog.functions.filter({
       $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue)
     }).sorted(by: {

@@ -32,3 +32,11 @@ extension SimulatedCluster {
     throw failed("nobody leads the table")
   }
 }
+
+extension NodeCore {
+  /// Without those of dropped and emptied relations, whose replicas do not move.
+  var currentTablets: [TabletDescriptor] {
+    let catalog = catalog.current
+    return catalog.tablets.values.filter(catalog.isCurrent)
+  }
+}

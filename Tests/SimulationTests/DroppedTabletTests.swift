@@ -88,6 +88,14 @@ struct DroppedTabletTests {
     #expect(try droppedCount() == 0)
   }
 
+  @Test("go when a node is drained")
+  func drain() throws {
+    try run("DROP TABLE t")
+    #expect(try droppedCount() == 2)
+    try run("SELECT apus_drain_node(3)", thenWait: 5)
+    #expect(try droppedCount() == 0)
+  }
+
   @Test("go when the disk of a node runs short")
   func shortDisk() throws {
     try run("DROP TABLE t")

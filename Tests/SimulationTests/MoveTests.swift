@@ -172,7 +172,11 @@ struct MoveTests {
     cluster.world.advance(nanoseconds: 15_000_000_000)
     try cluster.start(3)
     cluster.world.advance(nanoseconds: 130_000_000_000)
-    #expect(try cluster.run(on: 5) { await $0.tablets.status().map(\.tablet) } == [.catalog] && Self.isWhole(cluster))
+    // Those of the dropped table keep no node either: they go when it is drained.
+    let held = try cluster.run(on: 5) { core in
+      Set(await core.tablets.status().map(\.tablet)).subtracting(core.catalog.current.droppedTabletsToKeep())
+    }
+    #expect(try held == [.catalog] && Self.isWhole(cluster))
     try Self.run(["ALTER TABLE t RENAME TO u"] + fill, on: cluster)
     try watch.settle()
     try watch.checkStores()
@@ -275,7 +279,7 @@ struct MoveTests {
     cluster.crash(5, .kill)
     func isReplaced() throws -> Bool {
       try cluster.run(on: 2) { core in
-        core.catalog.current.tablets.values.allSatisfy { tablet in
+        core.currentTablets.allSatisfy { tablet in
           tablet.replicas.count == 3 && tablet.replicas.allSatisfy { $0.node != NodeID(5) && !$0.isJoining }
         }
       }

@@ -71,7 +71,7 @@ struct NodeChangeTests {
     }
     try watch.settle()
     try Self.reach("three replicas of each tablet, and three voters of the catalog", cluster) {
-      try cluster.run(on: 3) { $0.catalog.current.tablets.values.allSatisfy { $0.replicas.count == 3 } }
+      try cluster.run(on: 3) { $0.currentTablets.allSatisfy { $0.replicas.count == 3 } }
         && Self.catalogVoters(cluster) == [1, 2, 3]
     }
     try watch.settle()
@@ -117,7 +117,7 @@ struct NodeChangeTests {
       try Self.reach("node 2 is replaced", cluster) {
         let voters = try Self.catalogVoters(cluster)
         let isFree = try cluster.run(on: 1) { core in
-          core.catalog.current.tablets.values.allSatisfy { tablet in
+          core.currentTablets.allSatisfy { tablet in
             tablet.replicas.count == 3 && tablet.replicas.allSatisfy { $0.node != NodeID(2) && !$0.isJoining }
           }
         }
