@@ -115,7 +115,8 @@ struct ConstraintBuilder {
   ) throws(SQLError) -> NewIndex {
     var constraint = constraint
     constraint.name = constraint.name ?? DerivedName.of(table.name, [], "pkey")
-    var new = try unique(constraint, columns: columns, includes: [], nullsAreEqual: false, deferral: deferral)
+    var new = try unique(
+      constraint, columns: columns, includes: constraint.keyIncludes, nullsAreEqual: false, deferral: deferral)
     new.isPrimaryKey = true
     return new
   }
@@ -174,7 +175,7 @@ struct ConstraintBuilder {
     try FunctionCatalog.requireCollation(of: bound.type.kind)
     let value = try context.immutable(bound, in: "index expression", at: syntax.expression.location)
     do {
-      if isOrdered { try KeyEncoder.requireOrder(of: bound.type) }
+      if isOrdered { try context.catalog.requireOrder(ofIndexKey: bound.type) }
     } catch { throw error.at(syntax.expression.location) }
     let sql = binder.storedText(of: syntax.expression, boundAs: bound, by: deparser)
     return IndexKey(expression: binder.stored(value), sql: sql, isDescending: syntax.isDescending)
@@ -183,7 +184,7 @@ struct ConstraintBuilder {
   private func columnKey(_ position: Int, at location: Int?, isOrdered: Bool = true) throws(SQLError) -> IndexKey {
     let column = table.columns[position]
     do {
-      if isOrdered { try KeyEncoder.requireOrder(of: column.type) }
+      if isOrdered { try context.catalog.requireOrder(ofIndexKey: column.type) }
     } catch { throw error.at(location) }
     return IndexKey(
       expression: .column(position, column.type), sql: Deparser.quoted(column.name), isDescending: false)
@@ -413,5 +414,33 @@ extension ColumnDescriptor {
       .datatypeMismatch, "foreign key constraint \"\(key)\" cannot be implemented",
       detail: "Key columns \"\(name)\" and \"\(other.name)\" are of incompatible types: \(own) and \(referenced).",
       at: location)
+  }
+}
+
+extension CatalogSnapshot {
+  /// An index also takes a value of a composite type with plain fields.
+  func requireOrder(ofIndexKey type: SQLType) throws(SQLError) {
+    if type.kind == .record, let object = type.composite.flatMap({ tables[TableID($0)] }), object.isComposite,
+      object.visibleColumns.allSatisfy({ KeyEncoder.takesField(of: $0.type) })
+    {
+      return
+    }
+    try KeyEncoder.requireOrder(of: type)
+  }
+}
+
+extension PrimaryKey {
+  /// The key with the `INCLUDE` of its constraint.
+  func including(_ names: [String], of columns: [ColumnDescriptor], in catalog: CatalogSnapshot) throws(SQLError)
+    -> Self
+  {
+    var key = self
+    key.includes = try names.map { name throws(SQLError) in
+      guard let position = columns.firstIndex(where: { $0.name == name && !$0.isHidden }) else {
+        throw SQLError(.undefinedColumn, "column \"\(name)\" named in key does not exist")
+      }
+      return position
+    }
+    return catalog.clusterVersion < ClusterVersion.applications ? self : key
   }
 }

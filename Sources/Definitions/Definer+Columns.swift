@@ -120,7 +120,7 @@ extension Definer {
     guard table.keyLayout.distributionColumn != position else {
       throw .unsupported("dropping the column that a table is distributed by")
     }
-    if table.keyPositions.contains(position) {
+    if table.keyPositions.contains(position) || table.primaryKey.includes.contains(position) {
       try await dropPrimaryKey(of: table, cascade: cascade, changes)
       guard let left = changes.catalog.tables[table.id] else { return }
       return try await dropColumn(name, of: left, cascade: cascade, changes)

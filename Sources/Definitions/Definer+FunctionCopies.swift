@@ -6,10 +6,12 @@ import Syntax
 import Values
 
 /// Defaults, checks, generated columns and indexes hold a copy of the body of a function that they call, and of the defaults of its
-/// parameters. When the function changes, defaults and checks are bound again. As in PostgreSQL, the rows are not checked again.
+/// parameters. When the function changes, they are bound again. As in PostgreSQL, the rows are not checked again, and keep their
+/// generated values. An index is built again, which PostgreSQL leaves to the user.
 struct FunctionCopies {
   private let id: TableID
   private let hasOtherDefaults: Bool
+  private let hasOtherValues: Bool
   /// The tables, partitions and domains whose copies are to be renewed.
   private(set) var holders: [TableID] = []
 
@@ -20,7 +22,7 @@ struct FunctionCopies {
     hasOtherDefaults = zip(old.parameters, new.parameters).contains {
       $0.defaultValue != nil && $0.defaultValue != $1.defaultValue
     }
-    let hasOtherValues = hasOtherDefaults || old.body != new.body || old.isStrict != new.isStrict
+    hasOtherValues = hasOtherDefaults || old.body != new.body || old.isStrict != new.isStrict
     guard
       hasOtherValues || old.isSecurityDefiner != new.isSecurityDefiner || old.searchPath != new.searchPath
         || old.traits.settings != new.traits.settings
@@ -29,8 +31,9 @@ struct FunctionCopies {
       let generated = user.columns.flatMap { column -> [TableID] in
         if case .generated(let value, _)? = column.defaultValue { value.recordedFunctions } else { [] }
       }
+      let isComputed = (generated + user.indexes.flatMap(\.recordedFunctions)).contains(id) && user.isTable
       let isFixed =
-        (generated + user.indexes.flatMap(\.recordedFunctions)).contains(id) && user.isTable
+        isComputed && user.partitioning != nil
         || user.checks.contains { user.scope(of: $0) != nil && isStale($0.expression) }
         || user.domain?.checks.contains { isStale($0.expression) } == true && catalog.firstCast(to: user.id) != nil
       if isFixed, hasOtherValues {
@@ -41,7 +44,9 @@ struct FunctionCopies {
       let defaults =
         user.isTable ? user.visibleColumns.map(\.defaultValue) : user.partition?.ownDefaults.map(\.value) ?? []
       let hasDefault = (defaults + [user.domain?.defaultValue]).contains { staleSQL(of: $0) != nil }
-      if hasDefault || (user.domain?.checks ?? user.checks).contains(where: { isStale($0.expression) }) {
+      if hasDefault || isComputed && hasOtherValues
+        || (user.domain?.checks ?? user.checks).contains(where: { isStale($0.expression) })
+      {
         holders.append(user.id)
       }
     }
@@ -87,6 +92,11 @@ struct FunctionCopies {
         object.columns[position].defaultValue = value
       }
     }
+    for (position, column) in object.columns.enumerated() where hasOtherValues {
+      guard case .generated(let value, let sql)? = column.defaultValue, isStale(value) else { continue }
+      object.columns[position].defaultValue = try DefaultBuilder(context: context)
+        .generated(context.syntax(of: sql), for: column, of: object)
+    }
     for (place, check) in object.checks.enumerated() where isStale(check.expression) && object.scope(of: check) == nil {
       var binder = try ExpressionBinder(over: object, clause: "check constraints", context)
       binder.storesRoutines = true
@@ -94,18 +104,55 @@ struct FunctionCopies {
       object.checks[place].expression = binder.stored(condition.leftToSession)
     }
   }
+
+  /// The indexes of a table whose keys or predicates are other ones now.
+  fileprivate func renewedIndexes(of table: TableDescriptor, _ context: BindingContext) throws(SQLError)
+    -> [RebuiltIndex]
+  {
+    func renewed(_ old: Expression, _ sql: String, isCondition: Bool) throws(SQLError) -> Expression {
+      guard isStale(old) else { return old }
+      var binder = try ExpressionBinder(over: table, clause: "index expressions", context)
+      let syntax = try context.syntax(of: sql)
+      let bound = isCondition ? try binder.bindCondition(syntax) : try binder.bind(syntax)
+      return binder.stored(try context.immutable(bound, in: "index expression", at: nil))
+    }
+    var all: [RebuiltIndex] = []
+    for old in table.indexes where hasOtherValues && old.recordedFunctions.contains(id) {
+      var index = old
+      for (place, key) in old.keys.enumerated() {
+        index.keys[place].expression = try renewed(key.expression, key.sql, isCondition: false)
+      }
+      index.predicate = try old.predicate.map { own throws(SQLError) in
+        IndexPredicate(expression: try renewed(own.expression, own.sql, isCondition: true), sql: own.sql)
+      }
+      let parts = [old, index].map { own in own.keys.map(\.expression) + [own.predicate?.expression].compactMap { $0 } }
+      if !parts[0].elementsEqual(parts[1], by: { $0.isSame(as: $1) }) {
+        all.append(RebuiltIndex(index, in: context.catalog))
+      }
+    }
+    return all
+  }
 }
 
 extension Definer {
   func renew(_ copies: FunctionCopies, _ changes: SchemaChanges) async throws(SQLError) {
     for id in copies.holders {
+      var indexes: [RebuiltIndex] = []
+      if let table = changes.catalog.tables[id], table.isTable { _ = try await changes.hold(table) }
       try await changes.redefine(id) { object throws(SQLError) in
         var context = bindingContext()
         context.isStored = true
-        do throws(SQLError) { try copies.renew(in: &object, context) } catch {
+        do throws(SQLError) {
+          try copies.renew(in: &object, context)
+          indexes = try copies.renewedIndexes(of: object, context)
+        } catch {
           // A place in the stored SQL is none in the statement.
           throw SQLError(error.state, error.message, hint: error.hint)
         }
+      }
+      for index in indexes {
+        try await changes.change(.alterTable(id, .dropIndex(relation: index.descriptor.relation)))
+        try await index.build(on: id, changes)
       }
       if changes.catalog.tables[id]?.domain != nil { try await spread(id, nil, changes) }
     }

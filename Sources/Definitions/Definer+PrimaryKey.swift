@@ -26,7 +26,8 @@ extension Definer {
         name: constraint.name ?? DerivedName.of(table.name, [], "pkey"), columns: key.names, orders: key.orders,
         of: &columns,
         isSpread: false,
-        at: constraint.location)
+        at: constraint.location
+      ).including(constraint.keyIncludes, of: table.columns, in: changes.catalog)
     }
   }
 

@@ -131,9 +131,10 @@ extension Definer {
     }
     let key: PrimaryKey
     do throws(SQLError) {
-      key = try TableBuilder.primaryKey(
+      let plain = try TableBuilder.primaryKey(
         name: constraint.name ?? DerivedName.of(table.name, [], "pkey"), columns: names, orders: orders, of: &columns,
         isSpread: false, at: constraint.location)
+      key = try plain.including(constraint.keyIncludes, of: columns, in: catalog)
     } catch { throw error.located(in: text) }
     let replacement = TableName(schema: table.schema, name: "apus_rewrite_\(table.id.rawValue)")
     let made = NewTable(

@@ -14,13 +14,21 @@ struct DomainBuilder {
 
   func build(_ syntax: CreateDomainSyntax) throws(SQLError) -> DomainDescriptor {
     let base = context.domain(syntax.type)
-    let (type, _) = try context.collate(try context.type(syntax.type), by: syntax.collation, at: syntax.type.location)
+    let (type, collation) = try context.collate(
+      try context.type(syntax.type), by: syntax.collation, at: syntax.type.location)
     if TypeCatalog.entry(type.kind).type == "p", type.composite == nil {
       throw SQLError(
         .datatypeMismatch, "\"\(TypeCatalog.format(type))\" is not a valid base type for a domain",
         at: syntax.type.location)
     }
     var domain = DomainDescriptor(type: type, base: base?.type, defaultValue: nil, isNotNull: false, checks: [])
+    if syntax.collation == nil {
+      domain.collation = context.catalog.collation(of: base)
+    } else if let collation, type.kind.order == nil, context.catalog.tables[TableID(collation)] == nil,
+      context.catalog.clusterVersion >= ClusterVersion.applications
+    {
+      domain.collation = collation
+    }
     var nullability: Bool?
     for constraint in syntax.constraints {
       switch constraint.kind {

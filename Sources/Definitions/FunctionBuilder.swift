@@ -169,7 +169,7 @@ extension BindingContext {
   func parameter(_ name: String, _ syntax: TypeNameSyntax) throws(SQLError) -> FunctionDescriptor.Parameter {
     let (type, declared) = try variableType(syntax)
     let shown = TypeCatalog.name(type.kind)
-    if type.kind == .any || type.kind == .anyCompatibleRange || shown.hasSuffix("multirange") {
+    if type.kind == .any || type.kind == .anyCompatibleRange || shown == "anycompatiblemultirange" {
       throw .unsupported("a parameter of type \(shown)", at: syntax.location)
     }
     return FunctionDescriptor.Parameter(name: name, type: SQLType(type.kind), declared: declared)

@@ -79,6 +79,9 @@ struct TableBuilder {
       partitioning = try Self.partitioning(given, of: &table, hasUserKey: key != nil, context)
       (columns, primaryKey) = (table.columns, table.primaryKey)
     }
+    if key != nil, partitioning == nil {
+      primaryKey = try primaryKey.including(syntax.constraints.flatMap(\.keyIncludes), of: columns, in: context.catalog)
+    }
     if partitioning != nil, self.syntax.split != nil {
       throw .unsupported("SPLIT for a partitioned table", at: syntax.relation.location)
     }

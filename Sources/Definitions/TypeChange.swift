@@ -119,12 +119,12 @@ struct TypeChange {
     for var index in table.indexes where !reaching.isDisjoint(with: index.columnsUsed(of: table)) {
       for (place, key) in index.keys.enumerated() where isReached(key.expression) {
         if let column = key.column {
-          if index.method == nil { try KeyEncoder.requireOrder(of: columns[column].type) }
+          if index.method == nil { try context.catalog.requireOrder(ofIndexKey: columns[column].type) }
           continue
         }
         let (bound, sql) = try rebound(key.sql, over: table, isCondition: false, context)
         let value = try context.immutable(bound, in: "index expression", at: nil)
-        if index.method == nil { try KeyEncoder.requireOrder(of: value.type) }
+        if index.method == nil { try context.catalog.requireOrder(ofIndexKey: value.type) }
         index.keys[place].expression = value.recording(key.expression.recordedFunctions)
         index.keys[place].sql = sql
       }

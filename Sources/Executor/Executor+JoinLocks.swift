@@ -60,7 +60,7 @@ extension Executor {
     return locked
   }
 
-  private func lockAll(_ rows: [Row], _ locks: [JoinLock]) async throws(SQLError) -> [Row]? {
+  func lockAll(_ rows: [Row], _ locks: [JoinLock]) async throws(SQLError) -> [Row]? {
     var left = rows
     for lock in locks where !left.isEmpty {
       let table = lock.table
@@ -172,17 +172,14 @@ extension Executor {
 
   private func make(_ found: FoundWrites) async throws(SQLError) {
     if let triggeredWriter, triggeredWriter.takesPart(in: found.plan.table) {
-      guard
-        found.plan.returning == nil
-          || catalog.withPartitionTriggers(found.plan.table).triggers.allSatisfy({
-            $0.timing == .after || !$0.isForEachRow
-          })
-      else {
+      let returned = try await triggeredWriter.write(found).returned
+      // The other parts have read its rows before the triggers ran.
+      let told = try outcome(of: found).returned
+      guard returned.elementsEqual(told, by: { $0.isSame(as: $1) }) else {
         throw .unsupported(
-          "RETURNING where several parts of a statement change a table with BEFORE triggers",
-          hint: "Use two statements.")
+          "RETURNING of what a BEFORE trigger changes, where several parts of a statement change the table,",
+          hint: "Use two statements, or return other columns.")
       }
-      _ = try await triggeredWriter.write(found)
       return
     }
     if found.rows.isEmpty { return }

@@ -107,6 +107,10 @@ extension Executor {
 
   package func insert(_ bound: InsertPlan, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
     if bound.isRowByRow { return try await insertRowByRow(bound, random: random) }
+    return try await insertAtOnce(bound, random: random)
+  }
+
+  func insertAtOnce(_ bound: InsertPlan, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
     var plan = bound
     if !plan.subqueries.isEmpty { plan.put(try await results(of: plan.subqueries)) }
     let maker = RowMaker(table: plan.table, executor: self)
@@ -129,7 +133,7 @@ extension Executor {
     }
     // What a subquery says of a row is known to the gateway only.
     let asksSubquery = onConflict.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
-    let mayMeetOwnRows = if case .update = onConflict { !earlierWrites.rows.isEmpty } else { false }
+    let mayMeetOwnRows = if case .update = onConflict { plan.isRowByRow || !earlierWrites.rows.isEmpty } else { false }
     if asksSubquery || mayMeetOwnRows { return try await insert(rows, plan, onConflict) }
     let write = WritePlan(plan)
     return try await send(write.insert(rows, evaluation), of: write)
@@ -138,7 +142,7 @@ extension Executor {
 
 extension InsertPlan {
   /// Writes what is known of its subqueries into its expressions.
-  fileprivate mutating func put(_ results: [Expression?]) {
+  mutating func put(_ results: [Expression?]) {
     if case .values(let rows) = source { source = .values(rows.map { $0.map { $0.putting(results) } }) }
     onConflict = onConflict.mapped { $0.putting(results) }
     subqueries = subqueries.putting(results)

@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Values
 
 extension SelectPlan {
   /// Whether it may begin on the session's loop (`Executor.shortRows`): its work grows with the rows that it reads and joins
@@ -32,6 +33,44 @@ extension SelectPlan {
     return budget.holds && inner.count <= Self.shortJoinMax && inner.allSatisfy(\.mayBeShort) && !isVolatile
   }
 
+  /// A query through an inverted index, with the values that it searches for computed: only these tell whether it may be short.
+  /// - Returns: nil for any other query, and where computing them may take long.
+  package func withSearchValues(_ evaluation: EvaluationContext) -> SelectPlan? {
+    guard case .index(var path) = source, let terms = path.termCondition, let filter, subqueries.isEmpty,
+      !filter.isLarger(than: 100), filter.conjuncts.allSatisfy({ $0.foldsQuickly(evaluation) })
+    else { return nil }
+    var plan = self
+    path.termCondition = terms.foldConstants(evaluation)
+    (plan.source, plan.filter) = (.index(path), filter.foldConstants(evaluation))
+    return plan
+  }
+
   /// Ordering more relations is a long computation itself.
   private static let shortJoinMax = 6
+}
+
+extension Expression {
+  /// Their results are about as large as their arguments.
+  private static let builders: Set<String> = [
+    "array", "jsonb_build_object", "jsonb_build_array", "to_jsonb", "to_tsquery", "plainto_tsquery", "phraseto_tsquery",
+    "websearch_to_tsquery", "textanycat", "anytextcat", "textcat", "lower",
+  ]
+
+  /// Whether the parts that read no column only put small values together.
+  fileprivate func foldsQuickly(_ evaluation: EvaluationContext) -> Bool {
+    let isQuick: Bool
+    switch self {
+    case .constant(let value, _): isQuick = value.heapSizeEstimate <= 256
+    case .parameter(let number, _):
+      isQuick = evaluation.parameters.dropFirst(number).first?.heapSizeEstimate ?? 0 <= 256
+    case .cast(_, let type, _): isQuick = type.modifier == .none && type.kind != .numeric
+    case .call(let id, _, _):
+      isQuick = readsColumns || FunctionCatalog.function(id).map { Self.builders.contains($0.name) } == true
+    case .quantified: isQuick = readsColumns
+    // Folding may take the columns out of these, and then go on to what stands around them.
+    case .and, .or, .when, .coalesce: isQuick = false
+    default: isQuick = true
+    }
+    return isQuick && operands.allSatisfy { $0.foldsQuickly(evaluation) }
+  }
 }

@@ -17,7 +17,8 @@ struct TermLookup {
 
   private static let firstLimit = 64
   /// So few rows are read for less than another look-up of entries costs.
-  private static let fewRows = 8
+  private static let fewRows = 24
+  private static let termsPerRow = 8
   private static let pointsPerRead = 4_096
   /// What a candidate takes of `work_mem`.
   private static let bytesPerRow = 160
@@ -76,7 +77,7 @@ struct TermLookup {
   /// A range of terms cannot be looked up for a row: all rows pass.
   private func satisfying(_ query: TermQuery, among rows: Rows) async throws(SQLError) -> Rows {
     if case .atLeast(let needed, let parts) = query { return try await narrowed(rows, [:], to: needed, by: parts) }
-    guard case .any(let ranges) = query, ranges.count <= Self.fewRows, ranges.allSatisfy(\.isSingle) else {
+    guard case .any(let ranges) = query, ranges.count <= Self.termsPerRow, ranges.allSatisfy(\.isSingle) else {
       return rows
     }
     var points: [[UInt8]] = []

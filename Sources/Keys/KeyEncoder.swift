@@ -13,9 +13,10 @@ package enum KeyEncoder {
       throw SQLError(.invalidTableDefinition, "a key column cannot have a pseudo-type")
     }
     let held = type.kind.element ?? type.kind
+    if held.rangeOfParts != nil { throw SQLError(.featureNotSupported, "a key of a multirange type is not supported") }
     if type.composite != nil {
       throw SQLError(
-        .featureNotSupported, "a key of a composite type is not supported", hint: "Create an index on its fields.")
+        .featureNotSupported, "this key of a composite type is not supported", hint: "Create an index on its fields.")
     }
     switch held == .lquery || held == .ltxtquery ? .none : held.representation {
     case .json, .none, .array, .record:
@@ -28,6 +29,12 @@ package enum KeyEncoder {
       .timestampTZ, .interval, .jsonb, .oid, .range:
       return
     }
+  }
+
+  /// Whether a field of a composite value can stand in a key. Its type byte alone has to tell a reader where it ends.
+  package static func takesField(of type: SQLType) -> Bool {
+    type.kind.order == nil && type.representation != .array && type.representation != .range
+      && (try? requireOrder(of: type)) != nil
   }
 
   /// Appends one column. `descending` inverts every byte of it, and so its order, NULL's place included.
@@ -87,6 +94,11 @@ package enum KeyEncoder {
     case (.jsonb, .jsonb(let value)): try OrderedJSON.append(value, into: &key)
     case (.array, .array(let value)): try append(value, of: type, into: &key)
     case (.range, .range(let value)): try OrderedRange.append(value, into: &key)
+    case (.record, .record(let record)):
+      for (value, field) in zip(record.values, record.fields) {
+        try append(value, type: field.type, descending: false, into: &key)
+      }
+      key.append(KeyTag.endOfArray)
     default:
       try requireOrder(of: type)
       throw SQLError(.internalError, "a value of a key column is not held as its type \(TypeCatalog.format(type)) says")

@@ -65,9 +65,27 @@ package struct KeyReader: Sendable {
     case .jsonb: return .jsonb(try OrderedJSON.read(from: &self))
     case .array: return .array(try readArray(type))
     case .range: return .range(try OrderedRange.read(type.kind, from: &self))
-    case .json, .record, .none: throw .malformed(what: "key column type")
+    case .record: return .record(try readRecord())
+    case .json, .none: throw .malformed(what: "key column type")
     }
   }
+
+  /// A key has neither the names nor the types of the fields, only how each is held.
+  private mutating func readRecord() throws(CodingError) -> RecordValue {
+    var (values, fields): ([Datum], [RecordValue.Field]) = ([], [])
+    while case let tag = try readByte(), tag != KeyTag.endOfArray {
+      let type = tag == KeyTag.null ? SQLType.text : Self.fieldTypes.first { KeyTag.of($0.representation) == tag }
+      guard let type else { throw .malformed(what: "field in a key") }
+      values.append(tag == KeyTag.null ? .null : try readValue(type, tag: tag))
+      fields.append(RecordValue.Field(name: "f\(values.count)", type: type))
+    }
+    return RecordValue(values, fields: fields)
+  }
+
+  private static let fieldTypes: [SQLType] = [
+    .boolean, .int2, .int4, .int8, .float4, .float8, .numeric, .text, .bytea, .uuid, .date, .time, .timestamp,
+    .timestampTZ, .interval, .jsonb, .oid,
+  ]
 
   private mutating func readArray(_ type: SQLType) throws(CodingError) -> ArrayValue {
     guard let kind = type.kind.element else { throw .malformed(what: "key column type") }

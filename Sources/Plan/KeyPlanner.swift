@@ -228,6 +228,8 @@ package struct KeyPlanner {
   /// Whether key order is the order in which these two types compare.
   /// The value has the collation of the comparison.
   static func areComparable(_ column: TypeKind, _ value: TypeKind, forEquality: Bool = false) -> Bool {
+    // Equal rows may hold their fields in other types, and so have other keys.
+    if column == .record { return false }
     guard column.hasSameOrder(as: value) || forEquality && !column.equatesOtherBytes && !value.equatesOtherBytes else {
       return false
     }

@@ -23,6 +23,7 @@ package final class StatementPlan: Sendable {
   /// Of the user's parameters, then of the slots.
   package let parameterTypes: [SQLType]
   package let userParameterCount: Int
+  private let parameterDomains: [Int: TableID]
   package let slots: [SlotSource]
   /// Nil where the statement yields no rows.
   package let columns: [ResultColumn]?
@@ -46,8 +47,9 @@ package final class StatementPlan: Sendable {
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
     isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil, secondRowRefusal: SQLError? = nil,
-    runsRoutines: Bool = false
+    runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:]
   ) {
+    self.parameterDomains = parameterDomains
     self.body = body
     self.parameterTypes = parameterTypes
     self.userParameterCount = userParameterCount
@@ -62,6 +64,13 @@ package final class StatementPlan: Sendable {
     rowAccess = isOneStep ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
+  }
+
+  /// The types of the user's parameters as a client sees them: a domain has its own id.
+  package var shownParameterTypes: [SQLType] {
+    parameterTypes.prefix(userParameterCount).enumerated().map { index, type in
+      parameterDomains[index].map { SQLType(TypeKind($0.rawValue, type.representation)) } ?? type
+    }
   }
 
   /// Whether an execution needs values from its session. The slots of outer columns are set by the query itself.
@@ -94,7 +103,7 @@ package struct JoinedWritePlan: Sendable {
   /// Whether another part of the statement changes rows of the same table.
   package var isShared = false
   package var checks: [RowCheck] = []
-  /// Whether each row is written before the calls for the next are made (`SelectPlan.outputsOfVolatileCalls`).
+  /// Whether each row is written before the calls for the next are made (`SelectPlan.lateCalls`).
   package var isRowByRow = false
 
   package init(

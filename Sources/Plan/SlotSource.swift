@@ -27,6 +27,9 @@ package enum SlotSource: Sendable {
   case notify(channel: Expression, payload: Expression)
   case node(NodeFunction, [Expression])
   case exportSnapshot
+  case setSeed(Expression)
+  /// `random()` in a session that has called `setseed`.
+  case seededRandom
   /// `create_distributed_table` of a table, a column, a method, a table to lie like, and a number of tablets; or
   /// `create_reference_table` of a table.
   case distribute([Expression])
@@ -42,10 +45,10 @@ package enum SlotSource: Sendable {
   package var arguments: [Expression] {
     switch self {
     case .nextValue(let a), .currentValue(let a), .sleep(let a), .cancelBackend(let a), .terminateBackend(let a),
-      .blockingBackends(let a), .isLocalTable(let a), .size(_, let a), .sequenceState(let a, _):
+      .blockingBackends(let a), .isLocalTable(let a), .size(_, let a), .sequenceState(let a, _), .setSeed(let a):
       [a]
     case .advisory(_, let keys), .distribute(let keys): keys
-    case .exportSnapshot: []
+    case .exportSnapshot, .seededRandom: []
     case .routine(_, let arguments): arguments
     case .within(_, let call): call.arguments
     case .node(_, let arguments), .resetStatements(let arguments): arguments
@@ -73,7 +76,8 @@ package enum SlotSource: Sendable {
     case .node(let call, _): .node(call, arguments)
     case .resetStatements: .resetStatements(arguments)
     case .distribute: .distribute(arguments)
-    case .exportSnapshot: self
+    case .setSeed: .setSeed(arguments[0])
+    case .exportSnapshot, .seededRandom: self
     case .notify: .notify(channel: arguments[0], payload: arguments[1])
     case .advisory(let call, _): .advisory(call, arguments)
     case .setConfig: .setConfig(name: arguments[0], value: arguments[1], isLocal: arguments[2])
@@ -98,7 +102,7 @@ package enum SlotSource: Sendable {
     switch self {
     case .within(_, let call): call.isVolatile
     case .routine(let call, _): call.function.volatility == .volatile
-    case .exportSnapshot, .distribute: true
+    case .exportSnapshot, .distribute, .setSeed, .seededRandom: true
     case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node,
       .resetStatements:
       true

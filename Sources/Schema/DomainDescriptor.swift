@@ -16,6 +16,8 @@ package struct DomainDescriptor: Sendable {
   package var isNotNull: Bool
   /// Each over a row that has nothing but the value.
   package var checks: [CheckConstraint]
+  /// A predefined collation in the order of bytes, such as `C`. Any other is part of the type.
+  package var collation: UInt32?
 
   package init(
     type: SQLType, base: DeclaredType?, defaultValue: DefaultValue?, isNotNull: Bool, checks: [CheckConstraint]

@@ -46,8 +46,9 @@ extension ByteWriter {
       write(definition)
       write(isPopulated)
     case .domain(let domain):
-      write(UInt8(8))
+      write(UInt8(domain.collation == nil ? 8 : 143))
       write(domain)
+      if let collation = domain.collation { writeVarint(UInt64(collation)) }
     case .function(var function) where function.traits != RoutineTraits():
       write(UInt8(100))
       write(function.traits)
@@ -164,6 +165,10 @@ extension ByteReader {
     case 6: return .partition(try readPartition())
     case 7: return .materializedView(try readViewDefinition(hasNames: false), isPopulated: try readBool())
     case 8: return .domain(try readDomainDescriptor())
+    case 143:
+      var domain = try readDomainDescriptor()
+      domain.collation = try readTableID().rawValue
+      return .domain(domain)
     case 9: return .function(try readFunctionDescriptor())
     // Directory format 10 adds these: 2, 7 and 9 with the names of columns, or with a function's dependencies.
     case 10: return .view(try readViewDefinition(hasNames: true))

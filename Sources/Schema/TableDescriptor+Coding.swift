@@ -92,11 +92,12 @@ extension ByteWriter {
 
   package mutating func write(_ key: PrimaryKey) {
     write(key.constraintName)
-    writeCount(key.hashColumnCount)
+    writeCount(key.hashColumnCount | (key.includes.isEmpty ? 0 : PrimaryKey.includesMark))
     writeArray(key.columns) { writer, column in
       writer.writeCount(column.column)
       writer.write(column.descending)
     }
+    if !key.includes.isEmpty { writeArray(key.includes) { $0.writeCount($1) } }
   }
 
   package mutating func write(_ check: CheckConstraint) {
@@ -207,11 +208,16 @@ extension ByteReader {
   }
 
   package mutating func readPrimaryKey() throws(CodingError) -> PrimaryKey {
-    PrimaryKey(
-      constraintName: try readString(), hashColumnCount: try readNarrow(),
+    let (name, count): (String, Int) = (try readString(), try readNarrow())
+    var key = PrimaryKey(
+      constraintName: name, hashColumnCount: count & ~PrimaryKey.includesMark,
       columns: try readArray(minimumSize: 2) { reader throws(CodingError) in
         KeyColumn(column: try reader.readNarrow(), descending: try reader.readBool())
       })
+    if count & PrimaryKey.includesMark != 0 {
+      key.includes = try readArray { reader throws(CodingError) in try reader.readNarrow() }
+    }
+    return key
   }
 
   package mutating func readCheckConstraint() throws(CodingError) -> CheckConstraint {
@@ -235,6 +241,9 @@ extension ColumnDescriptor {
 }
 
 extension PrimaryKey {
+  /// A bit of the stored count of hashed columns.
+  fileprivate static let includesMark = 1 << 20
+
   /// Whether every key column is one of so many columns, and no more are hashed than there are.
   package func isConsistent(withColumnCount count: Int) -> Bool {
     !columns.isEmpty && (0...columns.count).contains(hashColumnCount)

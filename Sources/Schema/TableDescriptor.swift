@@ -285,6 +285,8 @@ package struct PrimaryKey: Sendable {
   /// The columns whose 16-bit hash leads the key; empty for a range-sharded table. They are the first of `columns`.
   package var hashColumnCount: Int
   package var columns: [KeyColumn]
+  /// The positions that `INCLUDE` names. They are only shown: the rows lie in their key, which so includes every column.
+  package var includes: [Int] = []
 
   package init(constraintName: String, hashColumnCount: Int, columns: [KeyColumn]) {
     self.constraintName = constraintName

@@ -486,6 +486,8 @@ package struct ConstraintSyntax: Sendable {
     case unsupported(String)
   }
   package var name: String?
+  /// `INCLUDE` of a primary key.
+  package var keyIncludes: [String] = []
   package var kind: Kind
   package var location: Int?
   /// `NOT VALID`: rows that are there already are not looked at.

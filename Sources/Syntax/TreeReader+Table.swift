@@ -103,10 +103,12 @@ extension TreeReader {
     }
     func made(_ kind: ConstraintSyntax.Kind) -> ConstraintSyntax {
       if case .unsupported = kind { body.skip() }
-      return ConstraintSyntax(
+      var constraint = ConstraintSyntax(
         name: name, kind: kind, location: location, skipsValidation: body.bool("skip_validation"),
         isUninherited: body.bool("is_no_inherit"),
         tablespace: tablespace)
+      if body.string("contype") == "CONSTR_PRIMARY" { constraint.keyIncludes = body.names("including") }
+      return constraint
     }
     // No table inherits from another.
     body["is_no_inherit"]?.skip()
@@ -125,8 +127,6 @@ extension TreeReader {
     case "CONSTR_PRIMARY":
       if let index = body.string("indexname") { return made(try usingIndex(index, body)) }
       let columns = body.names("keys")
-      // The rows lie in their key, which so includes every column.
-      body["including"]?.skip()
       let orders = columns.isEmpty ? [] : sharding.key(at: location ?? 0)?.orders ?? []
       if deferral(of: body) != .never {
         guard orders.allSatisfy({ $0 == .unspecified }) else {

@@ -37,7 +37,9 @@ enum ConstraintCatalog {
         vector(numbers),
         oids(
           keys.map { key in
-            key.column.flatMap { listed.table.columns[$0].collation } ?? key.type.kind.order?.oid
+            key.column.map { listed.table.columns[$0] }.flatMap {
+              $0.collation ?? input.catalog.collation(of: $0.domain)
+            } ?? key.type.kind.order?.oid
               ?? TypeCatalog.entry(key.type.kind).collation
           }),
         oids(

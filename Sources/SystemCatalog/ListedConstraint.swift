@@ -35,7 +35,10 @@ package struct ListedConstraint {
     case .check:
       let condition = condition ?? ""
       return "CHECK (\(isPretty ? condition.pretty : condition))" + (isValidated ? "" : " NOT VALID")
-    case .primaryKey: return "PRIMARY KEY (\(names(columns, of: table)))" + deferral.shown
+    case .primaryKey:
+      let includes = table.index(named: name)?.includes ?? table.primaryKey.includes
+      return "PRIMARY KEY (\(names(columns, of: table)))"
+        + (includes.isEmpty ? "" : " INCLUDE (\(names(includes, of: table)))") + deferral.shown
     case .unique:
       let index = table.index(named: name)
       var text = "UNIQUE \(index?.nullsAreEqual ?? false ? "NULLS NOT DISTINCT " : "")(\(names(columns, of: table)))"

@@ -21,7 +21,7 @@ package struct ListedIndex {
   var comment: String?
 
   package var name: String { index?.name ?? table.primaryKey.constraintName }
-  package var includes: [Int] { index?.includes ?? [] }
+  package var includes: [Int] { index?.includes ?? table.primaryKey.includes.filter(table.columns.indices.contains) }
   package var isUnique: Bool { index?.isUnique ?? true }
   package var isPrimaryKey: Bool { index?.isPrimaryKey ?? true }
 

@@ -27,7 +27,8 @@ enum OwnCatalog {
     ]
     row += [
       .int2(entry.length), .bool(entry.isByValue), .bool(false), .text(","),
-      .oid(domain.base.map(catalog.oid) ?? domain.type.oid), .oid(domain.type.kind.order?.oid ?? entry.collation),
+      .oid(domain.base.map(catalog.oid) ?? domain.type.oid),
+      .oid(domain.collation ?? domain.type.kind.order?.oid ?? entry.collation),
     ]
     return row + [
       .owner, .bool(true), .int4(TypeCatalog.typmod(domain.type)), .bool(domain.isNotNull),

@@ -177,7 +177,7 @@ enum RelationCatalog {
         if case .generated? = column.defaultValue { generated = "s" }
         var made = row(
           object.id.rawValue, column.name, column.type, place + 1, isNotNull: column.isNotNull,
-          collation: column.collation,
+          collation: column.collation ?? input.catalog.collation(of: column.domain),
           [
             .bool(column.defaultValue?.isListed ?? false), .bool(column.missingValue != nil), .text(identity),
             .text(generated), .bool(column.isHidden),

@@ -69,10 +69,29 @@ package enum BinaryFormat {
     case .oid: return .oid(try reader.read())
     case .array: return .array(try readArray(&reader, as: type, settings))
     case .range: return .range(try readRange(&reader, as: type, settings))
-    case .record: return .record(try readRecord(&reader, as: type, settings))
+    case .record:
+      if let range = type.kind.rangeOfParts { return try readMultirange(&reader, of: SQLType(range), settings).datum }
+      return .record(try readRecord(&reader, as: type, settings))
     case .none:
       throw SQLError(.featureNotSupported, "cannot accept a value of type \(TypeCatalog.format(SQLType(type.kind)))")
     }
+  }
+
+  /// The number of ranges, then each behind its length.
+  private static func readMultirange(
+    _ reader: inout BigEndianReader, of type: SQLType, _ settings: FormatSettings
+  ) throws(SQLError) -> Multirange {
+    var ranges: [RangeValue] = []
+    for _ in 0..<(try reader.read(UInt32.self)) {
+      let length = Int(try reader.read(UInt32.self))
+      guard length <= reader.remainingCount else {
+        throw SQLError(.invalidBinaryRepresentation, "insufficient data left in message")
+      }
+      var part = reader.take(length)
+      ranges.append(try readRange(&part, as: type, settings))
+      guard part.isAtEnd else { throw SQLError(.invalidBinaryRepresentation, "incorrect binary data format") }
+    }
+    return try Multirange(ranges)
   }
 
   /// The number of fields, then of each its type, and its value behind its length.
@@ -236,6 +255,10 @@ package enum BinaryFormat {
     case .range(let value): write(value, settings, into: &bytes)
     case .record(let value):
       bytes.appendBigEndian(Int32(value.values.count))
+      if let range = type.kind.rangeOfParts {
+        for part in value.values { writeBehindLength(part, as: SQLType(range), settings, into: &bytes) }
+        return
+      }
       // Drivers compare these with the catalog's, where a field may be of a domain.
       var declared: [Datum] = []
       if let composite = type.composite,

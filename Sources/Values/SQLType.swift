@@ -80,7 +80,7 @@ public struct TypeKind: Hashable, Sendable {
   /// Of its `collation`; 0 for the default one.
   @usableFromInline var collationNumber: UInt16 = 0
 
-  @inlinable init(_ oid: UInt32, _ representation: Representation) {
+  @inlinable package init(_ oid: UInt32, _ representation: Representation) {
     self.oid = oid
     self.representation = representation
   }

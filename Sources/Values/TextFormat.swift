@@ -66,7 +66,11 @@ package enum TextFormat {
         type.kind.isObjectName ? try parseObjectName(text, as: type.kind, settings: settings) : try parseOID(text))
     case .array: return .array(try parseArray(text, as: type, settings: settings, now: now))
     case .range: return .range(try RangeText.parse(text, as: type.kind, settings: settings, now: now))
-    case .record: return .record(try RecordText.parse(text, as: type, settings: settings, now: now))
+    case .record:
+      if let range = type.kind.rangeOfParts {
+        return try Multirange(parsing: text, of: range, settings: settings, now: now).datum
+      }
+      return .record(try RecordText.parse(text, as: type, settings: settings, now: now))
     case .none:
       throw SQLError(.featureNotSupported, "cannot accept a value of type \(TypeCatalog.format(SQLType(type.kind)))")
     }
@@ -173,6 +177,8 @@ package enum TextFormat {
     case .timestampTZ(let value): writeInstant(value, settings: settings, into: &bytes)
     case .interval(let value): IntervalText.write(value, style: settings.intervalStyle, into: &bytes)
     case .range(let value): RangeText.write(value, settings: settings, into: &bytes)
+    case .record(let value) where type.kind.rangeOfParts != nil:
+      Multirange.write(value, settings: settings, into: &bytes)
     case .record(let value): RecordText.write(value, settings: settings, into: &bytes)
     case .array(let value):
       let element = SQLType(value.elementType)

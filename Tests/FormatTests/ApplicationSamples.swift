@@ -41,6 +41,10 @@ extension Sample {
       object(.auxiliary(Auxiliary(name: "own", definition, needs: [TableID(16_501)])))
     }
     let range = RangeDescriptor(subtype: .float8, difference: TableID(219), multirangeName: "spans")
+    var domain = DomainDescriptor(type: .text, base: nil, defaultValue: nil, isNotNull: false, checks: [])
+    domain.collation = 950
+    var including = Example.table([.int4, .text])
+    including.primaryKey.includes = [1]
 
     let objects: KeyValuePairs<String, TableDescriptor> = [
       "procedure": object(.function(function)), "aggregate": aggregate, "view with options": options,
@@ -53,6 +57,7 @@ extension Sample {
       "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
       "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
       "operator": auxiliary(.operator(plus)), "cast": auxiliary(.cast(cast)), "range type": object(.range(range)),
+      "domain with a collation": object(.domain(domain)), "table with included columns": including,
     ]
     return objects.map { ($0, .table($1)) }
   }

@@ -1,5 +1,6 @@
 import Keys
 import Plan
+import Planner
 import Runtime
 import Schema
 import Synchronization
@@ -39,13 +40,28 @@ package final class TriggerQueue: Sendable {
     var triggers: [TriggerDescriptor]
     /// What an updated row has to meet after the triggers.
     var checks: [RowCheck] = []
-    /// Of an update that may take rows to other partitions: what these fire for the rows that they lose and gain.
-    var ofMoves: [(operation: TriggerDescriptor.Operation, trigger: TriggerDescriptor)] = []
+    /// Of an update that may take rows to other partitions: the row triggers of `DELETE` and `INSERT`.
+    var ofMoves: [TriggerDescriptor] = []
+    /// Whether a check calls a function that can read the table. It must see the rows before its own, and not that one.
+    var checksReadTable = false
 
     /// Those that can change or skip a row.
     var before: [TriggerDescriptor] { triggers.filter { $0.isForEachRow && $0.timing != .after } }
     var after: [TriggerDescriptor] { triggers.filter { $0.isForEachRow && $0.timing == .after } }
     var keepsRows: Bool { triggers.contains(where: \.hasTransitionTable) }
+    /// Whether functions run before each row is written.
+    var isRowByRow: Bool { checksReadTable || !before.isEmpty || ofMoves.contains { $0.timing == .before } }
+
+    func moves(_ old: Row, _ new: Row) -> Bool {
+      table.partitionPosition.map { Datum.compare(old[$0], new[$0]) != 0 } ?? false
+    }
+
+    /// For row triggers, a row that moves to another partition is deleted and inserted.
+    func step(ofMove operation: TriggerDescriptor.Operation) -> Write {
+      Write(
+        table: table, operation: operation, assigned: [], triggers: ofMoves.filter { $0.operations.contains(operation) }
+      )
+    }
 
     func event(_ trigger: TriggerDescriptor, _ change: RowChange = RowChange(old: nil, new: nil)) -> TriggerEvent {
       var event = TriggerEvent(trigger, of: table, operation)
@@ -53,24 +69,14 @@ package final class TriggerQueue: Sendable {
       return event
     }
 
-    /// The `AFTER` triggers of a written row, before their conditions. For the triggers of partitions, a row that moves is
-    /// deleted and inserted.
-    func events(after change: RowChange, among after: [TriggerDescriptor]) throws(SQLError) -> [TriggerEvent] {
-      guard let place = table.partitionPosition, let old = change.old, let new = change.new,
-        Datum.compare(old[place], new[place]) != 0
-      else { return after.filter { $0.applies(to: change.new ?? change.old, of: table) }.map { event($0, change) } }
-      var events = after.filter { $0.owner == nil }.map { event($0, change) }
-      for (operation, trigger) in ofMoves where trigger.applies(to: operation == .delete ? old : new, of: table) {
-        guard trigger.timing == .after else {
-          throw .unsupported(
-            "moving a row past the BEFORE \(operation.word) trigger \"\(trigger.name)\" of a partition",
-            hint: "Delete the row, and insert the new one.")
-        }
-        var event = TriggerEvent(trigger, of: table, operation)
-        event.change = operation == .delete ? RowChange(old: old, new: nil) : RowChange(old: nil, new: new)
-        events.append(event)
+    /// The `AFTER` triggers of a written row, before their conditions.
+    func events(after change: RowChange, among after: [TriggerDescriptor]) -> [TriggerEvent] {
+      guard let old = change.old, let new = change.new, moves(old, new) else {
+        return after.filter { $0.applies(to: change.new ?? change.old, of: table) }.map { event($0, change) }
       }
-      return events
+      let (leaving, arriving) = (step(ofMove: .delete), step(ofMove: .insert))
+      return leaving.events(after: RowChange(old: old, new: nil), among: leaving.after)
+        + arriving.events(after: RowChange(old: nil, new: new), among: arriving.after)
     }
   }
 
@@ -84,6 +90,7 @@ package final class TriggerQueue: Sendable {
     /// In the order in which the statement began them, each with the rows of its transition tables.
     var writes: [(write: Write, rows: [RowChange])] = []
     var events: [TriggerEvent] = []
+    var deferring: Set<TableID> = []
     var bytes = 0
     let memory: MemoryShare
 
@@ -105,19 +112,24 @@ package final class TriggerQueue: Sendable {
     let whole = table.partitioning == nil ? table : runner.catalog.withPartitionTriggers(table)
     let triggers = whole.triggers(for: operation, assigned: assigned, isReplica: isReplica)
     var write = Write(table: table, operation: operation, assigned: assigned, triggers: triggers)
-    guard let position = table.partitionPosition, assigned.contains(position) else { return write }
-    for step in [TriggerDescriptor.Operation.delete, .insert] {
-      write.ofMoves += whole.triggers(for: step, isReplica: isReplica).filter { $0.owner != nil }.map { (step, $0) }
+    if operation != .delete, !table.checks.isEmpty {
+      write.checksReadTable = runner.catalog.mayRead(table, from: table.routineChecks.flatMap(\.condition.routines))
     }
+    write.ofMoves = whole.triggers(ofMovesBy: assigned, isReplica: isReplica)
     return write
   }
+
+  /// - Returns: false where the statement has deferred the foreign keys to this table already.
+  package func beginDeferringKeys(to table: TableID) -> Bool { state.withLock { $0.deferring.insert(table).inserted } }
+  func endDeferringKeys(to table: TableID) { state.withLock { _ = $0.deferring.remove(table) } }
 
   /// Fires the `BEFORE` triggers of the statement, unless it has begun this operation on this table already.
   package func begin(
     _ operation: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = []
   ) async throws(SQLError) {
     let write = self.write(operation, on: table, assigned: assigned)
-    if write.triggers.isEmpty { return }
+    // The plan of a statement that names a partition has the table without its statement triggers. That plan comes first.
+    if write.triggers.isEmpty, table.partitioning == nil { return }
     let isFirst = state.withLock { state in
       guard state.place(of: table.id, operation) == nil else { return false }
       state.writes.append((write, []))
@@ -146,7 +158,7 @@ package final class TriggerQueue: Sendable {
     var (events, bytes): ([TriggerEvent], Int) = ([], 0)
     let after = write.after
     for change in changes {
-      for event in try write.events(after: change, among: after) where try await runner.holds(event) {
+      for event in write.events(after: change, among: after) where try await runner.holds(event) {
         events.append(event)
       }
       bytes += (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0)

@@ -48,7 +48,7 @@ struct TriggeredWriter: Sendable {
     let write = queue.write(
       assignments == nil ? .delete : .update, on: table, assigned: assignments?.map(\.column) ?? [])
     try await queue.begin(write.operation, on: table, assigned: write.assigned)
-    if write.before.isEmpty { return try await send(mutation, write) }
+    guard write.isRowByRow else { return try await send(mutation, write) }
     let keepsKeys = assignments.map { !table.hasKeyColumn(among: $0) } ?? false
     let whole = table.columns.enumerated().map { Expression.column($0, $1.type) }
     let read = TableRead(
@@ -101,7 +101,7 @@ struct TriggeredWriter: Sendable {
   func insert(_ rows: [Row], _ plan: InsertPlan) async throws(SQLError) -> WriteOutcome {
     let write = queue.write(.insert, on: plan.table)
     try await queue.begin(.insert, on: plan.table)
-    if write.before.isEmpty, plan.table.isStored { return try await store(rows, plan, write) }
+    if !write.isRowByRow, plan.table.isStored { return try await store(rows, plan, write) }
     let maker = RowMaker(table: plan.table, evaluation: executor.evaluation)
     var outcome = WriteOutcome(.none)
     try await deferringOwnKeys(of: plan.table) { () throws(SQLError) in
@@ -112,6 +112,7 @@ struct TriggeredWriter: Sendable {
           continue
         }
         try maker.check(row)
+        if write.checksReadTable { try await requireRoutineChecks(of: [row], in: plan.table) }
         let part = try await store([row], plan, write)
         outcome.affectedCount += part.affectedCount
         outcome.returned += part.returned
@@ -201,11 +202,22 @@ struct TriggeredWriter: Sendable {
   /// Updates or deletes a row that is locked.
   /// - Returns: as `fireBefore` does.
   private func execute(_ change: RowChange, _ write: TriggerQueue.Write) async throws(SQLError) -> Row? {
-    guard let old = change.old, let row = try await fireBefore(change, write) else { return nil }
+    guard let old = change.old, var row = try await fireBefore(change, write) else { return nil }
     let table = write.table
     guard table.isStored else { return row }
-    try await executor.require(write.checks, .updated, of: [row])
     let key = KeySelection.points([try table.documentKey(for: old)])
+    if write.moves(old, row) {
+      let leaving = write.step(ofMove: .delete)
+      guard try await fireBefore(RowChange(old: old, new: nil), leaving) != nil else { return nil }
+      guard let arrived = try await fireBefore(RowChange(old: nil, new: row), write.step(ofMove: .insert)) else {
+        // As in PostgreSQL, it has left its partition by now.
+        _ = try await send(mutation(.delete(key, filter: nil), table), leaving)
+        return nil
+      }
+      row = arrived
+    }
+    try await executor.require(write.checks, .updated, of: [row])
+    if write.checksReadTable { try await requireRoutineChecks(of: [row], in: table) }
     let assignments = row.indices.filter { !row[$0].isIdentical(to: old[$0]) }.map {
       Assignment(column: $0, value: .constant(row[$0], table.columns[$0].type))
     }
@@ -244,32 +256,47 @@ struct TriggeredWriter: Sendable {
   /// Executes a mutation whose `BEFORE` triggers have fired, and queues those that come after it.
   private func send(_ given: TableMutation, _ write: TriggerQueue.Write) async throws(SQLError) -> MutationResult {
     var mutation = given
-    let checks = write.operation == .delete ? [] : write.table.routineChecks
+    let isChecked = write.operation != .delete && !write.checksReadTable && !write.table.routineChecks.isEmpty
     mutation.wantsChanges =
-      given.wantsChanges || !write.after.isEmpty || !write.ofMoves.isEmpty || write.keepsRows || !checks.isEmpty
+      given.wantsChanges || !write.after.isEmpty || !write.ofMoves.isEmpty || write.keepsRows || isChecked
     mutation.skipsForeignKeys = queue.isReplica
     mutation.actionWriter = { action async throws(SQLError) in try await self.mutate(action) }
     let mark = queue.mark
     let result = try await executor.mutateWithoutTriggers(mutation)
-    let maker = RowMaker(table: write.table, evaluation: executor.evaluation)
-    for (name, condition) in checks {
-      for row in result.changes.compactMap(\.new) {
+    if isChecked { try await requireRoutineChecks(of: result.changes.compactMap(\.new), in: write.table) }
+    if !result.changes.isEmpty { try await queue.add(result.changes, of: write, at: mark) }
+    return result
+  }
+
+  private func requireRoutineChecks(of rows: [Row], in table: TableDescriptor) async throws(SQLError) {
+    let maker = RowMaker(table: table, evaluation: executor.evaluation)
+    for (name, condition) in table.routineChecks {
+      for row in rows {
         if case .bool(false) = try await executor.value(ofStored: condition, row) {
           throw maker.violation(of: name, by: row)
         }
       }
     }
-    if !result.changes.isEmpty { try await queue.add(result.changes, of: write, at: mark) }
-    return result
   }
 
   /// Rows of one statement may refer to each other, so a table's keys to itself are checked after the last row.
-  private func deferringOwnKeys(of table: TableDescriptor, _ body: () async throws(SQLError) -> Void)
+  /// - Parameter assigned: of an update. A row may take the key that another one gives up, so the keys to these columns wait, too.
+  func deferringOwnKeys(of table: TableDescriptor, assigned: [Int] = [], _ body: () async throws(SQLError) -> Void)
     async throws(SQLError)
   {
-    let keys = table.foreignKeys.filter { $0.referencedTable == table.id && !$0.deferral.isDeferrable }
-      .map { DeferrableConstraint(table: table.id, name: $0.name) }
-    guard !keys.isEmpty, let transaction = executor.transaction else { return try await body() }
+    var all = table.foreignKeys.filter { $0.referencedTable == table.id }.map { (table: table, key: $0) }
+    if !assigned.isEmpty {
+      all += executor.catalog.foreignKeys(to: table, besides: [table.id]).filter {
+        $0.key.referencedColumns.contains(where: assigned.contains)
+      }
+    }
+    let keys = all.filter { !$0.key.deferral.isDeferrable }.map {
+      DeferrableConstraint(table: $0.table.id, name: $0.key.name)
+    }
+    guard !keys.isEmpty, let transaction = executor.transaction, queue.beginDeferringKeys(to: table.id) else {
+      return try await body()
+    }
+    defer { queue.endDeferringKeys(to: table.id) }
     transaction.setConstraints(keys, isDeferred: true)
     do throws(SQLError) { try await body() } catch {
       transaction.setConstraints(keys, isDeferred: false)

@@ -56,6 +56,7 @@ extension Accumulator {
     _ values: [Datum], _ kind: AggregateKind, _ result: SQLType
   ) throws(SQLError) -> Datum {
     if values.isEmpty { return .null }
+    if case .ranges(let isUnion) = kind { return try Multirange.aggregate(values, isUnion: isUnion, as: result.kind) }
     if kind == .collect {
       guard let element = result.kind.element else { throw Datum.mismatch("anyarray") }
       // Arrays become the rows of one more dimension.

@@ -48,7 +48,7 @@ enum Accumulator: Sendable {
     case .and, .or: self = .truth(nil)
     case .bitAnd, .bitOr, .bitXor: self = .bits(nil)
     case .concatenate: self = .text(nil, firstDelimiter: 0)
-    case .collect, .collectJSON: self = .elements([])
+    case .collect, .collectJSON, .ranges: self = .elements([])
     case .pairs: self = .pairMoments(PairMoments())
     case .variance:
       self =

@@ -20,6 +20,8 @@ enum AggregateKind: Hashable, Sendable {
   case collect
   /// `json_agg` and `json_object_agg`, over values that are JSON already; names are texts.
   case collectJSON(isObject: Bool)
+  /// `range_agg` and `range_intersect_agg`.
+  case ranges(isUnion: Bool)
   /// The variance family: over the population or a sample, and its square root.
   case variance(isSample: Bool, isRoot: Bool)
   /// The statistics of pairs, as `corr(y, x)` and `regr_slope(y, x)`.
@@ -42,6 +44,8 @@ extension AggregateKind {
     case "bit_or": self = .bitOr
     case "bit_xor": self = .bitXor
     case "string_agg": self = .concatenate
+    case "range_agg": self = .ranges(isUnion: true)
+    case "range_intersect_agg": self = .ranges(isUnion: false)
     case "array_agg": self = .collect
     case "json_agg", "jsonb_agg": self = .collectJSON(isObject: false)
     case "json_object_agg", "jsonb_object_agg": self = .collectJSON(isObject: true)
@@ -54,7 +58,7 @@ extension AggregateKind {
       self = .pairs(statistic)
     }
     let types = function.argumentTypes + [function.returnType]
-    let generic: Set<TypeKind> = [.any, .anyNonArray, .anyElement, .anyEnum]
+    let generic: Set<TypeKind> = [.any, .anyNonArray, .anyElement, .anyEnum, .anyRange, .anyMultirange]
     guard types.allSatisfy({ $0.representation != .none || generic.contains($0) }) else { return nil }
   }
 
@@ -72,7 +76,7 @@ extension AggregateKind {
   /// Whether a state grows with the rows, and has to be measured.
   var growsWithRows: Bool {
     switch self {
-    case .concatenate, .collect, .collectJSON: true
+    case .concatenate, .collect, .collectJSON, .ranges: true
     default: false
     }
   }

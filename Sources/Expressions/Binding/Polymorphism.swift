@@ -7,7 +7,7 @@ extension TypeKind {
   /// One of those that must be alike.
   fileprivate var isSimplePolymorphic: Bool {
     self == .anyElement || self == .anyArray || self == .anyNonArray || self == .anyEnum || self == .anyRange
-      || oid == 4537
+      || self == .anyMultirange
   }
 
   /// One of those that take a common type on.
@@ -61,7 +61,11 @@ package struct Polymorphism {
         }
         if let range, range != argument { throw .mismatch("arguments declared \"anyrange\" are not all alike") }
         range = argument
-      // There are no ranges of several parts.
+      case .anyMultirange:
+        guard let own = argument.rangeOfParts, range ?? own == own else {
+          throw .mismatch("argument declared anymultirange cannot be of type \(argument.sqlName)")
+        }
+        range = own
       default: throw .mismatch("argument declared \(type.sqlName) is of type \(argument.sqlName)")
       }
     }
@@ -100,6 +104,12 @@ package struct Polymorphism {
       if argument.rangeSubtype != nil { return argument }
       guard let range else { throw undetermined }
       return range
+    case .anyMultirange:
+      guard let range else { throw undetermined }
+      guard let type = range.multirange else {
+        throw SQLError(.featureNotSupported, "a multirange of the type \(range.sqlName) is not supported")
+      }
+      return type
     case .anyCompatible, .anyCompatibleNonArray: return compatible ?? .text
     case .anyCompatibleArray:
       guard let type = (compatible ?? .text).array else {

@@ -143,7 +143,7 @@ extension BuiltinFunction {
         argumentTypes: [.anyElement, .oid, .text, .bytea, .boolean],
         variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
     ] + ofExtensions + ofJSONRecords + ofPasswords + ofCollations
-    + SearchExtensions.functions + ofFuzzyMatching
+    + SearchExtensions.functions + ofFuzzyMatching + ofValueQueries
 }
 
 extension FunctionID {

@@ -74,6 +74,7 @@ struct Cast: Sendable {
       return try parse(text, context)
     case .record:
       if case .text(let text) = datum { return try parse(text, context) }
+      if to.kind.rangeOfParts == from.kind { return try Multirange(datum).datum }
       guard case .record(let record) = datum else { throw impossible }
       return try toComposite(record, context)
     case .none: throw impossible

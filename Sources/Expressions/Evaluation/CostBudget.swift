@@ -81,6 +81,10 @@ extension Expression {
     return budget.holds
   }
 
+  fileprivate var isSmallConstant: Bool {
+    if case .constant(let value, _) = self { value.heapSizeEstimate <= 256 } else { false }
+  }
+
   /// Whether its type bounds its digits, or the budget was charged for them.
   fileprivate var hasFewDigits: Bool {
     if case .cast(let operand, _, _) = self, operand.type.kind.hasFixedSize { return true }
@@ -124,9 +128,19 @@ extension BuiltinFunction {
   }
 
   fileprivate func cost(of arguments: [Expression]) -> Int? {
-    // A product takes the digits of one factor times those of the other.
-    cost ?? (name == "numeric_mul" && arguments.allSatisfy(\.hasFewDigits) ? CostBudget.linearTime : nil)
+    if let cost { return cost }
+    // A product takes the digits of one factor times those of the other, and a search the parts of one operand times those of the other.
+    let isLinear =
+      name == "numeric_mul"
+      ? arguments.allSatisfy(\.hasFewDigits)
+      : arguments.contains(where: \.isSmallConstant) && Self.searchNames.contains(name)
+    return isLinear ? CostBudget.linearTime : nil
   }
+
+  /// `@>`, `&&`, `?` and `@@`, which test the rows that an inverted index finds.
+  private static let searchNames: Set<String> = [
+    "arraycontains", "arrayoverlap", "jsonb_contains", "jsonb_exists", "ts_match_vq", "ts_match_qv",
+  ]
 }
 
 extension TypeKind {

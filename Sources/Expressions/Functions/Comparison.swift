@@ -160,7 +160,7 @@ extension Comparator {
       self = .integer
       return
     }
-    if left == .anyRange, right == .anyRange {
+    if left == right, left == .anyRange || left == .anyMultirange {
       self = .other
       return
     }

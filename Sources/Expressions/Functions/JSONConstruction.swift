@@ -116,7 +116,7 @@ func jsonText(_ value: Datum, _ type: SQLType, _ context: EvaluationContext, sep
   case .bytes where type.kind == .hstore: return try value.store().json(isLoose: false)
   case .int2, .int4, .int8: return outputText(value, type, context)
   case .array(let array): return try jsonText(array, context, separator: separator)
-  case .record(let record):
+  case .record(let record) where type.kind.rangeOfParts == nil:
     var members: [String] = []
     for (value, field) in zip(record.values, record.fields) {
       members.append("\(quotedJSON(field.name)):\(try jsonText(value, field.type, context))")

@@ -30,9 +30,9 @@ extension FunctionCatalog.Tables {
       guard try b.integer() != 0 else { throw noDivisor }
       return .float8(Double(try a.integer()) / Double(try b.integer()))
     }
-    binary("cash_cmp", "pg_lsn_cmp", "xid8cmp") { a, b in .int4(Int32(Datum.compare(a, b))) }
-    binary("cashlarger", "pg_lsn_larger", "xid8_larger") { a, b in Datum.compare(a, b) > 0 ? a : b }
-    binary("cashsmaller", "pg_lsn_smaller", "xid8_smaller") { a, b in Datum.compare(a, b) < 0 ? a : b }
+    binary("cash_cmp", "pg_lsn_cmp", "xid8cmp", "bttidcmp") { a, b in .int4(Int32(Datum.compare(a, b))) }
+    binary("cashlarger", "pg_lsn_larger", "xid8_larger", "tidlarger") { a, b in Datum.compare(a, b) > 0 ? a : b }
+    binary("cashsmaller", "pg_lsn_smaller", "xid8_smaller", "tidsmaller") { a, b in Datum.compare(a, b) < 0 ? a : b }
   }
 
   /// Arithmetic on `pg_lsn`. Applications store such values; the cluster has no log that they could point into.

@@ -5,6 +5,7 @@ extension FunctionCatalog.Tables {
   mutating func defineRangeFunctions() {
     defineRangeMakers()
     defineRangeTests()
+    defineMultirangeFunctions()
     unary("range_lower") { (a) throws(SQLError) in try a.range().lower?.value ?? .null }
     unary("range_upper") { (a) throws(SQLError) in try a.range().upper?.value ?? .null }
     func combined(

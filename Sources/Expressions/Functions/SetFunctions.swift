@@ -9,7 +9,7 @@ private let keywordCategories: [Character: String] = [
 
 extension FunctionCatalog.Tables {
   /// A function whose rows have one column, unless it says otherwise.
-  private mutating func rows(
+  mutating func rows(
     _ routines: Routine...,
     body: @escaping @Sendable ([Datum], [SQLType], EvaluationContext) throws(SQLError) -> FunctionRows
   ) {

@@ -50,6 +50,13 @@ extension FunctionCatalog.Tables {
           hint: "Call the function in an UPDATE.")
       })
     define(.withElements, .typed(calledWithElements))
+    for id in [FunctionID.valueQuery, .stableValueQuery] { define(id, .general(ValueQuery.value)) }
+    // Migrations order rows by it, and run on empty tables in a new database.
+    unary("xid_age") { (_) throws(SQLError) in
+      throw SQLError(
+        .featureNotSupported, "the age of a transaction id is not supported",
+        hint: "xmin tells whether a row has changed, not when. Order the rows by a column with a time.")
+    }
     define(.withFunctions, .general { (arguments, _) throws(SQLError) in try arguments.argument(0) })
     define(
       .partitionViolation,

@@ -45,6 +45,9 @@ extension BindingContext {
 }
 
 extension CatalogSnapshot {
+  /// What a column has from its domain (`DomainDescriptor.collation`).
+  package func collation(of domain: ColumnDomain?) -> UInt32? { domain.flatMap { tables[$0.id]?.domain?.collation } }
+
   /// Refuses to use what nodes of an earlier release could not read.
   /// - Parameter what: its name in the plural, such as "triggers".
   package func requireUpgrade(for what: String) throws(SQLError) {

@@ -278,6 +278,14 @@ extension ExpressionBinder {
       let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
       return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))
     case ("pg_export_snapshot", 0): return try slot(.exportSnapshot, .text, call)
+    case ("setseed", 1):
+      context.seedUse.note()
+      return try slot(.setSeed(try argument(call, 0, .float8)), SQLType(.void), call)
+    case ("random", 0) where (context.isSeeded || context.seedUse.isNoted) && subqueries != nil:
+      let (number, value) = (subqueries?.count ?? 0, callForEachRow(.seededRandom, [], .float8))
+      // So that GROUP BY finds it in the output.
+      subqueries?[number].writing = Array(name.utf8)
+      return value
     case ("pg_is_in_recovery", 0): return .constant(.bool(false), .boolean)
     case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
     case ("pg_sleep", 1):

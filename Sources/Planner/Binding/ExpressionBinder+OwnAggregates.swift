@@ -70,7 +70,12 @@ extension ExpressionBinder {
       ?? FunctionCatalog.function(FunctionID(aggregate.step))?.isStrict ?? false
     let last = Expression.fold(inputs, from: first, by: step, isStrict: isStrict)
     guard let final = aggregate.final else { return last }
-    return try part(final, of: own, [.column(0, state)]).replacing { if case .column = $0 { last } else { nil } }
+    guard let object = context.catalog.tables[TableID(final)] else {
+      return try part(final, of: own, [.column(0, state)]).replacing { if case .column = $0 { last } else { nil } }
+    }
+    // It runs once for each group, like any function over an aggregate's value.
+    let syntax = FunctionCallSyntax(name: [object.name], arguments: [.constant(.null, at: nil)])
+    return try value(of: try ownCall(syntax, among: [object], [last]))
   }
 
   /// A call of an aggregate's step or final function.

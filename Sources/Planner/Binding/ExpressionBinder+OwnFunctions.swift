@@ -30,6 +30,10 @@ extension ExpressionBinder {
       let missing: [SQLState] = [.undefinedTable, .undefinedFunction, .undefinedObject]
       guard storesRoutines, missing.contains(error.state) else { throw error }
     }
+    if plain == nil, !isRoutine, needsExpression(for: call) {
+      plain = try inlined(call, withCondition: true)
+      if plain == nil { plain = try valueQuery(for: call) }
+    }
     if plain == nil, !isRoutine, !storesRoutines { plain = try subquery(for: call) }
     var value = if let plain { plain } else { try routineValue(call) }
     if plain != nil, let premise = call.premise {
@@ -40,11 +44,13 @@ extension ExpressionBinder {
   }
 
   /// The body's expression over the arguments; nil where it is more than that, or would compute a volatile argument twice.
-  private mutating func inlined(_ call: OwnCall) throws(SQLError) -> Expression? {
+  /// - Parameter withCondition: whether it may have a WHERE.
+  private mutating func inlined(_ call: OwnCall, withCondition: Bool = false) throws(SQLError) -> Expression? {
     let (function, arguments) = (call.function, call.arguments)
     let scopes = Scopes([FunctionBody.scope(of: function)])
     guard !function.returnsSet, function.result.kind != .void,
-      let syntax = try FunctionBody(function).expression, !syntax.isStar, !syntax.hasSubquery,
+      let syntax = try FunctionBody(function).expression(withCondition: withCondition), !syntax.isStar,
+      !syntax.hasSubquery,
       !scopes.findAggregate(in: syntax)
     else { return nil }
     var binder = ExpressionBinder(context: call.context, scopes: scopes, parameters: parameters)
@@ -78,9 +84,12 @@ extension ExpressionBinder {
     do throws(SQLError) { return try bindQuery(body, in: call) } catch { throw error.inside(call.function) }
   }
 
-  private mutating func subquery(for call: OwnCall) throws(SQLError) -> Expression {
+  mutating func subquery(for call: OwnCall) throws(SQLError) -> Expression {
     guard let number = subqueries?.count else {
-      throw .unsupported("a function that reads tables in \(clause)", at: call.location)
+      throw .unsupported(
+        "the query of the function \(call.function.name) in \(clause)",
+        hint: "Here it has to be IMMUTABLE, and may read its arguments with functions such as unnest, but no tables.",
+        at: call.location)
     }
     let function = call.function
     var (body, _, outer) = try query(of: call)

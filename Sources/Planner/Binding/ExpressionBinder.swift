@@ -42,6 +42,10 @@ package struct BindingContext: Sendable {
   let routineUse = SessionUse()
   /// The functions whose bodies are being bound, the outermost first.
   var enteredFunctions: [TableID] = []
+  /// Whether the session has called `setseed`.
+  package var isSeeded = false
+  /// Notes that the statement calls it.
+  let seedUse = SessionUse()
   /// Set for an expression that a descriptor is to keep.
   package var calledFunctions: CalledFunctions?
   /// Whether the query is bound for its columns alone, and will not run.
@@ -344,6 +348,11 @@ package struct ExpressionBinder {
       (try? Polymorphism([target.kind], [bound.type.kind])) != nil
     {
       return bound
+    }
+    if case .parameter(let index, .unknown) = bound, let declared, !declared.isArray,
+      context.catalog.tables[declared.id]?.domain != nil
+    {
+      parameters.domains[index] = declared.id
     }
     // What is wrong inside a literal is shown there.
     let value = try coerce(

@@ -82,6 +82,15 @@ package struct FunctionBody {
     }
     return query.items[0].value
   }
+
+  /// The same where `SELECT a WHERE b` counts, too.
+  func expression(withCondition: Bool) -> ExpressionSyntax? {
+    guard withCondition, let condition = query.filter else { return expression }
+    var plain = query
+    plain.filter = nil
+    guard let value = FunctionBody(query: plain).expression, !value.isStar else { return nil }
+    return .caseWhen(nil, [(condition, value, nil)], otherwise: nil, at: nil)
+  }
 }
 
 extension SQLError {

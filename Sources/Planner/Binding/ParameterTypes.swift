@@ -11,6 +11,8 @@ package struct ParameterTypes {
   /// Values that the session computes before the statement runs follow the user's parameters.
   package private(set) var slots: [SlotSource] = []
   let userCount: Int
+  /// The parameters that a cast has given a domain as their type.
+  var domains: [Int: TableID] = [:]
 
   package init(count: Int, given: [SQLType]) {
     userCount = max(count, given.count)

@@ -42,6 +42,8 @@ extension StatementBinder {
         var query = SelectPlan(allOf: .common(rows), [])
         query.filter = .inList(.column(rows.columns.count - 1, .int4), [.constant(.int4(Int32(number)), .int4)])
         let body = try bindAction(action, of: table, over: query, scopes)
+        let isWhole = syntax.clauses.count { $0.action != nil } == 1
+        mergeRefusal = mergeRefusal ?? context.secondRowRefusal(of: body, isWhole: isWhole)
         let part = CommonTable(
           name: "MERGE", columns: [ScopeColumn(name: "", type: .boolean)], rows: .change(body, nil),
           isMaterialized: true)
@@ -110,7 +112,7 @@ extension StatementBinder {
       let targets = try insertTargets(insert, table)
       var sources = try bindInsertRows(insert.source?.values ?? [[]], targets, insert, table, by: binder)[0]
       var output: [Expression] = []
-      for case (let position, .value(let value)) in sources.enumerated() {
+      for case (let position, .value(let value)) in sources.enumerated() where !value.callsRoutine {
         sources[position] = .value(.column(output.count, value.type))
         output.append(value)
       }
@@ -119,6 +121,7 @@ extension StatementBinder {
       context.authorize(defaultsOf: plan.source, in: table)
       plan.checks = try checks(.proposed, of: table, for: .insert)
       if let own = writtenPartition { plan.table.requireRows(of: own, context.numbers(of: own)) }
+      plan.isRowByRow = context.readsEarlierRows(plan)
       return .insert(plan)
     }
     var assignments: [Assignment]?
@@ -135,6 +138,7 @@ extension StatementBinder {
     plan.checks = try checks(.stored, of: table, for: assignments == nil ? .delete : .update)
     written.readsRows = true
     if assignments != nil { plan.checks += try checks(.updated, of: table, for: .update) }
+    plan.isRowByRow = context.readsEarlierRows(plan)
     return .joinedWrite(plan)
   }
 }

@@ -242,7 +242,7 @@ extension StatementBinder {
     _ query: SelectSyntax, _ targets: [TargetSyntax], _ scopes: Scopes
   ) throws(SQLError) -> ([Expression], [Int], [Int: Int], [SetCall]) {
     var binder = self.binder(scopes, clause: "GROUP BY")
-    binder.setCalls = []
+    (binder.setCalls, binder.rowsAreMany) = ([], true)
     var (keys, places, keysOfTargets): ([Expression], [Int], [Int: Int]) = ([], [], [:])
     for item in query.groupBy {
       var syntax = item

@@ -37,7 +37,7 @@ extension StatementBinder {
     let around = subqueries
     let (body, columns) = try bindChange(statement)
     subqueries = around
-    if let refusal = context.volatileReads.refusal(of: body, in: context.catalog) { throw refusal }
+    if let refusal = context.secondRowRefusal(of: body, returning: returned) { throw refusal }
     var scope = Scope(name: syntax.name, columns: (columns ?? []).map { ScopeColumn(name: $0.name, type: $0.type) })
     try scope.rename(syntax.columnAliases, at: syntax.location)
     let table = CommonTable(

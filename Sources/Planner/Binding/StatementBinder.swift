@@ -34,6 +34,8 @@ package struct StatementBinder {
   /// The view that the statement changes through an `INSTEAD OF` trigger.
   var triggeredView: TableID?
   var isExplaining = false
+  /// `StatementPlan.secondRowRefusal` of a `MERGE`.
+  var mergeRefusal: SQLError?
 
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
@@ -170,8 +172,8 @@ package struct StatementBinder {
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps,
       returned: returned,
-      secondRowRefusal: context.volatileReads.refusal(of: body, in: context.catalog),
-      runsRoutines: context.routineUse.isNoted)
+      secondRowRefusal: mergeRefusal ?? context.secondRowRefusal(of: body, returning: returned),
+      runsRoutines: context.routineUse.isNoted, parameterDomains: parameters.domains)
   }
 
   // MARK: - Shared by statements
@@ -212,7 +214,7 @@ package struct StatementBinder {
     switch try context.relation(relation) {
     case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isRefreshing:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")
-    case .table(let table): return table.withDefaults(of: writtenPartition)
+    case .table(let table): return table.written(as: writtenPartition)
     case .query(let view, _) where view.id == triggeredView: return view
     case .query(let partition, _) where partition.partition != nil:
       throw .unsupported(

@@ -101,7 +101,7 @@ extension SelectPlan {
 }
 
 extension SQLError {
-  fileprivate static func readsOwnChanges(_ function: String, _ table: String) -> SQLError {
+  static func readsOwnChanges(_ function: String, _ table: String) -> SQLError {
     .unsupported(
       "reading \"\(table)\" in the volatile function \(function) during a change of that table",
       hint: "Declare the function STABLE if it need not see these changes, or change one row in each statement.")

@@ -39,6 +39,7 @@ extension StatementBinder {
     _ table: TableDescriptor, _ operation: TriggerDescriptor.Operation, _ assigned: [Int] = []
   ) -> Bool {
     context.isReplica || !table.triggers(for: operation, assigned: assigned, isReplica: false).isEmpty
+      || !table.triggers(ofMovesBy: assigned, isReplica: false).isEmpty
       || operation != .delete && !table.routineChecks.isEmpty || context.catalog.hasPartitionTriggers(table)
       || operation != .insert && actionsNeedSession(table, operation == .delete ? nil : assigned)
   }
@@ -100,6 +101,26 @@ extension BindingContext {
 }
 
 extension TableDescriptor {
+  /// The row triggers of `DELETE` and `INSERT`, where an update of these columns may take a row to another partition.
+  package func triggers(ofMovesBy assigned: [Int], isReplica: Bool) -> [TriggerDescriptor] {
+    guard let position = partitionPosition, assigned.contains(position) else { return [] }
+    let inserting = triggers(for: .insert, isReplica: isReplica)
+    let deleting = triggers(for: .delete, isReplica: isReplica)
+    return triggers.filter { trigger in
+      trigger.isForEachRow
+        && (inserting + deleting).contains {
+          $0.name == trigger.name && $0.owner?.partition == trigger.owner?.partition
+        }
+    }
+  }
+
+  /// The table for a statement that names one of its partitions: with that one's defaults, and without statement triggers.
+  package func written(as partition: TableDescriptor?) -> TableDescriptor {
+    var table = withDefaults(of: partition)
+    if partition != nil { table.triggers.removeAll { !$0.isForEachRow } }
+    return table
+  }
+
   package func isWrittenByTrigger(_ operation: TriggerDescriptor.Operation) -> Bool {
     triggers.contains { $0.timing == .instead && $0.operations.contains(operation) }
   }

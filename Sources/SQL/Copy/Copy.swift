@@ -144,7 +144,9 @@ extension SQLSession {
       try await dataPlane.ingester(for: data)?.willLoad(
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
-    let target = bindingContext().object(relation).flatMap { catalog.tables[$0.partition?.table ?? $0.id] }
+    let target = bindingContext().object(relation).flatMap { object in
+      catalog.tables[object.partition?.table ?? object.id]?.written(as: object.partition == nil ? nil : object)
+    }
     if let table = target, catalog.needsSession(table) || settings.isReplica {
       attachRoutines(to: &executor, sink: sink)
       try await executor.triggers?.begin(.insert, on: table)
@@ -163,6 +165,13 @@ extension SQLSession {
     if options.freezes { try requireNew(relation, in: data) }
     try await sink.copyInBegin(format: options.dataFormat, columnCount: loader.columnCount)
     let random = self.random
+    // A row may refer to one of a later batch.
+    let ownKeys = isOwn && settings.copyRowsPerTransaction > 0 ? [] : loader.table.immediateKeysToItself
+    if !ownKeys.isEmpty {
+      data.setConstraints(ownKeys, isDeferred: true)
+      _ = executor.triggers?.beginDeferringKeys(to: loader.table.id)
+    }
+    defer { if !ownKeys.isEmpty { data.setConstraints(ownKeys, isDeferred: false) } }
     do throws(SQLError) {
       while let piece = try await sink.copyData() {
         try loader.add(piece)
@@ -172,6 +181,10 @@ extension SQLSession {
       try await loader.finish(random: { random.next() })
     } catch {
       throw await loader.failure(for: error)
+    }
+    if !ownKeys.isEmpty {
+      data.setConstraints(ownKeys, isDeferred: false)
+      try await data.checkConstraints(deadline: executor.deadline)
     }
     try await finish(executor.triggers, sink: sink)
     if loader.committedCount > 0 {
@@ -186,6 +199,11 @@ extension SQLSession {
 }
 
 extension TableDescriptor {
+  fileprivate var immediateKeysToItself: [DeferrableConstraint] {
+    foreignKeys.filter { $0.referencedTable == id && !$0.deferral.isDeferrable }
+      .map { DeferrableConstraint(table: id, name: $0.name) }
+  }
+
   /// The columns that COPY reads or writes: the named ones, or else all that are not generated.
   func positions(copying names: [String]) throws(SQLError) -> [Int] {
     if names.isEmpty { return columns.indices.filter { !columns[$0].isHidden && !columns[$0].isGenerated } }

@@ -19,6 +19,8 @@ final class CopyLoader {
   private var load: TableLoad?
   private let fields: CopyFields
   private let sources: [ColumnSource]
+  /// Whether a default calls a function that has to see the rows before its own.
+  private let isRowByRow: Bool
   private let filter: Expression?
   private let executor: Executor
   private let activity: SessionActivity
@@ -72,7 +74,7 @@ final class CopyLoader {
     var relation = relation
     let partition = context.replacePartition(&relation)
     let view = context.object(relation).flatMap { $0.isWrittenByTrigger(.insert) ? $0 : nil }
-    var target = if let view { view } else { try binder.table(relation).withDefaults(of: partition) }
+    var target = if let view { view } else { try binder.table(relation).written(as: partition) }
     if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
     table = target
     self.executor = executor
@@ -91,6 +93,7 @@ final class CopyLoader {
       sources.append(ColumnSource(defaultOf: column))
     }
     self.sources = sources
+    isRowByRow = context.readEarlierRows(sources, of: target)
     if let condition = copy.filter {
       let scope = try Scope(table: table, alias: relation.alias, at: relation.location)
       var binder = binder.binder(Scopes([scope]), clause: "WHERE")
@@ -119,7 +122,7 @@ final class CopyLoader {
 
   var columnCount: Int { fields.names.count }
   private var batchRowsMax: Int {
-    rowsPerTransaction > 0 ? min(rowsPerTransaction, Self.batchRowsLargest) : Self.batchRowsLargest
+    isRowByRow ? 1 : rowsPerTransaction > 0 ? min(rowsPerTransaction, Self.batchRowsLargest) : Self.batchRowsLargest
   }
 
   func add(_ piece: [UInt8]) throws(SQLError) { try reader.add(piece) }

@@ -144,8 +144,9 @@ final class CachedStatement {
   }
 
   /// Whether this execution of the query begins on the session's loop.
-  func beginsShort() -> Bool {
-    if longRunsLeft == 0 { return mayBeShort }
+  /// - Parameter settled: the query with this execution's values, where these decide.
+  func beginsShort(as settled: SelectPlan?) -> Bool {
+    if longRunsLeft == 0 { return settled?.mayBeShort ?? mayBeShort }
     longRunsLeft -= 1
     return false
   }

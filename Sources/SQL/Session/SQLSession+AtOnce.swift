@@ -120,7 +120,7 @@ extension SQLSession {
       !settings.isHomeRegionOnly
     else { return false }
     let data = transaction?.data
-    return statement.isCurrent(catalog.version, data?.seesOwnCatalog == true ? data?.id : nil, settings.generation)
+    return statement.isCurrent(catalog.version, data?.seesOwnCatalog == true ? data?.id : nil, planGeneration)
   }
 
   private func lookUp(

@@ -1,4 +1,5 @@
 import Expressions
+import Keys
 import Plan
 import Runtime
 import Schema
@@ -31,6 +32,9 @@ extension SQLSession {
         given.append(.unknown)
       } else if let type = SQLType(oid: oid), type.representation != .none {
         given.append(type)
+      } else if let domain = catalog.tables[TableID(oid)]?.domain {
+        // A cast to the domain, or a column of it, applies its rules.
+        given.append(domain.type)
       } else {
         throw .unsupported(
           "the parameter type with OID \(oid)", hint: "Send the parameter as text, without a type.")
@@ -62,7 +66,7 @@ extension SQLSession {
 
   private func soleCachedStatement(of sql: String) throws(SQLError) -> CachedStatement? {
     let statements = try cache.statements(
-      of: sql, catalogVersion: catalog.version, settingsGeneration: settings.generation)
+      of: sql, catalogVersion: catalog.version, settingsGeneration: planGeneration)
     guard statements.count <= 1 else {
       throw SQLError(.syntaxError, "cannot insert multiple commands into a prepared statement")
     }
@@ -166,7 +170,7 @@ extension SQLSession {
       let columns = try columns(of: statement, plan)
       if columns != nil { try requireNotFailed(statement) }
       return StatementDescription(
-        parameterTypes: lifted == nil ? Array(plan.parameterTypes.prefix(plan.userParameterCount)) : [],
+        parameterTypes: lifted == nil ? plan.shownParameterTypes : [],
         columns: columns)
     } catch {
       await fail(with: error)
@@ -241,7 +245,7 @@ extension SQLSession {
     try await requireCurrentCatalog(for: portal.statement)
     var execution = try begin(portal.statement, parameters: portal.parameters)
     if portal.sentText != nil,
-      !mayUseLiftedPlans || !portal.statement.isCurrent(catalog.version, nil, settings.generation)
+      !mayUseLiftedPlans || !portal.statement.isCurrent(catalog.version, nil, planGeneration)
     {
       execution = try replanned(execution, of: portal)
     }

@@ -26,6 +26,6 @@ extension SQLSession {
     let data = transaction?.data
     try await statement.plan(
       on: queryLoop, in: bindingContext(), viewOf: data?.seesOwnCatalog == true ? data?.id : nil,
-      settingsGeneration: settings.generation, clock: clock)
+      settingsGeneration: planGeneration, clock: clock)
   }
 }

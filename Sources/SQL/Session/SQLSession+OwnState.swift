@@ -20,7 +20,7 @@ extension SQLSession {
   func preparedStatements() -> Datum {
     return Self.list(
       prepared.named.map { name, statement in
-        let types = (statement.plan?.parameterTypes ?? []).prefix(statement.plan?.userParameterCount ?? 0)
+        let types = statement.plan?.shownParameterTypes ?? []
         return [
           ("name", .string(name)), ("statement", .string(statement.statement.text)),
           ("prepare_time", time(statement.preparedAt)),

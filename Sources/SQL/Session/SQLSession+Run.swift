@@ -80,6 +80,7 @@ extension SQLSession {
       settings.appliesRowSecurity, settings.forbidsViews
     )
     (context.isReplica, context.skipsTriggers) = (settings.isReplica, place.isPart)
+    context.isSeeded = seededRandom != nil
     return context
   }
 
@@ -88,7 +89,7 @@ extension SQLSession {
     let data = transaction?.data
     return try statement.plan(
       in: bindingContext(), catalogVersion: catalog.version,
-      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: settings.generation, clock: clock)
+      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock)
   }
 
   /// An error as the user sees it, with the names of types that the catalog has.
@@ -262,6 +263,7 @@ extension SQLSession {
       let rows = QueryThreadCursor(plan, execution.executor, on: queryLoop)
       var count = 0
       while let more = try await rows.next() { count += more.count }
+      if let refusal = execution.plan.secondRowRefusal, count > 1 { throw refusal }
       return .command(tag: "MERGE \(count)")
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
@@ -305,8 +307,9 @@ extension SQLSession {
   private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
     if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
     if execution.statement.isCheap, plan.isLookup { return try await execution.executor.open(plan) }
-    if execution.statement.beginsShort() {
-      if let rows = try await execution.executor.shortRows(of: plan) { return ListCursor(rows) }
+    let search = execution.plan.changes.isEmpty ? plan.withSearchValues(execution.executor.evaluation) : nil
+    if execution.statement.beginsShort(as: search) {
+      if let rows = try await execution.executor.shortRows(of: search ?? plan) { return ListCursor(rows) }
       execution.statement.wasLong()
     }
     return QueryThreadCursor(plan, execution.executor, on: queryLoop)
@@ -451,6 +454,11 @@ extension SQLSession {
       try await setValue(value, of: sequence, isCalled: try await flag(isCalled))
       return .int8(value)
     case .outerColumn: return .null
+    case .setSeed(let seed):
+      guard case .float8(let seed) = try await evaluate(seed, context) else { return .null }
+      seededRandom = try SeededRandom(seed)
+      return .text("")
+    case .seededRandom: return .float8(seededRandom?.next() ?? Double(random.next() >> 11) * 0x1p-53)
     case .exportSnapshot: return .text(try await exportSnapshot())
     case .distribute(let arguments):
       var values: [Datum] = []

@@ -62,6 +62,8 @@ package actor SQLSession: Session {
   var knownSizes: (statementTime: Int64, sizes: [TableID: UInt64])?
   /// What currval and lastval answer.
   let sequenceValues = SequenceValues()
+  /// Set by `setseed`.
+  var seededRandom: SeededRandom?
   let advisoryLocks = AdvisoryLocks()
   /// Nil until it makes a temporary table.
   var temporarySchema: String?

@@ -29,7 +29,7 @@ struct LiftedStatements {
 extension SQLSession {
   /// The statements of a simple query, each with the values of its lifted literals.
   func statements(of sql: String) throws(SQLError) -> [Portal] {
-    let known = cache.known(sql, catalogVersion: catalog.version, settingsGeneration: settings.generation)
+    let known = cache.known(sql, catalogVersion: catalog.version, settingsGeneration: planGeneration)
     var script: ParsedScript?
     if known == nil, let portal = try lifted(sql, script: &script) { return [portal] }
     if known == nil, script == nil { script = try SQLParser.parse(sql) }
@@ -40,7 +40,7 @@ extension SQLSession {
   /// Parse of the unnamed statement without parameters, as which some drivers send their texts.
   /// - Returns: false where the text has no lifted plan.
   func prepareLifted(_ sql: String) throws(SQLError) -> Bool {
-    guard cache.known(sql, catalogVersion: catalog.version, settingsGeneration: settings.generation) == nil else {
+    guard cache.known(sql, catalogVersion: catalog.version, settingsGeneration: planGeneration) == nil else {
       return false
     }
     statementTime = now()
@@ -64,7 +64,7 @@ extension SQLSession {
       return (statement, nil)
     }
     // A literal such as 'now' is of the time when it was read.
-    if mayUseLiftedPlans, statement.isCurrent(catalog.version, nil, settings.generation),
+    if mayUseLiftedPlans, statement.isCurrent(catalog.version, nil, planGeneration),
       time == transaction?.startTime ?? statementTime
     {
       return (statement, (sql, values))
@@ -93,7 +93,7 @@ extension SQLSession {
       let lifted = try plan(of: text, mask, as: .init(scope: scope, shape: text.key, fixed: fixed), parsed)
     {
       if shape.statements.count >= LiftedStatements.statementsPerShapeMax { shape.statements = [:] }
-      found = CachedStatement(lifted, in: catalog, settingsGeneration: settings.generation)
+      found = CachedStatement(lifted, in: catalog, settingsGeneration: planGeneration)
       shape.statements[fixed] = found
       liftedStatements.shapes.set(shape, of: text.key, weight: shape.statements.count)
     }
@@ -116,14 +116,15 @@ extension SQLSession {
   private func currentScope() -> SharedPlans.Scope {
     let version = catalog.version
     if let scope = liftedStatements.scope, scope.catalogVersion == version,
-      liftedStatements.settingsGeneration == settings.generation
+      liftedStatements.settingsGeneration == planGeneration
     {
       return scope
     }
-    let names = [facts.database, facts.user, temporarySchema ?? ""] + settings.planningValues
+    let names =
+      [facts.database, facts.user, temporarySchema ?? "", seededRandom == nil ? "" : "seeded"] + settings.planningValues
     let scope = SharedPlans.Scope(catalogVersion: version, session: names.flatMap { Array($0.utf8) + [0] })
     liftedStatements.shapes.removeAll()
-    (liftedStatements.scope, liftedStatements.settingsGeneration) = (scope, settings.generation)
+    (liftedStatements.scope, liftedStatements.settingsGeneration) = (scope, planGeneration)
     return scope
   }
 

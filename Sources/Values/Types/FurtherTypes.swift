@@ -6,6 +6,8 @@ extension TypeKind {
   /// These two are unsigned numbers of 64 bits, held big-endian.
   @inlinable public static var lsn: Self { Self(3220, .bytes) }
   @inlinable public static var xid8: Self { Self(5069, .bytes) }
+  /// A block's number of 32 bits and an offset of 16, held big-endian.
+  @inlinable public static var tid: Self { Self(27, .bytes) }
 
   @inlinable public static var citext: Self { Self(15_500, .text) }
   @inlinable public static var hstore: Self { Self(15_600, .bytes) }
@@ -15,9 +17,10 @@ extension TypeKind {
   @inlinable public static var ltxtquery: Self { Self(15_704, .bytes) }
 
   /// Those that a cluster before version 11 cannot hold.
-  package static let further: [TypeKind] = [
-    .money, .bit, .varbit, .lsn, .xid8, .citext, .hstore, .ltree, .lquery, .ltxtquery,
-  ]
+  package static let further: [TypeKind] =
+    [
+      .money, .bit, .varbit, .lsn, .xid8, .tid, .citext, .hstore, .ltree, .lquery, .ltxtquery,
+    ] + multiranges.map(\.multirange)
 
   /// Whether it exists only in a database that has its extension. Stored SQL names such a type by its id.
   package var isOfExtension: Bool { (15_000..<16_384).contains(oid) }
@@ -36,6 +39,7 @@ enum HeldBytes {
     case .ltxtquery: Array(try LabelQuery.parse(text).text.utf8)
     case .lsn: try parseLogPosition(text).held
     case .xid8: try parseTransaction(text).held
+    case .tid: try parseTuple(text)
     default: nil
     }
   }
@@ -49,6 +53,7 @@ enum HeldBytes {
       let halves = [UInt64(held: held) >> 32, UInt64(held: held) & 0xffff_ffff]
       return Array(halves.map { String($0, radix: 16, uppercase: true) }.joined(separator: "/").utf8)
     case .xid8: return Array(String(UInt64(held: held)).utf8)
+    case .tid: return Array("(\(UInt64(held: held) >> 16),\(UInt64(held: held) & 0xffff))".utf8)
     default: return nil
     }
   }
@@ -63,8 +68,8 @@ enum HeldBytes {
     case .ltree, .lquery, .ltxtquery:
       guard bytes.first == 1 else { throw malformed }
       return try parse(try TextFormat.utf8Text(bytes.dropFirst()), as: kind)
-    case .lsn, .xid8:
-      guard bytes.count == 8 else { throw malformed }
+    case .lsn, .xid8, .tid:
+      guard bytes.count == (kind == .tid ? 6 : 8) else { throw malformed }
       return bytes
     default: return nil
     }
@@ -85,6 +90,16 @@ enum HeldBytes {
     guard parts.count == 2, parts.allSatisfy({ (1...8).contains($0.count) && $0.allSatisfy { $0.hexValue != nil } })
     else { throw .invalidSyntax("pg_lsn", text) }
     return parts.reduce(0) { whole, part in whole << 32 | part.reduce(0) { $0 << 4 | UInt64($1.hexValue ?? 0) } }
+  }
+
+  private static func parseTuple(_ text: String) throws(SQLError) -> [UInt8] {
+    let bytes = Array(text.utf8.trimmingSpaces())
+    let parts = bytes.dropFirst().dropLast().split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false)
+      .map { String(decoding: $0.drop(while: \.isASCIISpace), as: UTF8.self) }
+    guard bytes.first == UInt8(ascii: "("), bytes.last == UInt8(ascii: ")"), parts.count == 2,
+      let block = UInt32(parts[0]) ?? Int32(parts[0]).map(UInt32.init(bitPattern:)), let offset = UInt16(parts[1])
+    else { throw .invalidSyntax("tid", text) }
+    return Array((UInt64(block) << 16 | UInt64(offset)).held.suffix(6))
   }
 
   private static func parseTransaction(_ text: String) throws(SQLError) -> UInt64 {

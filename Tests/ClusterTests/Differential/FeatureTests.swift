@@ -16,6 +16,7 @@ extension ClusterTests {
         "text_search", "jsonpath", "inverted_indexes", "exclusion_constraints", "trigrams",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "composites", "collations", "extensions", "bits_and_money", "migrations",
+        "earlier_rows", "moved_rows", "stored_functions", "small_parts", "multiranges",
         "column_types", "partitions", "partition_parts", "partition_upkeep", "partition_keys", "partition_rules",
         "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
         "sequences", "constraints", "roles", "lookups",

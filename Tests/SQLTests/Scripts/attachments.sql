@@ -158,8 +158,7 @@ CREATE FUNCTION
 
 CREATE OR REPLACE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT $1 * 3';
 ----
-ERROR: 0A000: another body or other defaults for a function that the definition of table owners calls is not supported
-HINT: Drop the check, index or generated column first, and add it again afterwards.
+CREATE FUNCTION
 
 # An INSERT would see the value that the statement before it has taken.
 CREATE TABLE numbered (id serial, other int);

@@ -18,7 +18,7 @@ SELECT 1
 # What PostgreSQL can do with composite types, and Apus refuses.
 CREATE INDEX ON customers (home);
 ----
-ERROR: 0A000: a key of a composite type is not supported
+ERROR: 0A000: this key of a composite type is not supported
 POSITION: 17
 HINT: Create an index on its fields.
 

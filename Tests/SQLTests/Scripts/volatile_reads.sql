@@ -102,3 +102,54 @@ c:integer
 3
 UPDATE 2
 
+CREATE TABLE numbered (k int PRIMARY KEY, parent int REFERENCES numbered, n bigint);
+CREATE FUNCTION so_far() RETURNS bigint LANGUAGE plpgsql AS $$ BEGIN RETURN (SELECT count(*) FROM numbered); END $$;
+ALTER TABLE numbered ALTER n SET DEFAULT so_far()
+----
+CREATE TABLE
+CREATE FUNCTION
+ALTER TABLE
+
+COPY numbered (k, parent) FROM STDIN;
+<1	2
+<2	1
+<3	\N
+----
+COPY IN 2
+COPY 3
+
+COPY numbered (k, parent) FROM STDIN;
+<4	5
+----
+COPY IN 2
+ERROR: 23503: insert or update on table "numbered" violates foreign key constraint "numbered_parent_fkey"
+DETAIL: Key (parent)=(5) is not present in table "numbered".
+
+SELECT * FROM numbered
+----
+k:integer|parent:integer|n:bigint
+1|2|0
+2|1|1
+3|∅|2
+SELECT 3
+
+UPDATE numbered SET n = 0 RETURNING so_far()
+----
+ERROR: 0A000: reading "numbered" in the volatile function so_far during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+
+INSERT INTO numbered SELECT k + 10, NULL, so_far() FROM numbered GROUP BY k
+----
+ERROR: 0A000: reading "numbered" in the volatile function so_far during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+
+MERGE INTO numbered USING generate_series(3, 4) s ON k = s WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT (k) VALUES (s)
+----
+ERROR: 0A000: reading "numbered" in the volatile function so_far during a change of that table is not supported
+HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+
+SELECT age(xmin) FROM numbered
+----
+ERROR: 0A000: the age of a transaction id is not supported
+HINT: xmin tells whether a row has changed, not when. Order the rows by a column with a time.
+

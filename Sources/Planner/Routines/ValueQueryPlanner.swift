@@ -1,0 +1,146 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// Turns a subquery that reads no table into an expression, which tablets can evaluate (`ValueQuery`).
+///
+/// It takes one call of functions in FROM, or a subquery there, with conditions, groups, an order and a constant limit.
+struct ValueQueryPlanner {
+  private let parameters: [Int]
+  private var stages: [ValueQuery.Stage] = []
+  private var isStable = false
+  private var isPossible = true
+
+  /// - Returns: nil for any other query, and where its value depends on more than its inputs and on settings.
+  static func expression(of subquery: SubqueryPlan) -> Expression? {
+    let result: ValueQuery.Result
+    switch subquery.kind {
+    case .scalar: result = .scalar
+    case .exists: result = .exists
+    case .array where subquery.query.columns.first?.type.kind.element == nil: result = .array
+    case .array, .quantified, .call: return nil
+    }
+    var planner = ValueQueryPlanner(parameters: subquery.outer.map(\.parameter))
+    planner.add(subquery.query)
+    guard planner.isPossible else { return nil }
+    return ValueQuery.expression(
+      planner.stages, yielding: result, subquery.type, inputs: subquery.outer.map(\.value), isStable: planner.isStable)
+  }
+
+  private init(parameters: [Int]) { self.parameters = parameters }
+
+  private mutating func add(_ plan: SelectPlan) {
+    guard plan.windows.isEmpty, plan.distinctOn.isEmpty, plan.groupingSets == nil, plan.offset == nil, !plan.hasTies,
+      !plan.isSingleRow, !plan.sets.contains(where: \.isInKey)
+    else { return isPossible = false }
+    var values: [Expression?] = []
+    for subquery in plan.subqueries {
+      values.append(Self.expression(of: subquery.mappingInputs { $0.putting(values) }))
+    }
+    var types = plan.source.types
+    addSource(plan.source, values)
+    var filter = plan.filter.map { settled($0, values) }
+    if case .grouped(let keys, _, let having, _) = plan.shape,
+      case .grouped(let own, let aggregates, _, _) = plan.shape.mappingInputs({ settled($0, values) })
+    {
+      stages.append(.init(RowPipeline(filter: filter, output: .groups(by: own, aggregates: aggregates))))
+      (types, filter) = (keys.map(\.type) + aggregates.map(\.type), having.map { settled($0, values) })
+    }
+    add(filter: filter, Self.columns(types))
+    let sets = plan.sets.map { ValueQuery.Expansion(settled($0.call, values), columns: $0.column..<$0.column + 1) }
+    let output = plan.shape.projection.map { value in
+      settled(value.mapColumns { $0 >= SetCall.valueBase ? $0 - SetCall.valueBase + types.count : $0 }, values)
+    }
+    stages.append(.init(RowPipeline(filter: nil, output: .rows(projection: output, limit: nil)), after: sets))
+    addOrder(of: plan, Self.columns(output.map(\.type)))
+  }
+
+  private mutating func addSource(_ source: RowSource, _ values: [Expression?]) {
+    switch source {
+    case .nothing: break
+    case .subquery(let inner): add(inner)
+    case .functions(let functions, let hasOrdinality):
+      let calls = functions.map { ValueQuery.Expansion(settled($0.call, values), columns: 0..<$0.types.count) }
+      let all = RowPipeline(filter: nil, output: .rows(projection: Self.columns(source.types), limit: nil))
+      stages.append(.init(all, after: calls, hasOrdinality: hasOrdinality))
+    default: isPossible = false
+    }
+  }
+
+  private mutating func addOrder(of plan: SelectPlan, _ columns: [Expression]) {
+    if plan.isDistinct { stages.append(.init(RowPipeline(filter: nil, output: .groups(by: columns, aggregates: [])))) }
+    if !plan.sort.isEmpty {
+      stages.append(.init(RowPipeline(filter: nil, output: .top(projection: columns, keys: plan.sort, limit: .max))))
+    }
+    var limit: Int?
+    if let given = plan.limit {
+      let folded = given.foldConstants(EvaluationContext(statementTime: 0, transactionTime: 0), includingStable: false)
+      guard case .constant(.int8(let count), _) = folded, count >= 0 else { return isPossible = false }
+      limit = Int(count)
+    }
+    add(filter: nil, Array(columns.prefix(plan.visibleCount)), limit: limit)
+  }
+
+  private mutating func add(filter: Expression?, _ projection: [Expression], limit: Int? = nil) {
+    stages.append(.init(RowPipeline(filter: filter, output: .rows(projection: projection, limit: limit))))
+  }
+
+  private static func columns(_ types: [SQLType]) -> [Expression] { types.enumerated().map { .column($0, $1) } }
+
+  /// The expression with its subqueries written out, and with parameters by their places among the inputs.
+  private mutating func settled(_ given: Expression, _ values: [Expression?]) -> Expression {
+    let value = given.putting(values)
+    let overColumns = value.replacing { node in
+      guard case .parameter(let number, let type) = node, parameters.contains(number) else { return nil }
+      return .column(0, type)
+    }
+    // A restore gives objects other ids, and does not look into the coded query.
+    let namesObject = value.contains { node in
+      node.type.kind.ownObject != nil || node.type.composite != nil || node.type.kind.order != nil
+    }
+    if overColumns.volatility == .stable { isStable = true }
+    if namesObject || overColumns.containsParameter
+      || overColumns.columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
+      || overColumns.promisedImmutable.fixing(.standard)?.volatility != .immutable
+    {
+      isPossible = false
+    }
+    return value.replacing { node in
+      guard case .parameter(let number, let type) = node else { return nil }
+      return parameters.firstIndex(of: number).map { .parameter($0, type) }
+    }
+  }
+}
+
+extension SelectPlan.Shape {
+  /// The same with other keys and other arguments of its aggregates.
+  fileprivate func mappingInputs(_ map: (Expression) -> Expression) -> SelectPlan.Shape {
+    guard case .grouped(let keys, let aggregates, _, _) = self else { return self }
+    return SelectPlan.Shape.grouped(by: keys, aggregates: aggregates, having: nil, projection: []).mapped(map)
+  }
+}
+
+extension ExpressionBinder {
+  /// Whether the body of a function should become an expression even if it is more than one: where no subquery can stand, and in a
+  /// query that an index with this call may serve.
+  func needsExpression(for call: OwnCall) -> Bool {
+    guard call.function.volatility == .immutable, !call.function.returnsSet, !storesRoutines, !context.skipsBodies,
+      context.catalog.clusterVersion >= ClusterVersion.applications
+    else { return false }
+    return subqueries == nil
+      || context.catalog.tables.values.contains { $0.indexes.contains { $0.recordedFunctions.contains(call.id) } }
+  }
+
+  /// The body of a function that reads no table; nil for any other.
+  func valueQuery(for call: OwnCall) throws(SQLError) -> Expression? {
+    var binder = self
+    binder.subqueries = []
+    _ = try binder.subquery(for: call)
+    guard let query = binder.subqueries?.last, !binder.dependsOnTime,
+      !call.arguments.contains(where: \.isVolatile)
+    else { return nil }
+    return ValueQueryPlanner.expression(of: query)
+  }
+}

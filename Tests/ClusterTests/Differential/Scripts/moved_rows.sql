@@ -1,0 +1,29 @@
+-- For row triggers, a row that moves to another partition is deleted and inserted.
+CREATE TABLE log (n serial, line text)
+CREATE TABLE t (k int, v text) PARTITION BY LIST (k)
+CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1, 11)
+CREATE TABLE t2 PARTITION OF t FOR VALUES IN (2)
+CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log (line) VALUES (concat_ws(' ', TG_NAME, TG_TABLE_NAME, TG_WHEN, TG_OP, OLD, NEW)); IF TG_OP = 'DELETE' AND OLD.v = 'stays' OR TG_OP = 'INSERT' AND NEW.v = 'goes' AND NEW.k = 2 THEN RETURN NULL; END IF; IF TG_OP = 'INSERT' THEN NEW.v := NEW.v || '+'; END IF; RETURN coalesce(NEW, OLD); END $$
+INSERT INTO t VALUES (1, 'moves'), (1, 'stays'), (1, 'goes')
+CREATE TRIGGER added AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION tell()
+UPDATE t SET k = 2 WHERE v = 'moves'
+CREATE TRIGGER changed AFTER UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE TRIGGER whole AFTER INSERT OR UPDATE OR DELETE ON t FOR EACH STATEMENT EXECUTE FUNCTION tell()
+UPDATE t SET k = 1 WHERE v = 'moves'
+UPDATE t SET k = 11 WHERE v = 'moves'
+SELECT line FROM log ORDER BY n -- ordered
+TRUNCATE log
+CREATE TRIGGER first BEFORE INSERT OR UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION tell()
+CREATE TRIGGER own BEFORE INSERT ON t2 FOR EACH ROW EXECUTE FUNCTION tell()
+UPDATE t SET k = 2 WHERE v = 'moves' RETURNING *
+UPDATE t SET k = 2 WHERE v = 'stays' RETURNING *
+UPDATE t SET k = 2 WHERE v = 'goes' RETURNING *
+SELECT line FROM log ORDER BY n -- ordered
+SELECT tableoid::regclass, * FROM t
+TRUNCATE log
+UPDATE t SET k = s.k FROM (VALUES (1)) s (k) WHERE t.k = 2 RETURNING t.*
+-- A statement that names a partition fires no statement trigger of its table.
+INSERT INTO t1 VALUES (11, 'new')
+UPDATE t1 SET v = 'newer' WHERE k = 11
+DELETE FROM t1 WHERE k = 11
+SELECT line FROM log ORDER BY n -- ordered
