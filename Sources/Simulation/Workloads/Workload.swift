@@ -51,6 +51,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
   case queue
   case alter
   case load
+  case trigger
 
   /// Whether its checkers hold against real time what nobody but the gateway's clock vouches for: transactions' snapshots,
   /// and reads whose first tablets have been answered before others are asked.
@@ -59,7 +60,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .append, .multiKey, .predicate, .fork, .unique, .ring, .counterTransactions, .lock, .set, .guard, .shape,
       .alter:
       true
-    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue: false
+    case .register, .count, .definition, .bank, .index, .whole, .schema, .range, .load, .queue, .trigger: false
     }
   }
 
@@ -88,6 +89,7 @@ package enum WorkloadKind: String, CaseIterable, Codable, Sendable {
     case .shape: ShapeWorkload(scale: scale)
     case .alter: AlterWorkload(scale: scale)
     case .load: LoadWorkload(scale: scale)
+    case .trigger: TriggerWorkload(scale: scale)
     }
   }
 }
