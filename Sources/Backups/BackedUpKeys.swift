@@ -14,7 +14,7 @@ struct BackedUpKeys {
     let retired = catalog.retired.values.filter { $0.until > start }.sorted { $0.until > $1.until }
     let states =
       Array(catalog.tables.values) + catalog.pending.values.flatMap { $0.states.compactMap(\.table) }
-      + retired.flatMap { [$0.relation] + $0.partitions }
+      + retired.flatMap { [$0.relation] + $0.partitions + $0.indexes }
     let partitioned = Set(states.filter { $0.partitioning != nil }.map(\.id))
     let leaves = Dictionary(grouping: states.filter { $0.partition != nil && !$0.isDivided }) { $0.partition?.table }
     var seen: Set<KeyRange> = []

@@ -66,9 +66,11 @@ extension BackupService {
     for range in selection.adoption.linked {
       guard let old = selection.image.catalog.relation(of: range.lower), let new = ids[old.id].flatMap(catalog.anyTable)
       else { throw SQLError.transactionLost }
-      for tablet in catalog.tablets(in: range.moved(to: new)) {
+      let storage = new.storage(like: range.lower, of: old)
+      for tablet in catalog.tablets(in: range.moved(to: storage)) {
         let link = Link(
-          range: tablet.bounds.moved(to: old), prefix: new.storage.keyPrefix, sourceTime: selection.image.time,
+          range: tablet.bounds.moved(to: StorageID(startOf: range.lower)), prefix: storage.keyPrefix,
+          sourceTime: selection.image.time,
           time: time)
         guard tablet.awaitsLink, let source = catalog.map.tablet(of: link.range.lower) else { throw LinkFailure() }
         let request = LinkRequest(tablet: tablet.id, source: source, link: link)

@@ -66,7 +66,9 @@ extension BackupService {
         let storages = Set(ranges.map { StorageID(startOf: $0.lower) })
         let task = LoadTask(
           catalogVersion: view.version,
-          relations: relations.filter { storages.contains($0.storage) || ranges.contains($0.wholeRange.lower) },
+          relations: relations.filter {
+            $0.storages.contains { storages.contains($0) || ranges.contains($0.keyPrefix) }
+          },
           ids: ids,
           ranges: ranges, source: .cluster(selection.image.time))
         byteCount += try await load(task, selection.tablespace(for: tablespace, in: view))

@@ -8,11 +8,12 @@ import Values
 struct Rekeyer: Sendable {
   private struct Target: Sendable {
     var relation: TableDescriptor
+    var storage: StorageID
     var codecs: (old: RowCodec, new: RowCodec)
     /// Columns whose values name a type that has another id now.
     var retyped: [Int]
-    /// Of a unique index: the column that may hold a key of its table, and what these keys begin with now.
-    var tie: (position: Int, prefix: [UInt8])?
+    /// Of a unique index: the column that may hold a key of its table, and the copy of that table.
+    var tie: (position: Int, table: TableDescriptor)?
   }
 
   private var targets: [StorageID: Target] = [:]
@@ -30,13 +31,15 @@ struct Rekeyer: Sendable {
         let isRenumbered = before != after || before.kind.collation?.oid != after.kind.collation?.oid
         return isRenumbered && [.array, .record].contains(before.representation)
       }
-      var target = Target(relation: new, codecs: (RowCodec(table: old), RowCodec(table: new)), retyped: retyped)
-      if let table = new.indexedTable.flatMap(catalog.anyTable),
-        let position = table.index(relation: new.id)?.layout(of: table).tiePosition
-      {
-        target.tie = (position, table.storage.keyPrefix)
+      let codecs = (old: RowCodec(table: old), new: RowCodec(table: new))
+      let tie = new.indexedTable.flatMap(catalog.anyTable).flatMap { table in
+        table.index(relation: new.id)?.layout(of: table).tiePosition.map { (position: $0, table: table) }
       }
-      targets[old.storage] = target
+      for storage in old.storages {
+        targets[storage] = Target(
+          relation: new, storage: new.storage(like: storage.keyPrefix, of: old),
+          codecs: (codecs.old.codec(of: storage), codecs.new), retyped: retyped, tie: tie)
+      }
     }
   }
 
@@ -62,7 +65,7 @@ struct Rekeyer: Sendable {
     while isValid {
       let storage = StorageID(startOf: entries.key)
       guard let target = targets[storage] else { throw SQLError(.dataCorrupted, "a row belongs to no relation") }
-      key = target.relation.storage.keyPrefix
+      key = target.storage.keyPrefix
       values = Row(repeating: .null, count: target.relation.columns.count)
       var run = SortedRun()
       let isPlain = target.tie == nil && target.retyped.isEmpty
@@ -100,7 +103,9 @@ struct Rekeyer: Sendable {
       reader.renumbering = renumbering
       values[position] = try reader.readDatum()
     }
-    if let (position, prefix) = target.tie, !tie.isEmpty {
+    if let (position, table) = target.tie, !tie.isEmpty {
+      let storage = if case .int2(let number) = values[0] { table.storage(ofPartition: number) } else { table.storage }
+      let prefix = storage.keyPrefix
       values[position] = .bytes(prefix + tie.dropFirst(prefix.count))
       key = try target.relation.documentKey(for: values)
     }

@@ -42,25 +42,31 @@ extension CatalogPlanner {
     }
     let splits = Dictionary(adoption.splits.map { (ids[$0.key] ?? $0.key, $0.value) }) { first, _ in first }
     let byID = Dictionary(objects.map { ($0.id, $0) }) { first, _ in first }
-    var storages: [TableID: StorageID] = [:]
-    var linked: [TableID: [KeyRange]] = [:]
-    for old in adoption.objects where old.isStored {
-      linked[ids[old.id] ?? old.id] = adoption.linked.filter { old.wholeRange.contains($0.lower) }
-    }
+    var made: [TableID: TableDescriptor] = [:]
+    let originals = Dictionary(adoption.objects.map { (ids[$0.id] ?? $0.id, $0) }) { first, _ in first }
     for var object in objects.filter({ !$0.isIndex }) + objects.filter(\.isIndex) {
-      if object.isStored {
+      if object.isStored, let old = originals[object.id] {
         let table = object.indexedTable.flatMap { byID[$0] ?? catalog.tables[$0] } ?? object
-        let links = linked[object.id] ?? []
+        let links = adoption.linked.filter { old.holds($0.lower) }
         let own = links.isEmpty ? splits[object.id] : []
         let shares = table.partitioning == nil && own == nil && !adoption.defersPlacement
-        object.storage = counters.drawStorage(
-          sharing: shares ? object.tablespace : nil, behind: object.indexedTable.flatMap { storages[$0] })
-        storages[object.id] = object.storage
+        let indexed = object.indexedTable.flatMap { made[$0] }
+        object.storage = counters.drawStorage(sharing: shares ? object.tablespace : nil, behind: indexed?.storage)
+        // A scan meets the partitions of the copy in the same order.
+        let partitions = object.partitionStorages.all.sorted { $0.storage.id < $1.storage.id }
+        object.partitionStorages = PartitionStorages()
+        for (number, storage) in partitions {
+          let id = counters.drawStorage(sharing: nil, behind: indexed?.storage(ofPartition: number))
+          object.partitionStorages[number] = PartitionStorage(id, columns: storage.columns)
+        }
+        made[object.id] = object
         var placed = object
         if adoption.defersPlacement { placed.tablespace = TablespaceDescriptor.clusterID }
         try planner.addTablets(
           for: placed, of: table, .range(splits: own ?? []), to: &plan, counters: &counters)
-        for range in links { link(object, to: range, in: &plan, counters: &counters) }
+        for range in links {
+          link(object.storage(like: range.lower, of: old), of: object.id, to: range, in: &plan, counters: &counters)
+        }
       }
       plan.puts.append(.table(object))
     }

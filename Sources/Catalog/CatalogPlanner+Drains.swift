@@ -38,7 +38,7 @@ extension CatalogPlanner {
   /// The tablespace's next relation gets a new shared tablet.
   private func giveUpSharedTablets(of home: TableID, in plan: inout Plan) {
     // A relation that has moved out of them may still have requests repeated there.
-    let hasMovedOut = catalog.tables.values.contains { $0.isStored && $0.storage.home == home }
+    let hasMovedOut = catalog.tables.values.contains { $0.isStored && $0.storages.contains { $0.home == home } }
     for var tablet in catalog.tablets.values.sorted(by: { $0.id < $1.id }) where tablet.home == home && !tablet.isMerged
     {
       // With no keys it goes as a merged tablet does. Behind all keys it belongs to no tablespace, and goes as a dropped one does.
@@ -47,7 +47,7 @@ extension CatalogPlanner {
       plan.puts.removeAll { $0.key == .tablet(tablet.id) }
       plan.puts.append(.tablet(tablet))
     }
-    let retired = catalog.retired.keys.filter { $0.home == home }.sorted().map { CatalogRecord.Key.retired($0) }
+    let retired = catalog.retiredKeys(in: home).map { CatalogRecord.Key.retired($0) }
     plan.removals += retired.filter { !plan.removals.contains($0) }
   }
 }

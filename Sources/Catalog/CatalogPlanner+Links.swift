@@ -4,9 +4,11 @@ import Values
 
 /// The tablets of a branch that share the files of its origin ("A link" on the page of `Tablet`).
 extension CatalogPlanner {
-  /// Gives a new relation one tablet for each that has some of an old range, on the same nodes.
-  func link(_ relation: TableDescriptor, to range: KeyRange, in plan: inout Plan, counters: inout CatalogCounters) {
-    let new = range.moved(to: relation)
+  /// Gives a storage of a new relation one tablet for each that has some of an old range, on the same nodes.
+  func link(
+    _ storage: StorageID, of relation: TableID, to range: KeyRange, in plan: inout Plan, counters: inout CatalogCounters
+  ) {
+    let new = range.moved(to: storage)
     // A partition may have got an empty one.
     plan.puts.removeAll {
       if case .tablet(let made) = $0 { made.table != nil && new.contains(made.lower) } else { false }
@@ -19,9 +21,9 @@ extension CatalogPlanner {
         replicas.append(ReplicaDescriptor(number: counters.replica, on: replica.node))
       }
       counters.tablet += 1
-      let bounds = part.range.moved(to: relation)
+      let bounds = part.range.moved(to: storage)
       var tablet = TabletDescriptor(
-        id: TabletID(counters.tablet), table: relation.id, lower: bounds.lower, upper: bounds.upper, replicas: replicas,
+        id: TabletID(counters.tablet), table: relation, lower: bounds.lower, upper: bounds.upper, replicas: replicas,
         founders: [])
       (tablet.awaitsLink, tablet.hasAutomaticStart) = (true, bounds.lower != new.lower && source.hasAutomaticStart)
       plan.puts.append(.tablet(tablet))

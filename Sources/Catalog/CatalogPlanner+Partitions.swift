@@ -15,9 +15,25 @@ extension CatalogPlanner {
     if let parent = partition.parent.flatMap({ catalog.tables[$0]?.partition }) {
       table.extendScopes(of: parent.number, to: partition.number)
     }
+    try addKeys(of: object, to: &table, in: &plan, counters: &counters)
     table.version += 1
     plan.put(table)
-    for relation in relations(of: table) {
+  }
+
+  /// Gives a partition with a new number its storages and its tablets, in its table and in each index.
+  private func addKeys(
+    of object: TableDescriptor, to table: inout TableDescriptor, in plan: inout Plan, counters: inout CatalogCounters
+  ) throws(SQLError) {
+    let numbers = catalog.numbersWithStorage([object])
+    counters.drawStorages(for: &table, of: nil, partitions: numbers)
+    try addTablets(of: [object], for: table, to: &plan, counters: &counters)
+    for index in table.indexes {
+      var relation = try self.table(index.relation, after: plan)
+      if !numbers.isEmpty, table.index(index, covers: numbers[0]) {
+        counters.drawStorages(for: &relation, of: table, partitions: numbers)
+        relation.version += 1
+        plan.put(relation)
+      }
       try addTablets(of: [object], for: relation, to: &plan, counters: &counters)
     }
   }
@@ -56,9 +72,7 @@ extension CatalogPlanner {
         all[place].partition?.number = new
         all[place].version += 1
         plan.put(all[place])
-        for relation in relations(of: table) {
-          try addTablets(of: [all[place]], for: relation, to: &plan, counters: &counters)
-        }
+        try addKeys(of: all[place], to: &table, in: &plan, counters: &counters)
         try follow(all[place], to: new, in: &plan)
         lost.append(old)
       }
@@ -114,24 +128,27 @@ extension CatalogPlanner {
     if !isForTransaction, let base = catalog.tables[table.id], let number = lost.first {
       retire(base, losing: number, for: &table, in: &plan)
     }
+    for number in lost { table.partitionStorages[number] = nil }
     table.version += 1
     plan.put(table)
     // A plan that reads only an index names the old numbers, too.
     for index in table.indexes {
       var relation = try self.table(index.relation, after: plan)
+      for number in lost { relation.partitionStorages[number] = nil }
       relation.version += 1
       plan.put(relation)
     }
   }
 
-  /// A table has lost the rows of a partition. Earlier snapshots read it as it was: with the new state they would miss these rows.
+  /// A table has lost the rows of a partition, or got those of a table. Earlier snapshots read it as it was: with the new state they
+  /// would miss these rows, or see them too early.
   func retire(_ base: TableDescriptor, losing number: Int16, for table: inout TableDescriptor, in plan: inout Plan) {
     table.readableFrom = time
     for position in table.indexes.indices { table.indexes[position].readableFrom = time }
     // With other storage it is retired whole.
     guard base.storage == table.storage, catalog.clusterVersion >= ClusterVersion.applications else { return }
-    plan.puts.append(
-      .retired(RetiredRelation(base, losing: number, until: time, partitions: catalog.partitions(of: base))))
+    let old = RetiredRelation(base, losing: number, until: time, in: catalog)
+    if old.storages.allSatisfy({ catalog.hasTablespace($0.home) }) { plan.puts.append(.retired(old)) }
   }
 
   /// Puts a partition into another tablespace.

@@ -101,7 +101,7 @@ extension CatalogPlanner {
         besides: owner)
     case .truncate, .freeze, .replaceStorage, .moveStorage, .alterTable, .dropObjects, .restartSequence, .tablespace,
       .node, .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance,
-      .upgrade, .spendToken, .adopt, .openLinked, .note, .inheritIDs:
+      .upgrade, .spendToken, .adopt, .openLinked, .note, .inheritIDs, .transferStorage:
       nil
     }
   }
@@ -168,6 +168,7 @@ extension CatalogPlanner {
 
   private func publish(_ owner: TransactionID) -> Plan {
     var plan = Plan()
+    var stored: [TableDescriptor] = []
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       plan.removals.append(.pending(id))
       if var table = pending.newest {
@@ -183,8 +184,13 @@ extension CatalogPlanner {
         }
         // A later statement of the transaction may have converted such a column.
         let isConverted = filled.contains { table.position(ofColumn: $0) == nil }
-        if hasNewKey || hasNewValues || isConverted || catalog.isPrivate(id, to: owner) { table.readableFrom = time }
-        if let base = catalog.tables[id], let lost = catalog.droppedNumber(of: base, by: owner) {
+        // A table that was attached and detached again is another one over the same rows.
+        let isNew = catalog.isPrivate(id, to: owner) || table.isStored && pending.states.contains { $0.table == nil }
+        if hasNewKey || hasNewValues || isConverted || isNew { table.readableFrom = time }
+        if table.isStored { stored.append(table) }
+        if let base = catalog.tables[id],
+          let lost = catalog.droppedNumber(of: base, by: owner) ?? attachedNumber(of: table, by: owner).map({ -$0 })
+        {
           retire(base, losing: lost, for: &table, in: &plan)
         }
         for position in table.indexes.indices where table.indexes[position].readableFrom == .max {
@@ -201,8 +207,15 @@ extension CatalogPlanner {
       }
       if let base = catalog.tables[id], base.storage != pending.newest?.storage { retire(base, in: &plan) }
     }
+    passOnTablets(to: stored, in: &plan)
     if !plan.isEmpty { plan.puts.append(.version(catalog.version + 1)) }
     return plan
+  }
+
+  /// The number of a partition that has brought its rows along.
+  private func attachedNumber(of table: TableDescriptor, by owner: TransactionID) -> Int16? {
+    guard table.partitioning != nil else { return nil }
+    return catalog.transferredStorages(to: table.id, by: owner).compactMap(table.partitionStorages.number).min()
   }
 
   /// Drops what statements after `statement` have changed; with nil all of it, and everybody may write again.

@@ -8,8 +8,8 @@ extension CatalogPlanner {
   package func separate() -> Plan {
     var (plan, counters) = (Plan(), counters)
     var cuts: [TabletID: [[UInt8]]] = [:]
-    let placed = catalog.tables.values.filter { $0.tablespace != $0.storage.home }
-    for (relation, range) in placed.sorted(by: { $0.id < $1.id }).flatMap(catalog.placedRanges) {
+    let placed = catalog.tables.values.filter { $0.partition != nil || $0.tablespace != $0.storage.home }
+    for (relation, range) in placed.sorted(by: { $0.id < $1.id }).flatMap(catalog.rangesAwayFromHome) {
       let tablets = catalog.tablets(in: range)
       guard let first = tablets.first, let last = tablets.last, tablets.allSatisfy({ $0.table == nil }) else {
         continue
@@ -54,9 +54,9 @@ extension CatalogPlanner {
     let shared = catalog.tablets.values.filter { $0.home != nil && $0.home != TablespaceDescriptor.clusterID }
     if shared.isEmpty { return [] }
     var used = Set(shared.filter { $0.split != nil }.compactMap(\.home) + [TablespaceDescriptor.clusterID])
-    used.formUnion(catalog.retired.keys.map(\.home))
+    used.formUnion(catalog.retired.values.flatMap(\.storages).map(\.home))
     let pending = catalog.pending.values.flatMap { $0.states.compactMap(\.table) }
-    for relation in catalog.tables.values + pending where !used.contains(relation.storage.home) {
+    for relation in catalog.tables.values + pending where !used.isSuperset(of: relation.storages.map(\.home)) {
       used.formUnion(catalog.parts(of: relation).compactMap(\.tablet.home))
     }
     return shared.filter { $0.home.map(used.contains) == false && catalog.isCurrent($0) }.sorted { $0.id < $1.id }

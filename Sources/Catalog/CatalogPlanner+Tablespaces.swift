@@ -19,7 +19,7 @@ extension CatalogPlanner {
       plan.removals = [.tablespace(known.id)]
       // Its shared tablets go, with the rows that they have kept for readers of earlier times.
       if known.id != TablespaceDescriptor.clusterID {
-        plan.removals += catalog.retired.keys.filter { $0.home == known.id }.sorted().map { .retired($0) }
+        plan.removals += catalog.retiredKeys(in: known.id).map { .retired($0) }
       }
       return plan
     }
@@ -76,7 +76,7 @@ extension CatalogPlanner {
       remove(copy, from: &plan)
       retire(relation, in: &plan)
       var moved = relation
-      moved.storage = copy.storage
+      (moved.storage, moved.partitionStorages) = (copy.storage, copy.partitionStorages)
       moved.tablespace = copy.tablespace
       if !isForTransaction { moved.readableFrom = time }
       moved.isFrozen = false

@@ -67,6 +67,7 @@ package struct CatalogPlanner: Sendable {
     case .moveStorage(let id, let version, let copy):
       plan = try moveStorage(of: id, expectedVersion: version, to: copy)
     case .inheritIDs(let ids): plan = try inherit(ids)
+    case .transferStorage(let transfers): plan = try transfer(transfers)
     case .createIndex(let index, let table, let ifNotExists):
       plan = try createIndex(index, on: table, ifNotExists: ifNotExists, counters: &counters)
     case .alterTable(let id, .setTablespace(let tablespace)): plan = try move(id, to: tablespace)
@@ -195,10 +196,11 @@ package struct CatalogPlanner: Sendable {
     counters.table += 1
     let id = TableID(counters.table)
     let shared = table.partitioning == nil && new.sharding.isShared ? new.tablespace ?? table.tablespace : nil
-    let relation = new.relation(id, of: table, storage: counters.drawStorage(sharing: shared, behind: table.storage))
+    var relation = new.relation(id, of: table, storage: counters.drawStorage(sharing: shared, behind: table.storage))
+    table.indexes.append(new.descriptor(relation: id, state: state))
+    counters.drawStorages(for: &relation, of: table, partitions: table.partitionStorages.all.map(\.number))
     try addTablets(for: relation, of: table, new.sharding, to: &plan, counters: &counters)
     plan.put(relation)
-    table.indexes.append(new.descriptor(relation: id, state: state))
   }
 
   private func alter(_ id: TableID, _ alteration: TableAlteration) throws(SQLError) -> Plan {
@@ -298,7 +300,7 @@ package struct CatalogPlanner: Sendable {
 
   /// Keeps what earlier snapshots need of a relation whose rows are none any more.
   func retire(_ relation: TableDescriptor, in plan: inout Plan) {
-    guard relation.isStored, catalog.hasTablespace(relation.storage.home) else { return }
+    guard relation.isStored, relation.storages.allSatisfy({ catalog.hasTablespace($0.home) }) else { return }
     let partitions = relation.isIndex ? [] : catalog.partitions(of: relation)
     plan.puts.append(.retired(RetiredRelation(relation, until: time, partitions: partitions)))
   }
@@ -316,9 +318,9 @@ package struct CatalogPlanner: Sendable {
     }
     for id in ids {
       guard let table = catalog.tables[id], table.partition == nil else { continue }
-      let storage = try empty(table, behind: nil, &plan, counters: &counters)
+      let emptied = try empty(table, behind: nil, &plan, counters: &counters)
       for relation in table.indexes.compactMap({ catalog.tables[$0.relation] }) {
-        _ = try empty(relation, behind: storage, &plan, counters: &counters)
+        _ = try empty(relation, behind: emptied, &plan, counters: &counters)
       }
     }
     try empty(partitions: ids.compactMap { catalog.tables[$0] }, &plan, counters: &counters)
@@ -326,16 +328,19 @@ package struct CatalogPlanner: Sendable {
   }
 
   /// The relation goes on in a storage without rows, cut into tablets as the old one was.
+  /// - Parameter table: of an index, its table as that goes on.
   private func empty(
-    _ relation: TableDescriptor, behind table: StorageID?, _ plan: inout Plan, counters: inout CatalogCounters
-  ) throws(SQLError) -> StorageID {
+    _ relation: TableDescriptor, behind table: TableDescriptor?, _ plan: inout Plan, counters: inout CatalogCounters
+  ) throws(SQLError) -> TableDescriptor {
     let parts = catalog.parts(of: relation)
     let shares = !catalog.isPartitioned(relation) && parts.allSatisfy { $0.tablet.table == nil }
-    let storage = counters.drawStorage(sharing: shares ? relation.tablespace : nil, behind: table)
+    let storage = counters.drawStorage(sharing: shares ? relation.tablespace : nil, behind: table?.storage)
     try addSharedTablet(of: storage.home, to: &plan, counters: &counters)
     var emptied = relation
-    emptied.storage = storage
+    (emptied.storage, emptied.partitionStorages) = (storage, PartitionStorages())
     if catalog.isPartitioned(relation) {
+      counters.drawStorages(
+        for: &emptied, of: table, partitions: catalog.numbersWithStorage(catalog.partitions(of: relation)))
       try addTablets(of: catalog.partitions(of: relation), for: emptied, to: &plan, counters: &counters)
     } else if !shares {
       let splits = parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) }
@@ -348,7 +353,7 @@ package struct CatalogPlanner: Sendable {
     if !isForTransaction { emptied.readableFrom = time }
     emptied.version += 1
     plan.put(emptied)
-    return storage
+    return emptied
   }
 
   private func freeze(_ id: TableID, expectedVersion: UInt32, isFrozen: Bool) throws(SQLError) -> Plan {

@@ -86,7 +86,7 @@ actor Trash {
     let tablespaces = forbidding(in: catalog)
     if tablespaces.isEmpty { return [] }
     return Set(
-      catalog.tables.values.lazy.filter { tablespaces.contains($0.tablespace) && ($0.isStored || $0.partition != nil) }
-        .map(\.storage.home))
+      catalog.tables.values.filter { tablespaces.contains($0.tablespace) && ($0.isStored || $0.partition != nil) }
+        .flatMap { [$0.storage] + catalog.placedRanges(of: $0).map { StorageID(startOf: $0.range.lower) } }.map(\.home))
   }
 }

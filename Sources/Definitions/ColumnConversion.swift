@@ -69,6 +69,17 @@ struct ColumnConversion {
     keepsValues = !rewrites || isItself && TypeKind.integers.isSuperset(of: [old.type.kind, type.kind])
   }
 
+  /// Converts what the rows of attached tables have in the column where they were written without it.
+  func applyToPartitions(of table: inout TableDescriptor, _ context: BindingContext) throws(SQLError) {
+    var column = table.columns[position]
+    for (number, storage) in table.partitionStorages.all {
+      guard let missing = storage.columns?.columns[column.id]?.missingValue else { continue }
+      column.missingValue = missing
+      let converted = try applied(to: column, context).missingValue
+      table.partitionStorages[number]?.columns?.columns[column.id]?.missingValue = converted
+    }
+  }
+
   /// The column as it will be.
   func applied(to old: ColumnDescriptor, _ context: BindingContext) throws(SQLError) -> ColumnDescriptor {
     var column = old

@@ -250,8 +250,16 @@ extension Definer {
   func validateForeignKey(
     _ name: String, of table: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    let deadline = changes.deadline
     let scope = try changes.table(table).foreignKeys.first { $0.name == name }?.scope
+    try await requireReferenced(by: name, of: table, in: scope, changes)
+    try await changes.change(.alterTable(table, .validateForeignKey(name)))
+  }
+
+  /// - Parameter scope: the partitions whose rows are to be checked; others may be, too.
+  func requireReferenced(
+    by name: String, of table: TableID, in scope: PartitionScope?, _ changes: SchemaChanges
+  ) async throws(SQLError) {
+    let deadline = changes.deadline
     try await changes.scan(table, scope: scope) { (rows, table, transaction) throws(SQLError) in
       guard let key = table.foreignKeys.first(where: { $0.name == name }) else {
         throw SQLError(.undefinedObject, "the constraint was dropped by another statement")
@@ -264,7 +272,6 @@ extension Definer {
       while let batch = try await batches.next() { found += batch }
       try keys.check(found)
     }
-    try await changes.change(.alterTable(table, .validateForeignKey(name)))
   }
 
   /// `ALTER CONSTRAINT … DEFERRABLE`, of foreign keys only, as in PostgreSQL.

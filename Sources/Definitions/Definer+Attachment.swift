@@ -9,8 +9,8 @@ import Values
 
 /// `ALTER TABLE … ATTACH PARTITION` and `DETACH PARTITION`.
 ///
-/// The rows of a partition lie among those of its table. So these statements copy them, in one transaction (`Succession`). Others can
-/// read meanwhile, and wait with writing.
+/// Each is one transaction, in which the table or partition makes way for a successor (`Succession`). Others can read meanwhile, and
+/// wait with writing.
 extension Definer {
   /// - Parameter parent: a partitioned table, or a partition that is divided again.
   func attach(
@@ -20,28 +20,26 @@ extension Definer {
     let table = try await changes.lock(parent.partition?.table ?? parent.id)
     let given = try await changes.lock(try attached(relation, to: table).id)
     try await requireNoPendingChecks(of: [given.id], for: "ALTER TABLE", changes)
+    let isEmpty = try await changes.isEmpty(given)
     // pg_dump attaches empty tables, with ONLY. In dumps of earlier releases they have no checks.
-    let isOfDump = isOnly ? try await changes.isEmpty(given) : false
     let comparison = AttachedTable(
       given: catalog.presented(given), table: catalog.presentedInTableOrder(parent), catalog: catalog,
-      mayLackRules: isOfDump)
+      mayLackRules: isOnly && isEmpty)
     let place = try PartitionBuilder(
       context: bindingContext(), table: table, parent: parent.partition == nil ? nil : parent, name: given.name
     ).partition(bound)
     try comparison.requireAllOfTheTable()
     try comparison.requireNothingToLose()
     if catalog.referencing(given.id).first != nil { throw Self.referencedTable(at: relation.location) }
-    let succession = try await Succession(of: given, by: self, changes)
+    // With new storage for an empty table, earlier snapshots can go on with the partitioned one.
+    let succession = try await Succession(of: given, mayKeepRows: !isEmpty, by: self, changes)
     do throws(SQLError) {
       try await succession.attach(to: parent, within: place.bound)
     } catch {
       let isOutside =
         error.message.hasSuffix("violates partition constraint") || error.message.hasPrefix("no partition of relation")
       guard error.state == .checkViolation, isOutside else { throw error }
-      var violation = SQLError(
-        .checkViolation, "partition constraint of relation \"\(given.name)\" is violated by some row")
-      (violation.schema, violation.table) = (given.schema, given.name)
-      throw violation
+      throw .outsideBounds(of: given)
     }
   }
 
@@ -78,7 +76,7 @@ extension Definer {
       throw Self.referencedTable(at: nil)
     }
     let bounds = isConcurrent ? conditions(of: found) : []
-    let succession = try await Succession(of: try await changes.lock(found.id), by: self, changes)
+    let succession = try await Succession(of: try await changes.lock(found.id), mayKeepRows: true, by: self, changes)
     try await withoutForeignKeys(to: table.id, losesRows: true, changes) { () async throws(SQLError) in
       try await succession.detach()
     }

@@ -89,8 +89,9 @@ extension Definer {
         try await changes.redefine(sequence.id) { [owner] in $0.kind = .sequence(owner: owner) }
       }
     }
-    try await changes.redefine(table.id) { [added] table in
+    try await changes.redefine(table.id) { [added] table throws(SQLError) in
       table.columns.removeLast(added.count)
+      for conversion in change.conversions { try conversion.applyToPartitions(of: &table, bindingContext()) }
       for (conversion, column) in zip(rewritten, added) { table.renumberColumn(at: conversion.position, to: column.id) }
       change.apply(to: &table)
     }

@@ -1,4 +1,5 @@
 import Executor
+import Keys
 import Planner
 import Runtime
 import Schema
@@ -36,6 +37,8 @@ package protocol DefiningSession {
   func placeTemporary(_ relation: inout RelationSyntax) async throws(SQLError)
   /// Notes what `ON COMMIT` says of a new table.
   func note(_ action: CommitActionSyntax?, of name: TableName)
+  /// Has rows that a table got without a write count towards its next analysis.
+  func note(transferredRows count: Int, to table: TableID)
   func backups() throws(SQLError) -> any BackupPlane
   /// Has the rest of the statement run with the privileges of a role.
   func goOn(as role: RoleID)

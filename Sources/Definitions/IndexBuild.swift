@@ -87,7 +87,8 @@ struct IndexBuild {
 
   // MARK: - Entries of the rows that are there
 
-  private func fill(_ relation: TableID, of table: TableID) async throws(SQLError) {
+  /// - Parameter partition: in a transaction, the number of the only one whose rows lack their entries.
+  func fill(_ relation: TableID, of table: TableID, partition: Int16? = nil) async throws(SQLError) {
     let changes = self.changes
     activity.advance { $0.phase = .scanning }
     let add: LockedScan.Body = { (rows, table, transaction) throws(SQLError) in
@@ -102,17 +103,20 @@ struct IndexBuild {
     }
     if let transaction = changes.transaction, let ingester = changes.ingester {
       transaction.beginStatement()
-      return try await ingest(relation, of: table, in: transaction, by: ingester) { entries throws(SQLError) in
+      return try await ingest(relation, of: table, partition: partition, in: transaction, by: ingester) {
+        entries throws(SQLError) in
         throw Self.duplicate(entries[0], in: try changes.table(relation), of: try changes.table(table))
       }
     }
     if changes.transaction == nil, try await ingestBesideWriters(relation, of: table, add) { return }
     activity.advance { ($0.phase, $0.rowsRead) = (.scanning, 0) }
-    try await changes.scan(table, finished: { count, _ in activity.read(count) }, add)
+    let scope = partition.map { PartitionScope(numbers: [$0]) }
+    try await changes.scan(table, scope: scope, finished: { count, _ in activity.read(count) }, add)
   }
 
   private func ingest(
-    _ relation: TableID, of table: TableID, in transaction: any Transaction, by ingester: any Ingester,
+    _ relation: TableID, of table: TableID, partition: Int16? = nil, in transaction: any Transaction,
+    by ingester: any Ingester,
     rejected: @escaping @Sendable ([Row]) async throws(SQLError) -> Void
   ) async throws(SQLError) {
     var fill = try IndexFill(
@@ -120,7 +124,9 @@ struct IndexBuild {
       deadline: changes.deadline)
     fill.scanned = { count in activity.read(count) }
     fill.writer.sent = activity.wrote
-    try await queryLoop.compute { [fill] () throws(SQLError) in try await fill.run(rejected: rejected) }
+    try await queryLoop.compute { [fill] () throws(SQLError) in
+      try await fill.run(partition: partition, rejected: rejected)
+    }
   }
 
   /// Ingests the entries of a snapshot. The rows of those that are rejected are locked, and looked at again.

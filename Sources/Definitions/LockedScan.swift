@@ -65,7 +65,7 @@ struct LockedScan: Sendable {
       let part = Array(sorted[start...].prefix(batchRowsMax))
       _ = try await retrying { (table, transaction) throws(SQLError) in
         // Another statement has emptied the table, or copied its rows.
-        table.wholeRange.contains(part[0]) ? try await visit(part, of: table, in: transaction, body) : 0
+        part.contains { table.holds($0) } ? try await visit(part, of: table, in: transaction, body) : 0
       }
     }
   }

@@ -94,12 +94,12 @@ struct TableRewrite {
   private func ingest(
     _ rows: any RowBatches, of types: [TypeKind], into target: TableDescriptor, by ingester: any Ingester
   ) async throws(SQLError) {
-    changes.limits.spillSpace?.sources?.add(.ranges([table.wholeRange]), in: changes.catalog)
+    changes.limits.spillSpace?.sources?.add(table.allKeys, in: changes.catalog)
     let writer = BulkWriter(for: target, limits: changes.limits, loop: changes.loop)
     writer.sent = changes.activity.wrote
     func ingest() async throws(SQLError) {
       guard
-        let duplicate = try await writer.ingestDistinct(into: target.storage, by: ingester, deadline: changes.deadline)
+        let duplicate = try await writer.ingestDistinct(into: target, by: ingester, deadline: changes.deadline)
       else { return }
       throw named(writer.codec.uniqueViolation(by: duplicate.row), target)
     }

@@ -90,7 +90,7 @@ extension Executor {
   /// - Returns: nil where the statement takes several steps. So it does for EXPLAIN ANALYZE, which counts the rows of each.
   package func runAtLeader(_ write: LeaderWrite, of plan: WritePlan) async throws(SQLError) -> MutationResult? {
     guard counters == nil, triggers == nil else { return nil }
-    limits.spillSpace?.sources?.add(.ranges([plan.table.wholeRange]), in: catalog)
+    limits.spillSpace?.sources?.add(plan.table.allKeys, in: catalog)
     if let transaction { return try await transaction.run(write, deadline: deadline) }
     return try await dataPlane.run(write, deadline: deadline)
   }

@@ -46,15 +46,31 @@ package struct KeyRange: Hashable, Sendable {
   }
 }
 
-/// Ranges in key order that do not meet.
+/// Ranges in key order that do not overlap.
 extension [KeyRange] {
-  package func contains(_ key: [UInt8]) -> Bool { contains { $0.contains(key) } }
+  package func contains(_ key: [UInt8]) -> Bool {
+    let place = count(endingBy: key)
+    return place < count && !KeyRange.isLess(key, self[place].lower)
+  }
 
   /// What they have of a range.
   package func intersection(_ range: KeyRange) -> [KeyRange] {
-    compactMap { own in
+    var found: [KeyRange] = []
+    for own in self[count(endingBy: range.lower)...] {
+      guard KeyRange.isLess(own.lower, range.upper) else { break }
       let shared = own.intersection(range)
-      return shared.isEmpty ? nil : shared
+      if !shared.isEmpty { found.append(shared) }
     }
+    return found
+  }
+
+  /// How many lie wholly before a key.
+  package func count(endingBy key: [UInt8]) -> Int {
+    var (low, high) = (0, count)
+    while low < high {
+      let middle = (low + high) / 2
+      if KeyRange.isLess(key, self[middle].upper) { high = middle } else { low = middle + 1 }
+    }
+    return low
   }
 }

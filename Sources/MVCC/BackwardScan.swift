@@ -81,7 +81,7 @@ struct BackwardScan: ~Copyable {
       try versions.stepBack()
     }
     guard let seen else { return false }
-    do { return try reader.codec.unpack(seen.span, columns: columns, into: &row) } catch {
+    do { return try reader.codec.unpack(seen.span, at: key.span, columns: columns, into: &row) } catch {
       throw .corruptRow(at: key, error)
     }
   }

@@ -8,6 +8,8 @@ struct PackedRows {
   /// What rows that begin with the same bytes have in common: format, schema version, column count and ids.
   private struct Shape {
     let header: [UInt8]
+    /// That of the rows' storage.
+    let codec: RowCodec
     /// By the column's position in the table: where it stands among the row's columns; -1 where rows do not have it.
     let indexes: [Int32]
     let columnCount: Int
@@ -34,6 +36,9 @@ struct PackedRows {
   }
 
   private let codec: RowCodec
+  let hasPartitions: Bool
+  /// For the storage of the next rows.
+  private var current: RowCodec
   private var shapes: [Shape] = []
   private var latestShape = 0
   private var places: [Place] = []
@@ -42,7 +47,7 @@ struct PackedRows {
   /// Numbers are read as whole words that end with them, so something must lie before the first.
   private static let front = [UInt8](repeating: 0, count: 8)
 
-  init(_ codec: RowCodec) { self.codec = codec }
+  init(_ codec: RowCodec) { (self.codec, current, hasPartitions) = (codec, codec, codec.hasPartitions) }
 
   var count: Int { places.count }
   var byteCount: Int { bytes.count }
@@ -50,6 +55,14 @@ struct PackedRows {
   mutating func removeAll() {
     places.removeAll(keepingCapacity: true)
     bytes.removeLast(bytes.count - Self.front.count)
+    // No later row is of the partitions that a scan has left.
+    if hasPartitions { shapes.removeAll(keepingCapacity: true) }
+  }
+
+  /// Says where the next row lies.
+  mutating func enter(storageOf key: [UInt8]) {
+    let own = codec.codec(at: key.span)
+    if own !== current { (current, latestShape) = (own, .max) }
   }
 
   /// Takes a row as `RowCodec.encode` made it.
@@ -64,7 +77,8 @@ struct PackedRows {
 
   private mutating func shape(of row: Span<UInt8>) throws(CodingError) -> Int {
     if latestShape < shapes.count, row.begins(with: shapes[latestShape].header) { return latestShape }
-    if let known = shapes.indices.first(where: { row.begins(with: shapes[$0].header) }) {
+    if let known = shapes.indices.first(where: { shapes[$0].codec === current && row.begins(with: shapes[$0].header) })
+    {
       latestShape = known
       return known
     }
@@ -73,7 +87,8 @@ struct PackedRows {
     shapes.append(
       Shape(
         header: row.extracting(..<layout.bitmapStart).withUnsafeBufferPointer { Array($0) },
-        indexes: codec.ids.map { Int32(layout.index(ofColumn: $0) ?? -1) }, columnCount: layout.columnCount,
+        codec: current, indexes: current.ids.map { Int32(layout.index(ofColumn: $0) ?? -1) },
+        columnCount: layout.columnCount,
         endWidth: layout.endWidth))
     return latestShape
   }
@@ -101,12 +116,15 @@ struct PackedRows {
       default: break
       }
     }
+    if hasPartitions, finders.allSatisfy({ $0.index < 0 }), let numbers = partitionNumbers(position, of: rows) {
+      return numbers
+    }
     var builder = ColumnBuilder(type.kind)
     let bytes = bytes.span
     for row in rows {
       let place = places[Int(row)]
       if finders[place.shape].index < 0 {
-        builder.append(codec.missingValues[position])
+        builder.append(shapes[place.shape].codec.missingValues[position])
       } else if let range = try range(finders[place.shape], at: place, in: bytes) {
         builder.append(try ValueCodec.read(bytes, in: range, type: type))
       } else {
@@ -114,6 +132,16 @@ struct PackedRows {
       }
     }
     return builder.finish()
+  }
+
+  /// Of a column that no row has; nil unless each storage has a `smallint` for it.
+  private func partitionNumbers(_ position: Int, of rows: [Int32]) -> Column? {
+    var numbers: [Int64] = []
+    for shape in shapes {
+      guard case .int2(let number) = shape.codec.missingValues[position] else { return nil }
+      numbers.append(Int64(number))
+    }
+    return .integers(rows.map { numbers[places[Int($0)].shape] }, Nulls())
   }
 
   private func integers(_ finders: [Finder], of rows: [Int32], byteCountMax: Int) throws(CodingError) -> Column {

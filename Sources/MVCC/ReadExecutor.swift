@@ -40,18 +40,17 @@ package struct ReadExecutor: Sendable {
         throw .statement(SQLError(.protocolViolation, "a read goes on with bytes that no read gave"))
       }
     }
-    let rest = bounds.intersection(
-      read.isBackward ? KeyRange(lower: lower, upper: token.key) : KeyRange(lower: token.key, upper: upper))
+    let rest = read.isBackward ? KeyRange(lower: lower, upper: token.key) : KeyRange(lower: token.key, upper: upper)
     if !read.isBackward, case .ranges(let ranges) = read.selection,
       var run = try ColumnRun(self, read, at: time, limits: limits, context)
     {
-      try run.visit(ranges: ranges.flatMap { rest.intersection($0) })
+      try run.visit(ranges: ranges.flatMap { bounds.intersection(rest.intersection($0)) })
       return run.finish()
     }
     var run = try ReadRun(self, read, at: time, from: token, limits: limits, context)
     switch read.selection {
-    case .points(let keys): try run.visit(points: keys.filter { rest.contains($0) })
-    case .ranges(let ranges): try run.visit(ranges: ranges.flatMap { rest.intersection($0) })
+    case .points(let keys): try run.visit(points: keys.filter { rest.contains($0) && bounds.contains($0) })
+    case .ranges(let ranges): try run.visit(ranges: ranges.flatMap { bounds.intersection(rest.intersection($0)) })
     }
     return run.finish()
   }
@@ -70,7 +69,7 @@ extension RowReader {
       guard case .column(let position, _) = expression, position < codec.columnCount else { return nil }
       positions.append(position)
     }
-    guard bounds.contains(where: { $0.contains(keys[0]) }),
+    guard bounds.contains(keys[0]),
       let row = try get(
         keys[0], at: time, columns: positions.count == 1 ? positions : read.pipeline.columnsUsed)
     else { return ReadBatch(rows: [], resume: nil, rowsRead: 0) }

@@ -1,4 +1,5 @@
 import Coding
+import Keys
 import Schema
 import Values
 
@@ -6,28 +7,60 @@ import Values
 /// reference: a copy of all that describes a table would cost more than to read a row.
 package final class RowCodec: Sendable {
   package let table: TableDescriptor
-  /// The columns in the order of their ids, as positions in the table's list.
+  /// The stored columns in the order of their ids, as positions in the table's list.
   private let storedOrder: [Int]
   let types: [SQLType]
   let ids: [UInt16]
   /// What a row has in each column that it was written without.
   let missingValues: [Datum]
-  /// Whether the ids are 1, 2, … in the order of declaration, as they are until a column is dropped.
+  /// Whether the ids are 1, 2, …, as they are until a column is replaced.
   private let isDense: Bool
   /// Made here, since this is what is kept for as long as the table stays as it is.
   let rules: RowRules
+  /// The storages that partitions have of their own, in key order, and the codec for the rows of each.
+  private let storages: [StorageID]
+  private let partitions: [RowCodec]
 
-  package init(table: TableDescriptor) {
-    self.table = table
-    rules = RowRules(table)
-    types = table.types
-    ids = table.columns.map(\.id)
-    missingValues = table.columns.map { $0.missingValue ?? .null }
-    storedOrder = table.columns.indices.sorted { table.columns[$0].id < table.columns[$1].id }
-    isDense = table.columns.indices.allSatisfy { Int(table.columns[$0].id) == $0 + 1 }
+  package convenience init(table: TableDescriptor) {
+    let (rules, types, storages) = (RowRules(table), table.types, table.partitionStorages)
+    let partitions = storages.ids.compactMap(storages.number).map {
+      RowCodec(table, rules, types, table.storedColumns(ofPartition: $0), partitions: [])
+    }
+    let columns = table.columns.map { StoredColumn(id: $0.id, missingValue: $0.missingValue) }
+    self.init(table, rules, types, columns, partitions: partitions)
+  }
+
+  private init(
+    _ table: TableDescriptor, _ rules: RowRules, _ types: [SQLType], _ columns: [StoredColumn], partitions: [RowCodec]
+  ) {
+    (self.table, self.rules, self.types, self.partitions) = (table, rules, types, partitions)
+    storages = partitions.isEmpty ? [] : table.partitionStorages.ids
+    ids = columns.map(\.id)
+    missingValues = columns.map { $0.missingValue ?? .null }
+    let order = columns.indices.filter { columns[$0].id != 0 }.sorted { columns[$0].id < columns[$1].id }
+    storedOrder = order
+    isDense = order.indices.allSatisfy { Int(columns[order[$0]].id) == $0 + 1 }
   }
 
   package var columnCount: Int { types.count }
+
+  // MARK: - Partitions
+
+  var hasPartitions: Bool { !partitions.isEmpty }
+
+  /// What unpacks the rows of a storage.
+  package func codec(of storage: StorageID) -> RowCodec {
+    let place = storages.count(before: storage)
+    return place < storages.count && storages[place] == storage ? partitions[place] : self
+  }
+
+  /// The same for the storage that a key lies in.
+  @inline(__always)
+  func codec(at key: Span<UInt8>) -> RowCodec {
+    guard hasPartitions, key.count >= PrimaryKey.storageIDSize else { return self }
+    let number = UInt64(bigEndian: key.bytes.unsafeLoadUnaligned(fromByteOffset: 0, as: UInt64.self))
+    return codec(of: StorageID(table: UInt32(number >> 32), index: UInt32(truncatingIfNeeded: number)))
+  }
 
   // MARK: - Packing
 
@@ -36,6 +69,11 @@ package final class RowCodec: Sendable {
   package func encode(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
     guard row.count == types.count else {
       throw SQLError(.internalError, "a row of \(row.count) values does not fit table \"\(table.name)\"")
+    }
+    if hasPartitions, case .int2(let number) = row[table.primaryKey.columns[0].column],
+      let own = table.partitionStorages[number]
+    {
+      return try codec(of: own.id).encode(row, into: &bytes)
     }
     var values = ByteWriter(reservingCapacity: 16 + row.count * 8)
     var ends: [Int] = []
@@ -51,7 +89,7 @@ package final class RowCodec: Sendable {
     bytes.reserveCapacity(bytes.count + 12 + row.count * (endWidth + 1) + values.count)
     bytes.append(PackedRow.version | (isDense ? 0 : PackedRow.idsListed) | widthCode << PackedRow.endWidthShift)
     Self.appendVarint(UInt64(table.version), to: &bytes)
-    Self.appendVarint(UInt64(row.count), to: &bytes)
+    Self.appendVarint(UInt64(storedOrder.count), to: &bytes)
     if !isDense {
       var previous: UInt16 = 0
       for position in storedOrder {
@@ -89,7 +127,7 @@ package final class RowCodec: Sendable {
 
   // MARK: - Unpacking
 
-  /// The whole row.
+  /// The whole row. That of a partition takes the codec of its storage (`codec(of:)`).
   package func decode(_ bytes: Span<UInt8>) throws(CodingError) -> Row {
     var row = Row(repeating: .null, count: types.count)
     try decode(bytes, columns: nil, into: &row)

@@ -135,7 +135,7 @@ package struct RowReader: Sendable {
   ) throws(StorageError) -> Bool? {
     guard case .known(let newest) = remembered, newest.time <= time else { return nil }
     do throws(CodingError) {
-      return try codec.unpack(newest.value.span, columns: columns, into: &row)
+      return try codec.unpack(newest.value.span, at: documentKey.span, columns: columns, into: &row)
     } catch {
       throw .corruptRow(at: documentKey, error)
     }
@@ -275,7 +275,8 @@ extension RowCodec {
   /// Unpacks a write that is not stored yet; false if it deletes the document.
   func unpack(_ write: DocumentWrite, columns: [Int]?, into row: inout Row) throws(MVCCError) -> Bool {
     guard let packed = write.packedRow else { return false }
-    do throws(CodingError) { try decode(packed.span, columns: columns, into: &row) } catch {
+    let key = write.documentKey
+    do throws(CodingError) { try decode(packed.span, at: key.span, columns: columns, into: &row) } catch {
       throw .storage(.corrupt("a row of a transaction cannot be read: \(error)"))
     }
     return true
@@ -285,20 +286,32 @@ extension RowCodec {
   func unpack(
     _ cursor: borrowing Cursor, columns: [Int]?, into row: inout Row
   ) throws(StorageError) -> Bool {
-    do throws(CodingError) { return try unpack(cursor.valueSpan, columns: columns, into: &row) } catch {
+    do throws(CodingError) {
+      return try unpack(cursor.valueSpan, at: cursor.keySpan, columns: columns, into: &row)
+    } catch {
       throw .corruptRow(at: cursor.key, error)
     }
   }
 
   /// Unpacks a stored version; false if it is a tombstone.
-  func unpack(_ value: Span<UInt8>, columns: [Int]?, into row: inout Row) throws(CodingError) -> Bool {
+  func unpack(_ value: Span<UInt8>, at key: Span<UInt8>, columns: [Int]?, into row: inout Row) throws(CodingError)
+    -> Bool
+  {
     switch value.isEmpty ? nil : value[0] {
     case VersionTag.tombstone: return false
     case VersionTag.row, VersionTag.rowAfterMove:
-      try decode(value.extracting(1...), columns: columns, into: &row)
+      try decode(value.extracting(1...), at: key, columns: columns, into: &row)
       return true
     default: throw .malformed(what: "tag of a version")
     }
+  }
+
+  @inline(__always)
+  private func decode(_ packed: Span<UInt8>, at key: Span<UInt8>, columns: [Int]?, into row: inout Row)
+    throws(CodingError)
+  {
+    if hasPartitions { return try codec(at: key).decode(packed, columns: columns, into: &row) }
+    try decode(packed, columns: columns, into: &row)
   }
 }
 

@@ -167,6 +167,7 @@ struct RowScan: ~Copyable {
 
   /// Copies the row that `next` stopped at, as it is stored.
   func copy(to rows: inout PackedRows) throws(MVCCError) {
+    if rows.hasPartitions { rows.enter(storageOf: documentKey) }
     do throws(CodingError) {
       if let ownHere {
         if let packed = ownHere.packedRow { try rows.append(packed.span) }

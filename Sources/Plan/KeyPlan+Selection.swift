@@ -11,7 +11,7 @@ extension KeyPlan {
   package func selection(
     in table: TableDescriptor, _ context: EvaluationContext, isSearch: Bool = false
   ) throws(SQLError) -> KeySelection? {
-    if isWhole, !skipsNulls { return .ranges([table.wholeRange]) }
+    if isWhole, !skipsNulls { return table.allKeys }
     if !alternatives.isEmpty {
       var ranges: [KeyRange] = []
       for keys in alternatives {
@@ -56,11 +56,11 @@ extension KeyPlan {
       case .span(let span):
         guard let integers = try span.values(context) else { return nil }
         spanCount = Self.product(spanCount, integers.count(atMost: IntegerSpan.countMax + 1))
-        if spanCount > IntegerSpan.countMax { return .ranges([table.wholeRange]) }
+        if spanCount > IntegerSpan.countMax { return table.allKeys }
         values = integers.compactMap { Datum.int8($0).exactly(as: type) }
       }
       if values.isEmpty { return nil }
-      if Self.product(prefixes.count, values.count) > Self.selectionCountMax { return .ranges([table.wholeRange]) }
+      if Self.product(prefixes.count, values.count) > Self.selectionCountMax { return table.allKeys }
       var longer: [[Datum]] = []
       longer.reserveCapacity(prefixes.count * values.count)
       for prefix in prefixes { for value in values { longer.append(prefix + [value]) } }
@@ -71,7 +71,7 @@ extension KeyPlan {
       var keys: [[UInt8]] = []
       keys.reserveCapacity(prefixes.count)
       for prefix in prefixes { keys.append(try table.documentKey(keyValues: prefix)) }
-      return .points(Self.sortedUnique(keys, sharedCount: PrimaryKey.storageIDSize))
+      return .points(Self.sortedUnique(keys, sharedCount: table.sharedKeyByteCount))
     }
     guard let bounds = try bounds(in: table, context) else { return nil }
     var ranges: [KeyRange] = []

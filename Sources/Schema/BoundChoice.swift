@@ -52,7 +52,7 @@ package struct BoundChoice: Sendable {
   /// partitions, NULL and booleans tell nothing. Nil where the key has no other value, or only the beginning of one.
   private func firstValue(of key: [UInt8]) -> (end: Int, lengthMax: Int, isInteger: Bool)? {
     var reader = KeyReader(key, offset: relation.primaryKey.headerSize)
-    for part in relation.primaryKey.columns {
+    for part in relation.keyColumns(at: key) {
       let column = relation.columns[part.column]
       guard let value = try? reader.read(type: column.type, descending: part.descending) else { return nil }
       if case .rowID? = column.defaultValue { continue }

@@ -65,7 +65,7 @@ extension CatalogSnapshot {
   private func hasMisplacedRows(from old: TableDescriptor, of table: TableDescriptor) -> Bool {
     guard let number = old.partition?.number, let owner = tables[old.id], let now = owner.partition,
       now.number != number,
-      let rule = tablespaces[owner.tablespace]?.rule, owner.tablespace != table.storage.home,
+      let rule = tablespaces[owner.tablespace]?.rule, owner.tablespace != table.storage(ofPartition: number).home,
       let range = try? table.keyRange(prefix: [.int2(number)], lower: nil, upper: nil)
     else { return false }
     let shared = tablets(in: range).filter { $0.table == nil }

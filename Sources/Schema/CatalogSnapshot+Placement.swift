@@ -41,8 +41,13 @@ extension CatalogSnapshot {
 
   /// The shared tablets that a table, an index or a partition has yet to leave, since it was put into another tablespace.
   package func sharedTablets(toBeLeftBy object: TableDescriptor) -> [TabletDescriptor] {
-    if object.tablespace == object.storage.home { return [] }
-    return placedRanges(of: object).flatMap { tablets(in: $0.range) }.filter { $0.table == nil }
+    rangesAwayFromHome(of: object).flatMap { tablets(in: $0.range) }.filter { $0.table == nil }
+  }
+
+  /// Those of an object's `placedRanges` that lie in another tablespace's part of the key space.
+  package func rangesAwayFromHome(of object: TableDescriptor) -> [(relation: TableID, range: KeyRange)] {
+    if object.partition == nil, object.tablespace == object.storage.home { return [] }
+    return placedRanges(of: object).filter { StorageID(startOf: $0.range.lower).home != object.tablespace }
   }
 
   /// The tablet that one can be merged with at its end. Between two shared tablets may lie relations that have left them.

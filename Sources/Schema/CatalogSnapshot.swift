@@ -33,6 +33,7 @@ package final class CatalogSnapshot: Sendable {
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
   private let references = Mutex<References?>(nil)
   private let knownHeldParts = Mutex<[TableID: [TableID: [HeldPart]]]>([:])
+  private let knownLeftStorages = Mutex<Set<StorageID>?>(nil)
   private let knownDeadNumbers = Mutex<[TableID: (version: UInt32, numbers: [ClosedRange<Int16>])]>([:])
 
   /// Where tables are found by something else than their ids.
@@ -95,6 +96,15 @@ package final class CatalogSnapshot: Sendable {
       let count = known ?? countFewestVoters()
       known = count
       return count
+    }
+  }
+
+  /// The storages of retired relations that no relation of today has.
+  var leftStorages: Set<StorageID> {
+    knownLeftStorages.withLock { known in
+      let left = known ?? Set(retired.values.flatMap(\.storages)).subtracting(tables.values.flatMap(\.storages))
+      known = left
+      return left
     }
   }
 
@@ -194,15 +204,17 @@ package final class CatalogSnapshot: Sendable {
   package func owner(of tablet: TabletDescriptor) -> TableDescriptor? {
     guard let relation = tablet.table else { return nil }
     let states = [tables[relation]] + (pending[relation]?.states.map(\.table) ?? [])
-    guard let holder = states.lazy.compactMap({ $0 }).first(where: { $0.wholeRange.contains(tablet.lower) }) else {
+    guard let holder = states.lazy.compactMap({ $0 }).first(where: { $0.holds(tablet.lower) }) else {
       return nil
     }
     return isPartitioned(holder) ? partition(of: holder, beginningAt: tablet.lower) : holder
   }
 
-  /// Where a relation's rows are, in key order; nowhere for an object without rows.
+  /// Where a relation's rows are, in key order; nowhere for an object without rows. As with `wholeRange`, keys of other relations may
+  /// lie within a part.
   package func parts(of relation: TableDescriptor) -> [RelationPart] {
     guard relation.isStored else { return [] }
+    if relation.hasPartitionStorages { return parts(ofStorages: relation.storages, within: relation.wholeRange) }
     return map.parts(of: relation.wholeRange).compactMap { part in
       tablets[part.tablet].map { RelationPart(tablet: $0, range: part.range) }
     }
@@ -211,7 +223,7 @@ package final class CatalogSnapshot: Sendable {
   /// Whether a document key is one of the relation's, and that is of this version.
   package func has(_ key: [UInt8], of relation: TableID, version: UInt32) -> Bool {
     guard let table = tables[relation] else { return false }
-    return table.version == version && StorageID(startOf: key) == table.storage
+    return table.version == version && table.holds(StorageID(startOf: key))
   }
 
   /// The tablet that has a document key.
@@ -219,8 +231,8 @@ package final class CatalogSnapshot: Sendable {
 
   /// The relation that a document key belongs to; looks at all of them.
   package func relation(of key: [UInt8]) -> TableDescriptor? {
-    tables.values.first { $0.wholeRange.contains(key) }
-      ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first { $0.wholeRange.contains(key) }
+    tables.values.first { $0.holds(key) }
+      ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first { $0.holds(key) }
   }
 }
 

@@ -32,8 +32,10 @@ extension CatalogSnapshot {
 
   /// Both rules count: that of its rows when they were dropped, and that of an emptied relation now.
   private func keepsRules(_ tablet: TabletDescriptor, of old: RetiredRelation) -> Bool {
-    let parts = lastKeeper(of: tablet)?.partitions ?? old.partitions + partitions(of: old.relation)
-    let number = Partitioning.number(in: tablet.lower)
+    let own = old.number(of: StorageID(startOf: tablet.lower))
+    let keeper = own == nil ? lastKeeper(of: tablet) : nil
+    let parts = keeper?.partitions ?? old.partitions + partitions(of: old.relation)
+    let number = own ?? Partitioning.number(in: tablet.lower)
     guard let owner = parts.isEmpty ? old.relation : parts.first(where: { $0.partition?.number == number }) else {
       return !hasConfiningRule
     }

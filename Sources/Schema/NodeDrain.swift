@@ -94,7 +94,7 @@ extension CatalogSnapshot {
     guard isCurrent(tablet) else { return false }
     guard let home = tablet.home else { return true }
     func shares(_ relation: TableDescriptor) -> Bool {
-      relation.storage.home == home && parts(of: relation).contains { $0.tablet.table == nil }
+      relation.storages.contains { $0.home == home } && parts(of: relation).contains { $0.tablet.home == home }
     }
     return tables.values.contains(where: shares)
       || pending.values.flatMap { $0.states.compactMap(\.table) }.contains(where: shares)

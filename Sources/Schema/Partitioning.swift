@@ -5,7 +5,7 @@ import Values
 /// How the rows of a table are divided into partitions (PostgreSQL manual, 5.11).
 ///
 /// A partitioned table is one table whose keys begin with the number of a partition, in a hidden column that is computed from
-/// the others. So each partition is a range of keys, in the table and in its indexes, and lies in tablets where its
+/// the others. So each partition is a range of keys, in the table and in its indexes (`PartitionStorage`), and lies in tablets where its
 /// tablespace says; and whatever works for a table works for all partitions together: keys, foreign keys, and updates that
 /// take a row from one partition to another.
 package struct Partitioning: Sendable {
@@ -31,7 +31,7 @@ package struct Partitioning: Sendable {
   package static let columnName = "apus_partition"
   package static let columnType = SQLType.int2
 
-  /// The number of the partition that a key of a partitioned table or of its index lies in.
+  /// The number in a key of the storage that a partitioned table or its index has itself.
   static func number(in key: [UInt8]) -> Int16? {
     var reader = KeyReader(key, offset: PrimaryKey.storageIDSize)
     return if case .int2(let number)? = try? reader.read(type: columnType, descending: false) { number } else { nil }
@@ -249,7 +249,7 @@ extension CatalogSnapshot {
   /// and for a partition that was dropped.
   package func partition(of relation: TableDescriptor, beginningAt key: [UInt8]) -> TableDescriptor? {
     let table = relation.indexedTable ?? relation.id
-    guard let number = Partitioning.number(in: key) else { return nil }
+    guard let number = relation.partitionNumber(at: key) else { return nil }
     func isMeant(_ object: TableDescriptor) -> Bool {
       object.partition.map { $0.table == table && $0.number == number } ?? false
     }

@@ -22,15 +22,21 @@ extension PrimaryKey {
     let hashOffset = key.count
     if hashColumnCount > 0 { key.append(contentsOf: [0, 0]) }
     for (index, value) in values.enumerated() {
-      let keyColumn = self.columns[index]
-      let stored = ProvisionalKey.stored(value, of: columns[keyColumn.column])
-      try KeyEncoder.append(stored.value, type: stored.type, descending: keyColumn.descending, into: &key)
+      try Self.append(value, as: self.columns[index], of: columns, to: &key)
       if index + 1 == hashColumnCount {
         let hash = KeyHash.hash16(of: key[(hashOffset + Self.hashSize)...])
         key[hashOffset] = UInt8(hash >> 8)
         key[hashOffset + 1] = UInt8(hash & 0xff)
       }
     }
+  }
+
+  @inline(__always)
+  static func append(
+    _ value: Datum, as part: KeyColumn, of columns: [ColumnDescriptor], to key: inout [UInt8]
+  ) throws(SQLError) {
+    let stored = ProvisionalKey.stored(value, of: columns[part.column])
+    try KeyEncoder.append(stored.value, type: stored.type, descending: part.descending, into: &key)
   }
 }
 

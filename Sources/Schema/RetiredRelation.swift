@@ -13,6 +13,11 @@ package struct RetiredRelation: Sendable {
   package var until: HybridTime
   /// Those that a table had then: a query reads only the partitions that its catalog lists.
   package var partitions: [TableDescriptor]
+  /// Of a table that keeps its storage: the relations of its indexes, with the storages that they had for these partitions.
+  package var indexes: [TableDescriptor] = []
+
+  /// Those that the stores keep for its sake.
+  package var storages: [StorageID] { [key] + ([relation] + indexes).flatMap(\.partitionStorages.ids) }
 
   package init(_ relation: TableDescriptor, until: HybridTime, partitions: [TableDescriptor] = []) {
     self.relation = relation
@@ -48,7 +53,7 @@ extension ByteWriter {
   package mutating func write(_ retired: RetiredRelation) {
     write(SchemaFormat.version)
     writeFixed(retired.until.rawValue)
-    for object in [retired.relation] + retired.partitions { write(object) }
+    for object in [retired.relation] + retired.partitions + retired.indexes { write(object) }
   }
 }
 
@@ -58,7 +63,10 @@ extension ByteReader {
     try readFormat(SchemaFormat.version, of: "retired relation")
     let until = HybridTime(rawValue: try readFixed())
     var retired = RetiredRelation(try readTableDescriptor(), until: until)
-    while !isAtEnd { retired.partitions.append(try readTableDescriptor()) }
+    while !isAtEnd {
+      let object = try readTableDescriptor()
+      if object.isIndex { retired.indexes.append(object) } else { retired.partitions.append(object) }
+    }
     return retired
   }
 }
@@ -67,12 +75,19 @@ extension CatalogSnapshot {
   /// A version of a relation for readers, and before which time: also one of which only earlier snapshots know.
   package func readableRelation(_ id: TableID, version: UInt32) -> RetiredRelation? {
     if let table = table(id, version: version) { return RetiredRelation(table, until: .max) }
-    return retired.values.first { $0.relation.id == id && $0.relation.version == version }
+    for var old in retired.values {
+      guard let found = ([old.relation] + old.indexes).first(where: { $0.id == id && $0.version == version }) else {
+        continue
+      }
+      old.relation = found
+      return old
+    }
+    return nil
   }
 
   /// Whether the relation that had its rows around a document key has them elsewhere now, or is gone.
   package func isLeft(_ key: [UInt8]) -> Bool {
-    if retired[StorageID(startOf: key)] != nil { return true }
+    if !retired.isEmpty, leftStorages.contains(StorageID(startOf: key)) { return true }
     guard let tablet = tablet(of: key), let relation = tablet.table, tables[relation] != nil else { return false }
     return !isCurrent(tablet)
   }
@@ -80,7 +95,12 @@ extension CatalogSnapshot {
   /// The retired relation that a tablet was made for.
   package func retiredOwner(of tablet: TabletID) -> RetiredRelation? {
     guard let tablet = tablets[tablet], tablet.table != nil, !tablet.isMerged else { return nil }
-    return retired[StorageID(startOf: tablet.lower)] ?? lastKeeper(of: tablet)
+    return retiredHolders(of: tablet.lower).max { ($0.until, $0.key) < ($1.until, $1.key) } ?? lastKeeper(of: tablet)
+  }
+
+  /// The keys of the retired relations that have rows in a tablespace's part of the key space.
+  package func retiredKeys(in home: TableID) -> [StorageID] {
+    retired.values.filter { $0.storages.contains { $0.home == home } }.map(\.key).sorted()
   }
 
   /// Whether a relation's rows are still kept where they lay.
@@ -106,7 +126,7 @@ extension CatalogSnapshot {
     // A table that became a partition, or the reverse, is in two of them.
     var seen: Set<TableID> = []
     let objects = earlier.values.sorted { ($0.until, $0.key) < ($1.until, $1.key) }
-      .flatMap { [$0.relation] + $0.partitions }.filter { seen.insert($0.id).inserted }
+      .flatMap { [$0.relation] + $0.partitions + $0.indexes }.filter { seen.insert($0.id).inserted }
     // What took the name of one of them is newer than the snapshot.
     let names = Set(objects.map { QualifiedName(schema: $0.schema, name: $0.name) })
     var tables = tables.filter { !names.contains(QualifiedName(schema: $0.value.schema, name: $0.value.name)) }

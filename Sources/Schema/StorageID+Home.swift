@@ -42,7 +42,7 @@ extension CatalogSnapshot {
   func needsSharedTablets(of tablespace: TableID) -> Bool {
     hasTablespace(tablespace)
       || (tables.values + pending.values.flatMap { $0.states.compactMap(\.table) }).contains {
-        $0.storage.home == tablespace && !sharedTablets(toBeLeftBy: $0).isEmpty
+        sharedTablets(toBeLeftBy: $0).contains { $0.home == tablespace }
       }
   }
 }

@@ -13,8 +13,14 @@ package struct KeyBound: Sendable {
 }
 
 extension TableDescriptor {
-  /// All document keys of the table.
-  package var wholeRange: KeyRange { storage.wholeRange }
+  /// One range with all document keys of the table. Keys of other relations lie between the storages of partitions: a data plane
+  /// leaves them out of a selection.
+  package var wholeRange: KeyRange {
+    guard hasPartitionStorages, let first = partitionStorages.ids.first, let last = partitionStorages.ids.last else {
+      return storage.wholeRange
+    }
+    return KeyRange(lower: min(first, storage).keyPrefix, upper: max(last, storage).wholeRange.upper)
+  }
 
   /// The document key of a whole row.
   /// - Throws: `internal_error` if the row has not the table's shape.
@@ -37,6 +43,7 @@ extension TableDescriptor {
   ///
   /// - Parameter values: of any number of leading key columns; of a hash-sharded table none, or at least the hash columns.
   package func keyPrefix(_ values: [Datum]) throws(SQLError) -> [UInt8] {
+    if hasPartitionStorages, let key = try keyPrefix(inOwnStorage: values) { return key }
     var key: [UInt8] = []
     key.reserveCapacity(primaryKey.headerSize + values.count * 12)
     storage.appendPrefix(to: &key)
@@ -50,12 +57,20 @@ extension TableDescriptor {
   /// of the prefix.
   package func keyRange(prefix: [Datum], lower: KeyBound?, upper: KeyBound?) throws(SQLError) -> KeyRange {
     let start = try keyPrefix(prefix)
-    guard lower != nil || upper != nil else { return Self.range(ofPrefix: start) }
+    guard lower != nil || upper != nil else {
+      guard hasPartitionStorages, start.count == PrimaryKey.storageIDSize else { return Self.range(ofPrefix: start) }
+      return prefix.isEmpty ? wholeRange : StorageID(startOf: start).wholeRange
+    }
     guard prefix.count < primaryKey.columns.count, prefix.count >= primaryKey.hashColumnCount else {
       throw SQLError(.internalError, "no key column of table \"\(name)\" takes these bounds")
     }
     let keyColumn = primaryKey.columns[prefix.count]
     let type = columns[keyColumn.column].type
+    if hasPartitionStorages, columns[keyColumn.column].isPartitionNumber {
+      throw SQLError(
+        .featureNotSupported, "a range of values of \(Partitioning.columnName) is not supported",
+        hint: "Name the partitions, or use tableoid.")
+    }
     if let lower, case .null = lower.value { return KeyRange(lower: start, upper: start) }
     if let upper, case .null = upper.value { return KeyRange(lower: start, upper: start) }
 
@@ -78,10 +93,15 @@ extension TableDescriptor {
 
   /// The values of the key columns, as far as a key keeps them (see `KeyReader`).
   package func keyValues(of documentKey: [UInt8]) throws(CodingError) -> [Datum] {
-    guard documentKey.starts(with: storage.keyPrefix) else { throw .malformed(what: "storage id of a document key") }
+    guard holds(documentKey) else { throw .malformed(what: "storage id of a document key") }
+    let number = partitionStorages.number(of: StorageID(startOf: documentKey))
     var reader = KeyReader(documentKey, offset: primaryKey.headerSize)
     var values: [Datum] = []
     for column in primaryKey.columns {
+      if let number, columns[column.column].isPartitionNumber {
+        values.append(.int2(number))
+        continue
+      }
       values.append(try reader.read(type: columns[column.column].type, descending: column.descending))
     }
     guard reader.isAtEnd else { throw .malformed(what: "end of a document key") }

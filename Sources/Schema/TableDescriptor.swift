@@ -136,6 +136,15 @@ package struct TableDescriptor: Sendable {
       yield &details.partitionParts
     }
   }
+  /// Of a partitioned table or its index: the partitions that do not lie in `storage`.
+  package var partitionStorages: PartitionStorages {
+    get { details.partitionStorages }
+    _modify {
+      own()
+      yield &details.partitionStorages
+    }
+  }
+  package var hasPartitionStorages: Bool { !details.partitionStorages.isEmpty }
   package var keyLayout: KeyLayout {
     get { details.keyLayout }
     _modify {
@@ -208,6 +217,7 @@ package struct TableDescriptor: Sendable {
     var kind = ObjectKind.table
     var partitioning: Partitioning?
     var partitionParts: [PartitionPart] = []
+    var partitionStorages = PartitionStorages()
     var keyLayout = KeyLayout()
     var partIDs: [ObjectPart: UInt32] = [:]
     var comments: [ObjectPart: String] = [:]
@@ -226,7 +236,7 @@ package struct TableDescriptor: Sendable {
       copy.traits = traits
       copy.triggers = triggers
       (copy.readableFrom, copy.tablespace, copy.kind) = (readableFrom, tablespace, kind)
-      (copy.partitionParts, copy.keyLayout) = (partitionParts, keyLayout)
+      (copy.partitionParts, copy.partitionStorages, copy.keyLayout) = (partitionParts, partitionStorages, keyLayout)
       (copy.partitioning, copy.partIDs, copy.comments) = (partitioning, partIDs, comments)
       copy.access = access
       return copy

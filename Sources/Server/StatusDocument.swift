@@ -169,7 +169,8 @@ package struct StatusDocument: Codable, Sendable {
     droppedTablets = catalog.droppedTabletsToKeep().map(\.rawValue).sorted()
     formerRows = catalog.retired.values.compactMap { retired in
       guard !retired.isForLostPartitions, let table = catalog.tables[retired.relation.id],
-        let tablet = catalog.tablet(of: retired.relation.wholeRange.lower), tablet.table == nil
+        catalog.isLeft(retired.key.keyPrefix), let tablet = catalog.tablet(of: retired.key.keyPrefix),
+        tablet.table == nil
       else { return nil }
       return FormerRows(table: Table.qualifiedName(table.schema, table.name), tablet: tablet.id.rawValue)
     }.sorted { ($0.table, $0.tablet) < ($1.table, $1.tablet) }

@@ -3,10 +3,12 @@ package struct RowChanges: Sendable {
   package var inserted = 0
   package var updated = 0
   package var deleted = 0
+  /// About so many came by `ATTACH` or `DETACH`, and were not written.
+  package var transferred = 0
 
   package init() {}
 
-  package var count: Int { inserted + updated + deleted }
+  package var count: Int { inserted + updated + deleted + transferred }
 
   package mutating func add(_ count: Int, by tag: CommandTag) {
     switch tag {
@@ -21,6 +23,7 @@ package struct RowChanges: Sendable {
     sum.inserted += other.inserted
     sum.updated += other.updated
     sum.deleted += other.deleted
+    sum.transferred += other.transferred
   }
 }
 

@@ -9,7 +9,7 @@ struct ShownBound {
   let relation: TableDescriptor
 
   func callAsFunction(_ key: [UInt8]) -> Datum {
-    guard key.count > PrimaryKey.storageIDSize, relation.wholeRange.contains(key) else { return .null }
+    guard key.count > PrimaryKey.storageIDSize, relation.holds(key) else { return .null }
     let header = relation.primaryKey.headerSize
     if header > PrimaryKey.storageIDSize {
       let hash = key[PrimaryKey.storageIDSize..<min(header, key.count)]
@@ -17,7 +17,7 @@ struct ShownBound {
     }
     var offset = header
     var values: [String] = []
-    for part in relation.primaryKey.columns where offset < key.count {
+    for part in relation.keyColumns(at: key) where offset < key.count {
       let type = relation.columns[part.column].type
       let completed = Self.fillings(of: type, descending: part.descending).lazy.compactMap { [offset] filling in
         var reader = KeyReader(key + filling, offset: offset)

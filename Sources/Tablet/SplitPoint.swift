@@ -29,7 +29,7 @@ package struct SplitPoint: Sendable {
     }
     let half = share(before: middle)
     guard (0.1...0.9).contains(half) else { return nil }
-    let dropped = catalog.retired.values.lazy.map(\.relation).first { $0.wholeRange.contains(middle) }
+    let dropped = catalog.retired.values.lazy.map(\.relation).first { $0.holds(middle) }
     guard let relation = catalog.relation(of: middle) ?? dropped else {
       // These rows are about to be collected, and no rule is known for them.
       return catalog.hasConfiningRule ? nil : middle
@@ -42,7 +42,8 @@ package struct SplitPoint: Sendable {
     guard let end = choice.end(ofFirstValueOf: middle),
       let next = try store.firstDocument(in: KeyRange(lower: end, upper: bounds.upper)), share(before: next) <= 0.9
     else { return nil }
-    guard relation.wholeRange.contains(next) else { return relation.wholeRange.upper }
+    let storage = StorageID(startOf: middle).wholeRange
+    guard storage.contains(next) else { return storage.upper }
     return choice.bound(before: next) { KeyRange.isLess(middle, $0) }
   }
 

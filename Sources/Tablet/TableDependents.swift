@@ -105,7 +105,7 @@ package final class TableDependents: Sendable {
 
 extension CatalogSnapshot {
   fileprivate func soleTablet(of relation: TableDescriptor) -> TabletID? {
-    let parts = map.parts(of: relation.wholeRange)
-    return parts.count == 1 ? parts[0].tablet : nil
+    let parts = parts(of: relation)
+    return parts.count == 1 ? parts[0].tablet.id : nil
   }
 }

@@ -181,10 +181,7 @@ extension TabletReplica {
 extension KeptRelations {
   /// All that the catalog has, for everybody, for a transaction, or for readers of earlier times.
   package init(_ catalog: CatalogSnapshot) {
-    let pending = catalog.pending.values.lazy.flatMap(\.states).compactMap(\.table)
-    var prefixes = Set(catalog.tables.values.map(\.storage.number))
-    prefixes.formUnion(pending.map(\.storage.number))
-    prefixes.formUnion(catalog.retired.keys.map(\.number))
+    let prefixes = Set(catalog.keptStorages.map(\.number))
     self.init(prefixes: prefixes, newest: catalog.drawn.storage, gaps: catalog.erasableRanges)
   }
 }

@@ -9,8 +9,8 @@ extension TabletReplica {
   /// A version of a relation, ready for requests.
   struct HeldRelation {
     var codec: RowCodec
-    /// The relation's keys that this tablet has, in order. They are several ranges where some partitions lie in tablets of
-    /// their own.
+    /// The relation's keys that this tablet has, in order. They are several ranges where partitions have storages or
+    /// tablets of their own.
     var bounds: [KeyRange]
     /// The catalog that says so: a part of the relation may get a tablet of its own while its version stays.
     var catalogVersion: UInt64
@@ -21,7 +21,7 @@ extension TabletReplica {
     let catalog = environment.catalog.current
     let known = relations[table.id].flatMap { $0.codec.table.version == table.version ? $0 : nil }
     if let known, known.catalogVersion == catalog.version { return known }
-    let bounds = catalog.map.parts(of: table.wholeRange).filter { $0.tablet == id }.map(\.range)
+    let bounds = catalog.ranges(of: table, in: id)
     guard !bounds.isEmpty else { return nil }
     // Those in use are there again soon.
     if relations.count >= Self.relationsMax { relations.removeAll() }
@@ -35,7 +35,7 @@ extension TabletReplica {
 
   /// What a request is told for a relation of which nothing is held here.
   func answerToUnheld<Value>(_ table: TableDescriptor) -> TabletAnswer<Value> {
-    hasGivenAway(.ranges([table.wholeRange])) ? answerToGivenAway() : .unknownTablet
+    hasGivenAway(table.allKeys) ? answerToGivenAway() : .unknownTablet
   }
 
   /// What a request is told that names a version of a relation which this node's catalog has not.

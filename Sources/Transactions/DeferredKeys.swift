@@ -220,7 +220,7 @@ extension DependentWrites {
     guard let relation = catalog.tables[index], let table = catalog.tables[entries.table],
       let descriptor = table.index(relation: index), let tie = descriptor.layout(of: table).tiePosition
     else { return }
-    let keys = entries.keys.filter { $0.starts(with: relation.storage.keyPrefix) }.sorted(by: KeyRange.isLess)
+    let keys = entries.keys.filter { relation.holds($0) }.sorted(by: KeyRange.isLess)
     if keys.isEmpty { return }
     func mutation(_ mutation: Mutation, wantsChanges: Bool) -> TableMutation {
       TableMutation(

@@ -33,7 +33,7 @@ extension DependentWrites {
   func check(_ index: IndexDescriptor, of table: TableDescriptor, at keys: Set<[UInt8]>) async throws(SQLError) {
     let exclusion = try Exclusion(index, of: table, in: catalog)
     let rows = try await exclusion.rows(
-      at: keys.filter { $0.starts(with: table.storage.keyPrefix) }, reading: newestRows)
+      at: keys.filter { table.holds($0) }, reading: newestRows)
     try await lock(rows, for: exclusion)
     try await exclusion.check(rows, reading: newestRows)
   }

@@ -25,7 +25,9 @@ extension Gateway {
     }
     if case .ranges(let ranges) = read.selection, let relation = catalog.tables[read.table] {
       let dead = catalog.rangesOfDroppedPartitions(in: relation)
-      guard dead.isEmpty || ranges.subtracting(dead) == ranges else { return nil }
+      guard dead.isEmpty || ranges.subtracting(dead) == ranges, !relation.isStraddled(by: read.selection) else {
+        return nil
+      }
     }
     let isWithin =
       switch read.selection {

@@ -159,7 +159,7 @@ extension GatewayTransaction {
       guard isHomeRegionOnly || scope != nil else { return true }
       let parts = catalog.parts(of: relation).filter { $0.tablet.id == tablet }
       try requireAtHome(parts.map(\.tablet), of: relation)
-      return scope.map(KeySelection.ranges(parts.map(\.range)).isWithin) ?? true
+      return scope.map(KeySelection.ranges(catalog.ranges(of: relation, in: tablet)).isWithin) ?? true
     } catch {
       return false
     }

@@ -87,7 +87,7 @@ extension Gateway {
     case .createObject(let object): Set(object.partition.map { [$0.table] } ?? [])
     case .dropTables, .replaceStorage, .moveStorage, .dropObjects, .restartSequence, .tablespace, .node,
       .joinNode, .removeNode, .describe, .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade,
-      .spendToken, .adopt, .openLinked, .note, .inheritIDs:
+      .spendToken, .adopt, .openLinked, .note, .inheritIDs, .transferStorage:
       []
     }
   }
@@ -103,7 +103,7 @@ extension Gateway {
         catalog.tablets.values.filter { $0.table == table.id }
         + catalog.retired.values.filter { $0.relation.id == table.id && $0.relation.version + 1 == table.version }
         .flatMap {
-          catalog.tablets(in: $0.relation.wholeRange)
+          catalog.parts(of: $0.relation).map(\.tablet)
         }
       for tablet in Set((catalog.parts(of: table).map(\.tablet) + former).map(\.id)) {
         fences[tablet, default: []].append(fence)

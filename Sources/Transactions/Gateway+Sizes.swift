@@ -22,7 +22,7 @@ extension Gateway {
     for relation in catalog.tables.values.sorted(by: { $0.id < $1.id }) where relation.isStored {
       let dead = catalog.rangesOfDroppedPartitions(in: relation)
       let found = catalog.parts(of: relation).flatMap { part in
-        [part.range].subtracting(dead).map { RelationPart(tablet: part.tablet, range: $0) }
+        relation.ranges(within: part.range).subtracting(dead).map { RelationPart(tablet: part.tablet, range: $0) }
       }
       let table = relation.indexedTable.flatMap { catalog.tables[$0] } ?? relation
       let rowCount = catalog.statistics(of: table).map { $0.rowCount / Double(max(1, found.count)) }

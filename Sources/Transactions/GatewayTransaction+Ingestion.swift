@@ -11,12 +11,15 @@ extension Gateway: IngestingPlane {
 
   /// Sends the tablet of the first key its part of a run, and takes that part off. The run stays as it is where the tablet was
   /// split meanwhile, or the relation has a new version.
+  /// - Parameter run: within one storage.
   /// - Returns: the entries that the tablet has skipped.
   package func ingestFirstPart(
     of run: inout SortedRun, into relation: TableDescriptor, in catalog: CatalogSnapshot, snapshot: HybridTime?,
     deadline: Deadline?
   ) async throws(SQLError) -> [SortedRun] {
-    guard let part = catalog.parts(of: relation).first(where: { [run] in $0.range.contains(run.firstKey) }) else {
+    guard relation.holds(run.firstKey),
+      let part = catalog.parts(of: relation).first(where: { [run] in $0.range.contains(run.firstKey) })
+    else {
       throw Self.changed(relation.name)
     }
     let isWhole = part.range.contains(run.lastKey)

@@ -79,6 +79,9 @@ extension GatewayTransaction {
     }
     try await fenceOwn(in: after, deadline: deadline)
     if case .inheritIDs(let ids) = change.unwrapped { inheritWrites(ids) }
+    if case .transferStorage(let transfers) = change.unwrapped {
+      for transfer in transfers { inheritWrites([transfer.source: transfer.target]) }
+    }
     return outcome.result
   }
 
@@ -168,7 +171,9 @@ extension GatewayTransaction {
   package func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     try requireActive()
     // At a higher level it would not see the rows itself.
-    guard options.isolation == .readCommitted, gateway.catalog.isPrivate(mutation.table, to: id) else { return nil }
+    guard options.isolation == .readCommitted, gateway.catalog.isPrivate(mutation.table, to: id),
+      gateway.catalog.transferredStorages(to: mutation.table, by: id).isEmpty
+    else { return nil }
     let catalog = catalog
     let table = try table(mutation.table, version: mutation.schemaVersion)
     guard !catalog.hasDependents(table) else { return nil }

@@ -78,7 +78,7 @@ extension GatewayTransaction {
   ) -> [KeySelection] {
     parts.map { tablet, payload in
       payload.selection
-        ?? .ranges(catalog.map.parts(of: table.wholeRange).filter { $0.tablet == tablet.id }.map(\.range))
+        ?? .ranges(catalog.ranges(of: table, in: tablet.id))
     }
   }
 

@@ -231,7 +231,15 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
           part.tablet.id == share.tablet.id && share.selection.firstKey.map { part.range.contains($0) } ?? true
         }
         guard let part else { continue }
-        state.readSet[share.tablet.id, default: ReadSelections()].add(share.selection, within: part.range)
+        guard relation.hasPartitionStorages else {
+          state.readSet[share.tablet.id, default: ReadSelections()].add(share.selection, within: part.range)
+          continue
+        }
+        // Many reads count as one of a whole storage. Keys of other relations lie between the storages.
+        for (storage, selection) in share.selection.byStorage {
+          state.readSet[share.tablet.id, default: ReadSelections()]
+            .add(selection, within: storage.wholeRange.intersection(part.range))
+        }
       }
     }
   }

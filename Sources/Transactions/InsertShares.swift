@@ -21,7 +21,7 @@ package struct InsertShares {
     keys.reserveCapacity(rows.count)
     for row in rows { keys.append(try table.documentKey(for: row)) }
     self.keys = keys
-    let inKeyOrder = KeyOrder.places(of: keys, sharedCount: PrimaryKey.storageIDSize)
+    let inKeyOrder = KeyOrder.places(of: keys, sharedCount: table.sharedKeyByteCount)
     var byTablet: [Int: [Int]] = [:]
     for row in inKeyOrder { byTablet[tablets.index(of: keys[row]), default: []].append(row) }
     shares = byTablet.sorted { $0.key < $1.key }.map {

@@ -72,3 +72,13 @@ struct ReadSet {
     return moved != selections
   }
 }
+
+extension KeySelection {
+  /// Of a selection whose ranges each lie in one storage.
+  var byStorage: [StorageID: KeySelection] {
+    switch self {
+    case .points(let keys): Dictionary(grouping: keys) { StorageID(startOf: $0) }.mapValues { .points($0) }
+    case .ranges(let ranges): Dictionary(grouping: ranges) { StorageID(startOf: $0.lower) }.mapValues { .ranges($0) }
+    }
+  }
+}

@@ -4,14 +4,17 @@ import Values
 
 /// Cuts selections and rows by the tablets that hold their relation.
 package struct TabletShares {
-  /// In key order; they tile the relation's keys.
+  /// In key order; they have all the relation's keys.
   package let parts: [RelationPart]
   /// No search goes there: the rows that are left belong to no partition.
   private let dropped: [KeyRange]
+  /// Set where keys of other relations lie between its storages.
+  private let scattered: TableDescriptor?
 
   package init(of relation: TableDescriptor, in catalog: CatalogSnapshot) {
     parts = catalog.parts(of: relation)
     dropped = catalog.rangesOfDroppedPartitions(in: relation)
+    scattered = relation.hasPartitionStorages ? relation : nil
   }
 
   /// The part that holds a document key: the last one that begins at or before it.
@@ -30,7 +33,9 @@ package struct TabletShares {
     guard !parts.isEmpty else { return [] }
     switch selection {
     case .points(let all):
-      let keys = dropped.isEmpty ? all : all.filter { key in !dropped.contains { $0.contains(key) } }
+      let keys =
+        dropped.isEmpty && scattered == nil
+        ? all : all.filter { !dropped.contains($0) && scattered?.holds($0) != false }
       if parts.count == 1 { return keys.isEmpty ? [] : [(parts[0].tablet, .points(keys))] }
       var shares: [(TabletDescriptor, KeySelection)] = []
       var start = 0
@@ -44,20 +49,12 @@ package struct TabletShares {
       }
       return shares
     case .ranges(var ranges):
-      for gap in dropped { ranges = ranges.flatMap { $0.without(gap) } }
+      if let scattered, scattered.isStraddled(by: selection) { ranges = ranges.flatMap(scattered.ranges(within:)) }
+      if !dropped.isEmpty { ranges = ranges.subtracting(dropped) }
       return parts.compactMap { part in
         let cut = ranges.map { $0.intersection(part.range) }.filter { !$0.isEmpty }
         return cut.isEmpty ? nil : (part.tablet, .ranges(cut))
       }
     }
-  }
-}
-
-extension KeyRange {
-  /// What lies before and behind another range.
-  fileprivate func without(_ other: KeyRange) -> [KeyRange] {
-    if intersection(other).isEmpty { return [self] }
-    return [KeyRange(lower: lower, upper: other.lower), KeyRange(lower: other.upper, upper: upper)]
-      .filter { !$0.isEmpty }
   }
 }

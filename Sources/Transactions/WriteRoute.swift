@@ -41,7 +41,7 @@ struct WriteRoute {
     }
     whole = MutateRequest.Whole(catalogVersion: catalog.version, lookup: write.lookup)
     guard let tablet = dependents.tablet ?? (write.lookup == nil ? payload.tablet(in: catalog, dependents.table) : nil),
-      related.allSatisfy({ $0.tablet == tablet })
+      related.allSatisfy({ $0.tablet == tablet }), payload.selection.map(dependents.table.isStraddled) != true
     else { return nil }
     if case .rows(let entries)? = write.lookup,
       entries.selection.tablet(in: catalog) != tablet || entries.pipeline.needsCatalog

@@ -54,6 +54,7 @@ extension Sample {
       "table with an index method": withIndexMethod, "table with a layout": withLayout,
       "table with a key of expressions": withKeyExpression, "table with fixed settings": withFixedSettings,
       "table that sets some columns of a key": withColumnsSetOnDelete,
+      "table with storages of partitions": withPartitionStorages,
       "text search configuration": auxiliary(.configuration([.word: [TableID(16_501), TableID(3765)]])),
       "text search dictionary": auxiliary(.dictionary(dictionary, options: [("language", "english")])),
       "operator": auxiliary(.operator(plus)), "cast": auxiliary(.cast(cast)), "range type": object(.range(range)),
@@ -71,6 +72,18 @@ extension Sample {
       name: "k", columns: [0], referencedTable: TableID(61), referencedColumns: [1], referencedIndex: nil)
     key.referencedPartition = ReferencedPartition(id: TableID(63), number: 2)
     table.foreignKeys = [key]
+    return table
+  }
+
+  private static var withPartitionStorages: TableDescriptor {
+    var table = Example.table([.int4, .text])
+    table.partitioning = Partitioning(strategy: .list, columns: [1])
+    let columns: [UInt16: StoredColumn] = [
+      1: StoredColumn(id: 3, missingValue: .int4(7)), 2: StoredColumn(id: 1, missingValue: nil),
+    ]
+    table.partitionStorages[1] = PartitionStorage(StorageID(table: 90))
+    table.partitionStorages[2] = PartitionStorage(
+      StorageID(table: 89, index: 91), columns: ColumnMapping(columns: columns, lastID: 2, lastStoredID: 4))
     return table
   }
 

@@ -85,6 +85,15 @@ private enum Sample {
       .tablespace("eu", .reset(["regions"])), .tablespace("eu", .drop),
       .replaceStorage(of: TableID(7), expectedVersion: 4, by: TableID(9)),
       .moveStorage(of: TableID(7), expectedVersion: 4, to: TableID(9)), .inheritIDs([TableID(9): TableID(7)]),
+      .transferStorage([
+        StorageTransfer(of: PartitionStorage(StorageID(table: 5)), from: TableID(7), to: TableID(9), number: nil),
+        StorageTransfer(
+          of: PartitionStorage(
+            StorageID(table: 6),
+            columns: ColumnMapping(
+              columns: [1: StoredColumn(id: 3, missingValue: .int4(7))], lastID: 2, lastStoredID: 4)),
+          from: TableID(7), to: TableID(9), number: 3),
+      ]),
       .createIndex(index, on: TableID(7), ifNotExists: true),
       .createObject(TableDescriptor(.schema, schema: "", name: "s")),
       .made(.truncate([TableID(16_384)]), from: 77),

@@ -18,9 +18,10 @@ struct LostPartitionTests {
   private static let changes = ["DROP TABLE p1", "TRUNCATE p1", "ALTER TABLE p DETACH PARTITION p1"]
 
   /// `p1` has 101 rows, and `p2` has one.
+  /// - Parameter isShared: whether they lie in the storage of `p`, as those of earlier releases do.
   private func begin(
     _ cluster: SimulatedCluster = SimulatedCluster(seed: 5), historySeconds: UInt64 = 3,
-    tablespace: String = "pg_default"
+    tablespace: String = "pg_default", isShared: Bool = false
   ) throws -> (cluster: SimulatedCluster, watch: ClusterWatch, session: OpenSession) {
     cluster.tuneTablets = { tablets in
       tablets.historyMicroseconds = historySeconds * 1_000_000
@@ -34,35 +35,55 @@ struct LostPartitionTests {
     try session.run("CREATE TABLESPACE apart WITH (survive = 'zone')")
     try session.run(
       """
-      CREATE TABLE p (k bigint PRIMARY KEY, v bigint) PARTITION BY RANGE (k); CREATE INDEX ON p (v);
-      CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (200) TABLESPACE \(tablespace);
+      CREATE TABLE p (k bigint, v bigint, j int DEFAULT 0, PRIMARY KEY (k, j)) PARTITION BY RANGE (k); CREATE INDEX ON p (v);
+      CREATE TABLE p1 PARTITION OF p FOR VALUES FROM (0) TO (200) TABLESPACE \(isShared ? "pg_default" : tablespace);
       CREATE TABLE p2 PARTITION OF p FOR VALUES FROM (200) TO (300); CREATE TABLE other (k bigint)
       """)
-    try session.run("INSERT INTO p SELECT generate_series(99, 200), 7")
+    if isShared {
+      try session.run("ALTER TABLE p ALTER j TYPE numeric; ALTER TABLE p1 SET TABLESPACE \(tablespace)")
+      cluster.advance(seconds: 5)
+    }
+    // A bulk load would give the partitions new storages.
+    try session.run("INSERT INTO p SELECT generate_series(99, 200), 7\(isShared ? " RETURNING k" : "")")
+    if isShared { cluster.advance(seconds: 2) }
     return (cluster, watch, session)
   }
 
   private static let counts = "SELECT count(*) FROM p UNION ALL SELECT count(*) FROM p WHERE v = 7"
 
-  /// How many versions of rows of `p` and of its index the shared tablet has on a node.
-  private func storedCount(on node: Int, of cluster: SimulatedCluster) throws -> Int {
-    try cluster.run(on: node) { core in
-      let (tablet, catalog) = (try PairTable("other", at: core).tablets[0], core.catalog.current)
-      return try await core.tablets.host(of: tablet).versions(of: tablet).count { version in
-        VersionedKey.split(version.key).flatMap { catalog.relation(of: $0.document) }.map(catalog.isPartitioned)
-          ?? false
-      }
+  /// Those that `p` and its index have now.
+  private func storages(in cluster: SimulatedCluster) throws -> Set<StorageID> {
+    try cluster.run(on: 1) { core in
+      Set(core.catalog.current.tables.values.filter(core.catalog.current.isPartitioned).flatMap(\.storages))
     }
   }
 
-  @Test("stay for a snapshot from before, and then leave the stores", arguments: changes, ["pg_default", "apart"])
-  func keptAndErased(change: String, tablespace: String) throws {
-    let (cluster, watch, session) = try begin(tablespace: tablespace)
+  /// How many versions the shared tablets have in some storages on a node.
+  private func storedCount(in storages: Set<StorageID>, on node: Int, of cluster: SimulatedCluster) throws -> Int {
+    try cluster.run(on: node) { core in
+      var count = 0
+      for tablet in core.catalog.current.tablets.values where tablet.table == nil && !tablet.isMerged {
+        count += try await core.tablets.host(of: tablet.id).versions(of: tablet.id).count {
+          storages.contains(StorageID(startOf: $0.key))
+        }
+      }
+      return count
+    }
+  }
+
+  @Test(
+    "stay for a snapshot from before, and then leave the stores", arguments: changes,
+    [("pg_default", false), ("apart", false), ("pg_default", true), ("apart", true)])
+  func keptAndErased(change: String, place: (tablespace: String, isShared: Bool)) throws {
+    let (cluster, watch, session) = try begin(tablespace: place.tablespace, isShared: place.isShared)
+    let (storages, isApart) = (try storages(in: cluster), place.tablespace == "apart")
+    #expect(storages.count == (place.isShared ? 2 : 6))
     let reader = try OpenSession(on: 2, of: cluster)
     try reader.run("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT count(*) FROM other")
     try session.run(change)
     // No tombstone was written.
-    #expect(try storedCount(on: 1, of: cluster) == (tablespace == "apart" ? 2 : 204))
+    let count = try storedCount(in: storages, on: 1, of: cluster)
+    #expect(count == (isApart ? 2 : 204))
     cluster.advance(seconds: 20)
     #expect(try session.run(Self.counts) == "1 1")
     #expect(try session.run("SELECT count(*) FROM p WHERE apus_partition = 1::int2 AND k = 100") == "0")
@@ -71,7 +92,10 @@ struct LostPartitionTests {
     try watch.settle()
     try watch.checkStores()
     #expect(try cluster.run(on: 1) { $0.catalog.current.retired.isEmpty })
-    for node in cluster.members { #expect(try storedCount(on: node, of: cluster) == 2) }
+    // A detached table keeps its storages.
+    let left = change.contains("DETACH") && !place.isShared && !isApart ? 204 : 2
+    let counts = try cluster.members.map { try storedCount(in: storages, on: $0, of: cluster) }
+    #expect(counts == [left, left, left])
     #expect(try session.run(Self.counts) == "1 1")
   }
 
@@ -100,7 +124,7 @@ struct LostPartitionTests {
   @Test("come back in a read of the past, a branch and a restore", arguments: changes)
   func undone(change: String) throws {
     let (cluster, _, session) = try begin(historySeconds: 600)
-    let (access, destination) = (BackupAccess(location: "/backups", key: nil), Files())
+    let (access, destination) = (BackupAccess(location: "/backups", key: nil), BackupFilesInMemory())
     let service = try cluster.run(on: 1) { core in
       BackupService(on: core, settings: BackupService.Settings(), logger: Logger(label: "backups")) { _, _ in
         destination
@@ -140,13 +164,14 @@ struct LostPartitionTests {
     try session.run("TRUNCATE p1; DROP TABLE p2")
     cluster.advance(seconds: 2)
     // A tombstone for each row and each entry.
-    #expect(try storedCount(on: 1, of: cluster) == 408)
+    #expect(try storedCount(in: storages(in: cluster), on: 1, of: cluster) == 408)
     #expect(try cluster.run(on: 1) { $0.catalog.current.retired.isEmpty })
     #expect(try session.run(Self.counts) == "0 0")
   }
 }
 
-private final class Files: Destination, Sendable {
+/// The files of backups, in memory.
+final class BackupFilesInMemory: Destination, Sendable {
   private let all = Mutex<[String: [UInt8]]>([:])
 
   func put(_ name: String, _ bytes: [UInt8]) { all.withLock { $0[name] = bytes } }

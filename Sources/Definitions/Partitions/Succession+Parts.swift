@@ -8,7 +8,14 @@ import Values
 
 /// A successor gets the indexes and constraints of the former object, under their names. The rows have kept them until now.
 extension Succession {
-  func passOnParts(of member: Member) async throws(SQLError) {
+  /// A foreign key of the successors' table that the rows may break.
+  struct UnprovenKey {
+    var name: String
+    /// The number of a partition that has it from above; nil for all rows that have to keep it.
+    var partition: Int16?
+  }
+
+  func passOnParts(of member: Member) async throws(SQLError) -> [UnprovenKey] {
     let (made, former) = (try successor(of: member), member.shown)
     let table = try changes.table(of: made)
     func moved(_ position: Int) -> Int { table.position(ofColumnNamed: former.columns[position].name) ?? position }
@@ -33,7 +40,7 @@ extension Succession {
       (part.name, part.role) = (index.name, index.role)
       named.append(part)
     }
-    var keys: [ForeignKey] = []
+    var (keys, unproven): ([ForeignKey], [String]) = ([], [])
     for var key in former.foreignKeys {
       key.columns = key.columns.map(moved)
       let equal = take { [key] part in
@@ -42,6 +49,9 @@ extension Succession {
       guard var part = equal else {
         keys.append(key)
         continue
+      }
+      if !key.isValidated, table.foreignKeys.contains(where: { $0.name == part.source && $0.isValidated }) {
+        unproven.append(part.source)
       }
       if part.name == key.name { continue }
       part.name = key.name
@@ -63,9 +73,12 @@ extension Succession {
         try await definer.add(check, to: made, changes)
       }
     }
-    for key in keys { try await add(key, to: made) }
+    unproven += inherited.filter { $0.role == .foreignKey }.map(\.source)
+    var left = made.isDivided ? [] : unproven.map { UnprovenKey(name: $0, partition: made.partition?.number) }
+    for key in keys { if let unproven = try await add(key, to: made) { left.append(unproven) } }
     try await passOnPartComments(of: member, to: made)
     try await passOnReplicaIdentity(of: former, to: made)
+    return left
   }
 
   func passOnTriggers(of member: Member) async throws(SQLError) {
@@ -127,7 +140,7 @@ extension Succession {
     try await RebuiltIndex(stored, in: changes.catalog).build(on: made.id, changes)
   }
 
-  private func add(_ key: ForeignKey, to made: TableDescriptor) async throws(SQLError) {
+  private func add(_ key: ForeignKey, to made: TableDescriptor) async throws(SQLError) -> UnprovenKey? {
     let (id, new) = (try changes.table(of: made).id, key.definition(to: try changes.table(key.referencedTable)))
     var source = key.name
     if made.isTable {
@@ -135,12 +148,11 @@ extension Succession {
     } else {
       source = try await definer.add(new, to: made, changes)
     }
-    guard key.isValidated else { return }
+    guard key.isValidated else { return nil }
     // Rows may have referred to others that have left the table with them.
-    if key.referencedTable == members[0].object.partition?.table {
-      return try await definer.validateForeignKey(source, of: id, changes)
-    }
+    if key.referencedTable == members[0].object.partition?.table { return UnprovenKey(name: source) }
     try await changes.change(.alterTable(id, .validateForeignKey(source)))
+    return nil
   }
 
   private func passOnPartComments(of member: Member, to made: TableDescriptor) async throws(SQLError) {

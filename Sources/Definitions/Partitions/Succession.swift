@@ -9,14 +9,17 @@ import Values
 
 /// A table becomes a partition, or a partition a table, with all partitions below it.
 ///
-/// Each object makes way for a successor of its name. The rows are copied, and views and sequences turn to the successors. When the
-/// former objects are gone, the successors get their ids, indexes, constraints, triggers and policies (`Succession+Parts.swift`).
+/// Each object makes way for an empty successor of its name, and views and sequences turn to the successors. When the former objects
+/// are gone, the successors get their ids, indexes, constraints, triggers and policies (`Succession+Parts.swift`), and last their
+/// storages (`Succession+Rows.swift`).
 struct Succession {
   struct Member {
     /// As the catalog held it.
     var object: TableDescriptor
     /// As users saw it.
     var shown: TableDescriptor
+    /// Nil where it is divided, or its rows have to be copied.
+    var rows: StoredRows?
     var indexComments: TextMap<String> = [:]
   }
 
@@ -24,15 +27,19 @@ struct Succession {
   let changes: SchemaChanges
   /// Each before those below it.
   let members: [Member]
+  /// False where nothing is gained by it.
+  let mayKeepRows: Bool
 
-  private static func formerName(of object: TableDescriptor) -> String { "apus_former_\(object.id.rawValue)" }
+  static func formerName(of object: TableDescriptor) -> String { "apus_former_\(object.id.rawValue)" }
 
   /// Takes the names from the objects.
-  init(of top: TableDescriptor, by definer: Definer, _ changes: SchemaChanges) async throws(SQLError) {
-    (self.definer, self.changes) = (definer, changes)
+  init(of top: TableDescriptor, mayKeepRows: Bool, by definer: Definer, _ changes: SchemaChanges) async throws(SQLError)
+  {
+    (self.definer, self.changes, self.mayKeepRows) = (definer, changes, mayKeepRows)
     let catalog = changes.catalog
     members = ([top] + catalog.partitions(below: top)).map { object in
       var member = Member(object: object, shown: catalog.presented(object))
+      member.rows = object.isDivided ? nil : StoredRows(of: object, in: catalog)
       member.indexComments[member.shown.primaryKey.constraintName] = member.shown.comments[.primaryKeyIndex]
       for index in object.indexes {
         member.indexComments[index.name] = catalog.tables[index.relation]?.comments[.whole]
@@ -45,7 +52,7 @@ struct Succession {
     for member in members {
       try await changes.redefine(member.object.id) { object in
         object.name = Self.formerName(of: object)
-        // All rows are copied.
+        // A copy needs all rows.
         object.traits.hasRowSecurity = false
       }
     }
@@ -58,13 +65,18 @@ struct Succession {
 
   func detach() async throws(SQLError) {
     let top = members[0]
-    func list(_ names: [String]) -> String { names.map(Deparser.quoted).joined(separator: ", ") }
     var sql =
       "CREATE TABLE \(Self.quoted(top.object.name, of: top)) (LIKE \(Self.quoted(Self.formerName(of: top.object), of: top))"
     sql += " INCLUDING DEFAULTS INCLUDING GENERATED"
-    if let key = top.shown.keyAndIndexes.first(where: { $0.isPrimaryKey && !$0.deferral.isDeferrable }) {
-      let names = key.keys.compactMap(\.column).map { top.shown.columns[$0].name }
-      sql += ", CONSTRAINT \(Deparser.quoted(key.name)) PRIMARY KEY (\(list(names)))"
+    // Rows that stay in the order of their row ids go on with an index for their key.
+    let keepsRowIDs = !top.shown.hasUserKey && members.allSatisfy { $0.object.isDivided || $0.rows != nil }
+    if !keepsRowIDs, let key = top.shown.keyAndIndexes.first(where: { $0.isPrimaryKey && !$0.deferral.isDeferrable }) {
+      let names = key.keys.compactMap { part in
+        part.column.map { Deparser.quoted(top.shown.columns[$0].name) + (part.isDescending ? " DESC" : "") }
+      }
+      sql += ", CONSTRAINT \(Deparser.quoted(key.name)) PRIMARY KEY (\(names.joined(separator: ", ")))"
+      let includes = key.includes.map { Deparser.quoted(top.shown.columns[$0].name) }
+      if !includes.isEmpty { sql += " INCLUDE (\(includes.joined(separator: ", ")))" }
     }
     sql += ")"
     if let (strategy, keys) = top.partitionKey {
@@ -84,13 +96,8 @@ struct Succession {
       try await createPartition(for: member, below: try successor(of: parent), within: partition.bound)
     }
     let top = members[0]
-    let columns = changes.catalog.shape(of: try successor(of: top)).visibleColumns.filter { !$0.isGenerated }
-    let list = columns.map { Deparser.quoted($0.name) }.joined(separator: ", ")
-    try await definer.session.runPart(
-      """
-      INSERT INTO \(Self.quoted(top.object.name, of: top)) (\(list)) OVERRIDING SYSTEM VALUE
-        SELECT \(list) FROM \(Self.quoted(Self.formerName(of: top.object), of: top))
-      """)
+    let keepsRows = try canKeepRows()
+    if keepsRows { try await numberColumns() } else { try await copyRows() }
     for member in members {
       try await passOnAccessAndComments(of: member)
       try await passOnSequences(of: member)
@@ -107,10 +114,22 @@ struct Succession {
       for member in members { ids[try successor(of: member).id] = member.object.id }
       try await changes.change(.inheritIDs(ids))
     }
+    var keys: [UnprovenKey] = []
     for member in members {
-      try await passOnParts(of: member)
+      keys += try await passOnParts(of: member)
       try await passOnTriggers(of: member)
       try await passOnPolicies(of: member)
+    }
+    if keepsRows { try await transferRows() }
+    let table = try changes.table(of: try successor(of: top)).id
+    for key in keys {
+      guard let number = key.partition else {
+        try await definer.validateForeignKey(key.name, of: table, changes)
+        continue
+      }
+      // Copies were checked as any new rows are.
+      guard keepsRows else { continue }
+      try await definer.requireReferenced(by: key.name, of: table, in: PartitionScope(numbers: [number]), changes)
     }
   }
 
@@ -121,7 +140,7 @@ struct Succession {
     return made
   }
 
-  private static func quoted(_ name: String, of member: Member) -> String {
+  static func quoted(_ name: String, of member: Member) -> String {
     "\(Deparser.quoted(member.object.schema)).\(Deparser.quoted(name))"
   }
 

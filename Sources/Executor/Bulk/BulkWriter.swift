@@ -28,6 +28,8 @@ package final class BulkWriter: @unchecked Sendable {
   package let codec: RowCodec
   private let primaryKey: PrimaryKey
   private let columns: [ColumnDescriptor]
+  /// Whether partitions have storages of their own. The key of each record then begins with the partition's number.
+  private let isByPartition: Bool
   private let limits: ExecutionLimits
   private let loop: any Loop
   private var sorter: RecordSorter
@@ -35,6 +37,8 @@ package final class BulkWriter: @unchecked Sendable {
   private var hasIngested = false
   private var sending: [Task<Result<[SortedRun], SQLError>, Never>] = []
   private var (keyValues, key, packed): ([Datum], [UInt8], [UInt8]) = ([], [], [])
+  /// That of the run that is being filled.
+  private var partition: Int16?
   /// Called with the number of rows of each run that is sent.
   package var sent: @Sendable (Int) -> Void = { _ in }
 
@@ -45,6 +49,7 @@ package final class BulkWriter: @unchecked Sendable {
   package init(for relation: TableDescriptor, limits: ExecutionLimits, loop: any Loop) {
     codec = RowCodec(table: relation)
     (primaryKey, columns) = (relation.primaryKey, relation.columns)
+    isByPartition = relation.hasPartitionStorages
     self.limits = limits
     self.loop = loop
     sorter = RecordSorter(limits)
@@ -57,7 +62,13 @@ package final class BulkWriter: @unchecked Sendable {
     keyValues.removeAll(keepingCapacity: true)
     for column in primaryKey.columns { keyValues.append(row[column.column]) }
     key.removeAll(keepingCapacity: true)
-    try primaryKey.append(keyValues, columns: columns, to: &key)
+    if isByPartition {
+      guard case .int2(let number) = keyValues[0] else { throw codec.table.missingPartition(for: row) }
+      key += [UInt8(truncatingIfNeeded: number >> 8), UInt8(truncatingIfNeeded: number)]
+      key += try codec.table.documentKey(keyValues: keyValues).dropFirst(PrimaryKey.storageIDSize)
+    } else {
+      try primaryKey.append(keyValues, columns: columns, to: &key)
+    }
     sorter.add(key: key[...], row: packed, ordinal: ordinal)
   }
 
@@ -71,8 +82,9 @@ package final class BulkWriter: @unchecked Sendable {
     while let buffer = try await sorter.next() {
       var (rows, offset): ([Row], Int) = ([], 0)
       while offset < buffer.byteCount {
-        rows.append(try unpacked(Array(buffer.record(at: offset).row)))
-        offset += buffer.record(at: offset).byteCount
+        let record = buffer.record(at: offset)
+        rows.append(try unpacked(Array(record.row), ofPartition: number(in: record.key)))
+        offset += record.byteCount
       }
       try await body(rows)
     }
@@ -80,10 +92,10 @@ package final class BulkWriter: @unchecked Sendable {
 
   /// Ingests the rows that were added since the last call.
   /// - Parameters:
-  ///   - storage: where the relation's rows lie.
+  ///   - target: the relation, or what it is since it was emptied.
   ///   - rejected: returns whether to go on writing. If not, it still gets the other duplicates.
   package func ingest(
-    into storage: StorageID, by ingester: any Ingester, deadline: Deadline?,
+    into target: TableDescriptor, by ingester: any Ingester, deadline: Deadline?,
     rejected: ([Rejected]) async throws(SQLError) -> Bool
   ) async throws(SQLError) {
     defer { (sorter, hasIngested) = (RecordSorter(limits), true) }
@@ -91,21 +103,22 @@ package final class BulkWriter: @unchecked Sendable {
     let runBytesMax = hasIngested ? limits.runBytesMax / 8 : limits.runBytesMax
     var (run, isWriting) = (SortedRun(), true)
     var lastKey: [UInt8] = []
-    key = storage.keyPrefix
+    (partition, key) = (nil, target.storage.keyPrefix)
     do throws(SQLError) {
       while let buffer = try await sorter.next() {
         var (offset, duplicates) = (0, [Rejected]())
         while offset < buffer.byteCount {
-          try fill(&run, upTo: runBytesMax, behind: lastKey, from: buffer, at: &offset, duplicates: &duplicates)
-          guard !run.isEmpty, run.byteCount >= runBytesMax else { continue }
+          try fill(
+            &run, of: target, upTo: runBytesMax, behind: lastKey, from: buffer, at: &offset, duplicates: &duplicates)
+          guard !run.isEmpty, run.byteCount >= runBytesMax || offset < buffer.byteCount else { continue }
           if isWriting { send(run, by: ingester, deadline: deadline) }
           (lastKey, run) = (run.lastKey, SortedRun())
-          if try await !settle(downTo: Self.sendingMax - 1, rejected) { isWriting = false }
+          if try await !settle(downTo: Self.sendingMax - 1, of: target, rejected) { isWriting = false }
         }
         if !duplicates.isEmpty, try await !rejected(duplicates) { isWriting = false }
       }
       if isWriting, !run.isEmpty { send(run, by: ingester, deadline: deadline) }
-      _ = try await settle(downTo: 0, rejected)
+      _ = try await settle(downTo: 0, of: target, rejected)
     } catch {
       // Nothing may be under way when the caller undoes its statement.
       for task in sending { task.cancel() }
@@ -114,20 +127,27 @@ package final class BulkWriter: @unchecked Sendable {
     }
   }
 
+  /// Stops where the run is full, or the next record belongs into another storage.
   /// - Parameter lastKey: of the run before.
   private func fill(
-    _ run: inout SortedRun, upTo bytesMax: Int, behind lastKey: [UInt8], from buffer: RecordBuffer,
+    _ run: inout SortedRun, of target: TableDescriptor, upTo bytesMax: Int, behind lastKey: [UInt8],
+    from buffer: RecordBuffer,
     at offset: inout Int,
     duplicates: inout [Rejected]
   ) throws(SQLError) {
     defer { extendLifetime(buffer) }
     repeat {
       let record = buffer.record(at: offset)
+      let number = number(in: record.key)
+      if let number, number != partition {
+        guard run.isEmpty else { return }
+        (partition, key) = (number, target.storage(ofPartition: number).keyPrefix)
+      }
       offset += record.byteCount
       key.removeLast(key.count - PrimaryKey.storageIDSize)
-      key.append(contentsOf: record.key)
+      key.append(contentsOf: record.key.dropFirst(isByPartition ? 2 : 0))
       if run.isEmpty && key == lastKey || !run.append(key, row: record.row) {
-        duplicates.append(Rejected(row: try unpacked(Array(record.row)), ordinal: record.ordinal))
+        duplicates.append(Rejected(row: try unpacked(Array(record.row), ofPartition: number), ordinal: record.ordinal))
       }
     } while offset < buffer.byteCount && run.byteCount < bytesMax
   }
@@ -148,7 +168,7 @@ package final class BulkWriter: @unchecked Sendable {
   /// Waits until at most `count` runs are on their way.
   /// - Returns: whether to go on writing.
   private func settle(
-    downTo count: Int, _ rejected: ([Rejected]) async throws(SQLError) -> Bool
+    downTo count: Int, of target: TableDescriptor, _ rejected: ([Rejected]) async throws(SQLError) -> Bool
   ) async throws(SQLError) -> Bool {
     var goesOn = true
     while sending.count > count {
@@ -160,7 +180,10 @@ package final class BulkWriter: @unchecked Sendable {
       }
       for skipped in try result.get() {
         var (entries, rows) = (SortedRun.Entries(of: skipped), [Rejected]())
-        while entries.next() { rows.append(Rejected(row: try unpacked(Array(entries.row)), ordinal: nil)) }
+        let number = target.partitionStorages.number(of: StorageID(startOf: skipped.firstKey))
+        while entries.next() {
+          rows.append(Rejected(row: try unpacked(Array(entries.row), ofPartition: number), ordinal: nil))
+        }
         if try await !rejected(rows) { goesOn = false }
       }
     }
@@ -170,18 +193,23 @@ package final class BulkWriter: @unchecked Sendable {
   /// Ingests into a relation that no other transaction writes to.
   /// - Returns: the first row of the input whose key an earlier one has. The relation has only some of the rows then.
   package func ingestDistinct(
-    into storage: StorageID, by ingester: any Ingester, deadline: Deadline?
+    into target: TableDescriptor, by ingester: any Ingester, deadline: Deadline?
   ) async throws(SQLError) -> Rejected? {
     var first: Rejected?
-    try await ingest(into: storage, by: ingester, deadline: deadline) { rows in
+    try await ingest(into: target, by: ingester, deadline: deadline) { rows in
       for row in rows where first.map({ row.ordinal ?? .max < $0.ordinal ?? .max }) ?? true { first = row }
       return false
     }
     return first
   }
 
-  private func unpacked(_ bytes: [UInt8]) throws(SQLError) -> Row {
-    do { return try codec.decode(bytes.span) } catch {
+  private func number(in key: UnsafeRawBufferPointer) -> Int16? {
+    isByPartition ? Int16(key[0]) << 8 | Int16(key[1]) : nil
+  }
+
+  private func unpacked(_ bytes: [UInt8], ofPartition number: Int16?) throws(SQLError) -> Row {
+    let own = number.map { codec.codec(of: codec.table.storage(ofPartition: $0)) } ?? codec
+    do { return try own.decode(bytes.span) } catch {
       throw SQLError(.dataCorrupted, "a sorted row cannot be read: \(error)")
     }
   }

@@ -27,13 +27,14 @@ package struct IndexFill: Sendable {
     (self.table, self.index, self.transaction) = (table, index, transaction)
     (self.ingester, self.deadline) = (ingester, deadline)
     writer = BulkWriter(for: target, limits: limits, loop: loop)
-    limits.spillSpace?.sources?.add(.ranges([table.wholeRange]), in: catalog)
+    limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
   }
 
+  /// - Parameter partition: the number of the only one whose rows are to get entries.
   /// - Parameter rejected: gets the entries that were not written.
-  package func run(rejected: ([Row]) async throws(SQLError) -> Void) async throws(SQLError) {
+  package func run(partition: Int16? = nil, rejected: ([Row]) async throws(SQLError) -> Void) async throws(SQLError) {
     func ingest() async throws(SQLError) {
-      try await writer.ingest(into: writer.codec.table.storage, by: ingester, deadline: deadline) {
+      try await writer.ingest(into: writer.codec.table, by: ingester, deadline: deadline) {
         entries throws(SQLError) in
         try await rejected(entries.map(\.row))
         return true
@@ -41,7 +42,8 @@ package struct IndexFill: Sendable {
     }
     let maker = IndexEntries(of: index, on: table)
     var scan = WholeScan(
-      of: table, positions: index.columnsUsed(of: table), scope: table.scope(of: index), in: transaction,
+      of: table, positions: index.columnsUsed(of: table),
+      scope: partition.map { PartitionScope(numbers: [$0]) } ?? table.scope(of: index), in: transaction,
       deadline: deadline)
     while let count = try await scan.next({ row throws(SQLError) in
       for entry in try maker.entries(for: row) { try writer.add(entry) }

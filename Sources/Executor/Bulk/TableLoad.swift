@@ -43,11 +43,14 @@ package final class TableLoad: Sendable {
       let ingester = executor.dataPlane.ingester(for: transaction)
     else { return nil }
     (self.table, self.executor, self.transaction, self.ingester) = (table, executor, transaction, ingester)
-    (writer, self.permission) = (BulkWriter(for: table, limits: executor.limits, loop: permission.loop), permission)
+    (writer, self.permission) = (
+      BulkWriter(for: table.emptied(in: transaction.catalog), limits: executor.limits, loop: permission.loop),
+      permission
+    )
     guard let tables = emptiedTables() else { return nil }
     try await ingester.willLoad(table.id, deadline: executor.deadline)
     guard try await areEmpty(tables) else { return nil }
-    executor.limits.spillSpace?.sources?.add(.ranges([table.wholeRange]), in: transaction.catalog)
+    executor.limits.spillSpace?.sources?.add(table.allKeys, in: transaction.catalog)
   }
 
   /// The table and all that refer to it, which get new storage together; nil where one of them cannot.
@@ -121,8 +124,7 @@ package final class TableLoad: Sendable {
     }
     _ = try await transaction.change(.truncate(tables), deadline: executor.deadline)
     let loaded = try current(table.id)
-    if let duplicate = try await writer.ingestDistinct(into: loaded.storage, by: ingester, deadline: executor.deadline)
-    {
+    if let duplicate = try await writer.ingestDistinct(into: loaded, by: ingester, deadline: executor.deadline) {
       let error = writer.codec.uniqueViolation(by: duplicate.row)
       throw duplicate.ordinal.map { located(error, $0) } ?? error
     }
@@ -208,5 +210,17 @@ package final class TableLoad: Sendable {
     var found: [Row] = []
     while let batch = try await batches.next() { found += batch }
     try keys.check(found)
+  }
+}
+
+extension TableDescriptor {
+  /// With the layout of keys and rows that it will have when it is emptied: each partition gets a new storage then.
+  fileprivate func emptied(in catalog: CatalogSnapshot) -> TableDescriptor {
+    var table = self
+    table.partitionStorages = PartitionStorages()
+    for number in catalog.numbersWithStorage(catalog.partitions(of: self)) {
+      table.partitionStorages[number] = PartitionStorage(StorageID(table: 0, index: UInt32(number)))
+    }
+    return table
   }
 }

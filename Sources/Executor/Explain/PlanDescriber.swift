@@ -357,7 +357,7 @@ package struct PlanDescriber {
   /// How many of the table's tablets are asked; in a subquery that may depend on the row around it.
   private func addReach(of selection: KeySelection?, _ table: TableDescriptor, to node: inout ExplainNode) {
     if selection == nil, !outerNames.isEmpty {
-      node.remoteReads += reachesOtherRegion(.ranges([table.wholeRange])) ? 1 : 0
+      node.remoteReads += reachesOtherRegion(table.allKeys) ? 1 : 0
       return
     }
     let reached = selection.map { executor.dataPlane.tabletCount(of: $0, in: table) } ?? 0
@@ -375,7 +375,7 @@ package struct PlanDescriber {
     let deparser = self.deparser(table.columns.map(\.name))
     var node: ExplainNode
     var conditions: [String] = []
-    if !isOrdered, keys.isWhole || read.isWhole || selection == .ranges([table.wholeRange]) {
+    if !isOrdered, keys.isWhole || read.isWhole || selection == table.allKeys {
       if read.isWhole { conditions = self.conditions(of: keys, table, deparser) }
       node = ExplainNode(
         title: "Seq Scan on \(name)",

@@ -62,7 +62,7 @@ package struct LeaderPlanner {
     }
     var common: Set<TabletID>?
     for (relation, isPartitioned) in relations.values {
-      let tablets = Set(catalog.map.parts(of: relation.wholeRange).map(\.tablet))
+      let tablets = Set(catalog.parts(of: relation).map(\.tablet.id))
       // The partitions of one place share a tablet. The other tablets of a relation have nothing in common with any.
       guard tablets.count == 1 || isPartitioned || relations.count == 1 else { return false }
       common = common?.intersection(tablets) ?? tablets

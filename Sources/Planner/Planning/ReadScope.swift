@@ -93,7 +93,7 @@ package struct ReadScope {
     let numbers = partitions(of: table, keys, filter: filter)
     for relation in [table] + indexes {
       guard let numbers else {
-        ranges.append(relation.wholeRange)
+        ranges += relation.allKeys.asRanges
         continue
       }
       ranges += numbers.map { (try? relation.keyRange(prefix: [$0], lower: nil, upper: nil)) ?? relation.wholeRange }

@@ -117,6 +117,10 @@ private struct SessionOfDefinition: DefiningSession {
 
   func note(_ action: CommitActionSyntax?, of name: TableName) { session.assumeIsolated { $0.note(action, of: name) } }
 
+  func note(transferredRows count: Int, to table: TableID) {
+    session.assumeIsolated { $0.transaction?.rowsChanged[table, default: RowChanges()].transferred += count }
+  }
+
   func backups() throws(SQLError) -> any BackupPlane {
     try session.assumeIsolated { session in Result { () throws(SQLError) in try session.backups() } }.get()
   }

@@ -89,11 +89,11 @@ extension SQLError {
 }
 
 extension KeyRange {
-  /// The same keys in another relation. They have to be of one relation.
-  package func moved(to relation: TableDescriptor) -> KeyRange {
-    let (old, new) = (lower.prefix(PrimaryKey.storageIDSize), relation.storage.keyPrefix)
+  /// The same keys in another storage. They have to be of one storage.
+  package func moved(to storage: StorageID) -> KeyRange {
+    let (old, new) = (lower.prefix(PrimaryKey.storageIDSize), storage.keyPrefix)
     return KeyRange(
       lower: new + lower.dropFirst(old.count),
-      upper: upper.starts(with: old) ? new + upper.dropFirst(old.count) : relation.wholeRange.upper)
+      upper: upper.starts(with: old) ? new + upper.dropFirst(old.count) : storage.wholeRange.upper)
   }
 }

@@ -55,6 +55,9 @@ extension ByteWriter {
       writeVarint(UInt64(table.rawValue))
       writeVarint(UInt64(expectedVersion))
       writeVarint(UInt64(copy.rawValue))
+    case .transferStorage(let transfers):
+      write(UInt8(161))
+      writeArray(transfers) { $0.write($1) }
     case .inheritIDs(let ids):
       write(UInt8(160))
       writeArray(ids.sorted { $0.key < $1.key }) { writer, pair in
@@ -226,6 +229,7 @@ extension ByteReader {
     case 9: return .node(NodeID(try readNarrow()), isLeaving: try readBool())
     case 10:
       return .moveStorage(of: try readTableID(), expectedVersion: try readNarrow(), to: try readTableID())
+    case 161: return .transferStorage(try readArray { reader throws(CodingError) in try reader.readStorageTransfer() })
     case 160:
       let pairs = try readArray { reader throws(CodingError) in (try reader.readTableID(), try reader.readTableID()) }
       return .inheritIDs(Dictionary(pairs) { first, _ in first })

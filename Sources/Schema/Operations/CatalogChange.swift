@@ -22,6 +22,8 @@ package enum CatalogChange: Sendable {
   case moveStorage(of: TableID, expectedVersion: UInt32, to: TableID)
   /// Gives tables and partitions the ids of objects that the same transaction has dropped: each key is an id of now.
   case inheritIDs([TableID: TableID])
+  /// Gives the successor of an attached table or a detached partition its storages.
+  case transferStorage([StorageTransfer])
   /// Makes an index in state `deleteOnly`.
   case createIndex(NewIndex, on: TableID, ifNotExists: Bool)
   case alterTable(TableID, TableAlteration)
@@ -81,7 +83,7 @@ package enum CatalogChange: Sendable {
     case .truncate(let tables), .dropObjects(let tables, _): tables.first
     case .createTable, .dropTables, .createObject, .tablespace, .node, .joinNode, .removeNode, .describe,
       .setAccess, .preferLeader, .splitTablet, .mergeTablets, .balance, .upgrade, .spendToken, .adopt, .openLinked,
-      .note, .inheritIDs:
+      .note, .inheritIDs, .transferStorage:
       nil
     }
   }

@@ -66,10 +66,13 @@ extension TableRead {
 }
 
 extension KeySelection {
-  /// - Parameter scope: ranges that do not meet.
+  /// - Parameter scope: ranges in key order that do not overlap.
   package func isWithin(_ scope: [KeyRange]) -> Bool {
     func isCovered(_ range: KeyRange) -> Bool {
-      scope.contains { !KeyRange.isLess(range.lower, $0.lower) && !KeyRange.isLess($0.upper, range.upper) }
+      let place = scope.count(endingBy: range.lower)
+      return range.isEmpty
+        || place < scope.count && !KeyRange.isLess(range.lower, scope[place].lower)
+          && !KeyRange.isLess(scope[place].upper, range.upper)
     }
     switch self {
     case .points(let keys): return keys.allSatisfy { scope.contains($0) }

@@ -2,23 +2,32 @@ import Expressions
 import Keys
 import Values
 
-// A partition that is dropped, detached or emptied leaves its rows where they are. Its number is never used again, so their keys are
-// *dead*: no search goes there. A `RetiredRelation` keeps them for earlier snapshots, and then the stores erase them.
+// A partition that is dropped, detached or emptied leaves its rows where they are. The table forgets the partition's storage. Where the
+// rows lie in the table's own storage, their keys are *dead*: the number is never used again, and no search goes there. A
+// `RetiredRelation` keeps the rows for earlier snapshots, and then the stores erase those that no other table has taken over.
 
 extension RetiredRelation {
-  /// A table as it was until it lost the rows of some partitions.
-  /// - Parameter lost: the number of one of these.
-  package init(_ table: TableDescriptor, losing lost: Int16, until: HybridTime, partitions: [TableDescriptor]) {
-    self.init(table, until: until, partitions: partitions)
+  /// A table as it was until it lost the rows of some partitions, or got those of a table.
+  /// - Parameter lost: the number of one that it lost, or the negative number of one that it got.
+  package init(_ table: TableDescriptor, losing lost: Int16, until: HybridTime, in catalog: CatalogSnapshot) {
+    self.init(table, until: until, partitions: catalog.partitions(of: table))
+    indexes = table.indexes.compactMap { catalog.tables[$0.relation] }
     // No storage id is drawn that high, and no table loses a number twice.
     key = StorageID(table: 0x7fff_0000 | UInt32(UInt16(bitPattern: lost)), index: table.id.rawValue)
   }
 
   package var isForLostPartitions: Bool { key != relation.storage }
 
-  /// Whether it has the partitions of a table, and that is this relation or has it as an index.
-  fileprivate func hasPartitions(of id: TableID) -> Bool {
-    isForLostPartitions && (relation.id == id || relation.index(relation: id) != nil)
+  /// The number of the partition whose own storage this was.
+  func number(of storage: StorageID) -> Int16? {
+    relation.partitionStorages.number(of: storage)
+      ?? indexes.lazy.compactMap { $0.partitionStorages.number(of: storage) }.first
+  }
+
+  /// Whether it is an earlier state of a table that goes on in this storage, or whose index does.
+  fileprivate func goesOn(in storage: StorageID, by catalog: CatalogSnapshot) -> Bool {
+    isForLostPartitions
+      && (relation.storage == storage || relation.indexes.contains { catalog.tables[$0.relation]?.storage == storage })
   }
 }
 
@@ -47,11 +56,17 @@ extension Expression {
 }
 
 extension TableDescriptor {
+  /// The numbers that a row of this version can have.
+  var liveNumbers: Set<Int16>? {
+    guard let position = partitionPosition, case .generated(let number, _)? = columns[position].defaultValue else {
+      return nil
+    }
+    return number.partitionNumbers
+  }
+
   /// The numbers that were given out, and that neither a row of this version can have nor another user keeps; in order.
   fileprivate func deadNumbers(besides kept: [Int16]) -> [ClosedRange<Int16>] {
-    guard let last = partitioning?.lastNumber, let position = partitionPosition,
-      case .generated(let number, _)? = columns[position].defaultValue, let live = number.partitionNumbers
-    else { return [] }
+    guard let last = partitioning?.lastNumber, let live = liveNumbers else { return [] }
     var (dead, before): ([ClosedRange<Int16>], Int16) = ([], 0)
     for used in live.union(kept).sorted() where used > 0 && used <= last {
       if used - before > 1 { dead.append((before + 1)...(used - 1)) }
@@ -61,11 +76,11 @@ extension TableDescriptor {
     return dead
   }
 
-  /// The keys that a table or an index has for the partitions of these numbers.
+  /// The keys that a table or an index has in its own storage for the partitions of these numbers.
   fileprivate func ranges(of numbers: [ClosedRange<Int16>]) -> [KeyRange] {
-    func keys(_ number: Int16) -> KeyRange? { try? keyRange(prefix: [.int2(number)], lower: nil, upper: nil) }
-    return numbers.compactMap { run in
-      guard let first = keys(run.lowerBound), let last = keys(run.upperBound) else { return nil }
+    numbers.compactMap { run in
+      guard let first = sharedRange(ofPartition: run.lowerBound), let last = sharedRange(ofPartition: run.upperBound)
+      else { return nil }
       return KeyRange(lower: first.lower, upper: last.upper)
     }
   }
@@ -112,17 +127,25 @@ extension CatalogSnapshot {
     let storage = StorageID(startOf: key)
     return retired.values.contains { old in
       old.isForLostPartitions && old.until > time
-        && (old.relation.storage == storage
-          || old.relation.indexes.contains { tables[$0.relation]?.storage == storage })
+        && (old.goesOn(in: storage, by: self) || old.number(of: storage) != nil)
     }
   }
 
-  /// The latest retired state of a table that has the partition which a tablet was made for.
+  /// The latest retired state of a table that has, in its own storage, the partition which a tablet was made for.
   func lastKeeper(of tablet: TabletDescriptor) -> RetiredRelation? {
     guard let id = tablet.table, let number = Partitioning.number(in: tablet.lower) else { return nil }
+    let storage = StorageID(startOf: tablet.lower)
     return retired.values.filter { old in
-      old.hasPartitions(of: id) && old.partitions.contains { $0.partition?.number == number }
+      let isMeant = old.relation.id == id || old.relation.index(relation: id) != nil
+      return old.isForLostPartitions && isMeant && old.partitions.contains { $0.partition?.number == number }
+        && (old.goesOn(in: storage, by: self) || retired[storage] != nil)
     }.max { $0.until < $1.until }
+  }
+
+  /// The retired relations that had the storage around a key to themselves, or for one partition.
+  func retiredHolders(of key: [UInt8]) -> [RetiredRelation] {
+    let storage = StorageID(startOf: key)
+    return retired.values.filter { $0.key == storage || $0.number(of: storage) != nil }
   }
 
   /// The retired relations that cannot be read without a tablet. The earlier states of a table need all that its later ones do.
@@ -131,6 +154,7 @@ extension CatalogSnapshot {
     let earlier = retired.values.filter {
       $0.isForLostPartitions && $0.relation.id == owner.relation.id && $0.until < owner.until
     }
-    return [owner.key] + earlier.map(\.key).sorted()
+    let others = tablets[tablet].map { retiredHolders(of: $0.lower) } ?? []
+    return [owner.key] + Set((earlier + others).map(\.key)).subtracting([owner.key]).sorted()
   }
 }

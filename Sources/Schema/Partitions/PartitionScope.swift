@@ -70,6 +70,11 @@ extension TableDescriptor {
     index.predicate.flatMap { PartitionScope.taken(from: $0.expression, on: self)?.scope }
   }
 
+  /// Whether an index has entries for the rows of a partition.
+  package func index(_ index: IndexDescriptor, covers number: Int16) -> Bool {
+    scope(of: index)?.numbers.contains(number) ?? true
+  }
+
   package func scope(of check: CheckConstraint) -> PartitionScope? {
     PartitionScope.taken(from: check.expression, on: self)?.scope
   }
@@ -91,11 +96,14 @@ extension TableDescriptor {
 
   /// One range with all rows of a scope; the whole table for none.
   package func range(of scope: PartitionScope?) -> KeyRange {
-    guard let first = scope?.numbers.min(), let last = scope?.numbers.max(),
-      let lower = try? keyRange(prefix: [.int2(first)], lower: nil, upper: nil).lower,
-      let upper = try? keyRange(prefix: [.int2(last)], lower: nil, upper: nil).upper
-    else { return wholeRange }
-    return KeyRange(lower: lower, upper: upper)
+    guard let numbers = scope?.numbers else { return wholeRange }
+    let live = liveNumbers.map { live in numbers.filter(live.contains) } ?? []
+    let ranges = (live.isEmpty ? numbers : live).compactMap {
+      try? keyRange(prefix: [.int2($0)], lower: nil, upper: nil)
+    }
+    .merged
+    guard let first = ranges.first, let last = ranges.last else { return wholeRange }
+    return KeyRange(lower: first.lower, upper: last.upper)
   }
 
   /// Gives a new partition, which has no rows yet, the indexes and constraints of the partition above it.

@@ -308,8 +308,7 @@ private struct KeptStorages: Sendable {
 
   init(of tablet: TabletID, _ catalog: CatalogSnapshot) {
     bounds = [catalog.tablets[tablet]?.bounds ?? .everything].subtracting(catalog.erasableRanges)
-    let relations = catalog.tables.values + catalog.pending.values.flatMap(\.states).compactMap(\.table)
-    prefixes = Set((relations.map(\.storage) + catalog.retired.keys).map(\.keyPrefix))
+    prefixes = Set(catalog.keptStorages.map(\.keyPrefix))
   }
 
   func contains(_ key: [UInt8]) -> Bool {

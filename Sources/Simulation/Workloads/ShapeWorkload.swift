@@ -6,7 +6,8 @@ import Values
 
 /// W-SHAPE: clients insert different rows and count them up, by SQL, while another one changes where the rows lie: it splits the
 /// table, moves it to another tablespace and back, takes its primary key away, and makes indexes. A second table has partitions,
-/// some in a tablet that they share and one in a tablespace of its own. These are emptied and filled again, or replaced.
+/// some in a tablet that they share and one in a tablespace of its own. These are emptied and filled again, replaced,
+/// or detached and attached again.
 ///
 /// An acknowledged row is in every read that begins after its answer, once, and has been counted up as often as was acknowledged.
 package final class ShapeWorkload: Workload {
@@ -42,7 +43,7 @@ package final class ShapeWorkload: Workload {
       guard !open.isEmpty else { continue }
       let table = open[Int(client.random(below: UInt64(open.count)))]
       if client.number == 0 {
-        await reshape(client)
+        if open.count == Self.names.count { await reshape(client) }
       } else if client.oneIn(4) {
         await readAll(table, client)
       } else {
@@ -118,7 +119,7 @@ package final class ShapeWorkload: Workload {
     ]
     func draw(_ statements: [String]) -> String { statements[Int(client.random(below: UInt64(statements.count)))] }
     switch client.random(below: 5) {
-    case 4: _ = await run(reload(client), client, seconds: 25)
+    case 4: _ = await run(client.oneIn(2) ? reload(client) : reattach(client), client, seconds: 25)
     case 0:
       let end = client.oneIn(2) ? "COMMIT" : "ROLLBACK"
       _ = await run("BEGIN; \(draw(changes)); \(draw(changes)); \(end)", client, seconds: 25)
@@ -140,6 +141,17 @@ package final class ShapeWorkload: Workload {
       BEGIN; ALTER TABLE parted ALTER v SET DEFAULT 0; CREATE TABLE kept AS TABLE \(name);
       INSERT INTO \(name) (k) SELECT generate_series(\(start), \(start + 100)); \(removal);
       INSERT INTO parted TABLE kept; DROP TABLE kept; \(client.oneIn(4) ? "ROLLBACK" : "COMMIT")
+      """
+  }
+
+  /// A transaction in which the rows of a partition are those of a table for a while, and get other column ids there.
+  private func reattach(_ client: SimulatedClient) -> String {
+    let number = 1 + Int(client.random(below: 2))
+    let (name, bounds) = ("parted_\(number)", number == 1 ? "FROM (MINVALUE) TO (2000)" : "FROM (2000) TO (3000)")
+    let change = client.oneIn(2) ? "UPDATE \(name) SET v = v" : "ALTER TABLE \(name) ALTER v TYPE bigint USING v + 0"
+    return """
+      BEGIN; ALTER TABLE parted DETACH PARTITION \(name); \(change);
+      ALTER TABLE parted ATTACH PARTITION \(name) FOR VALUES \(bounds); \(client.oneIn(4) ? "ROLLBACK" : "COMMIT")
       """
   }
 

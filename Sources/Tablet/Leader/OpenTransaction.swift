@@ -92,6 +92,8 @@ final class OpenTransaction {
   /// A statement has written rows of a version of a relation.
   func note(writing relation: TableID, version: UInt32, in storage: StorageID, statement: UInt32) {
     var noted = written[storage] ?? WrittenRelation(relation: relation, oldestVersion: version, since: statement)
+    // The transaction has attached and detached a table, whose index is another relation now.
+    if noted.relation != relation { (noted.relation, noted.oldestVersion) = (relation, version) }
     noted.oldestVersion = min(noted.oldestVersion, version)
     noted.since = min(noted.since, statement)
     written[storage] = noted

@@ -55,7 +55,9 @@ extension MemoryDataPlane.State {
       case .table(let table):
         // Rows that lie elsewhere from now on were written for the new columns.
         if let old = tables[table.id], old.storage == table.storage {
-          rows[table.storage] = rows[table.storage]?.mapValues { table.row(from: $0, of: old) }
+          rows[table.storage] = rows[table.storage]?.filter { table.holds($0.key) }.mapValues {
+            table.row(from: $0, of: old)
+          }
         }
         tables[table.id] = table
       case .tablet(let tablet): tablets[tablet.id] = tablet
@@ -89,5 +91,26 @@ extension TableDescriptor {
   func row(from row: Row, of old: TableDescriptor) -> Row {
     if old.columns.map(\.id) == columns.map(\.id) { return row }
     return columns.map { column in old.position(ofColumn: column.id).map { row[$0] } ?? column.missingValue ?? .null }
+  }
+}
+
+/// The rows of a storage that a transaction has taken from its relation, which another relation may get.
+struct LeftRows {
+  var relation: TableDescriptor
+  var storage: StorageID
+  var rows: [[UInt8]: Row]
+
+  /// As a tablet would unpack them for the relation that has the storage now.
+  func rows(in target: TableDescriptor) -> [[UInt8]: Row] {
+    func columns(of table: TableDescriptor) -> [StoredColumn] {
+      table.partitionStorages.number(of: storage).map(table.storedColumns)
+        ?? table.columns.map { StoredColumn(id: $0.id, missingValue: $0.missingValue) }
+    }
+    let (old, new) = (columns(of: relation), columns(of: target))
+    return rows.mapValues { row in
+      new.map { column in
+        old.firstIndex { $0.id == column.id && $0.id != 0 }.map { row[$0] } ?? column.missingValue ?? .null
+      }
+    }
   }
 }

@@ -57,6 +57,7 @@ final class MemoryTransaction: Transaction, RequestCarrier {
     var marks: [(rows: [StorageID: [[UInt8]: Row]], writes: [StorageID: [[UInt8]: Row?]], plane: Stored)] = []
     /// What was stored before its first change of the catalog: nobody else looks meanwhile.
     var before: Stored?
+    var left: [StorageID: LeftRows] = [:]
     var isOver = false
     var deferred = DeferredKeys()
     var lockTimeoutMilliseconds: UInt64 = 0
@@ -90,15 +91,36 @@ final class MemoryTransaction: Transaction, RequestCarrier {
     plane.note("change")
     guard !state.withLock({ $0.isOver }) else { throw SQLError(.internalError, "the transaction is over") }
     let stored = stored
+    look()
     state.withLock { if $0.before == nil { $0.before = stored } }
     let result = try await plane.change(change, deadline: deadline)
     let catalog = plane.catalog
     state.withLock { state in
+      for old in stored.catalog.tables.values where old.isStored {
+        for storage in old.storages where catalog.tables[old.id]?.holds(storage) != true {
+          let rows = state.rows[old.storage]?.filter { StorageID(startOf: $0.key) == storage }
+          state.left[storage] = LeftRows(relation: old, storage: storage, rows: rows ?? [:])
+        }
+      }
+      // Its writes to a table that it has attached are among the rows of the partition.
+      let current = Set(catalog.tables.values.map(\.storage))
+      state.writes = state.writes.filter { current.contains($0.key) }
+      state.originals = state.originals.filter { current.contains($0.key) }
       for table in catalog.tables.values {
         guard let old = stored.catalog.tables[table.id], old.storage == table.storage else { continue }
         let place = table.storage
-        state.writes[place] = state.writes[place]?.mapValues { $0.map { table.row(from: $0, of: old) } }
-        state.originals[place] = state.originals[place]?.mapValues { $0.map { table.row(from: $0, of: old) } }
+        state.writes[place] = state.writes[place]?.filter { table.holds($0.key) }.mapValues {
+          $0.map { table.row(from: $0, of: old) }
+        }
+        state.originals[place] = state.originals[place]?.filter { table.holds($0.key) }.mapValues {
+          $0.map { table.row(from: $0, of: old) }
+        }
+      }
+      guard case .transferStorage(let transfers) = change.unwrapped else { return }
+      for transfer in transfers {
+        guard let target = catalog.tables[transfer.target], let left = state.left[transfer.storage.id] else { continue }
+        state.writes[target.storage, default: [:]].merge(left.rows(in: target).mapValues { $0 }) { $1 }
+        state.originals[target.storage] = state.originals[target.storage]?.filter { left.rows[$0.key] == nil }
       }
     }
     look()
