@@ -59,6 +59,7 @@ extension IndexMethod {
   ) throws(SQLError)
     -> Key
   {
+    if type.kind.rangeOfParts != nil { try KeyEncoder.requireOrder(of: type) }
     let typeName = TypeCatalog.format(SQLType(type.kind))
     let available = OperatorClass.all.filter { candidate in
       candidate.method == name

@@ -13,8 +13,8 @@ struct ExtremeCallTests {
   @Test("Every function answers or refuses, soon, with a value of its type", arguments: UInt64(1)...2)
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
-    // Only the planner calls these, with a collation, the step of an aggregate or the id of a function.
-    let planned: Set<UInt32> = [9146, 9147, 9148, 9165, 9181]
+    // Only the planner calls these, with a collation, the step of an aggregate, the id of a function or a query.
+    let planned: Set<UInt32> = [9146, 9147, 9148, 9165, 9181, 9191, 9192]
     for function in FunctionCatalog.functions.filter({
       $0.isImplemented && $0.kind == .function && !planned.contains($0.id.rawValue)
     }).sorted(by: {
@@ -85,6 +85,7 @@ extension TypeKind {
     case .anyArray, .anyCompatibleArray: element.array ?? .textArray
     case .anyEnum: .enumeration(1)
     case .anyRange, .anyCompatibleRange: element.range ?? .numRange
+    case .anyMultirange: (element.range ?? .numRange).multirange ?? self
     default: self
     }
   }
@@ -205,6 +206,12 @@ struct ExtremeValues {
         of: subtype, from: random.pick([nil, .init(from, isInclusive: true), .init(from, isInclusive: false)]),
         to: random.pick([nil, .init(to, isInclusive: true), .init(to, isInclusive: false)]))
       return .range(range ?? RangeValue(emptyOf: subtype))
+    case _ where kind.rangeOfParts != nil:
+      var ranges: [RangeValue] = []
+      for _ in 0..<random.pick([0, 1, 3]) {
+        if case .range(let range) = value(kind.rangeOfParts ?? .numRange) { ranges.append(range) }
+      }
+      return (try? Multirange(ranges).datum) ?? .null
     case .record:
       return .record(
         RecordValue([value(.int4), .null], fields: [.init(name: "", type: .int4), .init(name: "a", type: .text)]))

@@ -44,6 +44,9 @@ extension FunctionCatalog.Tables {
           "interval time zone \"\(TextFormat.text(a, as: .interval))\" must not include months or days")
       }
       let seconds = Int(interval.microseconds / DateTime.microsecondsPerSecond)
+      guard abs(seconds) < ZonedTime.secondsEastLimit else {
+        throw SQLError("22009", "time zone displacement out of range")
+      }
       return .bytes(try b.zonedTime().moved(toSecondsEast: seconds).held)
     }
   }

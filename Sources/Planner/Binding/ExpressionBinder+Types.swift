@@ -64,11 +64,15 @@ extension BindingContext {
   /// A type that a value in a query can have.
   package func valueType(_ syntax: TypeNameSyntax) throws(SQLError) -> (type: SQLType, declared: DeclaredType?) {
     var own: TableDescriptor?
+    var isMultirange = false
     let type = try ExpressionBinder.type(syntax) { names in
       own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
-      guard let own else { return extensionType(named: names).map { SQLType($0) } }
-      return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own))
+      if let own { return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own)) }
+      if let provided = extensionType(named: names) { return SQLType(provided) }
+      isMultirange = catalog.tables.values.contains { $0.rangeType?.multirangeName == names.last }
+      return isMultirange ? .text : nil
     }
+    if isMultirange { throw .unsupported("the multirange of a user's range type", at: syntax.location) }
     let isRestricted = if case .fields = type.modifier { true } else { false }
     if isRestricted || TypeKind.further.contains(type.kind.element ?? type.kind) {
       try catalog.requireUpgrade(for: "values of type \(TypeCatalog.format(type))")

@@ -102,7 +102,7 @@ package final class TriggerWorkload: Workload {
       try await core.run(sql, timeout: "15s")
     }
     if case .refused(let error) = reply,
-      ["XX", "22", "27", "42601", "42703", "42804"].contains(where: { error.state.code.hasPrefix($0) })
+      ["XX", "0A", "22", "27", "42601", "42703", "42804", "42883"].contains(where: { error.state.code.hasPrefix($0) })
     {
       note("\(sql) failed with \(error.state.code): \(error.message)")
     }

@@ -250,3 +250,14 @@ daterange|date
 int8range|bigint
 SELECT 6
 
+CREATE TYPE wordrange AS RANGE (subtype = text);
+SELECT '{}'::wordmultirange
+----
+CREATE TYPE
+ERROR: 0A000: the multirange of a user's range type is not supported
+POSITION: 63
+
+CREATE TABLE booked (at tsmultirange, EXCLUDE USING gist (at WITH &&))
+----
+ERROR: 0A000: a key of a multirange type is not supported
+

@@ -103,3 +103,7 @@ drop table shifts;
 ----
 DROP TABLE
 
+SELECT timetz '00:00+15:59' AT TIME ZONE interval '-9223372036854 seconds'
+----
+ERROR: 22009: time zone displacement out of range
+
