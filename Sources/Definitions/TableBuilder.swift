@@ -408,7 +408,11 @@ struct TableBuilder {
   // MARK: - Key and tablets
 
   private mutating func makeKey() throws(SQLError) -> PrimaryKey {
-    let name = DerivedName.of(tableName, [], "pkey")
+    // The key of a renamed table keeps its name.
+    let (schema, tables) = (schema, context.catalog.tables.values)
+    let name = context.freeRelationName(tableName, [], "pkey", schema: schema) { name in
+      tables.contains { $0.isTable && $0.primaryKey.constraintName == name && $0.schema == schema && $0.hasUserKey }
+    }
     guard let key else {
       return Self.rowIDKey(name: hasDeferrableKey ? "\(tableName)_rows" : name, of: &columns, isSpread: isSpread)
     }

@@ -36,3 +36,9 @@ SELECT floor(random() * 3), count(*) FROM generate_series(1, 9) GROUP BY floor(r
 CREATE SEQUENCE numbers
 SELECT count(*) FROM generate_series(1, 3) GROUP BY nextval('numbers')
 SELECT setseed(1.5) -- fails
+-- The key of a renamed table keeps its name.
+CREATE TABLE jobs (id int PRIMARY KEY)
+ALTER TABLE jobs RENAME TO old_jobs
+CREATE TABLE jobs (id int PRIMARY KEY)
+CREATE TABLE IF NOT EXISTS jobs (id int PRIMARY KEY)
+SELECT conrelid::regclass, conname FROM pg_constraint WHERE conrelid IN ('jobs'::regclass, 'old_jobs'::regclass)
