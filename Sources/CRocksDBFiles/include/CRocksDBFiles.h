@@ -4,6 +4,7 @@
 extern "C" {
 #endif
 
+struct rocksdb_iterator_t;
 struct rocksdb_options_t;
 struct rocksdb_readoptions_t;
 
@@ -16,6 +17,12 @@ void apus_rocksdb_readoptions_skip_files_through(struct rocksdb_readoptions_t *o
 /// Has a database with these options treat a full quota and a lack of file descriptors as it treats a full disk, and write no log
 /// file of its own.
 void apus_rocksdb_options_survive_shortages(struct rocksdb_options_t *options);
+
+/// Has compactions give large relations files of their own.
+void apus_rocksdb_options_cut_at_relations(struct rocksdb_options_t *options);
+
+/// Has an iterator show the database as it is now. It stands nowhere afterwards. Returns 0 where that has failed.
+int apus_rocksdb_iter_refresh(struct rocksdb_iterator_t *iterator);
 
 #ifdef __cplusplus
 }

@@ -109,6 +109,9 @@ import CRocksDB
 
     // Shape: one compaction of a small store takes all of it, so tombstones can go. Writes are never slowed down.
     unsafe rocksdb_options_set_level_compaction_dynamic_level_bytes(base, 1)
+    // A flushed file spans nearly all keys, so its compaction rewrites the whole level below it. That level stays small.
+    unsafe rocksdb_options_set_max_bytes_for_level_base(base, 48 << 20)
+    unsafe rocksdb_options_set_target_file_size_base(base, 32 << 20)
     unsafe rocksdb_options_set_disable_auto_compactions(base, options.isFrozen ? 1 : 0)
     unsafe rocksdb_options_set_level0_file_num_compaction_trigger(base, 4)
     unsafe rocksdb_options_set_level0_slowdown_writes_trigger(base, 1_000)
@@ -166,6 +169,7 @@ import CRocksDB
     }
     unsafe apus_rocksdb_options_survive_shortages(native)
     unsafe apus_rocksdb_options_record_times(native)
+    unsafe apus_rocksdb_options_cut_at_relations(native)
     return unsafe native
   }
 }
