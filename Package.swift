@@ -109,7 +109,7 @@ let package = Package(
       swiftSettings: strict),
     .target(
       name: "MVCC",
-      dependencies: ["Coding", "Values", "Batches", "Keys", "Storage", "Expressions", "Schema", deque],
+      dependencies: ["Coding", "Values", "Batches", "Keys", "Storage", "Expressions", "Schema", "CXXHash", deque],
       swiftSettings: strict),
 
     // Floor 6

@@ -22,8 +22,8 @@ struct BackwardScan: ~Copyable {
 
   init(_ reader: RowReader, _ range: KeyRange, at time: HybridTime) throws(MVCCError) {
     // First the intents: a write that is resolved in between is then met twice, never missed.
-    let intents = reader.overlay?.hasIntents == true ? try Place.last(of: .intents, in: range, reader.store) : nil
-    let versions = try Place.last(of: .regular, in: range, reader.store)
+    let intents = reader.overlay?.hasIntents == true ? try Place.lastIntent(in: range, reader.store) : nil
+    let versions = try Place.last(of: RowScan.versions(reader.store, range, at: time, reader.overlay))
     self.reader = reader
     self.time = time
     self.intents = intents
@@ -101,9 +101,17 @@ private final class Place {
 
   private init(_ cursor: consuming Cursor) { self.cursor = cursor }
 
-  static func last(of family: ColumnFamily, in range: KeyRange, _ store: any Store) throws(MVCCError) -> Place {
+  static func lastIntent(in range: KeyRange, _ store: any Store) throws(MVCCError) -> Place {
+    let cursor: Cursor
+    do { cursor = try store.cursor(.intents, lower: range.lower, upper: range.upper, pointPrefix: nil) } catch {
+      throw .storage(error)
+    }
+    return try last(of: cursor)
+  }
+
+  static func last(of cursor: consuming Cursor) throws(MVCCError) -> Place {
+    let place = Place(cursor)
     do throws(StorageError) {
-      let place = Place(try store.cursor(family, lower: range.lower, upper: range.upper, pointPrefix: nil))
       try place.cursor.seekToLast()
       try place.land()
       return place
@@ -132,7 +140,12 @@ private final class Place {
   private func land() throws(StorageError) {
     document = nil
     guard cursor.isValid else { return }
-    guard let version = VersionedKey.split(cursor.key) else { throw .corrupt("a version's key is too short") }
-    (document, time) = (version.document, version.time)
+    (document, time) = try Self.version(under: cursor)
+  }
+
+  private static func version(under cursor: borrowing Cursor) throws(StorageError) -> ([UInt8], HybridTime) {
+    let key = cursor.keySpan
+    guard let time = VersionedKey.time(of: key) else { throw .corrupt("a version's key is too short") }
+    return (Array(copying: key.extracting(droppingLast: VersionedKey.suffixByteCount)), time)
   }
 }

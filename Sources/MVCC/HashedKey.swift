@@ -1,17 +1,26 @@
+import CXXHash
+
 /// A document key in a set or a dictionary that may grow large.
 ///
 /// An array is hashed byte by byte, and again whenever the table grows or an entry leaves it. With 400,000 keys that held an event
 /// loop for half a second. This one is hashed once.
 package struct HashedKey: Hashable, Sendable {
-  private let hash: Int
+  private let hash: UInt64
   package let bytes: [UInt8]
 
+  /// Differs between processes, so that nobody can choose keys that collide.
+  private static let seed = UInt64(truncatingIfNeeded: Hasher().finalize())
+
   package init(_ bytes: [UInt8]) {
-    var hasher = Hasher()
-    bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
-    hash = hasher.finalize()
+    hash = bytes.withUnsafeBytes { XXH3_64bits_withSeed($0.baseAddress, $0.count, Self.seed) }
     self.bytes = bytes
   }
 
   package func hash(into hasher: inout Hasher) { hasher.combine(hash) }
+
+  /// What sets and dictionaries call. It spares them a round of SipHash.
+  package func _rawHashValue(seed: Int) -> Int {
+    let product = (hash ^ UInt64(truncatingIfNeeded: seed)).multipliedFullWidth(by: 0x9e37_79b9_7f4a_7c15)
+    return Int(truncatingIfNeeded: product.high ^ product.low)
+  }
 }

@@ -64,7 +64,7 @@ struct MutationRun {
     case .points(let keys):
       var cursor = try reader.documentCursor()
       if keys.count >= RowSweep.keysMin {
-        do { cursor.sweep = try RowSweep(over: keys, in: reader.store) } catch { throw .storage(error) }
+        do { try cursor.beginSweep(over: keys, in: reader.store) } catch { throw .storage(error) }
       }
       for key in keys {
         guard let row = try storedRow(at: key, by: &cursor), try passes(row, filter) else { continue }

@@ -31,17 +31,12 @@ extension RowReader {
       }
       return ScanEnd(stop: nil, versionCount: count)
     }
-    // One cursor goes to all ranges, unless the transaction's own writes have to be looked for in each.
-    let sharesCursor = ranges.count > 1 && overlay == nil
-    for range in sharesCursor ? [KeyRange(lower: ranges[0].lower, upper: ranges[ranges.count - 1].upper)] : ranges {
+    for range in ranges {
       var scan = try RowScan(store, range, at: time, overlay: overlay, versionsMax: versionsMax - count)
-      for part in 0..<(sharesCursor ? ranges.count : 1) {
-        if sharesCursor { try scan.restrict(to: ranges[part]) }
-        while try scan.next() {
-          try scan.unpack(codec, columns: columns, into: &row)
-          if try !wantsMore(after: row) {
-            return ScanEnd(stop: scan.documentKey, versionCount: count + scan.versionCount)
-          }
+      while try scan.next() {
+        try scan.unpack(codec, columns: columns, into: &row)
+        if try !wantsMore(after: row) {
+          return ScanEnd(stop: scan.documentKey, versionCount: count + scan.versionCount)
         }
       }
       count += scan.versionCount

@@ -53,9 +53,7 @@ package struct RowReader: Sendable {
       if remembered.brings(cursor, to: store.rows, time) {
         try cursor.seek(toVersionOf: documentKey, notAfter: time)
       }
-      let isThere = try version(under: cursor, columns: columns, into: &row)
-      store.giveBack(cursor)
-      return isThere
+      return try version(under: cursor, columns: columns, into: &row)
     } catch {
       throw .storage(error)
     }
@@ -169,11 +167,21 @@ struct DocumentCursor: ~Copyable {
   /// Set where most documents are expected not to be there.
   var free: FreeKeys?
   /// Set where many documents are asked for in ascending order.
-  var sweep: RowSweep?
+  fileprivate var sweep: RowSweep?
 
   init(intents: consuming Cursor?) {
     versions = nil
     self.intents = intents
+  }
+
+  /// Prepares for many documents that are asked for in ascending order.
+  mutating func beginSweep(over keys: [[UInt8]], in store: any Store) throws(StorageError) {
+    let end = KeyRange.successor(ofPrefix: keys[keys.count - 1])
+    // A large statement has spilled the rows before these. One seek tells that for all of them.
+    if intents != nil, try !store.cursor(.intents, lower: keys[0], upper: end, pointPrefix: nil).isValid {
+      intents = nil
+    }
+    sweep = try RowSweep(over: keys, in: store)
   }
 
   /// The next seek is in the contents as of then.

@@ -40,12 +40,17 @@ struct RowScan: ~Copyable {
   private let versionsMax: Int
   /// Nil where the read must not use the store's caches.
   private var dead: DeadRun?
+  /// Set before the first row of a read through committed intents.
+  private var lead: DeletedLead?
   /// Versions looked at, for budgets.
   private(set) var versionCount = 0
 
   init(
     _ store: any Store, _ range: KeyRange, at time: HybridTime, overlay: OverlayView? = nil, versionsMax: Int = .max
   ) throws(MVCCError) {
+    var range = range
+    let lead = overlay?.soleMark.map { DeletedLead(store, from: range.lower, at: time, through: $0) }
+    if let lead, !range.isEmpty { range.lower = KeyRange.isLess(lead.start, range.upper) ? lead.start : range.upper }
     let own = try Self.ownWrites(store, range, overlay)
     let cursor = try Self.versions(store, range, at: time, overlay)
     self.store = store
@@ -55,18 +60,20 @@ struct RowScan: ~Copyable {
     self.cursor = cursor
     if overlay?.allowsCaches ?? true { dead = DeadRun(store, to: range.upper, at: time, isBackward: false) }
     hasOwn = own.here != nil
+    self.lead = hasOwn ? lead : nil
     self.own = own
   }
 
-  private static func versions(_ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?)
+  /// A cursor over the stored versions of a range, or over as many of them as the read needs.
+  static func versions(_ store: any Store, _ range: KeyRange, at time: HybridTime, _ overlay: OverlayView?)
     throws(MVCCError) -> Cursor
   {
-    if overlay?.allowsCaches ?? true,
-      let cached = store.cachedVersions(lower: range.lower, upper: range.upper, at: time)
-    {
-      return cached
-    }
     do {
+      if overlay?.allowsCaches ?? true,
+        let cached = try store.cachedVersions(lower: range.lower, upper: range.upper, at: time)
+      {
+        return cached
+      }
       return try store.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
     } catch {
       throw .storage(error)
@@ -85,6 +92,12 @@ struct RowScan: ~Copyable {
   /// Moves to the next document that is there at the read's time; false at the end. Own writes stand in for what is stored.
   mutating func next() throws(MVCCError) -> Bool {
     if !hasOwn { return try nextStored() }
+    let isRow = try nextMerged()
+    lead.take()?.end(before: isRow ? documentKey : range.upper, count: documentCount)
+    return isRow
+  }
+
+  private mutating func nextMerged() throws(MVCCError) -> Bool {
     ownHere = nil
     while true {
       let stored: Bool
@@ -208,6 +221,7 @@ struct RowScan: ~Copyable {
         guard !value.isEmpty else { throw .corrupt("a version without a tag") }
         return value[0] != VersionTag.tombstone
       }
+      lead = nil
       steps += 1
       if steps <= Self.stepsBeforeSeek {
         try cursor.next()

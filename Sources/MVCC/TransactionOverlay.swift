@@ -54,8 +54,8 @@ package struct TransactionOverlay: Sendable {
     if writes.isEmpty { return }
     sorted = nil
     if entries.isEmpty { bounds = [:] }
+    widenBounds(to: writes)
     for var write in writes {
-      widenBounds(to: write.documentKey)
       let previous = latest.updateValue(firstNumber + entries.count, forKey: HashedKey(write.documentKey))
       // The row that was there for others has moved, whatever comes to its key.
       if let previous, entries[previous - firstNumber].write.hasMoved { write.hasMoved = true }
@@ -65,14 +65,17 @@ package struct TransactionOverlay: Sendable {
     }
   }
 
-  private mutating func widenBounds(to key: [UInt8]) {
-    let relation = Self.relation(of: key)
-    guard let (first, last) = bounds[relation] else {
-      bounds[relation] = (key, key)
-      return
+  private mutating func widenBounds(to writes: [DocumentWrite]) {
+    var next = 0
+    while next < writes.count {
+      let relation = Self.relation(of: writes[next].documentKey)
+      var (first, last) = bounds[relation] ?? (writes[next].documentKey, writes[next].documentKey)
+      while next < writes.count, case let key = writes[next].documentKey, Self.relation(of: key) == relation {
+        if KeyRange.isLess(last, key) { last = key } else if KeyRange.isLess(key, first) { first = key }
+        next += 1
+      }
+      bounds[relation] = (first, last)
     }
-    if KeyRange.isLess(key, first) { bounds[relation]?.first = key }
-    if KeyRange.isLess(last, key) { bounds[relation]?.last = key }
   }
 
   /// The storage id that the key begins with, as a number.
@@ -124,8 +127,10 @@ package struct TransactionOverlay: Sendable {
     (sorted, runs, indexedEnd) = (nil, [], 0)
     for (index, entry) in entries[..<leavingCount].enumerated() {
       memoryEstimate -= entry.write.byteCount + Self.entryBytes
-      guard latest[HashedKey(entry.write.documentKey)] == firstNumber + index else { continue }
-      latest[HashedKey(entry.write.documentKey)] = nil
+      guard let place = latest.index(forKey: HashedKey(entry.write.documentKey)),
+        latest.values[place] == firstNumber + index
+      else { continue }
+      latest.remove(at: place)
       byteCount -= entry.write.byteCount
     }
     leftThrough = entries[leavingCount - 1].statement
@@ -273,6 +278,9 @@ package struct OverlayView: Sendable {
     view.committed = committed
     return view
   }
+
+  /// The mark of the committed transaction whose intents are all that a scan has to see beside the versions.
+  var soleMark: HybridTime? { committed.count == 1 && spilled == nil && sorted.isEmpty ? committed[0].mark : nil }
 
   subscript(documentKey: [UInt8]) -> DocumentWrite? {
     if let number = latest[HashedKey(documentKey)] { return entries[number - firstNumber].write }

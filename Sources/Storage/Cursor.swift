@@ -4,7 +4,7 @@ import Keys
 /// what it holds; while it lives it keeps old files and memtables alive, so let go soon.
 ///
 /// Every move throws `corrupt` where bytes cannot be read back: damage never looks like the end. Use it on one thread.
-package struct Cursor: ~Copyable {
+@safe package struct Cursor: ~Copyable {
   /// One of three classes rather than a protocol: calls stay direct.
   enum Position {
     case rocksDB(RocksDBIterator)
@@ -13,36 +13,32 @@ package struct Cursor: ~Copyable {
   }
   private let position: Position
   /// Whether the cursor stands on a key. False once it has run out of keys on either side.
-  package private(set) var isValid: Bool
+  package private(set) var isValid = false
+  /// Where key and value lie until the next move. A scan looks at them several times for each row.
+  private(set) var keyBuffer = unsafe UnsafeBufferPointer<UInt8>(start: nil, count: 0)
+  private(set) var valueBuffer = unsafe UnsafeBufferPointer<UInt8>(start: nil, count: 0)
 
   init(_ position: Position) {
     self.position = position
-    isValid =
-      switch position {
-      case .rocksDB(let iterator): iterator.isValid
-      case .memory(let iterator): iterator.isValid
-      case .linked(let iterator): iterator.isValid
-      }
+    switch position {
+    case .rocksDB(let iterator): land(iterator, iterator.isValid)
+    case .memory(let iterator): land(iterator, iterator.isValid)
+    case .linked(let iterator): land(iterator, iterator.isValid)
+    }
   }
 
-  /// A cursor that was elsewhere before and stands nowhere yet.
-  init(reusing iterator: RocksDBIterator) {
-    position = .rocksDB(iterator)
-    isValid = false
-  }
-
-  /// What another cursor can go on with.
-  consuming func takeRocksDBIterator() -> RocksDBIterator? {
-    if case .rocksDB(let iterator) = position { iterator } else { nil }
+  @inline(__always) private mutating func land(_ iterator: some StoreIterator, _ isValid: Bool) {
+    self.isValid = isValid
+    if isValid { unsafe (keyBuffer, valueBuffer) = iterator.entry }
   }
 
   /// Moves to the first key at or after `key` within the cursor's range.
   package mutating func seek(to key: [UInt8]) throws(StorageError) {
     isValid = false
     switch position {
-    case .rocksDB(let iterator): isValid = try iterator.seek(to: key)
-    case .memory(let iterator): isValid = try iterator.seek(to: key)
-    case .linked(let iterator): isValid = try iterator.seek(to: key)
+    case .rocksDB(let iterator): land(iterator, try iterator.seek(to: key))
+    case .memory(let iterator): land(iterator, try iterator.seek(to: key))
+    case .linked(let iterator): land(iterator, try iterator.seek(to: key))
     }
   }
 
@@ -68,9 +64,9 @@ package struct Cursor: ~Copyable {
   package mutating func seek(before key: [UInt8]) throws(StorageError) {
     isValid = false
     switch position {
-    case .rocksDB(let iterator): isValid = try iterator.seek(before: key)
-    case .memory(let iterator): isValid = try iterator.seek(before: key)
-    case .linked(let iterator): isValid = try iterator.seek(before: key)
+    case .rocksDB(let iterator): land(iterator, try iterator.seek(before: key))
+    case .memory(let iterator): land(iterator, try iterator.seek(before: key))
+    case .linked(let iterator): land(iterator, try iterator.seek(before: key))
     }
   }
 
@@ -78,9 +74,9 @@ package struct Cursor: ~Copyable {
   package mutating func seekToLast() throws(StorageError) {
     isValid = false
     switch position {
-    case .rocksDB(let iterator): isValid = try iterator.seekToLast()
-    case .memory(let iterator): isValid = try iterator.seekToLast()
-    case .linked(let iterator): isValid = try iterator.seek(before: nil)
+    case .rocksDB(let iterator): land(iterator, try iterator.seekToLast())
+    case .memory(let iterator): land(iterator, try iterator.seekToLast())
+    case .linked(let iterator): land(iterator, try iterator.seek(before: nil))
     }
   }
 
@@ -89,9 +85,9 @@ package struct Cursor: ~Copyable {
     precondition(isValid, "a cursor that has run out has no next key")
     isValid = false
     switch position {
-    case .rocksDB(let iterator): isValid = try iterator.next()
-    case .memory(let iterator): isValid = try iterator.next()
-    case .linked(let iterator): isValid = try iterator.next()
+    case .rocksDB(let iterator): land(iterator, try iterator.next())
+    case .memory(let iterator): land(iterator, try iterator.next())
+    case .linked(let iterator): land(iterator, try iterator.next())
     }
   }
 
@@ -100,9 +96,9 @@ package struct Cursor: ~Copyable {
     precondition(isValid, "a cursor that has run out has no previous key")
     isValid = false
     switch position {
-    case .rocksDB(let iterator): isValid = try iterator.previous()
-    case .memory(let iterator): isValid = try iterator.previous()
-    case .linked(let iterator): isValid = try iterator.previous()
+    case .rocksDB(let iterator): land(iterator, try iterator.previous())
+    case .memory(let iterator): land(iterator, try iterator.previous())
+    case .linked(let iterator): land(iterator, try iterator.previous())
     }
   }
 
@@ -111,11 +107,7 @@ package struct Cursor: ~Copyable {
     @_lifetime(borrow self)
     get {
       precondition(isValid, "no key under the cursor")
-      switch position {
-      case .rocksDB(let iterator): return unsafe _overrideLifetime(iterator.key, borrowing: self)
-      case .memory(let iterator): return unsafe _overrideLifetime(iterator.key, borrowing: self)
-      case .linked(let iterator): return unsafe _overrideLifetime(iterator.key, borrowing: self)
-      }
+      return unsafe _overrideLifetime(Span(_unsafeElements: keyBuffer), borrowing: self)
     }
   }
 
@@ -124,11 +116,7 @@ package struct Cursor: ~Copyable {
     @_lifetime(borrow self)
     get {
       precondition(isValid, "no value under the cursor")
-      switch position {
-      case .rocksDB(let iterator): return unsafe _overrideLifetime(iterator.value, borrowing: self)
-      case .memory(let iterator): return unsafe _overrideLifetime(iterator.value, borrowing: self)
-      case .linked(let iterator): return unsafe _overrideLifetime(iterator.value, borrowing: self)
-      }
+      return unsafe _overrideLifetime(Span(_unsafeElements: valueBuffer), borrowing: self)
     }
   }
 
@@ -138,9 +126,18 @@ package struct Cursor: ~Copyable {
   package var value: [UInt8] { Array(copying: valueSpan) }
 }
 
+protocol StoreIterator: AnyObject {
+  /// The key, without its family's byte, and the value that it stands on. They stay where they are until its next move.
+  var entry: (key: UnsafeBufferPointer<UInt8>, value: UnsafeBufferPointer<UInt8>) { get }
+}
+
 extension [UInt8] {
   /// The bytes of a span, in memory of their own.
-  init(copying span: Span<UInt8>) {
+  package init(copying span: Span<UInt8>) {
     self = unsafe span.withUnsafeBufferPointer { unsafe Array($0) }
+  }
+
+  package mutating func append(span: Span<UInt8>) {
+    unsafe span.withUnsafeBufferPointer { unsafe append(contentsOf: $0) }
   }
 }

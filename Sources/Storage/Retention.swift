@@ -65,14 +65,18 @@ struct RetentionPass {
     if hasCovered && document.isEqual(to: coveredDocument.span) { return false }
     hasCovered = true
     coveredDocument.removeAll(keepingCapacity: true)
-    for index in document.indices { coveredDocument.append(document[index]) }
+    coveredDocument.append(span: document)
     return !(isFull && tag == VersionTag.tombstone)
   }
 }
 
 extension Span<UInt8> {
   /// Whether these bytes sort before the others, as `memcmp` sorts.
-  func isBefore(_ other: Span<UInt8>) -> Bool {
+  func isBefore(_ other: Span<UInt8>) -> Bool { order(to: other) < 0 }
+
+  func isEqual(to other: Span<UInt8>) -> Bool { count == other.count && order(to: other) == 0 }
+
+  private func order(to other: Span<UInt8>) -> Int {
     let order = unsafe withUnsafeBytes { mine in
       unsafe other.withUnsafeBytes { theirs in
         // `memcmp` must not get the null pointer of an empty span, not even for no bytes.
@@ -80,10 +84,6 @@ extension Span<UInt8> {
         return unsafe memcmp(mine, theirs, Swift.min(count, other.count))
       }
     }
-    return order == 0 ? count < other.count : order < 0
-  }
-
-  func isEqual(to other: Span<UInt8>) -> Bool {
-    count == other.count && !isBefore(other) && !other.isBefore(self)
+    return order == 0 ? count - other.count : Int(order)
   }
 }

@@ -100,11 +100,8 @@ package protocol Store: AnyObject, Sendable {
   /// than one for each. As with a `pointPrefix`, the bloom filters spare it the files that have none of a document.
   func documentCursor(_ family: ColumnFamily) throws(StorageError) -> Cursor
 
-  /// Takes back what `documentCursor(.regular)` gave. The next reader gets it again if nothing is written until then, which
-  /// spares making one: a third of what it takes to find a row.
-  func giveBack(_ cursor: consuming Cursor)
-  /// Lets go of a cursor that was given back, and of the files that it keeps alive.
-  func dropSpareCursor()
+  /// Lets go of what ended cursors have left for later ones, and of the files that this keeps alive.
+  func dropSpareCursors()
 
   /// Puts everything written before the call on stable storage, both families atomically. Blocks.
   func flush() throws(StorageError)
@@ -148,8 +145,7 @@ package protocol Store: AnyObject, Sendable {
 }
 
 extension Store {
-  package func giveBack(_ cursor: consuming Cursor) {}
-  package func dropSpareCursor() {}
+  package func dropSpareCursors() {}
   package func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
     try cursor(.regular, lower: lower, upper: upper, pointPrefix: nil)
   }

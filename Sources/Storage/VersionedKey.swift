@@ -18,7 +18,11 @@ package enum VersionedKey {
 
   /// Appends time and write id to a document key that is already in `key`.
   package static func appendSuffix(time: HybridTime, writeID: UInt32, to key: inout [UInt8]) {
-    unsafe withUnsafeBytes(of: ((~time.rawValue).bigEndian, (~writeID).bigEndian)) { unsafe key.append(contentsOf: $0) }
+    unsafe withSuffix(time: time, writeID: writeID) { unsafe key.append(contentsOf: $0) }
+  }
+
+  static func withSuffix(time: HybridTime, writeID: UInt32, _ body: (UnsafeRawBufferPointer) -> Void) {
+    unsafe withUnsafeBytes(of: ((~time.rawValue).bigEndian, (~writeID).bigEndian), body)
   }
 
   /// The parts of a version's key; `nil` if it is too short to be one.

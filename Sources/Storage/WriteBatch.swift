@@ -38,25 +38,33 @@ package struct WriteBatch: Sendable {
   /// - Parameters:
   ///   - row: the packed row; nil for a tombstone.
   ///   - hasMoved: whether the row before it has another key from now on.
+  ///   - lead: a byte before the tag, as an intent has.
   package mutating func putVersion(
     _ family: ColumnFamily, of document: [UInt8], time: HybridTime, writeID: UInt32, row: [UInt8]?,
-    hasMoved: Bool = false
+    hasMoved: Bool = false, lead: UInt8? = nil
   ) {
-    let isMove = row == nil && hasMoved
-    changes.append(
-      Change(
-        family: family, isDeletion: false, start: bytes.count,
-        keyCount: 1 + document.count + VersionedKey.suffixByteCount, valueCount: 1 + (row?.count ?? (isMove ? 1 : 0))))
-    bytes.append(family.rawValue)
-    bytes.append(contentsOf: document)
-    VersionedKey.appendSuffix(time: time, writeID: writeID, to: &bytes)
-    guard let row else {
-      bytes.append(VersionTag.tombstone)
-      if hasMoved { bytes.append(VersionTag.moved) }
-      return
+    let (start, keyCount) = (bytes.count, 1 + document.count + VersionedKey.suffixByteCount)
+    let valueCount = (lead == nil ? 1 : 2) + (row?.count ?? (hasMoved ? 1 : 0))
+    changes.append(Change(family: family, isDeletion: false, start: start, keyCount: keyCount, valueCount: valueCount))
+    // One append: each has a fixed cost that is greater than that of its bytes.
+    bytes.append(contentsOf: repeatElement(0, count: keyCount + valueCount))
+    unsafe bytes.withUnsafeMutableBytes { bytes in
+      func put(_ part: UnsafeRawBufferPointer, at offset: Int) {
+        unsafe UnsafeMutableRawBufferPointer(rebasing: bytes[offset...]).copyMemory(from: part)
+      }
+      let tagOffset = start + keyCount + (lead == nil ? 0 : 1)
+      unsafe bytes[start] = family.rawValue
+      unsafe document.withUnsafeBytes { unsafe put($0, at: start + 1) }
+      unsafe VersionedKey.withSuffix(time: time, writeID: writeID) { unsafe put($0, at: start + 1 + document.count) }
+      if let lead { unsafe bytes[tagOffset - 1] = lead }
+      if let row {
+        unsafe bytes[tagOffset] = hasMoved ? VersionTag.rowAfterMove : VersionTag.row
+        unsafe row.withUnsafeBytes { unsafe put($0, at: tagOffset + 1) }
+      } else {
+        unsafe bytes[tagOffset] = VersionTag.tombstone
+        if hasMoved { unsafe bytes[tagOffset + 1] = VersionTag.moved }
+      }
     }
-    bytes.append(hasMoved ? VersionTag.rowAfterMove : VersionTag.row)
-    bytes.append(contentsOf: row)
   }
 
   /// Makes room for changes that will come.

@@ -11,7 +11,7 @@ extension TabletHost {
     var largest: TabletReplica?
     for id in replicas.keys.sorted() {
       guard let replica = replicas[id], let store = replica.store else { continue }
-      store.dropSpareCursor()
+      store.dropSpareCursors()
       let bytes = store.memtableBytes + replica.unflushedRunBytes
       total += bytes
       let isDisturbed = bytes > 0 && environment.runtime.faults.perturb("flush a tablet early")

@@ -20,7 +20,7 @@ struct DeadRowTests {
   /// - Throws: where the scan looks at more than `versionsMax` versions.
   private func keys(
     in store: any Store, at time: UInt64, within bounds: Range<Int32> = .min ..< .max, isBackward: Bool = false,
-    versionsMax: Int = .max
+    versionsMax: Int = .max, through committed: [SpilledWrites] = []
   ) throws -> [Int32] {
     let range = try table.keyRange(
       prefix: [], lower: KeyBound(.int4(bounds.lowerBound), isInclusive: true),
@@ -31,7 +31,9 @@ struct DeadRowTests {
     read.isBackward = isBackward
     var limits = BatchLimits()
     (limits.rowsMax, limits.versionsMax, limits.versionsInAllMax) = (.max, .max, versionsMax)
-    let reader = RowReader(store: store, codec: RowCodec(table: table), historyCutoff: .zero)
+    let reader = RowReader(
+      store: store, codec: RowCodec(table: table), historyCutoff: .zero,
+      overlay: committed.isEmpty ? nil : OverlayView().over(committed: committed))
     return try ReadExecutor(reader: reader, bounds: [table.wholeRange], context: Make.context)
       .execute(read, at: HybridTime(microseconds: time), limits: limits).rows
       .compactMap { if case .int4(let key) = $0[0] { key } else { nil } }
@@ -55,6 +57,36 @@ struct DeadRowTests {
       #expect(try keys(in: store, at: 1).count == 5_000)
       try write([2_500], areRows: true, to: store, at: 3)
       #expect(try keys(in: store, at: 3, versionsMax: 20) == [0, 2_500, 4_999])
+    }
+  }
+
+  @Test("pay once for those that are committed and not resolved, and miss no row that comes among them")
+  func unresolved() throws {
+    try withStores { store in
+      func spill(_ keys: Range<Int32>, areRows: Bool, mark: UInt64) throws -> SpilledWrites {
+        let intents = try table.writes(of: keys.map { Make.row($0, "x", nil) }).map { write in
+          let document = DocumentWrite(documentKey: write.documentKey, packedRow: areRows ? write.packedRow : nil)
+          return IntentWrite(statement: 1, strength: .update, document: document)
+        }
+        var batch = WriteBatch()
+        batch.put(intents, mark: HybridTime(microseconds: mark))
+        try store.write(batch, frontier: try #require(store.appliedFrontier))
+        return SpilledWrites(mark: HybridTime(microseconds: mark), range: table.wholeRange)
+      }
+      try write(0..<3_000, areRows: true, to: store, at: 1)
+      let deleted = try spill(0..<2_999, areRows: false, mark: 2)
+      try write([-5], areRows: true, to: store, at: 4)
+      // A later row keeps the span from being recorded.
+      #expect(try keys(in: store, at: 3, through: [deleted]) == [2_999])
+      #expect(try keys(in: store, at: 4, through: [deleted]) == [-5, 2_999])
+      try write([-5], areRows: false, to: store, at: 5)
+      #expect(try keys(in: store, at: 5, through: [deleted]) == [2_999])
+      #expect(try keys(in: store, at: 5, versionsMax: 10, through: [deleted]) == [2_999])
+      #expect(try keys(in: store, at: 4, through: [deleted]) == [-5, 2_999])
+      let inserted = try spill(-3 ..< -2, areRows: true, mark: 6)
+      #expect(try keys(in: store, at: 7, through: [deleted, inserted]) == [-3, 2_999])
+      try write([-4], areRows: true, to: store, at: 8)
+      #expect(try keys(in: store, at: 8, through: [deleted]) == [-4, 2_999])
     }
   }
 

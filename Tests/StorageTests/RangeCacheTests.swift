@@ -30,10 +30,11 @@ struct RangeCacheTests {
       let written = time.isMultiple(of: 5) ? UInt64.random(in: 1...time, using: &random) : time
       try bench.store.put(
         [(version("\(first)", written), time.isMultiple(of: 7) ? tombstone : row("\(time)"))], at: time)
-      if let _ = bench.store.cachedVersions(lower: lower, upper: upper, at: HybridTime(rawValue: written - 1)) {
+      if let _ = try bench.store.cachedVersions(lower: lower, upper: upper, at: HybridTime(rawValue: written - 1)) {
         Issue.record("a read before the write at \(written) is served")
       }
-      guard let cached = bench.store.cachedVersions(lower: lower, upper: upper, at: HybridTime(rawValue: time)) else {
+      guard let cached = try bench.store.cachedVersions(lower: lower, upper: upper, at: HybridTime(rawValue: time))
+      else {
         try bench.store.offerToCache(lower: lower, upper: upper)
         continue
       }

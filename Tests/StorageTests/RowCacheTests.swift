@@ -173,7 +173,7 @@ struct RowCacheTests {
       permits += 1
       part.keep(NewestVersion(time: HybridTime(rawValue: 1), writeID: 0, value: [1]), by: permit)
     }
-    #expect((2_000..<3_000).contains(permits))
+    #expect((5_000..<9_000).contains(permits))
     #expect(cache.counters.bytes <= 1 << 19)
   }
 

@@ -98,16 +98,14 @@ struct StoreTests {
     expectEnd(cursor)
   }
 
-  @Test("A cursor that was given back shows the next reader nothing old", arguments: EngineKind.allCases)
+  @Test("A cursor that has ended shows the next reader nothing old", arguments: EngineKind.allCases)
   func givenBack(kind: EngineKind) throws {
     let bench = try Bench(kind)
     /// The newest version of a document, by a cursor that the next call may get.
     func newest(_ name: String) throws -> [UInt8]? {
       var cursor = try bench.store.documentCursor(.regular)
       try cursor.seek(toVersionOf: document(name), notAfter: .max)
-      let value = cursor.isValid ? cursor.value : nil
-      bench.store.giveBack(cursor)
-      return value
+      return cursor.isValid ? cursor.value : nil
     }
     try bench.store.put([(version("a", 1), row("1")), (version("b", 1), row("1"))], at: 1)
     #expect(try newest("a") == row("1"))
@@ -116,11 +114,11 @@ struct StoreTests {
     // One that began before a write and comes back after it.
     let early = try bench.store.documentCursor(.regular)
     try bench.store.put([(version("a", 2), row("2")), (version("c", 2), row("2"))], at: 2)
-    bench.store.giveBack(early)
+    _ = consume early
     #expect(try newest("c") == row("2"))
     #expect(try newest("a") == row("2"))
     #expect(try newest("b") == row("1"))
-    bench.store.dropSpareCursor()
+    bench.store.dropSpareCursors()
     #expect(try newest("a") == row("2"))
   }
 

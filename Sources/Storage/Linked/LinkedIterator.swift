@@ -1,5 +1,5 @@
 /// A cursor's position in a store's own versions and its linked rows together. A key that both have counts once.
-final class LinkedIterator {
+final class LinkedIterator: StoreIterator {
   private var own: Cursor
   private let rows: LinkedRows
   /// Whether the position is that of `own`. The other one stands at or beyond it, in the direction of the last move.
@@ -14,23 +14,11 @@ final class LinkedIterator {
 
   var isValid: Bool { own.isValid || rows.isValid }
 
-  // As in `MemoryIterator`, the spans stay good until the next move.
-
-  var key: Span<UInt8> {
-    @_lifetime(borrow self)
-    get {
-      let bytes = unsafe isOwn ? own.keyBuffer : rows.key.withUnsafeBufferPointer { unsafe $0 }
-      return unsafe _overrideLifetime(Span(_unsafeElements: bytes), borrowing: self)
-    }
+  var entry: (key: UnsafeBufferPointer<UInt8>, value: UnsafeBufferPointer<UInt8>) {
+    unsafe isOwn ? (own.keyBuffer, own.valueBuffer) : (rows.key.withUnsafeBufferPointer { unsafe $0 }, rows.value)
   }
 
-  var value: Span<UInt8> {
-    @_lifetime(borrow self)
-    get {
-      let bytes = unsafe isOwn ? own.valueBuffer : rows.value
-      return unsafe _overrideLifetime(Span(_unsafeElements: bytes), borrowing: self)
-    }
-  }
+  private var key: [UInt8] { isOwn ? own.key : rows.key }
 
   func seek(to key: [UInt8]) throws(StorageError) -> Bool {
     try own.seek(to: key)
@@ -48,14 +36,14 @@ final class LinkedIterator {
   }
 
   func next() throws(StorageError) -> Bool {
-    if !isForward { _ = try seek(to: Array(copying: key)) }
+    if !isForward { _ = try seek(to: key) }
     if isAtRow { try rows.next() }
     if isOwn { try own.next() }
     return choose()
   }
 
   func previous() throws(StorageError) -> Bool {
-    if isForward { return try seek(before: Array(copying: key)) }
+    if isForward { return try seek(before: key) }
     if isAtRow { try rows.seek(before: rows.key) }
     if isOwn { try own.previous() }
     return choose()

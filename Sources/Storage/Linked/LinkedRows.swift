@@ -110,9 +110,6 @@ final class LinkedRows {
 
 /// A span of a cursor cannot outlive the access to a class's property, so the classes here ask these.
 extension Cursor {
-  var keyBuffer: UnsafeBufferPointer<UInt8> { unsafe keySpan.withUnsafeBufferPointer { unsafe $0 } }
-  var valueBuffer: UnsafeBufferPointer<UInt8> { unsafe valueSpan.withUnsafeBufferPointer { unsafe $0 } }
-
   /// Negative where the cursor is before the key, 0 where it is at it.
   func order(to key: [UInt8]) -> Int {
     let (own, other) = (keySpan, key.span)

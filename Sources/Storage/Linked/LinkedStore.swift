@@ -192,8 +192,7 @@ final class LinkedStore: Store {
   }
   func ingest(_ batch: borrowing WriteBatch) throws(StorageError) { try own.ingest(batch) }
   func flush() throws(StorageError) { try own.flush() }
-  func giveBack(_ cursor: consuming Cursor) { own.giveBack(cursor) }
-  func dropSpareCursor() { own.dropSpareCursor() }
+  func dropSpareCursors() { own.dropSpareCursors() }
   func dropFiles(outside range: Keys.KeyRange) throws(StorageError) { try own.dropFiles(outside: range) }
   func setHistoryCutoff(_ time: HybridTime) { own.setHistoryCutoff(time) }
   func setRelations(_ kept: KeptRelations) { own.setRelations(kept) }

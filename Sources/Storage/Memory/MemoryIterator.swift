@@ -1,5 +1,5 @@
-/// A cursor's position in a snapshot of a `MemoryStore`, or of the `RangeCache`.
-final class MemoryIterator {
+/// A cursor's position in a snapshot of a `MemoryStore`, or of a cache.
+final class MemoryIterator: StoreIterator {
   private let store: MemoryStore?
   private let contents: SortedMap
   private let range: KeyRange
@@ -19,19 +19,12 @@ final class MemoryIterator {
     _ = land()
   }
 
-  // The spans below stay good while `chunk` does. It changes only in a move, and `Cursor` hands its spans out as
-  // borrowed from itself, so none of them lives across a move.
-
-  var key: Span<UInt8> {
-    @_lifetime(borrow self)
-    get {
-      unsafe _overrideLifetime(
-        chunk.bytes.span.extracting(chunk.slots[position.offset].key).extracting(1...), borrowing: self)
+  /// It stays good while `chunk` does, which changes only in a move.
+  var entry: (key: UnsafeBufferPointer<UInt8>, value: UnsafeBufferPointer<UInt8>) {
+    let slot = chunk.slots[position.offset]
+    return unsafe chunk.bytes.withUnsafeBufferPointer {
+      unsafe (UnsafeBufferPointer(rebasing: $0[slot.key.dropFirst()]), UnsafeBufferPointer(rebasing: $0[slot.value]))
     }
-  }
-  var value: Span<UInt8> {
-    @_lifetime(borrow self)
-    get { unsafe _overrideLifetime(chunk.bytes.span.extracting(chunk.slots[position.offset].value), borrowing: self) }
   }
 
   func seek(to key: [UInt8]) throws(StorageError) -> Bool {

@@ -18,6 +18,20 @@ extension SortedMap {
       for entry in entries { replace(count..<count, with: entry) }
     }
 
+    /// For reading only: the lengths stay between the entries.
+    init(listed: [UInt8]) {
+      bytes = listed
+      slots.reserveCapacity(listed.count / 48)
+      var start = 4
+      while start < listed.count {
+        let slot = Slot(
+          start: start, keyCount: Int(listed[start - 4]) | Int(listed[start - 3]) << 8,
+          valueCount: Int(listed[start - 2]) | Int(listed[start - 1]) << 8)
+        slots.append(slot)
+        start = slot.value.upperBound + 4
+      }
+    }
+
     var startIndex: Int { 0 }
     var endIndex: Int { slots.count }
 

@@ -16,6 +16,22 @@ struct SortedMap: Sendable {
   private(set) var chunks: [Chunk] = []
   private(set) var count = 0
 
+  init() {}
+
+  /// - Parameter listed: what `list` has made of entries in ascending order. A single byte may follow it.
+  init(listed: [UInt8]) {
+    let chunk = Chunk(listed: listed)
+    (chunks, count) = (chunk.isEmpty ? [] : [chunk], chunk.count)
+  }
+
+  /// Appends the lengths of stored key and value, 2 bytes each, and then both.
+  static func list(_ family: ColumnFamily, _ key: Span<UInt8>, _ value: Span<UInt8>, in listed: inout [UInt8]) {
+    let head = (UInt16(key.count + 1).littleEndian, UInt16(value.count).littleEndian, family.rawValue)
+    unsafe withUnsafeBytes(of: head) { unsafe listed.append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[..<5])) }
+    listed.append(span: key)
+    listed.append(span: value)
+  }
+
   var start: Position { Position(chunk: 0, offset: 0) }
   var end: Position { Position(chunk: chunks.count, offset: 0) }
 

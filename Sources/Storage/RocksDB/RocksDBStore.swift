@@ -13,15 +13,9 @@ final class RocksDBStore: PlainStore {
     var database: RocksDBHandle?
     var applied: Frontier?
     var flushed: Frontier?
-    var writeCount: UInt64 = 0
-    /// A cursor for the next reader of documents, begun after the last write.
-    var spare: RocksDBIterator?
-
-    mutating func takeSpare(for family: ColumnFamily) -> RocksDBIterator? {
-      family == .regular ? spare.take() : nil
-    }
   }
   private let state: Mutex<State>
+  private let spares = SpareIterators()
   private let retention: SharedRetention
   /// Held across a write, so that frontier and data cannot be paired wrongly.
   private let writer = Mutex(())
@@ -84,11 +78,6 @@ final class RocksDBStore: PlainStore {
     try writer.withLock { _ throws(StorageError) in
       frontier.requireNotBefore(appliedFrontier)
       try StorageError.check { unsafe rocksdb_write(database.pointer, database.writeOptions, native, $0) }
-      // Before the row cache hears of it: from then on it takes what it is brought for the newest (I-CACHE).
-      _ = state.withLock { state in
-        state.writeCount += 1
-        return state.spare.take()
-      }
       rows.wrote(batch)
       state.withLock { $0.applied = frontier }
     }
@@ -105,11 +94,6 @@ final class RocksDBStore: PlainStore {
     try StoreDirectory("\(database.directory)/CURRENT").requireRoom(
       bytes: UInt64(batch.byteCount) + RocksDBEngine.Settings().freeBytesMin)
     try ingester.withLock { _ throws(StorageError) in try database.ingest(batch) }
-    // As after a write (I-CACHE).
-    _ = state.withLock { state in
-      state.writeCount += 1
-      return state.spare.take()
-    }
   }
 
   var appliedFrontier: Frontier? { state.withLock(\.applied) }
@@ -119,37 +103,26 @@ final class RocksDBStore: PlainStore {
     _ family: ColumnFamily, lower: [UInt8], upper: [UInt8]?, pointPrefix: [UInt8]?
   ) throws(StorageError) -> Cursor {
     let range = KeyRange(family, lower: lower, upper: upper, pointPrefix: pointPrefix)
-    return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), range: range)))
+    return Cursor(
+      .rocksDB(try RocksDBIterator(openDatabase(), range.isPoint ? .point : .range, range: range, spares: spares)))
   }
 
   func cursor(versionsAfter time: HybridTime, lower: [UInt8], upper: [UInt8]) throws(StorageError) -> Cursor {
     let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
-    return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), range: range, skipsThrough: time.rawValue)))
+    return Cursor(
+      .rocksDB(try RocksDBIterator(openDatabase(), .later(than: time.rawValue), range: range, spares: spares)))
   }
 
   func documentCursor(_ family: ColumnFamily) throws(StorageError) -> Cursor {
-    // The count first: what is written between the two makes the cursor too new for its count, never too old.
-    let (spare, writeCount) = state.withLock { ($0.takeSpare(for: family), $0.writeCount) }
-    if let spare { return Cursor(reusing: spare) }
     let range = KeyRange(family, lower: [], upper: nil, pointPrefix: nil)
-    return Cursor(
-      .rocksDB(try RocksDBIterator(openDatabase(), range: range, seeksDocuments: true, writeCount: writeCount)))
+    return Cursor(.rocksDB(try RocksDBIterator(openDatabase(), .documents, range: range, spares: spares)))
   }
 
-  func giveBack(_ cursor: consuming Cursor) {
-    guard let iterator = cursor.takeRocksDBIterator() else { return }
-    // What is let go of is freed after the lock.
-    _ = state.withLock { state -> RocksDBIterator? in
-      guard state.database != nil, state.writeCount == iterator.writeCount else { return nil }
-      defer { state.spare = iterator }
-      return state.spare
-    }
-  }
-
-  func dropSpareCursor() { _ = state.withLock { $0.spare.take() } }
+  func dropSpareCursors() { spares.drop() }
 
   func flush() throws(StorageError) {
     let database = try openDatabase()
+    defer { spares.drop() }
     // What is written while the flush runs may or may not be in it: only the frontier of its start is certain.
     let covered = appliedFrontier
     let options = unsafe rocksdb_flushoptions_create()!
@@ -231,6 +204,7 @@ final class RocksDBStore: PlainStore {
 
   func dropFiles(outside range: Keys.KeyRange) throws(StorageError) {
     let (database, regular) = (try openDatabase(), ColumnFamily.regular)
+    defer { spares.drop() }
     // The reserved keys stay. No version's key is an end of the range, so it does no harm that RocksDB includes both ends.
     let before = (regular.stored([0, 0, 0, 1]), regular.stored(range.lower))
     for (lower, upper) in [before, (regular.stored(range.upper), [ColumnFamily.intents.rawValue + 1])] {
@@ -269,12 +243,14 @@ final class RocksDBStore: PlainStore {
     } else {
       unsafe rocksdb_compact_range_opt(database.pointer, options, nil, 0, nil, 0)
     }
+    spares.drop()
     if database.isClosed { throw .closed }
     if property("rocksdb.background-errors") > failures { throw .failed("a compaction failed") }
   }
 
   func close() {
-    let (database, _) = state.withLock { state in (state.database.take(), state.spare.take()) }
+    let database = state.withLock { $0.database.take() }
+    spares.drop(forGood: true)
     database?.markClosed()
   }
 

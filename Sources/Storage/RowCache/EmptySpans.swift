@@ -18,6 +18,8 @@ package final class EmptySpans: Sendable {
     var deadCount = 0
     /// The value of `State.useCount` when a scan last used it.
     var used: UInt64 = 0
+    /// The committed transaction whose intents were read with the versions, and have no row here (`DeletedLead`).
+    var mark: HybridTime?
 
     var byteCount: Int { lower.count + upper.count + 128 }
     fileprivate var duration: UInt64 { since < time ? time.rawValue - since.rawValue : 0 }
@@ -89,6 +91,15 @@ package final class EmptySpans: Sendable {
         else { return (lower, upper) }
         if isBackward { lower = state.spans[index].lower } else { upper = state.spans[index].upper }
       }
+    }
+  }
+
+  /// The end of the span around a key, if a read at `time` through the marked transaction's intents can use it.
+  func end(around key: [UInt8], at time: HybridTime, through mark: HybridTime) -> [UInt8]? {
+    state.withLock { state in
+      guard let index = state.index(around: key.span), state.spans[index].time <= time, state.spans[index].mark == mark
+      else { return nil }
+      return state.spans[index].upper
     }
   }
 
@@ -208,7 +219,7 @@ extension EmptySpans.State {
       let (a, b) = (spans[index], spans[index + 1])
       let joined = EmptySpan(
         lower: a.lower, upper: b.upper, since: min(a.since, b.since), time: max(a.time, b.time),
-        deadCount: a.deadCount + b.deadCount, used: max(a.used, b.used))
+        deadCount: a.deadCount + b.deadCount, used: max(a.used, b.used), mark: a.mark == b.mark ? a.mark : nil)
       if joined.duration <= max(a.duration, b.duration, newestTime.rawValue - joined.time.rawValue) {
         replace(index..<index + 2, with: [joined])
       } else {

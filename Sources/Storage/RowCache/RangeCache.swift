@@ -111,8 +111,10 @@ final class RangeCache: Sendable {
 }
 
 extension Store {
-  /// A cursor over the newest version of each document in a range, if the cache has them and a read at `time` sees them all.
-  package func cachedVersions(lower: [UInt8], upper: [UInt8], at time: HybridTime) -> Cursor? {
+  /// A cursor over the newest version of each document in a range, if a cache has them and a read at `time` sees them all.
+  /// Tombstones may be left out.
+  package func cachedVersions(lower: [UInt8], upper: [UInt8], at time: HybridTime) throws(StorageError) -> Cursor? {
+    if let cursor = try cachedPrefix(lower: lower, upper: upper, at: time) { return cursor }
     let range = KeyRange(.regular, lower: lower, upper: upper, pointPrefix: nil)
     guard let versions = rows.cache.ranges.versions(in: range, of: rows.number, at: time) else { return nil }
     return Cursor(.memory(MemoryIterator(store: nil, contents: versions, range: range)))

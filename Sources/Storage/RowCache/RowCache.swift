@@ -1,4 +1,3 @@
-import CXXHash
 import Keys
 import Synchronization
 
@@ -14,11 +13,6 @@ package struct NewestVersion: Hashable, Sendable {
     self.writeID = writeID
     self.value = value
   }
-
-  /// Write ids tell versions of one time apart.
-  fileprivate func isOlder(than time: HybridTime, _ writeID: UInt32) -> Bool {
-    (self.time, self.writeID) < (time, writeID)
-  }
 }
 
 /// The newest versions of documents that were asked for lately, of all stores of a node: a read that finds its document
@@ -29,45 +23,21 @@ package struct NewestVersion: Hashable, Sendable {
 /// who wants to keep what it finds in a store asks here first, for a `Permit`, and only then begins the cursor that it looks
 /// with: the permit is void once anybody has written to the documents of the same stripe meanwhile.
 ///
-/// It holds what was used since about `bytesMax` / 2 of other entries came: a full young half becomes the old one, and what
-/// is used in the old one goes back to the young. A document is kept when it is missed for the second time, so that a pass
-/// over a large table pushes nothing out. Until the cache is first full, an *eager* reader's first miss is enough.
+/// A document is kept when it is missed for the second time, so that a pass over a large table pushes nothing out. Until the cache
+/// is first full, an *eager* reader's first miss is enough.
 package final class RowCache: Sendable {
-  /// Enough that two threads seldom want the same, and that the old half of one is let go of in little time.
+  /// Enough that two threads seldom want the same.
   private static let stripeCount = 64
-  /// What an entry takes beside its key and value: two array headers and a place in a dictionary.
-  private static let entryOverhead = 160
-
-  fileprivate struct Key: Hashable {
-    /// Of the document, so that a dictionary need not go over all its bytes again.
-    var hash: UInt64
-    /// Of the store.
-    var store: UInt32
-    var document: [UInt8]
-
-    func hash(into hasher: inout Hasher) { hasher.combine(hash) }
-  }
-
-  fileprivate struct State {
-    var young: [Key: NewestVersion] = [:]
-    var old: [Key: NewestVersion] = [:]
-    var youngBytes = 0
-    var oldBytes = 0
-    /// How often documents of this stripe were written to.
-    var writeCount: UInt64 = 0
-    /// Parts of the hashes of documents that were missed, each at the place that another part of it tells.
-    var missed = [UInt16](repeating: 0, count: 4096)
-    var hits: UInt64 = 0
-    var misses: UInt64 = 0
-  }
 
   private final class Stripe: Sendable {
-    let state = Mutex(State())
+    let state: Mutex<CacheStripe>
+    init(halfBytes: Int) { state = Mutex(CacheStripe(halfBytes: halfBytes)) }
   }
 
   /// What was asked for, and may be kept if nobody has written meanwhile.
   package struct Permit: Sendable {
-    fileprivate var key: Key
+    fileprivate var key: CacheTable.Key
+    fileprivate var bytes: [UInt8]
     fileprivate var writeCount: UInt64
   }
 
@@ -82,23 +52,23 @@ package final class RowCache: Sendable {
     let cache: RowCache
     let number: UInt32
     package let emptySpans: EmptySpans
+    let prefixes: CachedPrefixes
     /// Batches that were written, and ranges that were offered to the `RangeCache`.
     let writeCount = Atomic<UInt64>(0)
     let offerCount = Atomic<UInt64>(0)
     /// Whether a permit was ever given: before that, writes concern nobody.
     private let isUsed = Atomic(false)
 
-    fileprivate init(_ cache: RowCache, number: UInt32) {
+    fileprivate init(_ cache: RowCache) {
       self.cache = cache
-      self.number = number
+      number = cache.drawOwner()
       emptySpans = EmptySpans(cache.spanBudget)
+      prefixes = CachedPrefixes(in: cache)
     }
 
     /// The newest version of a document, if it is here.
     package func look(up document: [UInt8], isEager: Bool = false) -> Answer {
-      guard cache.halfBytes > 0 else { return .unknown(nil) }
-      let key = Key(hash: Self.hash(of: document.span), store: number, document: document)
-      let answer = cache.look(up: key, isEager: isEager)
+      let answer = cache.look(up: document, of: number, isEager: isEager)
       if case .unknown(.some) = answer, !isUsed.load(ordering: .sequentiallyConsistent) {
         isUsed.store(true, ordering: .sequentiallyConsistent)
       }
@@ -106,27 +76,30 @@ package final class RowCache: Sendable {
     }
 
     /// Keeps what was found in the store after the permit was given.
-    package func keep(_ version: NewestVersion, by permit: Permit) { cache.keep(version, by: permit) }
+    package func keep(_ version: NewestVersion, by permit: Permit) {
+      let bytes = permit.bytes
+      cache.withStripe(of: permit.key) { stripe in
+        if stripe.writeCount == permit.writeCount { stripe.keep(version, at: permit.key, bytes.span) }
+      }
+    }
 
     /// A batch is in the store now.
     func wrote(_ batch: borrowing WriteBatch) {
       writeCount.add(1, ordering: .sequentiallyConsistent)
       cache.ranges.wrote(batch, to: number)
       emptySpans.wrote(batch)
+      prefixes.wrote(batch)
       guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
       let bytes = batch.bytes
       for change in batch.changes where change.family == .regular && !change.isDeletion {
         let keyEnd = change.start + change.keyCount
         let stored = bytes.span.extracting(change.start + 1..<keyEnd)
         guard let time = VersionedKey.time(of: stored), let writeID = VersionedKey.writeID(of: stored) else { continue }
-        let document = stored.extracting(..<(stored.count - VersionedKey.suffixByteCount))
-        let key = Key(hash: Self.hash(of: document), store: number, document: Array(copying: document))
-        cache.wrote(key, at: time, writeID, value: bytes[keyEnd..<keyEnd + change.valueCount])
+        let document = stored.extracting(droppingLast: VersionedKey.suffixByteCount)
+        let key = CacheTable.Key(document, of: number)
+        let value = bytes.span.extracting(keyEnd..<keyEnd + change.valueCount)
+        cache.withStripe(of: key) { $0.wrote(key, document, time, writeID, value) }
       }
-    }
-
-    private static func hash(of document: Span<UInt8>) -> UInt64 {
-      unsafe document.withUnsafeBufferPointer { unsafe XXH3_64bits($0.baseAddress, $0.count) }
     }
   }
 
@@ -135,70 +108,38 @@ package final class RowCache: Sendable {
   private let spanBudget: EmptySpans.Budget
   private let stripes: [Stripe]
   /// Of one half of a stripe.
-  private let halfBytes: Int
-  private let nextPart = Atomic<UInt32>(0)
+  let halfBytes: Int
+  private let lastOwner = Atomic<UInt32>(0)
 
   /// - Parameters:
   ///   - bytesMax: keys, values and what the entries take beside them; at 0 no version is kept.
   ///   - deadRunMin: the shortest run of deleted documents that becomes one of the `EmptySpans`.
   package init(bytesMax: Int, deadRunMin: Int = 16) {
     spanBudget = EmptySpans.Budget(bytesMax: bytesMax / 8, runMin: deadRunMin)
-    stripes = (0..<Self.stripeCount).map { _ in Stripe() }
     ranges = RangeCache(bytesMax: bytesMax / 8)
-    halfBytes = bytesMax / 2 / Self.stripeCount
+    // A table's offsets have 32 bits.
+    let halfBytes = min(bytesMax / 2 / Self.stripeCount, 1 << 30)
+    self.halfBytes = halfBytes
+    stripes = (0..<Self.stripeCount).map { _ in Stripe(halfBytes: halfBytes) }
   }
 
   /// For a store that is being opened.
-  package func part() -> Part { Part(self, number: nextPart.add(1, ordering: .relaxed).newValue) }
+  package func part() -> Part { Part(self) }
 
-  private func stripe(of key: Key) -> Stripe { stripes[Int(truncatingIfNeeded: key.hash % UInt64(Self.stripeCount))] }
+  func drawOwner() -> UInt32 { lastOwner.add(1, ordering: .relaxed).newValue }
 
-  private func look(up key: Key, isEager: Bool) -> Answer {
-    // What makes room is freed after the lock.
-    let (answer, _): (Answer, [Key: NewestVersion]) = stripe(of: key).state.withLock { state in
-      if let version = state.young[key] {
-        state.hits += 1
-        return (.known(version), [:])
-      }
-      if let version = state.old.removeValue(forKey: key) {
-        state.hits += 1
-        state.oldBytes -= Self.byteCount(key, version)
-        return (.known(version), state.add(version, at: key, halfBytes: halfBytes))
-      }
-      state.misses += 1
-      let isWanted =
-        isEager && state.old.isEmpty && state.youngBytes < halfBytes / 4 * 3 || state.isMissedAgain(key.hash)
-      return (.unknown(isWanted ? Permit(key: key, writeCount: state.writeCount) : nil), [:])
-    }
-    return answer
+  @inline(__always) func withStripe<T: Sendable>(of key: CacheTable.Key, _ body: (inout CacheStripe) -> T) -> T {
+    stripes[Int(truncatingIfNeeded: key.hash % UInt64(Self.stripeCount))].state.withLock { body(&$0) }
   }
 
-  private func keep(_ version: NewestVersion, by permit: Permit) {
-    guard Self.byteCount(permit.key, version) <= halfBytes / 4 else { return }
-    _ = stripe(of: permit.key).state.withLock { state in
-      guard state.writeCount == permit.writeCount, state.young[permit.key] == nil, state.old[permit.key] == nil else {
-        return [:]
-      }
-      return state.add(version, at: permit.key, halfBytes: halfBytes)
+  func look(up bytes: [UInt8], of owner: UInt32, isEager: Bool) -> Answer {
+    guard halfBytes > 0 else { return .unknown(nil) }
+    let key = CacheTable.Key(bytes.span, of: owner)
+    return withStripe(of: key) { stripe in
+      if let version = stripe.look(up: key, bytes.span) { return .known(version) }
+      guard stripe.wants(key, isEager: isEager) else { return .unknown(nil) }
+      return .unknown(Permit(key: key, bytes: bytes, writeCount: stripe.writeCount))
     }
-  }
-
-  private func wrote(_ key: Key, at time: HybridTime, _ writeID: UInt32, value: ArraySlice<UInt8>) {
-    stripe(of: key).state.withLock { state in
-      state.writeCount += 1
-      // An older version than the newest is written where an index is filled.
-      if let known = state.young[key], known.isOlder(than: time, writeID) {
-        state.youngBytes += value.count - known.value.count
-        state.young[key] = NewestVersion(time: time, writeID: writeID, value: Array(value))
-      } else if let known = state.old[key], known.isOlder(than: time, writeID) {
-        state.oldBytes += value.count - known.value.count
-        state.old[key] = NewestVersion(time: time, writeID: writeID, value: Array(value))
-      }
-    }
-  }
-
-  fileprivate static func byteCount(_ key: Key, _ version: NewestVersion) -> Int {
-    key.document.count + version.value.count + entryOverhead
   }
 
   package struct Counters: Sendable {
@@ -215,33 +156,9 @@ package final class RowCache: Sendable {
       stripe.state.withLock { state in
         counters.hits += state.hits
         counters.misses += state.misses
-        counters.bytes += state.youngBytes + state.oldBytes
+        counters.bytes += state.byteCount
       }
     }
     return counters
-  }
-}
-
-extension RowCache.State {
-  /// - Returns: what has to make room.
-  fileprivate mutating func add(
-    _ version: NewestVersion, at key: RowCache.Key, halfBytes: Int
-  ) -> [RowCache.Key: NewestVersion] {
-    young[key] = version
-    youngBytes += RowCache.byteCount(key, version)
-    guard youngBytes > halfBytes else { return [:] }
-    let dropped = old
-    (old, oldBytes) = (young, youngBytes)
-    (young, youngBytes) = ([:], 0)
-    return dropped
-  }
-
-  /// Whether a document was missed before, as far as is remembered.
-  fileprivate mutating func isMissedAgain(_ hash: UInt64) -> Bool {
-    let place = Int(truncatingIfNeeded: hash >> 16) % missed.count
-    let mark = UInt16(truncatingIfNeeded: hash >> 32) | 1
-    if missed[place] == mark { return true }
-    missed[place] = mark
-    return false
   }
 }
