@@ -84,7 +84,9 @@ final class LockingCursor: RowCursor {
   }
 
   func next() async throws(SQLError) -> [Row]? {
+    var isFirst = true
     while wanted > 0 {
+      if !exchange(&isFirst, with: false) { try await Pace.breathe() }
       let count = min(min(wanted, Self.batchCount) + spareCount, Self.batchCount)
       if waiting.isEmpty {
         guard let keys = try await candidates(count) else { break }

@@ -72,8 +72,10 @@ package final class WritePlan: Sendable {
     guard plan.slots.isEmpty, plan.changes.isEmpty, plan.secondRowRefusal == nil, !plan.runsRoutines else { return nil }
     switch plan.body {
     case .insert(let insert) where isCheap && insert.checks.isEmpty: return WritePlan(insert)
-    case .update(let update) where isCheap && update.joined == nil: return WritePlan(update)
-    case .delete(let delete) where isCheap && delete.joined == nil: return WritePlan(delete)
+    case .update(let update) where isCheap && update.joined == nil && update.subqueries.isEmpty:
+      return WritePlan(update)
+    case .delete(let delete) where isCheap && delete.joined == nil && delete.subqueries.isEmpty:
+      return WritePlan(delete)
     case .select(let query): return locking(query)
     default: return nil
     }

@@ -24,12 +24,12 @@ extension StatementPlan {
         return budget.holds
       }
     case .update(let plan):
-      guard plan.subqueries.isEmpty else { return false }
+      budget.charge(plan.subqueries)
       budget.charge(plan.rows, plan.filter, returning: plan.returning)
       budget.charge(plan.assignments)
       budget.charge(changeOf: plan.table, isDelete: false, in: catalog)
     case .delete(let plan):
-      guard plan.subqueries.isEmpty else { return false }
+      budget.charge(plan.subqueries)
       budget.charge(plan.rows, plan.filter, returning: plan.returning)
       budget.charge(changeOf: plan.table, isDelete: true, in: catalog)
     case .joinedWrite, .explain, .routine, .utility: return false
@@ -38,6 +38,23 @@ extension StatementPlan {
   }
 
   private static let cheapRowsMax = 2_000
+}
+
+extension SelectPlan {
+  /// Whether it locks the first few rows in the order of a table or an index, as the worker of a queue does. The gateway then
+  /// gets few rows at a time.
+  package var locksFewRows: Bool {
+    var limit = limit
+    if case .cast(let written, _, _)? = limit { limit = written }
+    guard locking != nil, offset == nil, !isPlannedLate, sort.isEmpty || isSortedBySource, case .plain = shape,
+      case .constant(let count, _)? = limit, let count = count.integer, count <= 100
+    else { return false }
+    switch source {
+    case .table: return true
+    case .index(let path): return path.isOneRead
+    default: return false
+    }
+  }
 }
 
 extension CostBudget {
@@ -57,9 +74,20 @@ extension CostBudget {
     case .nothing: break
     case .table(_, let keys): charge(keys.expressions)
     case .indexOnly(let path, _): charge(path.keys.expressions)
+    case .index(let path) where plan.locksFewRows: charge(path.keys.expressions)
     case .index, .view, .functions, .values, .subquery, .joined, .setOperation, .common: return exhaust()
     }
     charge(plan.ownExpressions)
+  }
+
+  fileprivate mutating func charge(_ subqueries: [SubqueryPlan]) {
+    for subquery in subqueries {
+      guard !subquery.isCorrelated, !subquery.isPruned, subquery.query.locksFewRows else {
+        return exhaust()
+      }
+      charge(subquery.inputs)
+      charge(subquery.query)
+    }
   }
 
   fileprivate mutating func charge(_ rows: RowChoice, _ filter: Expression?, returning: [Expression]?) {

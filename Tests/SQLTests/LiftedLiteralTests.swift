@@ -74,6 +74,8 @@ import Testing
       "SELECT id FROM t WHERE upper(s) = upper('x' || ?)",
       "SELECT id FROM t WHERE d < date '2020-01-01' + interval ? day ORDER BY 1",
       "SELECT id FROM t WHERE id = (SELECT id FROM t WHERE id = 1) OR id = (SELECT id FROM t WHERE id = ?) ORDER BY 1",
+      "SELECT id FROM t a WHERE id <> ? AND EXISTS (SELECT FROM t b WHERE b.big = a.id AND b.small < ?) ORDER BY 1",
+      "UPDATE t a SET f = f WHERE id = ? AND NOT EXISTS (SELECT FROM t b WHERE b.big = a.id + 1 AND b.s = ?)",
       "SELECT a.id FROM t a JOIN t b ON a.id = b.big AND b.small < ? WHERE a.id > ? ORDER BY 1",
     ]
 
@@ -89,6 +91,37 @@ import Testing
       }
     }
     #expect(node.liftedRuns > 200 && plainNode.liftedRuns == 0, "\(node.liftedRuns)")
+  }
+
+  @Test("Sessions share the plan of a prepared statement only where it means the same")
+  func sharingPrepared() async throws {
+    let node = Node(.whenRepeated)
+    let (first, second) = (try await node.session(1), try await node.session(2))
+    _ = await first.transcript(
+      """
+      CREATE TABLE t (id int PRIMARY KEY, v text); INSERT INTO t VALUES (1, 'a');
+      CREATE SCHEMA s; CREATE TABLE s.t (id int PRIMARY KEY, v text); INSERT INTO s.t VALUES (1, 'other');
+      CREATE ROLE guest; CREATE VIEW own AS SELECT id, pg_backend_pid() AS v FROM t
+      """)
+    func value(_ session: TestSession, of relation: String = "t") async -> Substring {
+      _ = await session.transcript("DEALLOCATE ALL")
+      do {
+        try await session.session.parse(name: "p", sql: "SELECT v FROM \(relation) WHERE id = $1", parameterTypes: [])
+      } catch {
+        return error.message[...]
+      }
+      return await session.transcript("EXECUTE p(1)").split(separator: "\n").prefix(2).last ?? ""
+    }
+    #expect(await [value(first), value(second)] == ["a", "a"])
+    #expect(await [value(first, of: "own"), value(second, of: "own")] == ["1", "2"])
+    _ = await second.transcript("SET search_path = s")
+    #expect(await value(second) == "other")
+    _ = await second.transcript("RESET search_path; SET ROLE guest")
+    #expect(await value(second).contains("permission denied"))
+    _ = await second.transcript("RESET ROLE; CREATE TEMP TABLE t AS SELECT 1 AS id, 'temporary' AS v")
+    #expect(await [value(first), value(second)] == ["a", "temporary"])
+    _ = await first.transcript("BEGIN; ALTER TABLE t RENAME TO u; CREATE TABLE t AS SELECT 1 AS id, 'new' AS v")
+    #expect(await value(first) == "new")
   }
 
   @Test("Sessions share a plan only where it means the same")

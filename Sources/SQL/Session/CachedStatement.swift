@@ -41,6 +41,8 @@ final class CachedStatement {
   /// When that was, in microseconds since 2000, and whether it was by PREPARE.
   var preparedAt: Int64 = 0
   var isOfSQL = false
+  /// Whether it is the whole text of a Parse message.
+  var isOfParse = false
   private var catalogVersion: UInt64 = 0
   /// Whether the types of its parameters are those of an older catalog, or of other settings.
   private var keepsOldTypes = false
@@ -68,7 +70,8 @@ final class CachedStatement {
   /// - Throws: what binding throws; 0A000 if a prepared statement's result changed since the client saw it.
   func plan(
     in context: @autoclosure () -> BindingContext, catalogVersion: UInt64, viewOf: TransactionID?,
-    settingsGeneration: Int, clock: any Clock
+    settingsGeneration: Int, clock: any Clock,
+    by make: (_ given: [SQLType], BindingContext) throws(SQLError) -> StatementPlan
   ) throws(SQLError) -> StatementPlan {
     if let plan, lifted != nil || isCurrent(catalogVersion, viewOf, settingsGeneration) { return plan }
     let start = clock.monotonicNanoseconds()
@@ -84,7 +87,7 @@ final class CachedStatement {
     }
     let made: StatementPlan
     do {
-      made = try Self.bind(statement, given: given, context: context)
+      made = try make(given, context)
     } catch { throw error.located(in: text) }
     if isPrepared, let plan, !plan.yieldsSameColumns(as: made) {
       throw .changedResult
@@ -179,7 +182,7 @@ struct StatementCache {
   private var entries: [String: [CachedStatement]] = [:]
   private let countMax: Int
   /// Longer texts are hardly ever sent twice.
-  private static let textBytesMax = 16 << 10
+  static let textBytesMax = 16 << 10
 
   init(countMax: Int) { self.countMax = countMax }
 

@@ -55,6 +55,7 @@ extension SQLSession {
         ?? ParsedScript.Statement(syntax: .unsupported("", hint: nil), text: "", parameterCount: 0)
       statement = CachedStatement(parsed, text: sql, given: given)
     }
+    statement.isOfParse = true
     try requireNotFailed(statement)
     if !statement.isEmpty {
       try await requireCurrentCatalogInTask(for: statement)

@@ -71,7 +71,9 @@ extension SQLSession {
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
       guard await loop.sleep(nanoseconds: pause) else { throw RunningStatement.Reason.userRequest.error }
       // What it lost against may have been a change of the table.
+      let wasLifted = execution.statement.lifted != nil && runningPortal?.sentText != nil
       execution = try replanned(execution, of: runningPortal)
+      if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
     }
   }
 

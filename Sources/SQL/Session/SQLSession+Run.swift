@@ -89,7 +89,8 @@ extension SQLSession {
     let data = transaction?.data
     return try statement.plan(
       in: bindingContext(), catalogVersion: catalog.version,
-      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock)
+      viewOf: data?.seesOwnCatalog == true ? data?.id : nil, settingsGeneration: planGeneration, clock: clock
+    ) { given, context throws(SQLError) in try sharedPlan(of: statement, given: given, in: context) }
   }
 
   /// An error as the user sees it, with the names of types that the catalog has.
@@ -306,7 +307,9 @@ extension SQLSession {
   /// At the gateway a query begins on the session's loop, and runs again on a query thread if it turns out to be long.
   private func open(_ plan: SelectPlan, of execution: Execution) async throws(SQLError) -> any RowCursor {
     if !runsAlone, let rows = try await rowsAtLeader(execution) { return ListCursor(rows) }
-    if execution.statement.isCheap, plan.isLookup { return try await execution.executor.open(plan) }
+    if execution.statement.isCheap, plan.isLookup || plan.locksFewRows {
+      return try await execution.executor.open(plan)
+    }
     let search = execution.plan.changes.isEmpty ? plan.withSearchValues(execution.executor.evaluation) : nil
     if execution.statement.beginsShort(as: search) {
       if let rows = try await execution.executor.shortRows(of: search ?? plan) { return ListCursor(rows) }

@@ -34,7 +34,7 @@ final class LiftedPlan: Sendable {
     guard let statement = lifter.lift(written), lifter.mask == mask,
       let plan = lifter.literals.isEmpty
         ? plain : try? CachedStatement.bind(statement, given: lifter.types, context: context()),
-      plan.isReusable, plan.slots.isEmpty, plan.changes.isEmpty, let assignments = plan.body.assignments,
+      plan.isShareable, let assignments = plan.body.assignments,
       plan.yieldsSameColumns(as: plain), plan.readsAsWell(as: plain)
     else { return .isWorse }
     return .made(
@@ -66,6 +66,11 @@ final class LiftedPlan: Sendable {
     let context = EvaluationContext(statementTime: now, transactionTime: now, settings: format, parameters: values)
     return conversions.allSatisfy { (try? $0.evaluate(row: [], context)) != nil } ? values : nil
   }
+}
+
+extension StatementPlan {
+  /// Whether it is a plain SELECT, INSERT, UPDATE or DELETE that takes no value from its session when it runs.
+  var isShareable: Bool { isReusable && !hasSessionSlots && changes.isEmpty && body.assignments != nil }
 }
 
 extension StatementPlan.Body {

@@ -1,4 +1,5 @@
 import Plan
+import Planner
 import Schema
 import SessionState
 import Syntax
@@ -106,6 +107,23 @@ extension SQLSession {
     return portal
   }
 
+  /// The plan of a statement. One that a client sends with parameters is made once for all sessions of the node, as long as the catalog stays.
+  func sharedPlan(
+    of statement: CachedStatement, given: [SQLType], in context: BindingContext
+  ) throws(SQLError) -> StatementPlan {
+    let written = statement.statement
+    guard statement.isOfParse, written.parameterCount > 0, written.readTime == nil, routines.frames.isEmpty,
+      mayUseLiftedPlans,
+      statement.text.utf8.count <= StatementCache.textBytesMax, case let scope = currentScope(),
+      scope.catalogVersion == context.catalog.version
+    else { return try CachedStatement.bind(written, given: given, context: context) }
+    let key = SharedPlans.Key(scope: scope, shape: Array(statement.text.utf8), types: given)
+    if case .prepared(let plan)? = sharedPlans.entry(of: key) { return plan }
+    let plan = try CachedStatement.bind(written, given: given, context: context)
+    if plan.isShareable, !context.sessionUse.isNoted { sharedPlans.keep(.prepared(plan), as: key) }
+    return plan
+  }
+
   /// Whether names mean what they mean for every other session with these settings.
   var mayUseLiftedPlans: Bool {
     transaction?.phase != .failed && transaction?.data?.seesOwnCatalog != true && readTime == nil
@@ -153,7 +171,7 @@ extension SQLSession {
   ) throws(SQLError) -> LiftedPlan? {
     switch sharedPlans.entry(of: key) {
     case .lifted(let lifted): return lifted
-    case .unlifted, .shape: return nil
+    case .unlifted, .shape, .prepared: return nil
     case nil where limits.lifting == .whenRepeated:
       sharedPlans.keep(.seen, as: key)
       return nil
@@ -191,7 +209,9 @@ extension SQLSession {
     if execution.statement.isPrepared, !plan.yieldsSameColumns(as: execution.plan) {
       throw .changedResult
     }
-    guard plan.slots.isEmpty else { throw SQLError(.serializationFailure, "the statement has another meaning by now") }
+    guard !plan.hasSessionSlots else {
+      throw SQLError(.serializationFailure, "the statement has another meaning by now")
+    }
     return Execution(plan: plan, statement: statement, executor: execution.executor.with(parameters: []))
   }
 }

@@ -1,4 +1,6 @@
+import Plan
 import Synchronization
+import Values
 
 /// What the sessions of a node know of the texts that their clients send.
 final class SharedPlans: Sendable {
@@ -16,6 +18,8 @@ final class SharedPlans: Sendable {
     case seen
     case lifted(LiftedPlan)
     case unlifted
+    /// Of a text with parameters.
+    case prepared(StatementPlan)
   }
 
   struct Key: Hashable {
@@ -23,6 +27,8 @@ final class SharedPlans: Sendable {
     var shape: [UInt8]
     /// Nil for the entry of the shape itself.
     var fixed: [UInt8]?
+    /// Set for a text with parameters, which stands in `shape`: the types that the client has given them.
+    var types: [SQLType]?
   }
 
   private let entries: Mutex<RecentValues<Key, Entry>>
@@ -34,6 +40,7 @@ final class SharedPlans: Sendable {
   func keep(_ entry: Entry, as key: Key) {
     var weight = 200 + key.scope.session.count + key.shape.count + (key.fixed?.count ?? 0)
     if case .lifted(let lifted) = entry { weight += 2_000 + 32 * lifted.statement.text.utf8.count }
+    if case .prepared = entry { weight += 2_000 + 32 * key.shape.count }
     entries.withLock { [weight] in $0.set(entry, of: key, weight: weight) }
   }
 }
