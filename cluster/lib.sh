@@ -85,7 +85,7 @@ data_directory: "$dir/node$number"
 sql_port: $(sql_port_of "$number")
 rpc_port: $(rpc_port_of "$number")
 http_port: $(http_port_of "$number")
-loops: $(loops_per_node)
+loops: ${want_loops:-$(loops_per_node)}
 YAML
   if [ -n "${secure:-}" ]; then
     [ -f "$dir/certs/node$number/node.crt" ] ||
