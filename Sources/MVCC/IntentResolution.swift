@@ -13,7 +13,7 @@ extension WriteBatch {
     var committed: [DocumentWrite] = []
     var walk = try IntentWalk(store, range, of: writes.mark)
     while walk.isValid {
-      if commitTime != nil, writes.counts(walk.statement), committed.last?.documentKey != walk.documentKey {
+      if commitTime != nil, writes.counts(walk.statement), !walk.isAt(committed.last?.documentKey ?? []) {
         committed.append(try walk.write)
       }
       delete(.intents, key: walk.key)
@@ -52,7 +52,7 @@ package struct SpilledPart: Hashable, Sendable {
     var last: [UInt8] = []
     var walk = try IntentWalk(store, writes.range, of: writes.mark)
     while walk.isValid {
-      if walk.documentKey != last {
+      if !walk.isAt(last) {
         if count >= documentsMax || bytes >= bytesMax, let end = KeyRange.successor(ofPrefix: last) {
           self.range.upper = end
           isLast = false

@@ -19,11 +19,9 @@ struct IntentWalk: ~Copyable {
   var key: [UInt8] { cursor.key }
   var byteCount: Int { cursor.keySpan.count + cursor.valueSpan.count }
 
-  var documentKey: [UInt8] {
-    var document = cursor.key
-    document.removeLast(VersionedKey.suffixByteCount)
-    return document
-  }
+  var documentKey: [UInt8] { Array(copying: cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount)) }
+
+  func isAt(_ documentKey: [UInt8]) -> Bool { VersionedKey.isVersion(cursor.keySpan, of: documentKey) }
 
   var write: DocumentWrite {
     get throws(StorageError) {
@@ -61,7 +59,7 @@ struct SpilledScan: ~Copyable {
 
   mutating func next() throws(StorageError) -> DocumentWrite? {
     while walk.isValid {
-      if writes.counts(walk.statement), walk.documentKey != last {
+      if writes.counts(walk.statement), !walk.isAt(last) {
         let write = try walk.write
         last = write.documentKey
         try walk.next()

@@ -25,9 +25,9 @@ extension WriteBatch {
       count: intents.count,
       byteCount: intents.reduce(0) { $0 + $1.document.byteCount + VersionedKey.suffixByteCount + 3 })
     for intent in intents {
-      let key = VersionedKey.encode(
-        document: intent.document.documentKey, time: mark, writeID: intent.statement)
-      put(.intents, key: key, value: [intent.strength.rawValue] + intent.document.storedValue)
+      putVersion(
+        .intents, of: intent.document.documentKey, time: mark, writeID: intent.statement,
+        row: intent.document.packedRow, hasMoved: intent.document.hasMoved, lead: intent.strength.rawValue)
     }
   }
 }
@@ -47,8 +47,7 @@ enum IntentValue {
     case VersionTag.tombstone:
       return DocumentWrite(documentKey: documentKey, packedRow: nil, hasMoved: value.count > 2)
     case VersionTag.row, VersionTag.rowAfterMove:
-      var row: [UInt8] = []
-      value.extracting(2...).withUnsafeBufferPointer { row.append(contentsOf: $0) }
+      let row = Array(copying: value.extracting(2...))
       return DocumentWrite(documentKey: documentKey, packedRow: row, hasMoved: value[1] == VersionTag.rowAfterMove)
     default: throw .corrupt("an intent with tag \(value[1])")
     }
@@ -68,7 +67,7 @@ extension ByteWriter {
 extension ByteReader {
   package mutating func readIntentWrites() throws(CodingError) -> [IntentWrite] {
     try readArray(minimumSize: 4) { reader throws(CodingError) in
-      let statement: UInt32 = try reader.readNarrow()
+      let statement = try reader.readVarint32()
       guard let strength = RowLockStrength(rawValue: try reader.readByte()) else {
         throw .malformed(what: "lock strength of an intent")
       }

@@ -13,8 +13,7 @@ package final class RowCodec: Sendable {
   let ids: [UInt16]
   /// What a row has in each column that it was written without.
   let missingValues: [Datum]
-  /// Whether the ids are 1, 2, …, as they are until a column is replaced.
-  private let isDense: Bool
+  private let header: [UInt8]
   /// Made here, since this is what is kept for as long as the table stays as it is.
   let rules: RowRules
   /// The storages that partitions have of their own, in key order, and the codec for the rows of each.
@@ -39,7 +38,7 @@ package final class RowCodec: Sendable {
     missingValues = columns.map { $0.missingValue ?? .null }
     let order = columns.indices.filter { columns[$0].id != 0 }.sorted { columns[$0].id < columns[$1].id }
     storedOrder = order
-    isDense = order.indices.allSatisfy { Int(columns[order[$0]].id) == $0 + 1 }
+    header = Self.header(version: table.version, ids: order.map { columns[$0].id })
   }
 
   package var columnCount: Int { types.count }
@@ -64,7 +63,7 @@ package final class RowCodec: Sendable {
 
   // MARK: - Packing
 
-  /// Appends the packed row.
+  /// Appends the packed row; after an error a part of it.
   /// - Throws: `internal_error` if the row has not the table's shape; 54000 beyond 1 GiB.
   package func encode(_ row: Row, into bytes: inout [UInt8]) throws(SQLError) {
     guard row.count == types.count else {
@@ -75,54 +74,54 @@ package final class RowCodec: Sendable {
     {
       return try codec(of: own.id).encode(row, into: &bytes)
     }
-    var values = ByteWriter(reservingCapacity: 16 + row.count * 8)
-    var ends: [Int] = []
-    ends.reserveCapacity(row.count)
-    for position in storedOrder {
-      try ValueCodec.append(row[position], type: types[position], to: &values)
-      ends.append(values.count)
-    }
-    guard values.count <= 1 << 30 else { throw SQLError(.programLimitExceeded, "row is too big") }
-
-    let widthCode: UInt8 = values.count <= 0xff ? 0 : values.count <= 0xffff ? 1 : 2
-    let endWidth = 1 << Int(widthCode)
-    bytes.reserveCapacity(bytes.count + 12 + row.count * (endWidth + 1) + values.count)
-    bytes.append(PackedRow.version | (isDense ? 0 : PackedRow.idsListed) | widthCode << PackedRow.endWidthShift)
-    Self.appendVarint(UInt64(table.version), to: &bytes)
-    Self.appendVarint(UInt64(storedOrder.count), to: &bytes)
-    if !isDense {
-      var previous: UInt16 = 0
-      for position in storedOrder {
-        Self.appendVarint(UInt64(ids[position] - previous), to: &bytes)
-        previous = ids[position]
-      }
-    }
-    appendNullBitmap(of: row, to: &bytes)
-    for end in ends {
-      for shift in 0..<endWidth { bytes.append(UInt8(truncatingIfNeeded: end >> (8 * shift))) }
-    }
-    bytes.append(contentsOf: values.bytes)
-  }
-
-  private func appendNullBitmap(of row: Row, to bytes: inout [UInt8]) {
-    var byte: UInt8 = 0
+    // The values are written in their place if their ends take a byte each, and moved otherwise.
+    var writer = ByteWriter()
+    swap(&writer.bytes, &bytes)
+    defer { swap(&writer.bytes, &bytes) }
+    if writer.bytes.capacity == 0 { writer.bytes.reserveCapacity(header.count + 16 + storedOrder.count * 8) }
+    let start = writer.count
+    writer.bytes.append(contentsOf: header)
+    let valuesStart = writer.count
+    let endsStart = valuesStart - storedOrder.count
+    let bitmapStart = endsStart - (storedOrder.count + 7) / 8
+    // Nil while all fit a byte.
+    var longEnds: [Int]?
     for (index, position) in storedOrder.enumerated() {
-      if row[position].isNull { byte |= 1 << UInt8(index % 8) }
-      if index % 8 == 7 {
-        bytes.append(byte)
-        byte = 0
+      if row[position].isNull {
+        writer.bytes[bitmapStart + index / 8] |= 1 << UInt8(index % 8)
+      } else {
+        try ValueCodec.append(row[position], type: types[position], to: &writer)
+      }
+      let end = writer.count - valuesStart
+      if end <= 0xff {
+        writer.bytes[endsStart + index] = UInt8(end)
+      } else {
+        if longEnds == nil { longEnds = writer.bytes[endsStart..<endsStart + index].map { Int($0) } }
+        longEnds?.append(end)
       }
     }
-    if storedOrder.count % 8 != 0 { bytes.append(byte) }
+    guard let longEnds, let last = longEnds.last else { return }
+    guard last <= 1 << 30 else { throw SQLError(.programLimitExceeded, "row is too big") }
+    let widthCode: UInt8 = last <= 0xffff ? 1 : 2
+    var ends: [UInt8] = []
+    ends.reserveCapacity(longEnds.count << Int(widthCode))
+    for end in longEnds {
+      for shift in 0..<(1 << Int(widthCode)) { ends.append(UInt8(truncatingIfNeeded: end >> (8 * shift))) }
+    }
+    writer.bytes[start] |= widthCode << PackedRow.endWidthShift
+    writer.bytes.replaceSubrange(endsStart..<valuesStart, with: ends)
   }
 
-  private static func appendVarint(_ value: UInt64, to bytes: inout [UInt8]) {
-    var rest = value
-    while rest >= 0x80 {
-      bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
-    }
-    bytes.append(UInt8(truncatingIfNeeded: rest))
+  /// What comes before the values of a row without NULLs, with a zero byte for each end.
+  private static func header(version: UInt32, ids: [UInt16]) -> [UInt8] {
+    // The ids are 1, 2, … until a column is replaced.
+    let isDense = ids.indices.allSatisfy { Int(ids[$0]) == $0 + 1 }
+    var writer = ByteWriter()
+    writer.write(PackedRow.version | (isDense ? 0 : PackedRow.idsListed))
+    writer.writeVarint(UInt64(version))
+    writer.writeVarint(UInt64(ids.count))
+    if !isDense { for (id, previous) in zip(ids, [0] + ids) { writer.writeVarint(UInt64(id - previous)) } }
+    return writer.bytes + repeatElement(0, count: (ids.count + 7) / 8 + ids.count)
   }
 
   // MARK: - Unpacking

@@ -52,9 +52,15 @@ extension [UInt8] {
 extension ByteReader {
   /// The caller checks it against what there is.
   @inline(__always) mutating func readEntryCount() throws(CodingError) -> Int {
-    guard position < end, bytes[position] < 0x80 else { return Int(try readNarrow() as UInt32) }
+    guard position < end, bytes[position] < 0x80 else { return Int(try readVarint32()) }
     defer { position += 1 }
     return Int(bytes[position])
+  }
+
+  /// `readNarrow` is generic, and not specialized for this module.
+  mutating func readVarint32() throws(CodingError) -> UInt32 {
+    guard let value = UInt32(exactly: try readVarint()) else { throw .malformed(what: "integer") }
+    return value
   }
 
   @inline(__always) func withBytes<T>(_ range: Range<Int>, _ body: (UnsafeRawBufferPointer) -> T) -> T {

@@ -41,12 +41,13 @@ enum ValueCodec {
 
   /// A `char(n)` loses its trailing blanks if they are many. What is stored in fewer than n bytes has lost some.
   private static func appendPadded(_ text: String, _ type: SQLType, to writer: inout ByteWriter) {
-    let start = writer.bytes.count
-    writer.bytes.append(contentsOf: text.utf8)
-    var end = writer.bytes.count
-    while end > start, writer.bytes[end - 1] == UInt8(ascii: " ") { end -= 1 }
-    let blankCount = writer.bytes.count - end
-    if blankCount >= lostBlanksMin, end - start < wholeByteCount(of: type) { writer.bytes.removeLast(blankCount) }
+    var text = text
+    text.withUTF8 { bytes in
+      var end = bytes.count
+      while end > 0, bytes[end - 1] == UInt8(ascii: " ") { end -= 1 }
+      let losesBlanks = bytes.count - end >= lostBlanksMin && end < wholeByteCount(of: type)
+      writer.bytes.append(contentsOf: losesBlanks ? UnsafeBufferPointer(rebasing: bytes[..<end]) : bytes)
+    }
   }
 
   private static let lostBlanksMin = 8

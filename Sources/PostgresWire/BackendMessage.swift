@@ -101,11 +101,9 @@ extension BackendMessage {
       out.writeInteger(UInt16(clamping: columns.count))
       for column in columns {
         out.writeCString(column.name, encoding)
-        let type = column.type.kind
         out.writeMultipleIntegers(
-          column.tableOID, column.attributeNumber, column.type.oid, TypeCatalog.entry(type).length,
-          TypeCatalog.typmod(column.type),
-          column.format.rawValue)
+          column.tableOID, column.attributeNumber, column.type.oid, TypeCatalog.entry(column.type.kind).length,
+          TypeCatalog.typmod(column.type), column.format.rawValue)
       }
     }
   }
@@ -164,6 +162,17 @@ extension ByteBuffer {
   /// Writes a string and a NUL. A NUL inside the string would end it early for the client and put the stream out of
   /// sync, so it goes out as a space.
   mutating func writeCString(_ string: String, _ encoding: ClientEncoding = .utf8) {
+    if !encoding.converts, !string.hasNUL {
+      var string = string
+      return string.withUTF8 { bytes in
+        writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.count + 1) { room in
+          room.copyMemory(from: UnsafeRawBufferPointer(bytes))
+          room[bytes.count] = 0
+          return bytes.count + 1
+        }
+        return
+      }
+    }
     let start = writerIndex
     let count = encoding.converts ? writeBytes(encoding.bytes(showing: string)) : writeString(string)
     if string.hasNUL {

@@ -33,7 +33,7 @@ struct DataRowWriter {
             of: row[index], as: columns[index].type, columns[index].format, settings: settings)
           writeScratch(into: &out)
         } else {
-          write(row[index], column: columns[index], settings: settings, into: &out)
+          write(row[index], as: columns[index].type, columns[index].format, settings: settings, into: &out)
         }
       }
     } catch {
@@ -50,18 +50,18 @@ struct DataRowWriter {
   /// Appends one value with its length in front.
   @inline(__always)
   private mutating func write(
-    _ datum: Datum, column: ResultColumn, settings: FormatSettings, into out: inout ByteBuffer
+    _ datum: Datum, as type: SQLType, _ format: DataFormat, settings: FormatSettings, into out: inout ByteBuffer
   ) {
-    switch (datum, column.format) {
+    switch (datum, format) {
     case (.null, _): out.writeInteger(-1 as Int32)
     case (.int4(let value), .text): out.writeDecimalValue(Int64(value))
-    case (.int8(let value), .text) where column.type.kind != .money: out.writeDecimalValue(value)
+    case (.int8(let value), .text) where type.kind != .money: out.writeDecimalValue(value)
     case (.int2(let value), .text): out.writeDecimalValue(Int64(value))
-    case (.oid(let value), .text) where !column.type.kind.isObjectName: out.writeDecimalValue(Int64(value))
+    case (.oid(let value), .text) where !type.kind.isObjectName: out.writeDecimalValue(Int64(value))
     case (.int4(let value), .binary): out.writeMultipleIntegers(4 as Int32, value)
     case (.int8(let value), .binary): out.writeMultipleIntegers(8 as Int32, value)
     case (.int2(let value), .binary): out.writeMultipleIntegers(2 as Int32, value)
-    case (.oid(let value), .binary) where column.type.kind.enumeration == nil:
+    case (.oid(let value), .binary) where type.kind.enumeration == nil:
       out.writeMultipleIntegers(4 as Int32, value)
     case (.text(var value), _), (.json(var value), _), (.jsonb(var value), .text):
       value.withUTF8 { out.writeValue(UnsafeRawBufferPointer($0)) }
@@ -70,11 +70,11 @@ struct DataRowWriter {
     case (.bool(let value), .binary): out.writeMultipleIntegers(1 as Int32, value ? 1 as UInt8 : 0)
     case (_, .text):
       scratch.removeAll(keepingCapacity: true)
-      TextFormat.write(datum, as: column.type, settings: settings, into: &scratch)
+      TextFormat.write(datum, as: type, settings: settings, into: &scratch)
       writeScratch(into: &out)
     case (_, .binary):
       scratch.removeAll(keepingCapacity: true)
-      BinaryFormat.write(datum, as: column.type, settings: settings, into: &scratch)
+      BinaryFormat.write(datum, as: type, settings: settings, into: &scratch)
       writeScratch(into: &out)
     }
   }
@@ -100,16 +100,16 @@ extension ByteBuffer {
     let magnitude = value.magnitude
     let isNegative = value < 0
     let digits = magnitude.decimalDigitCount
-    writeInteger(Int32(digits + (isNegative ? 1 : 0)))
-    if isNegative { writeInteger(UInt8(ascii: "-")) }
-    let start = writerIndex
-    // Room for the digits, whatever is in it.
-    writeRepeatingByte(UInt8(ascii: "0"), count: digits)
-    var (rest, index) = (magnitude, start + digits)
-    while rest > 0 {
-      index -= 1
-      setInteger(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10), at: index)
-      rest /= 10
+    let count = digits + (isNegative ? 1 : 0)
+    writeWithUnsafeMutableBytes(minimumWritableBytes: 4 + count) { room in
+      room.storeBytes(of: Int32(count).bigEndian, as: Int32.self)
+      room[4] = UInt8(ascii: "-")
+      var rest = magnitude
+      for index in (4 + count - digits..<4 + count).reversed() {
+        room[index] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
+        rest /= 10
+      }
+      return 4 + count
     }
   }
 }

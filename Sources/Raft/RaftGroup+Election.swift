@@ -42,7 +42,7 @@ extension RaftGroup {
   /// their promises to the old leader, and these outlast its lease. A leader that is alive after all goes on extending
   /// them, so it is not deposed.
   package mutating func disconnected(from replica: ReplicaID) {
-    guard leadership == nil, replica == leader else { return }
+    guard !isLeader, replica == leader else { return }
     timer.leaderIsGone = true
     // One after the other, in an order that all of them know: two at the same time would split the votes. One tick
     // more than the election timeout, since the first tick came less than a tick after the leader's last message.
@@ -66,7 +66,7 @@ extension RaftGroup {
   /// voter.
   package mutating func campaign(now: UInt64, effects: inout [Effect]) {
     self.now = max(self.now, now)
-    guard leadership == nil else { return }
+    guard !isLeader else { return }
     startCampaign(effects: &effects)
   }
 
@@ -135,7 +135,7 @@ extension RaftGroup {
       becomeFollower(of: nil, in: asked, votingFor: isUpToDate ? candidate : nil, effects: &effects)
     }
     let isFree = hardState.vote == nil && leader == nil || hardState.vote == candidate
-    guard isFree, leadership == nil, isUpToDate else {
+    guard isFree, !isLeader, isUpToDate else {
       refuse(request, by: candidate, effects: &effects)
       return
     }
@@ -158,7 +158,7 @@ extension RaftGroup {
       return promise.holds(at: now) && !promise.isReleased(by: Term(asked.raw - 1), round: round, at: now)
     }
     if promise.holds(at: now) { return true }
-    if leadership != nil { return settings.checkQuorum }
+    if isLeader { return settings.checkQuorum }
     return (settings.checkQuorum || settings.preVote) && leader != nil && !timer.leaderIsGone
       && timer.elapsed < settings.electionTicks
   }
@@ -230,7 +230,7 @@ extension RaftGroup {
     of newLeader: ReplicaID?, in newTerm: Term, votingFor candidate: ReplicaID? = nil, effects: inout [Effect]
   ) {
     candidacy = nil
-    let hadLed = leadership != nil
+    let hadLed = isLeader
     if let leadership { endLeadership(leadership, effects: &effects) }
     leadership = nil
     if newTerm > term {

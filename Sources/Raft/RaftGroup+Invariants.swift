@@ -1,7 +1,7 @@
 extension RaftGroup {
   /// Checks what must always be true of one replica. For tests, after every step.
   package func checkInvariants() {
-    precondition(leadership == nil || candidacy == nil, "both leader and candidate")
+    precondition(!isLeader || candidacy == nil, "both leader and candidate")
     precondition(log.base.index <= appliedIndex, "compacted \(log.base) but applied only \(appliedIndex)")
     precondition(appliedIndex <= announcedIndex, "applied \(appliedIndex) above announced \(announcedIndex)")
     precondition(announcedIndex <= commitIndex, "announced \(announcedIndex) above commit \(commitIndex)")

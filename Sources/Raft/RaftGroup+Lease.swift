@@ -114,6 +114,20 @@ extension RaftGroup {
     return holdsLease(until: end, at: now) && appliedIndex >= first
   }
 
+  /// What a leader's requests depend on.
+  package struct Standing: Sendable {
+    package var hasLease: Bool
+    package var grantedHorizon: UInt64
+    package var inheritedHorizon: UInt64
+  }
+
+  /// Nil unless it leads. It changes nothing, but a caller copies the whole group for a call that is not `mutating`.
+  package mutating func standing(now: UInt64) -> Standing? {
+    guard isLeader else { return nil }
+    return Standing(
+      hasLease: leaseIsValid(now: now), grantedHorizon: grantedHorizon, inheritedHorizon: inheritedHorizon)
+  }
+
   /// When a lease that is valid ends, unless a later round renews it.
   package var leaseEnd: UInt64? { leadership?.rounds.leaseEnd }
 
@@ -140,7 +154,7 @@ extension RaftGroup {
 
   /// Sends a round now rather than with the next tick: its answers confirm the horizon.
   package mutating func beginRound(effects: inout [Effect]) {
-    if leadership != nil { startRound(effects: &effects) }
+    if isLeader { startRound(effects: &effects) }
   }
 
   /// Sends a heartbeat to everyone.
@@ -164,7 +178,7 @@ extension RaftGroup {
 
   /// Some member answered a later round or confirmed a higher horizon than before.
   mutating func roundsAnswered(effects: inout [Effect]) {
-    guard leadership != nil else { return }
+    guard isLeader else { return }
     let round = configuration.quorumValue { leadership?.replication(of: $0)?.round ?? 0 } ?? 0
     if leadership?.rounds.answered(through: round, lease: settings.leaderLease) == true {
       answerConfirmedReads(effects: &effects)

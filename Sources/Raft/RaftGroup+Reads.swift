@@ -42,7 +42,7 @@ extension RaftGroup {
   /// Answered by `.readReady` or `.readRefused`, at a leader and at a follower alike.
   package mutating func requestReadIndex(context: UInt64, now: UInt64, effects: inout [Effect]) {
     self.now = max(self.now, now)
-    if leadership != nil {
+    if isLeader {
       serveRead(PendingRead(reader: id, context: context), effects: &effects)
     } else if let leader, reads.forwarded.count < settings.maxPendingReads {
       let request = reads.forward(context: context)

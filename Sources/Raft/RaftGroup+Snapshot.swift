@@ -22,7 +22,7 @@ extension RaftGroup {
   ) {
     guard position.index > appliedIndex else {
       // The leader would offer the same again and again: it has no older entries to ask with.
-      guard leadership == nil else { return }
+      guard !isLeader else { return }
       following.verified = max(following.verified, position.index)
       return acknowledgeIfNews(effects: &effects)
     }
@@ -33,7 +33,7 @@ extension RaftGroup {
       log.cover(through: position.index)
       history.compact(through: position.index)
     } else {
-      precondition(leadership == nil, "the leader of term \(term) lacks the checkpoint's position \(position)")
+      precondition(!isLeader, "the leader of term \(term) lacks the checkpoint's position \(position)")
       precondition(
         position.index > commitIndex || position.index > log.last.index,
         "a checkpoint at \(position) contradicts the committed log")

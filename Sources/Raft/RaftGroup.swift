@@ -70,8 +70,11 @@ package struct RaftGroup: Hashable, Sendable {
 
   package var term: Term { hardState.term }
 
+  /// A comparison with nil would copy the leader's whole state.
+  var isLeader: Bool { if case .some = leadership { true } else { false } }
+
   package var role: Role {
-    if leadership != nil { return .leader }
+    if isLeader { return .leader }
     guard let candidacy else { return .follower }
     return candidacy.isPreVote ? .preCandidate : .candidate
   }
@@ -104,7 +107,7 @@ package struct RaftGroup: Hashable, Sendable {
   package mutating func tick(now: UInt64, effects: inout [Effect]) {
     self.now = max(self.now, now)
     timer.elapsed += 1
-    if leadership != nil {
+    if isLeader {
       tickAsLeader(effects: &effects)
     } else {
       expireReads(effects: &effects)
@@ -150,7 +153,7 @@ package struct RaftGroup: Hashable, Sendable {
       return false
     }
     // Two leaders in one term: impossible, so the sender does not follow the protocol.
-    if theirs == term, leadership != nil || leader != nil && leader != sender { return false }
+    if theirs == term, isLeader || leader != nil && leader != sender { return false }
     if theirs > term || candidacy != nil || leader != sender {
       becomeFollower(of: sender, in: theirs, effects: &effects)
     }
@@ -183,7 +186,7 @@ package struct RaftGroup: Hashable, Sendable {
     }
     log.reported(through: position, durableTerm: durable.term)
     if written != nil { hardStateWritten(effects: &effects) }
-    if leadership != nil {
+    if isLeader {
       ownLogWritten(effects: &effects)
     } else {
       acknowledgeIfNews(effects: &effects)

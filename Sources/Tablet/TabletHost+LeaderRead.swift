@@ -67,23 +67,37 @@ extension TabletHost {
 /// What a query sees of a replica, within one turn of its loop. The first read chooses the time of all.
 private final class ReplicaRows: LeaderRows {
   private final class Relation {
+    let id: TableID
     let known: RetiredRelation
     let held: TabletReplica.HeldRelation
     /// Rows that belong to no partition may be left there.
     var dropped: [KeyRange] = []
+    /// Set once a read by key has shown that no other one can meet an obstacle.
+    var points: PointReader?
 
-    init(_ known: RetiredRelation, _ held: TabletReplica.HeldRelation) {
+    init(_ id: TableID, _ known: RetiredRelation, _ held: TabletReplica.HeldRelation) {
+      self.id = id
       self.known = known
       self.held = held
+    }
+  }
+
+  private final class PointReader {
+    let reader: RowReader
+    let time: HybridTime
+    let bounds: [KeyRange]
+
+    init(_ reader: RowReader, at time: HybridTime, within bounds: [KeyRange]) {
+      (self.reader, self.time, self.bounds) = (reader, time, bounds)
     }
   }
 
   private let replica: TabletReplica
   private let wanted: HybridTime?
   private let listsKeys: Bool
-  /// The latest read.
+  /// One of its reads.
   private(set) var part: ReadRequest
-  private var relations: [(id: TableID, relation: Relation)] = []
+  private var relations: [Relation] = []
   var answer: LeaderAnswer
   /// Why a read was not possible, and the keys that it would have to wait for.
   private(set) var refusal: TabletAnswer<LeaderAnswer>?
@@ -102,9 +116,9 @@ private final class ReplicaRows: LeaderRows {
   }
 
   func read(_ relation: RelationUse, at key: [UInt8], into row: inout Row) throws(SQLError) -> Bool {
-    let (reader, time) = try reader(of: .points([key]), in: relation)
+    let points = try pointReader(for: key, in: relation)
     do throws(MVCCError) {
-      guard try reader.get(key, at: time, columns: relation.columns, into: &row) else { return false }
+      guard try points.reader.get(key, at: points.time, columns: relation.columns, into: &row) else { return false }
     } catch { throw failure(error) }
     answer.rowsRead += 1
     return true
@@ -123,6 +137,17 @@ private final class ReplicaRows: LeaderRows {
         return try take(row)
       }
     } catch { throw failure(error) }
+  }
+
+  private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> PointReader {
+    let relation = try relation(use)
+    if let points = relation.points, points.bounds.contains(key) { return points }
+    let (reader, time) = try reader(of: .points([key]), in: use)
+    var bounds = relation.held.bounds
+    if let cut = replica.cuts.last { bounds = bounds.intersection(KeyRange(lower: [], upper: cut.key)) }
+    let points = PointReader(reader, at: time, within: bounds)
+    if !listsKeys, relation.dropped.isEmpty, replica.ledger.staged.isEmpty { relation.points = points }
+    return points
   }
 
   private func failure(_ error: MVCCError) -> SQLError {
@@ -164,14 +189,14 @@ private final class ReplicaRows: LeaderRows {
   }
 
   private func relation(_ use: RelationUse) throws(SQLError) -> Relation {
-    for entry in relations where entry.id == use.table { return entry.relation }
+    for index in relations.indices where relations[index].id == use.table { return relations[index] }
     let catalog = replica.environment.catalog.current
     guard let known = catalog.readableRelation(use.table, version: use.version), known.until == .max,
       let held = replica.held(known.relation)
     else { throw refuse(.moved) }
-    let relation = Relation(known, held)
+    let relation = Relation(use.table, known, held)
     if use.partitionsKnownFrom != nil { relation.dropped = catalog.rangesOfDroppedPartitions(in: known.relation) }
-    relations.append((use.table, relation))
+    relations.append(relation)
     return relation
   }
 }

@@ -49,6 +49,11 @@ extension TabletHost {
       {
         return finish(slice.run(), of: slice, at: replica)
       }
+      if case .rows(_, let limit?) = request.read.pipeline.output, limit <= Self.inlinePointsMax, request.resume == nil,
+        let batch = shortBatch(request, by: reader, within: held.bounds, at: time)
+      {
+        return finish(.success(batch), of: slice, at: replica)
+      }
       let trimCount = replica.trimCount
       do {
         let result = try await run(slice)

@@ -154,18 +154,18 @@ package final class TabletReplica {
   /// The same for an observer: a replica that rests goes on resting.
   func obstacle<Value>(_ type: Value.Type) -> TabletAnswer<Value>? {
     if isRemoved { return .unknownTablet }
-    guard raft.role == .leader else {
+    guard let standing = raft.standing(now: now) else {
       return refusesWrites && leaderNode == nil ? .noRoom : .notLeader(hint: leaderNode)
     }
     // Where the store had no room for what is committed, the ledger is ahead of it: it would let reads through that miss
     // what was just resolved.
     guard let leader, !leader.isSealed, store != nil, unwritten == nil, !isBehind, !isBeingCut, !awaitsEarlierRuns,
-      raft.leaseIsValid(now: now)
+      standing.hasLease
     else {
       return refusesWrites ? .noRoom : .notReady
     }
     // A predecessor may have served reads up to the inherited horizon: nothing is written at or below it.
-    let inherited = HybridTime(rawValue: raft.inheritedHorizon)
+    let inherited = HybridTime(rawValue: standing.inheritedHorizon)
     if !leader.followsHandOver, inherited >= environment.clock.latest() {
       guard inherited.microseconds < environment.clock.latest().microseconds + environment.clock.maxSkewMicroseconds / 2
       else { return .notReady }

@@ -1,3 +1,24 @@
+extension TextFormat {
+  /// A valid date that is written `YYYY-MM-DD`, as nearly all are. It means the same under every `DateStyle`.
+  static func isoDate(_ text: String) -> Int32? {
+    guard text.utf8.count == 10 else { return nil }
+    var digits = 0
+    for (place, byte) in text.utf8.enumerated() {
+      if place == 4 || place == 7 {
+        guard byte == UInt8(ascii: "-") else { return nil }
+      } else {
+        guard (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) else { return nil }
+        digits = digits * 10 + Int(byte - UInt8(ascii: "0"))
+      }
+    }
+    let (year, month, day) = (digits / 10_000, digits / 100 % 100, digits % 100)
+    guard year > 0, (1...12).contains(month), (1...DateTime.daysInMonth(year: year, month: month)).contains(day) else {
+      return nil
+    }
+    return Int32(DateTime.days(year: year, month: month, day: day))
+  }
+}
+
 /// Reads dates, times and timestamps as PostgreSQL does (manual, appendix B.1): words, numbers and punctuation in
 /// nearly any order. Each token supplies some parts of the value, and no part may come twice.
 struct DateTimeParser {

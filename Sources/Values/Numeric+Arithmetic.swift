@@ -135,6 +135,8 @@ extension Numeric {
         if rule == .halfAwayFromZero, rest.magnitude >= (unit / 2).magnitude { quotient += coefficient.signum() }
         return Numeric(form: .small(quotient, scale: UInt8(scale)))
       }
+      let (longer, overflows) = coefficient.multipliedReportingOverflow(by: powersOfTen[scale - Int(old)])
+      if !overflows { return Numeric(coefficient: longer, scale: scale) }
     }
     guard var digits = decimal else { return self }
     digits.round(scale: max(-Numeric.weightMax * 5, min(scale, Numeric.scaleMax)), rule)
@@ -173,6 +175,11 @@ extension Numeric {
 
   /// The exponent of ten just above the magnitude: 3 for 100…999, 0 for 0.1…0.999, −1 for 0.01…0.0999.
   private var decimalDigitsBeforePoint: Int {
+    if case .small(let coefficient, let scale) = form, coefficient != 0 {
+      var (count, rest) = (0, coefficient.magnitude)
+      while rest > 0 { (count, rest) = (count + 1, rest / 10) }
+      return count - Int(scale)
+    }
     guard let digits = decimal, let first = digits.digits.first else { return 0 }
     return digits.weight * 4 + (first >= 1000 ? 4 : first >= 100 ? 3 : first >= 10 ? 2 : 1)
   }

@@ -101,12 +101,13 @@ extension [UInt8] {
 
   /// Appends a number below `10^width` with leading zeros.
   mutating func appendPadded(_ value: Int, width: Int) {
-    var unit = Int(powersOfTen[width - 1])
-    var rest = value
-    while unit > 0 {
-      append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest / unit))
-      rest %= unit
-      unit /= 10
+    var rest = UInt(truncatingIfNeeded: value)
+    append(contentsOf: repeatElement(0, count: width))
+    withUnsafeMutableBufferPointer { bytes in
+      for index in (bytes.count - width..<bytes.count).reversed() {
+        bytes[index] = UInt8(ascii: "0") + UInt8(truncatingIfNeeded: rest % 10)
+        rest /= 10
+      }
     }
   }
 }

@@ -47,7 +47,9 @@ package enum TextFormat {
         return .bytes(try ByteaText.parse(text))
       }
     case .uuid: return .uuid(try parseUUID(text))
-    case .date: return .date(try DateTimeParser(text, as: .date, settings: settings, now: now).date())
+    case .date:
+      if let date = isoDate(text) { return .date(date) }
+      return .date(try DateTimeParser(text, as: .date, settings: settings, now: now).date())
     case .time: return .time(try DateTimeParser(text, as: .time, settings: settings, now: now).time)
     case .timestamp:
       return .timestamp(try DateTimeParser(text, as: .timestamp, settings: settings, now: now).timestamp())

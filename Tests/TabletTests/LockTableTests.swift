@@ -148,12 +148,12 @@ struct LockTableTests {
     // It waits for the third row, and will look at the fourth by itself.
     #expect(!story.ask(21, [[3], [4]]))
     #expect(story.ask(11, [[4]]))
-    for key in [Self.a, Self.b, [3], [4]] { story.table.giveUp(key, upTo: .update, of: 1) }
+    for key in [Self.a, Self.b, [3], [4]] { story.table.giveUp([(key, .update)], of: 1) }
     story.table.checkInvariants()
     #expect(story.table.strength(of: 1, on: Self.a) == nil)
     #expect(story.table.strength(of: 1, on: Self.b) == .noKeyUpdate)
     #expect(story.table.strength(of: 1, on: [4]) == .update)
-    story.table.giveUp([4], upTo: .noKeyUpdate, of: 1)
+    story.table.giveUp([([4], .noKeyUpdate)], of: 1)
     story.table.adopt(Self.a, .noKeyUpdate, of: 1)
     #expect(!story.ask(40, [Self.a], .share))
     #expect(story.table.blockers(of: 40)?.owners == [1])
@@ -192,7 +192,7 @@ struct LockTableTests {
         guard let strength = table.strength(of: owner, on: key) else { continue }
         let known = elsewhere[key[0]]?[owner]
         elsewhere[key[0], default: [:]][owner] = max(known ?? strength, strength)
-        table.giveUp(key, upTo: strength, of: owner)
+        table.giveUp([(key, strength)], of: owner)
       default:
         let granted = table.release(owner)
         #expect(granted == whole.release(owner), "\(seed), at \(request)")

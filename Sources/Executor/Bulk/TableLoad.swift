@@ -102,7 +102,8 @@ package final class TableLoad: Sendable {
   /// Takes rows that satisfy the table's rules.
   /// - Parameter ordinals: their places in the input.
   package func add(_ rows: [Row], ordinals: some Sequence<Int>) async throws(SQLError) {
-    for (row, ordinal) in zip(rows, ordinals) { try writer.add(row, ordinal: ordinal) }
+    // Other modules call this unspecialized.
+    for (row, ordinal) in zip(rows, Array(ordinals.prefix(rows.count))) { try writer.add(row, ordinal: ordinal) }
     if try await writer.makeRoom() { return }
     hasEnded.store(true, ordering: .releasing)
     try await insert(into: table)

@@ -185,7 +185,7 @@ extension Datum {
     switch self {
     case .text(let text), .json(let text), .jsonb(let text): text.utf8.count > 15 ? text.utf8.count + 32 : 0
     case .bytes(let bytes): bytes.count + 32
-    case .numeric(let value): value.baseDigits.count > 5 ? value.baseDigits.count * 2 + 48 : 0
+    case .numeric(let value): value.smallForm == nil ? value.baseDigits.count * 2 + 48 : 0
     case .array(let array):
       array.elements.reduce(96) { $0 + MemoryLayout<Datum>.stride + $1.heapSizeEstimate }
     case .record(let record): 64 * record.fields.count + record.values.sizeEstimate

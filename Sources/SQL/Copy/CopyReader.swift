@@ -299,10 +299,17 @@ struct CopyReader {
 
   private func csvFields(_ raw: ArraySlice<UInt8>) throws(SQLError) -> [String?] {
     var fields: [String?] = []
+    fields.reserveCapacity(columns.count)
     var field: [UInt8] = []
+    field.reserveCapacity(raw.count)
     var (inQuotes, wasQuoted) = (false, false)
     var index = raw.startIndex
+    let (delimiter, quote, escape) = (options.delimiter, options.quote, options.escape)
     while true {
+      // Bytes that mean nothing are copied together.
+      let start = index
+      while index < raw.endIndex, raw[index] != delimiter, raw[index] != quote, raw[index] != escape { index += 1 }
+      if index > start { field.append(contentsOf: raw[start..<index]) }
       if index >= raw.endIndex || (!inQuotes && raw[index] == options.delimiter) {
         if inQuotes { throw SQLError(.badCopyFileFormat, "unterminated CSV quoted field") }
         let name = fields.count < columns.count ? columns[fields.count] : ""

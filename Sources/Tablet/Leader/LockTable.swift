@@ -49,7 +49,7 @@ package struct LockTable: Sendable {
   }
 
   private struct Lock: Sendable {
-    var holders: [Holder] = []
+    var holders = MostlyOne<Holder>()
     var waiters: Deque<Waiter> = []
 
     /// - Returns: how strongly the owner held the key before; nil if it did not.
@@ -191,6 +191,9 @@ package struct LockTable: Sendable {
   private mutating func advance(_ number: RequestNumber, granted: inout [RequestNumber]) -> Bool {
     guard var request = requests[number] else { return false }
     while request.taken < request.wish.keys.count {
+      request.taken += takeUnheld(
+        request.wish.keys[request.taken...], request.wish.strength, request.owner, request.statement)
+      if request.taken == request.wish.keys.count { break }
       let key = request.wish.keys[request.taken]
       if !isFree(key, request.wish.strength, for: request.owner) {
         if !request.holdsWhileWaiting, request.taken > 0 {
@@ -210,6 +213,27 @@ package struct LockTable: Sendable {
     }
     forget(number, request)
     return true
+  }
+
+  /// Takes the first keys, as far as nobody holds them. Nearly all keys of a large statement are such.
+  /// - Returns: how many.
+  private mutating func takeUnheld(
+    _ keys: ArraySlice<[UInt8]>, _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?
+  ) -> Int {
+    // Taken out of the dictionary, so that it is looked up once.
+    var own = held.removeValue(forKey: owner) ?? []
+    defer { if !own.isEmpty { held[owner] = own } }
+    var (lock, count) = (Lock(), 0)
+    lock.holders.append(Holder(owner: owner, strength: strength))
+    for key in keys {
+      let hashed = HashedKey(key)
+      guard locks.index(forKey: hashed) == nil else { break }
+      locks[hashed] = lock
+      own.insert(hashed)
+      if let statement { note(key, before: nil, takenBy: statement, of: owner) }
+      count += 1
+    }
+    return count
   }
 
   private mutating func forget(_ number: RequestNumber, _ request: Request) {
@@ -402,16 +426,19 @@ package struct LockTable: Sendable {
     take(key, strength, owner, nil)
   }
 
-  /// Lets the table forget a lock up to this strength that is known elsewhere from now on, unless somebody shares the key
+  /// Lets the table forget locks up to these strengths that are known elsewhere from now on, unless somebody shares the key
   /// or wants it.
-  package mutating func giveUp(_ key: [UInt8], upTo strength: RowLockStrength, of owner: Owner) {
-    let hashed = HashedKey(key)
-    guard let lock = locks[hashed], lock.holders.count == 1, lock.holders[0].owner == owner,
-      lock.holders[0].strength <= strength, lock.waiters.isEmpty, wished[key] == nil
-    else { return }
-    locks[hashed] = nil
-    held[owner]?.remove(hashed)
-    if held[owner]?.isEmpty == true { held[owner] = nil }
+  package mutating func giveUp(_ known: [(key: [UInt8], strength: RowLockStrength)], of owner: Owner) {
+    guard var own = held.removeValue(forKey: owner) else { return }
+    for (key, strength) in known {
+      let hashed = HashedKey(key)
+      guard let place = locks.index(forKey: hashed), case let lock = locks.values[place], lock.holders.count == 1,
+        lock.holders[0].owner == owner, lock.holders[0].strength <= strength, lock.waiters.isEmpty, wished[key] == nil
+      else { continue }
+      locks.remove(at: place)
+      own.remove(hashed)
+    }
+    if !own.isEmpty { held[owner] = own }
   }
 
   /// Lets go of the keys of a range that the owner holds and somebody waits for. Returns the requests that have all their

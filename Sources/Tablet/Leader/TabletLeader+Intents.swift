@@ -34,7 +34,7 @@ extension TabletLeader {
 
   /// Those that no request waits for are left to the intents again.
   func giveUp(_ adopted: [AdoptedLock]) {
-    for lock in adopted { locks.giveUp(lock.key, upTo: lock.strength, of: lock.owner) }
+    for lock in adopted { locks.giveUp([(lock.key, lock.strength)], of: lock.owner) }
   }
 
   /// The transactions that hold locks by intents. One that can no longer be prepared holds none.

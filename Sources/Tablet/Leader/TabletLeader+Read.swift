@@ -71,7 +71,7 @@ extension TabletLeader {
   }
 
   func unwrittenTime(wanted: HybridTime?) -> HybridTime? {
-    let granted = HybridTime(rawValue: tablet.raft.grantedHorizon)
+    let granted = grantedHorizon
     let pending = inFlight.first?.firstTime ?? queue.first?.time
     if let wanted {
       guard wanted <= granted, pending.map({ wanted < $0 }) ?? true else { return nil }
@@ -84,10 +84,12 @@ extension TabletLeader {
     return bound >= tablet.appliedTime ? bound : nil
   }
 
+  private var grantedHorizon: HybridTime { HybridTime(rawValue: tablet.raft.standing(now: 0)?.grantedHorizon ?? 0) }
+
   /// Whether a read has to wait for a horizon: one above its time, or, where it wishes for none, one that is not left
   /// behind from before this replica was idle. That one would do for the row, but not for what else is read at its time.
   private func wantsHorizon(for wanted: HybridTime?) -> Bool {
-    let granted = HybridTime(rawValue: tablet.raft.grantedHorizon)
+    let granted = grantedHorizon
     if let wanted { return granted < wanted }
     return granted.adding(microseconds: environment.settings.horizonMicroseconds) < environment.clock.latest()
   }

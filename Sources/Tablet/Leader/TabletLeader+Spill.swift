@@ -72,10 +72,8 @@ extension TabletLeader {
       return resolve(id, nil, token: nil)
     }
     transaction.overlay.finishLeaving()
-    for intent in intents {
-      transaction.spilledBytes += intent.document.byteCount
-      locks.giveUp(intent.document.documentKey, upTo: intent.strength, of: transaction.owner)
-    }
+    for intent in intents { transaction.spilledBytes += intent.document.byteCount }
+    locks.giveUp(intents.map { ($0.document.documentKey, $0.strength) }, of: transaction.owner)
     switch transaction.state {
     case .open: if transaction.overlay.memoryEstimate > spillBytes / 2 { spill(transaction) }
     case .staging(let last): stageRest(of: transaction, last)
