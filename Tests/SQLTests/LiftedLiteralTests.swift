@@ -124,6 +124,19 @@ import Testing
     #expect(await value(first) == "new")
   }
 
+  @Test(
+    "A plan with a relative time in a literal is not used again",
+    arguments: [
+      "'now'::timestamptz", "'today 10:00'::timestamp", "'[Now,)'::tstzrange", "'{2020-01-01,today}'::date[]",
+    ])
+  func relativeTimes(literal: String) async throws {
+    let node = Node(.always)
+    let session = try await node.session()
+    _ = await session.transcript("CREATE TABLE t (id int PRIMARY KEY)")
+    #expect(await session.transcript("SELECT \(literal) FROM t WHERE id = 1").contains("SELECT 0"))
+    #expect(node.liftedRuns == 0)
+  }
+
   @Test("Sessions share a plan only where it means the same")
   func sharing() async throws {
     let node = Node(.whenRepeated)

@@ -193,10 +193,12 @@ package struct ExpressionBinder {
   }
 
   private func isRelativeTime(_ text: String, _ type: SQLType) -> Bool {
-    switch type.kind {
-    case .date, .time, .timeTZ, .timestamp, .timestampTZ: !text.utf8.contains { (0x30...0x39).contains($0) }
-    default: false
-    }
+    let element = type.kind.element ?? type.kind
+    let part = element.rangeSubtype ?? element
+    let isTime = [.date, .time, .timeTZ, .timestamp, .timestampTZ].contains(part)
+    if isTime, part == type.kind, !text.utf8.contains(where: { (0x30...0x39).contains($0) }) { return true }
+    guard isTime || part.representation == .record else { return false }
+    return text.lowercased().split { !$0.isLetter }.contains { ["now", "today", "tomorrow", "yesterday"].contains($0) }
   }
 
   private func booleanOperand(_ bound: Expression, of what: String, at location: Int?) throws(SQLError) -> Expression {
