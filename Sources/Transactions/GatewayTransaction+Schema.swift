@@ -293,7 +293,7 @@ extension GatewayTransaction {
     if first != table.id { throw Self.tooNew(table) }
   }
 
-  private static func tooNew(_ table: TableDescriptor) -> SQLError {
+  static func tooNew(_ table: TableDescriptor) -> SQLError {
     SQLError(
       .serializationFailure, "table \"\(table.name)\" is newer than the snapshot of the transaction",
       hint: "Run the transaction again, or read as of a later time.")

@@ -131,6 +131,18 @@ struct AttachmentTests {
     #expect(try session.run(Self.sums(of: "p")) == "10 10 10")
   }
 
+  @Test("keep an earlier snapshot from deleting a row that the attached rows refer to")
+  func foreignKey() throws {
+    let (_, session) = try begin(historySeconds: 600)
+    try session.run("CREATE TABLE r (v bigint PRIMARY KEY); INSERT INTO r VALUES (7), (8); UPDATE t SET v = 8")
+    try session.run("ALTER TABLE p ADD FOREIGN KEY (v) REFERENCES r")
+    let deleter = try OpenSession(on: 2, of: cluster)
+    try deleter.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM r")
+    try session.run(Self.attach)
+    let error = #expect(throws: SQLError.self) { try deleter.run("DELETE FROM r WHERE v = 8") }
+    #expect(error?.state == .serializationFailure)
+  }
+
   @Test("leave a serializable transaction alone that comes after them")
   func serializable() throws {
     let (_, session) = try begin(historySeconds: 600)
