@@ -21,6 +21,7 @@ final class DiskReserve: Sendable {
   /// With less room than this beside the reserve, the disk counts as full.
   private var spareBytes: Int { byteCount / 4 }
   private var path: String { "\(directory)/reserve" }
+  private var trialPath: String { "\(path).trial" }
 
   /// Gives the reserve up where the disk is full, and makes one where there is none and room for it. Blocks.
   init(directory: String, byteCount: Int, files: any FileSystem) throws {
@@ -28,6 +29,8 @@ final class DiskReserve: Sendable {
     self.byteCount = byteCount
     self.files = files
     state = Mutex(false)
+    // A crash may have left it, in the reserve's room.
+    try? files.remove(trialPath)
     guard files.exists(path), try files.size(path) >= UInt64(byteCount) else {
       take()
       return
@@ -59,10 +62,9 @@ final class DiskReserve: Sendable {
   /// The free space that the system reports ignores quotas, so the room is also tried out.
   private func hasRoom(for byteCount: Int) -> Bool {
     guard (try? files.freeByteCount(directory)) ?? .max >= UInt64(byteCount) else { return false }
-    let trial = "\(path).trial"
-    defer { try? files.remove(trial) }
+    defer { try? files.remove(trialPath) }
     do {
-      try files.allocate(trial, byteCount: byteCount)
+      try files.allocate(trialPath, byteCount: byteCount)
       return true
     } catch {
       return !error.isOutOfSpace
