@@ -8,7 +8,7 @@ package struct HashedKey: Hashable, Sendable {
   private let hash: UInt64
   package let bytes: [UInt8]
 
-  /// Differs between processes, so that nobody can choose keys that collide.
+  /// Differs between processes, so that a client cannot choose keys that collide.
   private static let seed = UInt64(truncatingIfNeeded: Hasher().finalize())
 
   package init(_ bytes: [UInt8]) {

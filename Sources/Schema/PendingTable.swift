@@ -68,7 +68,7 @@ extension CatalogSnapshot {
       retired: retired, drawn: drawn, statistics: statistics, clusterVersion: clusterVersion)
   }
 
-  /// Whether a transaction has made or emptied the table: nobody else has, or can have, rows in it, but for `transferredStorages`.
+  /// Whether a transaction has made or emptied the table: no other transaction can have rows in it, except in `transferredStorages`.
   package func isPrivate(_ table: TableID, to transaction: TransactionID) -> Bool {
     guard let pending = pending[table], pending.owner == transaction, let newest = pending.newest else { return false }
     return newest.storage != tables[table]?.storage

@@ -64,7 +64,7 @@ struct AttachmentTests {
     }
   }
 
-  /// Lets the history pass, and the stores erase what nobody has any more.
+  /// Lets the history pass, and the stores erase the storages that the catalog no longer names.
   private func pass(_ watch: ClusterWatch) throws {
     cluster.advance(seconds: 20)
     try watch.settle()

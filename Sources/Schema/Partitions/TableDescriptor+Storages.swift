@@ -141,7 +141,7 @@ extension CatalogSnapshot {
     return partitions.filter { !$0.isDivided }.compactMap(\.partition?.number)
   }
 
-  /// The storages that somebody may still read: everybody, a transaction, or a reader of an earlier time.
+  /// The storages of committed relations, of those that an open transaction has changed, and of those that old snapshots read.
   package var keptStorages: [StorageID] {
     (tables.values + pending.values.flatMap { $0.states.compactMap(\.table) }).flatMap(\.storages)
       + retired.values.flatMap(\.storages)

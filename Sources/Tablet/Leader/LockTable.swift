@@ -215,7 +215,7 @@ package struct LockTable: Sendable {
     return true
   }
 
-  /// Takes the first keys, as far as nobody holds them. Nearly all keys of a large statement are such.
+  /// Takes the first keys, up to one that an owner holds. Nearly all keys of a large statement are such.
   /// - Returns: how many.
   private mutating func takeUnheld(
     _ keys: ArraySlice<[UInt8]>, _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?
@@ -426,8 +426,8 @@ package struct LockTable: Sendable {
     take(key, strength, owner, nil)
   }
 
-  /// Lets the table forget locks up to these strengths that are known elsewhere from now on, unless somebody shares the key
-  /// or wants it.
+  /// Forgets locks up to these strengths, which intents stand for from now on. A lock stays where another owner shares its key,
+  /// or a request waits for it.
   package mutating func giveUp(_ known: [(key: [UInt8], strength: RowLockStrength)], of owner: Owner) {
     guard var own = held.removeValue(forKey: owner) else { return }
     for (key, strength) in known {
