@@ -27,3 +27,13 @@ SELECT v + int4multirange() FROM m -- fails
 ALTER TABLE m ADD w datemultirange NOT NULL DEFAULT '{[2020-01-01,2020-01-05]}' CHECK (NOT isempty(w))
 SELECT w FROM m WHERE k = 1
 UPDATE m SET w = '{}' -- fails
+-- An index of ranges serves a multirange by its span.
+CREATE TABLE indexed (r int4range)
+INSERT INTO indexed SELECT int4range(n, n + n * n) FROM generate_series(0, 30) n UNION ALL VALUES ('(,5)'::int4range), ('[40,)'), ('(,)')
+CREATE INDEX ON indexed USING gist (r)
+SELECT r FROM indexed WHERE r @> '{[10,20),[30,40)}'::int4multirange
+SELECT r FROM indexed WHERE r @> '{}'::int4multirange
+SELECT r FROM indexed WHERE r <@ '{[1,7),[9,200)}'::int4multirange
+SELECT r FROM indexed WHERE r <@ '{}'::int4multirange
+SELECT r FROM indexed WHERE '{[1,2),[800,900)}'::int4multirange && r
+SELECT r FROM indexed WHERE r -|- '{[6,8),[10,20)}'::int4multirange
