@@ -37,7 +37,7 @@ extension Renumbering {
   /// The same as `id`, also for the object ids of such types, of composite and range types, and of their arrays.
   package func oid(_ oid: UInt32) -> UInt32 {
     if let object = TypeKind.made(oid: oid)?.ownRange {
-      return TypeKind.rangeBase | (id(object) & TypeKind.rangeObjectMax) << 5 | oid & 31
+      return oid & ~(TypeKind.rangeObjectMax << 5) | (id(object) & TypeKind.rangeObjectMax) << 5
     }
     guard let base = [TypeKind.enumerationBase, SQLType.compositeBase].first(where: { oid / $0 == 1 }) else {
       return id(oid)

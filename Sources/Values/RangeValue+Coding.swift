@@ -42,7 +42,7 @@ extension ByteReader {
     switch (subtype.representation, value) {
     case (.int4, .int4), (.int8, .int8), (.numeric, .numeric), (.date, .date), (.timestamp, .timestamp),
       (.timestampTZ, .timestampTZ), (.int2, .int2), (.float4, .float4), (.float8, .float8), (.text, .text),
-      (.uuid, .uuid), (.time, .time), (.bytes, .bytes), (.interval, .interval):
+      (.uuid, .uuid), (.time, .time), (.bytes, .bytes), (.interval, .interval), (.array, .array):
       return value
     default: throw .malformed(what: "bound of a range")
     }

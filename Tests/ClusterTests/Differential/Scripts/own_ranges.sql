@@ -43,3 +43,17 @@ DROP TYPE stretch -- fails
 DROP TYPE stretch CASCADE
 SELECT * FROM wide -- fails
 SELECT * FROM shifts
+-- Versions, as arrays of their numbers.
+CREATE TYPE versions AS RANGE (subtype = integer[10])
+CREATE TYPE long_versions AS RANGE (subtype = bigint[])
+CREATE TABLE flaws (id int, affects versions NOT NULL DEFAULT versions('{}', '{}', '()'), others versions[], UNIQUE (affects))
+INSERT INTO flaws VALUES (1, DEFAULT, NULL), (2, versions('{1,2}', '{1,10}'), ARRAY[versions('{1}', NULL)]), (3, '["{1,9,1}",)', NULL), (4, versions(NULL, ARRAY[1, NULL], '(]'), '{empty}')
+INSERT INTO flaws VALUES (5, '["{1,2}","{1,10}")') -- fails
+SELECT *, lower(affects), (upper(affects))[2] FROM flaws ORDER BY affects -- ordered
+SELECT affects FROM flaws WHERE affects > '["{1}",)' ORDER BY affects -- ordered
+CREATE INDEX ON flaws USING gist (affects)
+SELECT id FROM flaws WHERE affects @> '{1,9}'::int[]
+SELECT id FROM flaws WHERE affects && versions('{1,10}', '{2}')
+SELECT a.affects * b.affects, count(*) FROM flaws a, flaws b GROUP BY 1
+SELECT versions('{2}', '{1}') -- fails
+SELECT long_versions('{1}', '{5000000000}') @> '{7}'::bigint[], pg_typeof(lower(long_versions('{1}', NULL))), rngsubtype::regtype FROM pg_range WHERE rngtypid = 'versions'::regtype
