@@ -236,14 +236,16 @@ extension GatewayTransaction {
     {
       throw Self.tooNew(table)
     }
-    if options.isolation > .readCommitted, gateway.catalog.isPartitioned(table) { try requireAttachedRows(of: table) }
+    try requireAttachedRows(of: table, readsNewest: false)
     return table
   }
 
   /// - Throws: 40001 where the transaction sees a partition in today's table whose rows came there after its snapshot.
-  private func requireAttachedRows(of relation: TableDescriptor) throws(SQLError) {
+  func requireAttachedRows(of relation: TableDescriptor, readsNewest: Bool) throws(SQLError) {
+    guard options.isolation > .readCommitted else { return }
     let newest = gateway.catalog
-    guard let snapshot = state.withLock({ catalogTime($0, newest) == nil ? $0.snapshot : nil }),
+    guard newest.isPartitioned(relation),
+      let snapshot = state.withLock({ readsNewest || catalogTime($0, newest) == nil ? $0.snapshot : nil }),
       newest.parentsOfAttached(since: snapshot).contains(relation.indexedTable ?? relation.id)
     else { return }
     throw Self.tooNew(relation)

@@ -258,11 +258,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     try await gateway.awaitWritable(read.table, for: self, deadline: deadline)
     let table = try table(of: read)
     // The snapshot's catalog lacks a partition that was attached since, and a constraint holds for its rows, too.
-    if options.isolation > .readCommitted, let snapshot = state.withLock(\.snapshot),
-      gateway.catalog.parentsOfAttached(since: snapshot).contains(table.indexedTable ?? table.id)
-    {
-      throw Self.tooNew(table)
-    }
+    try requireAttachedRows(of: table, readsNewest: true)
     let shares = TabletShares(of: table, in: catalog).shares(of: read.selection)
     return try await lock(read, locking, table, shares, isNewest: true, deadline: deadline)
   }
