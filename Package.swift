@@ -94,7 +94,7 @@ let package = Package(
       swiftSettings: strict),
     .target(
       name: "Expressions",
-      dependencies: ["Mutants", "Values", "Coding", "Batches", "CCrypt", "CICU", "COpenSSL", "CStemmer"],
+      dependencies: ["Mutants", "Values", "Coding", "Batches", "Encodings", "CCrypt", "CICU", "COpenSSL", "CStemmer"],
       swiftSettings: strict),
 
     // Floor 4
@@ -121,7 +121,9 @@ let package = Package(
       swiftSettings: strict),
     .target(
       name: "SessionState",
-      dependencies: ["Coding", "Encodings", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values"],
+      dependencies: [
+        "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values",
+      ],
       swiftSettings: strict),
     .target(
       name: "Tablet",

@@ -88,6 +88,6 @@ struct AttachedTable {
 
   /// The same over the columns of the partitioned table.
   private func moved(_ expression: Expression) -> Expression {
-    expression.mapColumns { position(of: given.columns[$0]) ?? $0 }
+    expression.mapColumns(table.positions(ofColumnsOf: given))
   }
 }

@@ -163,15 +163,14 @@ struct ConstraintBuilder {
       key.isDescending = syntax.isDescending
       return key
     }
+    if let idle = try IdleCollation(syntax.expression, over: table, clause: "index expressions", context) {
+      var plain = syntax
+      plain.expression = idle.operand
+      return idle.shown(in: try key(plain, at: location, isOrdered: isOrdered))
+    }
     var binder = try ExpressionBinder(over: table, clause: "index expressions", context)
     try SystemColumns.requireNone(in: syntax.expression, over: table)
     let bound = try binder.bind(syntax.expression)
-    // The collation changes nothing.
-    if case .collate(let operand, _, _) = syntax.expression, case .column = bound {
-      var plain = syntax
-      plain.expression = operand
-      return try key(plain, at: location, isOrdered: isOrdered)
-    }
     try FunctionCatalog.requireCollation(of: bound.type.kind)
     let value = try context.immutable(bound, in: "index expression", at: syntax.expression.location)
     do {

@@ -100,7 +100,7 @@ extension Definer {
     _ condition: Expression, of former: TableDescriptor, in id: TableID, _ changes: SchemaChanges
   ) async throws(SQLError) {
     let table = try changes.table(id)
-    let own = condition.mapColumns { table.position(ofColumnNamed: former.columns[$0].name) ?? $0 }
+    let own = condition.mapColumns(table.positions(ofColumnsOf: former))
     if table.checks.contains(where: { $0.expression.isSame(as: own) }) { return }
     let read = own.columnsUsed.map { table.columns[$0].name }
     let name = ConstraintBuilder(context: bindingContext(), table: table)

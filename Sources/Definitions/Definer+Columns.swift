@@ -274,10 +274,12 @@ extension Definer {
         table.columns[position].defaultValue = .identity(always: always, sequence: TableID(0))
       }
     }
-    let sequence = try NewSequence(for: column, options, cache: bindingContext().sequenceCache) {
+    let (restart, others) = (options.filter { $0.name == "restart" }, options.filter { $0.name != "restart" })
+    let sequence = try NewSequence(for: column, others, cache: bindingContext().sequenceCache) {
       bindingContext().freeRelationName(table.name, [name], "seq", schema: table.schema)
     }
     try await add(sequence, to: table.id, changes)
+    if !restart.isEmpty { try await setIdentity(name, always: nil, restart, of: try changes.table(table.id), changes) }
   }
 
   func dropIdentity(

@@ -12,10 +12,7 @@ extension Definer {
     let changes = try schemaChanges("CREATE DOMAIN")
     let context = bindingContext()
     do throws(SQLError) {
-      let schema = try TableBuilder.targetSchema(syntax.name, context)
-      guard context.catalog.relation(schema: schema, name: syntax.name.name) == nil else {
-        throw SQLError(.duplicateObject, "type \"\(syntax.name.name)\" already exists")
-      }
+      let schema = try schema(ofNewType: syntax.name)
       let domain = try DomainBuilder(context: context, name: syntax.name.name).build(syntax)
       try await changes.change(.createObject(TableDescriptor(.domain(domain), schema: schema, name: syntax.name.name)))
     } catch { throw error.located(in: sourceText) }

@@ -13,11 +13,7 @@ extension Definer {
     var name = name
     try await session.placeTemporary(&name)
     let changes = try schemaChanges("CREATE TYPE")
-    let context = bindingContext()
-    let schema = try TableBuilder.targetSchema(name, context)
-    guard context.catalog.relation(schema: schema, name: name.name) == nil else {
-      throw SQLError(.duplicateObject, "type \"\(name.name)\" already exists")
-    }
+    let schema = try schema(ofNewType: name)
     var made: [EnumerationLabel] = []
     for label in labels {
       try Self.requireLength(label)

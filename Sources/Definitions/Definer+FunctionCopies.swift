@@ -76,7 +76,7 @@ struct FunctionCopies {
         domain.defaultValue = try builder.value(context.syntax(of: sql), of: domain.type)
       }
       for (place, check) in domain.checks.enumerated() where isStale(check.expression) {
-        domain.checks[place].expression = try builder.bind(context.syntax(of: check.condition), over: domain.type)
+        domain.checks[place].expression = try builder.bind(context.syntax(of: check.condition), of: domain)
           .stored
       }
       object.domain = domain

@@ -60,7 +60,7 @@ struct DomainBuilder {
   func check(
     _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, of domain: DomainDescriptor
   ) throws(SQLError) -> CheckConstraint {
-    let (expression, sql) = try bind(condition, over: domain.type)
+    let (expression, sql) = try bind(condition, of: domain)
     let taken = domain.checks.map(\.name)
     if let name = constraint.name, taken.contains(name) {
       throw SQLError(.duplicateObject, "constraint \"\(name)\" for domain \(Deparser.quoted(self.name)) already exists")
@@ -74,7 +74,13 @@ struct DomainBuilder {
     return CheckConstraint(name: constraint.name ?? free, expression: expression, sql: "CHECK (\(sql))")
   }
 
-  func bind(_ condition: ExpressionSyntax, over type: SQLType) throws(SQLError) -> (stored: Expression, sql: String) {
+  func bind(_ condition: ExpressionSyntax, of domain: DomainDescriptor) throws(SQLError)
+    -> (stored: Expression, sql: String)
+  {
+    // As in PostgreSQL, `VALUE` has the collation of the base type, and not the domain's own.
+    let catalog = self.context.catalog
+    let base = domain.base.flatMap { catalog.tables[$0.id]?.domain }
+    let type = SQLType(domain.type.kind.collated(by: base?.type.kind.collation), domain.type.modifier)
     let value = Scope(name: name, columns: [ScopeColumn(name: "value", type: type)])
     var context = context
     context.calledFunctions = CalledFunctions()

@@ -133,7 +133,7 @@ extension NewSequence {
       throw SQLError(.syntaxError, "conflicting or redundant options", at: option.location)
     }
     if let option = options.first(where: { $0.name == "restart" }) {
-      throw .unsupported("RESTART for a new identity", hint: "Use START WITH.", at: option.location)
+      throw .unsupported("RESTART for the identity of a new column", hint: "Use START WITH.", at: option.location)
     }
     var name: String?
     for option in options where option.name == "sequence_name" {

@@ -14,6 +14,7 @@ struct TableBuilder {
   private var indexes: [NewIndex] = []
   private var foreignKeys: [NewForeignKey] = []
   private var key: (name: String?, columns: [String], orders: [ShardingSyntax.KeyOrder], at: Int?)?
+  private var keyIncludes: [String] = []
   /// An index keeps the primary key, as it can be deferred.
   private var hasDeferrableKey = false
   private var comments: [ObjectPart: String] = [:]
@@ -25,7 +26,7 @@ struct TableBuilder {
   static let rowIDName = "apus_row_id"
 
   static func build(_ syntax: CreateTableSyntax, context: BindingContext) throws(SQLError) -> NewTable {
-    var builder = TableBuilder(syntax, context)
+    var builder = TableBuilder(syntax.withoutRepeatedKeys, context)
     return try builder.build()
   }
 
@@ -79,9 +80,7 @@ struct TableBuilder {
       partitioning = try Self.partitioning(given, of: &table, hasUserKey: key != nil, context)
       (columns, primaryKey) = (table.columns, table.primaryKey)
     }
-    if key != nil, partitioning == nil {
-      primaryKey = try primaryKey.including(syntax.constraints.flatMap(\.keyIncludes), of: columns, in: context.catalog)
-    }
+    primaryKey = try primaryKey.including(keyIncludes, of: columns, in: context.catalog)
     if partitioning != nil, self.syntax.split != nil {
       throw .unsupported("SPLIT for a partitioned table", at: syntax.relation.location)
     }
@@ -150,6 +149,7 @@ struct TableBuilder {
       place < source.primaryKey.hashColumnCount ? .hash : column.descending ? .descending : .unspecified
     }
     key = (nil, names, orders, like.relation.location)
+    keyIncludes = source.primaryKey.includes.filter(source.columns.indices.contains).map { source.columns[$0].name }
   }
 
   /// Checks, generated columns and indexes, over the columns of their names.
@@ -379,6 +379,7 @@ struct TableBuilder {
           at: constraint.location)
       }
       key = (constraint.name, column.map { [columns[$0].name] } ?? names, orders, constraint.location)
+      keyIncludes = constraint.keyIncludes
     case .deferrablePrimaryKey(let names, _):
       guard key == nil, !hasDeferrableKey else {
         throw SQLError(

@@ -100,3 +100,10 @@ extension Expression {
     if case .cast(let operand, _, isExplicit: false) = self { operand.beforeAssignment } else { self }
   }
 }
+
+extension TableDescriptor {
+  /// For the position of a column of another table, that of the column with its name here.
+  func positions(ofColumnsOf other: TableDescriptor) -> (Int) -> Int {
+    { position(ofColumnNamed: other.columns[$0].name) ?? $0 }
+  }
+}

@@ -118,8 +118,14 @@ struct TypeChange {
   private mutating func rebindIndexes(of table: TableDescriptor, _ context: BindingContext) throws(SQLError) {
     for var index in table.indexes where !reaching.isDisjoint(with: index.columnsUsed(of: table)) {
       for (place, key) in index.keys.enumerated() where isReached(key.expression) {
-        if let column = key.column {
+        // The `COLLATE` of a key that is a column has changed no order so far (`IdleCollation`).
+        if let column = key.column,
+          columns[column].type.kind.order == nil || key.sql == Deparser.quoted(columns[column].name)
+        {
           if index.method == nil { try context.catalog.requireOrder(ofIndexKey: columns[column].type) }
+          if TypeCatalog.entry(columns[column].type.kind).collation == 0 {
+            index.keys[place].sql = Deparser.quoted(columns[column].name)
+          }
           continue
         }
         let (bound, sql) = try rebound(key.sql, over: table, isCondition: false, context)

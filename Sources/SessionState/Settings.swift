@@ -1,4 +1,5 @@
 import Encodings
+import Expressions
 import Keys
 import Mutants
 import Schema

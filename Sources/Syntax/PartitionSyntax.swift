@@ -64,11 +64,11 @@ extension TreeReader {
           "operator class \"\(operatorClass)\" does not exist for access method \"\(strategy == .hash ? "hash" : "btree")\""
         )
       }
-      if let collation = element.names("collation").last, !Self.isByteOrder(collation) {
-        throw .unsupported(
-          "the collation \"\(collation)\"", hint: "Text is compared by its bytes, as with COLLATE \"C\".")
-      }
-      keys.append(try optional(element["expr"]) ?? .column([element.string("name") ?? ""], at: nil))
+      let key = try optional(element["expr"]) ?? .column([element.string("name") ?? ""], at: nil)
+      var collation = element.names("collation")
+      // These classes compare bytes, whatever the collation is.
+      if element.names("opclass").last?.hasSuffix("_pattern_ops") == true { collation = ["C"] }
+      keys.append(collation.isEmpty ? key : .collate(key, collation, at: nil))
     }
     return PartitioningSyntax(strategy: strategy, keys: keys, location: body.location)
   }

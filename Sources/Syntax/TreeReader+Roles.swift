@@ -7,6 +7,9 @@ extension TreeReader {
   mutating func administration(_ tag: String, _ body: ParseNode) throws(SQLError) -> StatementSyntax? {
     switch tag {
     case "ReindexStmt":
+      if options(body.list("params")).contains(where: { $0.name == "tablespace" }) {
+        return .unsupported("REINDEX into a tablespace", hint: "Use ALTER INDEX … SET TABLESPACE.")
+      }
       let isIndex = body.string("kind") == "REINDEX_OBJECT_INDEX"
       return .reindex(isIndex ? .index : .table, body["relation"].map { relation($0) })
     // What is committed is on stable storage.

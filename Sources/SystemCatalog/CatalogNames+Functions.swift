@@ -134,7 +134,9 @@ extension CatalogNames {
       return .text(naming(index.definition(isPretty: isPretty, tableName: table, showsHash: !isForDump)))
     }
     let columns =
-      index.keys.map { $0.shown(isPretty: arguments.flag(2)) }
+      index.keys.map { key in
+        key.column.map { Deparser.quoted(index.table.columns[$0].name) } ?? key.shown(isPretty: arguments.flag(2))
+      }
       + index.includes.map { Deparser.quoted(index.table.columns[$0].name) }
     let place = Int(number) - 1
     return columns.indices.contains(place) ? .text(naming(columns[place])) : .text("")

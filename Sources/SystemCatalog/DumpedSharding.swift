@@ -81,7 +81,7 @@ package struct DumpedSharding {
       let split = split(of: relation)
       guard !split.isEmpty || isKey && index.keys.contains(where: \.isDescending) else { continue }
       let keys = index.keys.enumerated().map { place, key in
-        let shown = key.column == nil ? "expr" : key.sql
+        let shown = key.column.map { Deparser.quoted(index.table.columns[$0].name) } ?? "expr"
         return shown + (place < index.hashColumnCount ? " HASH" : key.isDescending ? " DESC" : "")
       }.joined(separator: ", ")
       all.append(

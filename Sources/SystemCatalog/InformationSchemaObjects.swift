@@ -84,12 +84,16 @@ enum InformationSchemaObjects {
 
   private static let domains = [
     view(
-      "domains", "domain_* data_type udt_* domain_default dtd_identifier " + Base.lengthColumns.joined(separator: " ")
+      "domains",
+      "domain_* collation_* data_type udt_* domain_default dtd_identifier " + Base.lengthColumns.joined(separator: " ")
     ) { object, input in
       guard let domain = object.domain else { return [] }
+      let collation = (domain.collation ?? domain.type.kind.order?.oid).flatMap { input.catalog.collationName($0) }
       return [
         [
-          input.name(of: object), Base.typeNames(domain.type, input), texts(input.shown(domain.defaultValue), "1"),
+          input.name(of: object),
+          texts(collation.map { _ in input.facts.database }, collation?.schema, collation?.name),
+          Base.typeNames(domain.type, input), texts(input.shown(domain.defaultValue), "1"),
           Base.lengths(domain.type),
         ]
       ]

@@ -11,7 +11,7 @@ struct BoundProof {
 
   /// - Parameter table: has the same columns, at the positions that the bounds name.
   init(by given: TableDescriptor, over table: TableDescriptor) {
-    func moved(_ position: Int) -> Int { table.position(ofColumnNamed: given.columns[position].name) ?? position }
+    let moved = table.positions(ofColumnsOf: given)
     known = given.checks.filter(\.isValidated).flatMap { $0.expression.mapColumns(moved).conjuncts }
     for (position, column) in given.columns.enumerated() where column.isNotNull && !column.isHidden {
       notNull.insert(moved(position))

@@ -26,13 +26,21 @@ struct PartitionKeyBuilder {
       }
       try KeyEncoder.requireOrder(of: key.expression.type)
       if syntax.strategy == .hash { try requireHash(of: key.expression.type.kind, at: syntax.location) }
-      partitioning.columns.append(key.column.map { table.columns[$0].id } ?? 0)
-      if key.column == nil { partitioning.expressions.append(key) }
+      // A column with a collation of its own is kept as an expression.
+      let column = key.sql.isEmpty ? key.column : nil
+      partitioning.columns.append(column.map { table.columns[$0].id } ?? 0)
+      if column == nil { partitioning.expressions.append(key) }
     }
     return partitioning
   }
 
+  /// - Returns: a key without SQL for a plain column.
   private func key(_ syntax: ExpressionSyntax, at location: Int?) throws(SQLError) -> IndexKey {
+    if let idle = try IdleCollation(syntax, over: table, clause: "partition key expressions", context) {
+      var key = try key(idle.operand, at: location)
+      if idle.isShown, let position = key.column { key.sql = Deparser.quoted(table.columns[position].name) }
+      return idle.shown(in: key)
+    }
     if case .column(let names, _) = syntax, names.count == 1 {
       guard let position = table.columns.firstIndex(where: { $0.name == names[0] && !$0.isHidden }) else {
         throw SQLError(.undefinedColumn, "column \"\(names[0])\" named in partition key does not exist", at: location)
@@ -55,7 +63,9 @@ struct PartitionKeyBuilder {
       throw .unsupported(
         "a function, type or collation of a user or an extension in the expression of a partition key", at: location)
     }
-    return IndexKey(expression: stored, sql: sql, isDescending: false)
+    var key = IndexKey(expression: stored, sql: sql, isDescending: false)
+    if key.column != nil { key.sql = "" }
+    return key
   }
 
   private func requireHash(of kind: TypeKind, at location: Int?) throws(SQLError) {

@@ -18,7 +18,7 @@ extension Succession {
   func passOnParts(of member: Member) async throws(SQLError) -> [UnprovenKey] {
     let (made, former) = (try successor(of: member), member.shown)
     let table = try changes.table(of: made)
-    func moved(_ position: Int) -> Int { table.position(ofColumnNamed: former.columns[position].name) ?? position }
+    let moved = table.positions(ofColumnsOf: former)
     // What a partition has from above stands for one equal part of the former object each.
     var inherited = changes.catalog.parts(ofPartition: made).map(\.part).filter { $0.state == .attached }
     func take(_ isEqual: (PartitionPart) -> Bool) -> PartitionPart? {

@@ -19,7 +19,7 @@ extension Succession {
     // Hash partitions of directory format 9 have successors that divide the rows in another way.
     for member in members.dropFirst() {
       guard let condition = member.object.partition?.condition else { continue }
-      let moved = condition.mapColumns { table.position(ofColumnNamed: former.table.columns[$0].name) ?? $0 }
+      let moved = condition.mapColumns(table.positions(ofColumnsOf: former.table))
       guard try successor(of: member).partition?.condition?.isSame(as: moved) == true else { return false }
     }
     return true
@@ -53,9 +53,7 @@ extension Succession {
       let number = try successor(of: member).partition?.number
       let storage = number == nil ? PartitionStorage(rows.storage) : rows.storage(in: table)
       transfers.append(StorageTransfer(of: storage, from: rows.table.id, to: table.id, number: number))
-      func moved(_ position: Int) -> Int {
-        table.position(ofColumnNamed: rows.table.columns[position].name) ?? position
-      }
+      let moved = table.positions(ofColumnsOf: rows.table)
       definer.session.note(transferredRows: rows.count, to: table.id)
       var left = rows.entries
       for index in table.indexes where number.map({ table.index(index, covers: $0) }) ?? true {

@@ -13,10 +13,7 @@ extension Definer {
     try await session.placeTemporary(&name)
     let changes = try schemaChanges("CREATE TYPE")
     try requireUpgradedCluster(for: "composite types")
-    let schema = try TableBuilder.targetSchema(name, bindingContext())
-    guard catalog.relation(schema: schema, name: name.name) == nil else {
-      throw SQLError(.duplicateObject, "type \"\(name.name)\" already exists")
-    }
+    let schema = try schema(ofNewType: name)
     var type = TableDescriptor(.composite, schema: schema, name: name.name)
     for attribute in attributes { try add(attribute, to: &type) }
     try await changes.change(.createObject(type))

@@ -42,6 +42,9 @@ extension Definer {
       name: TableDescriptor.objectName(ofExtension: name))
     object.comments[.whole] = known.comment
     try await changes.change(.createObject(object))
+    if known.refused.isEmpty { return }
+    let message = "extension \"\(name)\" is kept for dumps, and its functions are refused: Apus has no pages"
+    try await notice(SQLError("00000", message), .notice)
   }
 
   /// - Parameter name: nil for the first schema of the search path.

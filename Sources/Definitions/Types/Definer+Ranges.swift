@@ -12,10 +12,7 @@ extension Definer {
     try await session.placeTemporary(&name)
     let changes = try schemaChanges("CREATE TYPE")
     try requireUpgradedCluster(for: "range types")
-    let schema = try TableBuilder.targetSchema(name, bindingContext())
-    guard catalog.relation(schema: schema, name: name.name) == nil else {
-      throw SQLError(.duplicateObject, "type \"\(name.name)\" already exists")
-    }
+    let schema = try schema(ofNewType: name)
     try attributes.requireOnly(
       ["subtype", "subtype_opclass", "collation", "canonical", "subtype_diff", "multirange_type_name"],
       as: "type attribute")

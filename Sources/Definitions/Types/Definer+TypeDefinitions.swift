@@ -104,3 +104,15 @@ extension Definer {
     }
   }
 }
+
+extension Definer {
+  /// - Throws: 42710 where the name is taken there.
+  func schema(ofNewType name: RelationSyntax) throws(SQLError) -> String {
+    let context = bindingContext()
+    let schema = try TableBuilder.targetSchema(name, context)
+    guard context.catalog.relation(schema: schema, name: name.name) == nil else {
+      throw SQLError(.duplicateObject, "type \"\(name.name)\" already exists")
+    }
+    return schema
+  }
+}

@@ -12,6 +12,8 @@ package struct Extension: Sendable {
   package var aliases: [String] = []
   /// The only schema that it can be in.
   package var schema: String?
+  /// How the names of its functions begin, if they look at PostgreSQL's pages. Each call is refused.
+  package var refused: [String] = []
 
   /// Every database has this one from the start.
   package static let language = Extension(
@@ -46,6 +48,13 @@ package struct Extension: Sendable {
     Extension(
       name: "moddatetime", version: "1.0", comment: "functions for tracking last modification time",
       oids: 15_960..<15_961),
+    Extension(
+      name: "amcheck", version: "1.3", comment: "functions for verifying relation integrity",
+      refused: ["bt_index_", "verify_heapam"]),
+    Extension(
+      name: "pg_prewarm", version: "1.2", comment: "prewarm relation data", refused: ["pg_prewarm", "autoprewarm_"]),
+    Extension(
+      name: "pgstattuple", version: "1.5", comment: "show tuple-level statistics", refused: ["pgstat", "pg_relpages"]),
     Extension(
       name: "pg_stat_statements", version: "1.10",
       comment: "track planning and execution statistics of all SQL statements executed"),

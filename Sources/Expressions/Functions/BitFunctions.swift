@@ -18,7 +18,6 @@ extension FunctionCatalog.Tables {
     unary("bitlength", 1812) { (a) throws(SQLError) in .int4(Int32(clamping: try a.bits().count)) }
     unary("bitoctetlength") { (a) throws(SQLError) in .int4(Int32(clamping: (try a.bits().count + 7) / 8)) }
     unary("bit_bit_count") { (a) throws(SQLError) in .int8(Int64(try a.bits().count { $0 })) }
-    unary("bit_send", "varbit_send") { (a) throws(SQLError) in .bytes(BitString(try a.bits()).binary) }
     defineBitParts()
   }
 

@@ -216,13 +216,43 @@ extension FunctionCatalog.Tables {
       value[index] = UInt8(truncatingIfNeeded: try arguments.argument(2).int4())
       return .bytes(value)
     }
-    binary("pg_convert_from") { (a, b) throws(SQLError) -> Datum in
-      try requireUTF8(try b.string(), direction: "source")
-      return .text(try TextFormat.utf8Text(try a.byteArray()[...]))
+    defineBitsOfBytes()
+    defineBinaryForms()
+    defineEncodingFunctions()
+  }
+
+  /// Bit 0 is the lowest one of the first byte.
+  private mutating func defineBitsOfBytes() {
+    binary("byteaGetBit") { (a, b) throws(SQLError) -> Datum in
+      let value = try a.byteArray()
+      let (index, mask) = try bit(b, of: value)
+      return .int4(value[index] & mask == 0 ? 0 : 1)
     }
-    binary("pg_convert_to") { (a, b) throws(SQLError) -> Datum in
-      try requireUTF8(try b.string(), direction: "destination")
-      return .bytes(Array(try a.string().utf8))
+    general("byteaSetBit") { (arguments, _) throws(SQLError) -> Datum in
+      var value = try arguments.argument(0).byteArray()
+      let (index, mask) = try bit(try arguments.argument(1), of: value)
+      switch try arguments.argument(2).int4() {
+      case 0: value[index] &= ~mask
+      case 1: value[index] |= mask
+      default: throw SQLError(.invalidParameterValue, "new bit must be 0 or 1")
+      }
+      return .bytes(value)
+    }
+  }
+
+  /// `int8send` and its kin, for the types whose form is the same in every client encoding. Schemas make identifiers of these bytes.
+  private mutating func defineBinaryForms() {
+    let names = """
+      boolsend byteasend int2send int4send int8send oidsend float4send float8send numeric_send cash_send uuid_send date_send \
+      time_send timetz_send timestamp_send timestamptz_send interval_send inet_send cidr_send macaddr_send macaddr8_send bit_send \
+      varbit_send tidsend
+      """
+    for name in names.split(separator: " ") {
+      typed(Routine(name: String(name))) { (arguments, types, _) throws(SQLError) -> Datum in
+        var bytes: [UInt8] = []
+        BinaryFormat.write(try arguments.argument(0), as: types.first ?? .bytea, into: &bytes)
+        return .bytes(bytes)
+      }
     }
   }
 }
@@ -231,8 +261,8 @@ private func outOfRange(_ index: Int, _ count: Int) -> SQLError {
   SQLError("2202E", "index \(index) out of valid range, 0..\(count - 1)")
 }
 
-private func requireUTF8(_ encoding: String, direction: String) throws(SQLError) {
-  guard ["utf8", "utf-8", "unicode"].contains(encoding.lowercased()) else {
-    throw SQLError(.invalidParameterValue, "invalid \(direction) encoding name \"\(encoding)\"")
-  }
+private func bit(_ given: Datum, of bytes: [UInt8]) throws(SQLError) -> (index: Int, mask: UInt8) {
+  guard case .int8(let number) = given else { throw SQLError(.internalError, "the number of a bit is no bigint") }
+  guard (0..<bytes.count * 8).contains(Int(number)) else { throw outOfRange(Int(number), bytes.count * 8) }
+  return (Int(number / 8), 1 << UInt8(number % 8))
 }

@@ -38,6 +38,15 @@ extension BindingContext {
     return true
   }
 
+  /// - Throws: 0A000 for a function of an extension that looks at PostgreSQL's pages.
+  func requireNoPageFunction(_ call: FunctionCallSyntax) throws(SQLError) {
+    let name = call.name.last ?? ""
+    for owner in Extension.all where owner.refused.contains(where: name.hasPrefix) && reaches(owner, by: call.name) {
+      throw .unsupported(
+        "the function \(name)", hint: "Apus has no pages. See sys.tablets and apus check.", at: call.location)
+    }
+  }
+
   /// Whether a call means a function of an extension that yields rows.
   package func yieldsRowsOfExtension(_ call: FunctionCallSyntax) -> Bool {
     FunctionCatalog.extensionFunctions(named: call.name.last ?? "").contains(where: \.returnsSet) && isOfExtension(call)

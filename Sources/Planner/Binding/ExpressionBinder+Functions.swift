@@ -16,6 +16,7 @@ extension ExpressionBinder {
     if call.name.count > 1, call.name[0] != "pg_catalog", !isOfExtension {
       guard call.name[0] == "information_schema", name.hasPrefix("_pg_") else {
         if let own = try ownFunction(call) { return own }
+        try context.requireNoPageFunction(call)
         throw try undefinedFunction(call)
       }
     }
@@ -47,6 +48,7 @@ extension ExpressionBinder {
     if FunctionCatalog.functions(named: name).isEmpty, !isOfExtension {
       if let own = try ownFunction(call) { return own }
       if let field = try fieldOfRow(call) { return field }
+      try context.requireNoPageFunction(call)
       if Extension.providing(function: name) != nil || Extension.type(named: name) != nil {
         throw try undefinedFunction(call)
       }

@@ -1,4 +1,5 @@
 import Encodings
+import Expressions
 import Planner
 import SessionState
 import Syntax

@@ -1,4 +1,5 @@
 import Encodings
+import Expressions
 import Plan
 import SessionState
 import Values

@@ -107,6 +107,7 @@ extension TableDescriptor {
       table.columns[place].defaultValue = .generated(value.mapColumns { places[$0] }, sql: sql)
     }
     for (place, key) in primaryKey.columns.enumerated() { table.primaryKey.columns[place].column = places[key.column] }
+    table.primaryKey.includes = primaryKey.includes.filter(places.indices.contains).map { places[$0] }
     table.indexes = indexes.map { $0.mapColumns { places[$0] } }
     for (place, check) in checks.enumerated() {
       table.checks[place].expression = check.expression.mapColumns { places[$0] }

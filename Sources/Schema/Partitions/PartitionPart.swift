@@ -66,7 +66,7 @@ extension TableDescriptor {
     var key = IndexDescriptor(
       relation: TableID(0), name: primaryKey.constraintName, isUnique: true, isConstraint: true, keys: keys,
       state: .ready)
-    key.isPrimaryKey = true
+    (key.isPrimaryKey, key.includes) = (true, primaryKey.includes.filter(columns.indices.contains))
     return [key] + indexes
   }
 }

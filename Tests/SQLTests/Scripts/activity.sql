@@ -62,6 +62,7 @@ SELECT 1
 SELECT name, installed_version IS NOT NULL AS is_installed FROM pg_available_extensions ORDER BY name;
 ----
 name:name|is_installed:boolean
+amcheck|f
 bloom|f
 btree_gin|f
 btree_gist|f
@@ -71,12 +72,14 @@ fuzzystrmatch|f
 hstore|f
 ltree|f
 moddatetime|f
+pg_prewarm|f
 pg_stat_statements|f
 pg_trgm|f
 pgcrypto|f
+pgstattuple|f
 plpgsql|t
 tsm_system_rows|f
 unaccent|f
 uuid-ossp|f
-SELECT 16
+SELECT 19
 

@@ -81,3 +81,14 @@ DROP COLLATION bytes
 DROP COLLATION IF EXISTS bytes
 DROP COLLATION numbers CASCADE
 SELECT * FROM words WHERE de = 'a'
+-- The check of a domain compares by the collation of the base type.
+CREATE DOMAIN early AS varchar(3) COLLATE "en-x-icu" CHECK (VALUE < 'C')
+CREATE DOMAIN word AS text COLLATE "en-x-icu"
+CREATE DOMAIN early_word AS word COLLATE "C" CHECK (VALUE < 'C')
+SELECT 'B'::early, 'b'::early_word
+SELECT 'b'::early -- fails
+CREATE TABLE earlies (a early, b early_word)
+INSERT INTO earlies VALUES ('B', 'b')
+INSERT INTO earlies VALUES ('b', 'b') -- fails
+UPDATE earlies SET a = b -- fails
+SELECT domain_name, collation_name FROM information_schema.domains WHERE domain_name ~ '^(early|word)' AND domain_schema = current_schema

@@ -1,0 +1,74 @@
+import Encodings
+import Values
+
+extension FunctionCatalog.Tables {
+  /// Conversions between text and its bytes in an encoding (PostgreSQL manual, 9.5).
+  mutating func defineEncodingFunctions() {
+    binary("pg_convert_from") { (a, b) throws(SQLError) -> Datum in
+      .text(try encoding(b, of: "source").text(try a.byteArray()[...]))
+    }
+    binary("pg_convert_to") { (a, b) throws(SQLError) -> Datum in
+      .bytes(try encoding(b, of: "destination").encoded(Array(try a.string().utf8)))
+    }
+    general("pg_convert") { (arguments, _) throws(SQLError) -> Datum in
+      let source = try encoding(try arguments.argument(1), of: "source")
+      let destination = try encoding(try arguments.argument(2), of: "destination")
+      let bytes = try arguments.argument(0).byteArray()
+      if destination.name == "SQL_ASCII" || source.name == "SQL_ASCII" && destination != .utf8 { return .bytes(bytes) }
+      return .bytes(try destination.encoded(Array(try source.text(bytes[...]).utf8)))
+    }
+  }
+}
+
+private func encoding(_ given: Datum, of end: String) throws(SQLError) -> ClientEncoding {
+  let name = try given.string()
+  if let encoding = try ClientEncoding.supported(name) { return encoding }
+  throw SQLError(.invalidParameterValue, "invalid \(end) encoding name \"\(name)\"")
+}
+
+extension ClientEncoding {
+  /// - Returns: nil for a name that PostgreSQL does not know either.
+  package static func supported(_ name: String) throws(SQLError) -> ClientEncoding? {
+    guard isUnsupported(name) else { return ClientEncoding(named: name) }
+    throw SQLError(.featureNotSupported, "the encoding \"\(name)\" is not supported", hint: "Use UTF8.")
+  }
+
+  package func decoded(_ bytes: [UInt8]) throws(SQLError) -> [UInt8] {
+    guard converts else { return bytes }
+    do { return try toUTF8(bytes) } catch { throw SQLError(error) }
+  }
+
+  /// A piece of a stream.
+  /// - Parameter rest: the beginning of a character, which the piece before has left, and this one leaves.
+  package func decoded(_ piece: [UInt8], rest: inout [UInt8]) throws(SQLError) -> [UInt8] {
+    guard converts else { return piece }
+    do {
+      let outcome = try beginningToUTF8(rest + piece)
+      rest = outcome.rest
+      return outcome.converted
+    } catch { throw SQLError(error) }
+  }
+
+  package func encoded(_ bytes: [UInt8]) throws(SQLError) -> [UInt8] {
+    guard converts else { return bytes }
+    do { return try fromUTF8(bytes) } catch { throw SQLError(error) }
+  }
+
+  package func text(_ bytes: ArraySlice<UInt8>) throws(SQLError) -> String {
+    try TextFormat.utf8Text(converts ? decoded(Array(bytes))[...] : bytes)
+  }
+}
+
+extension SQLError {
+  fileprivate init(_ failure: ClientEncoding.Untranslatable) {
+    let bytes = failure.bytes.map { "0x" + String($0, radix: 16) }.joined(separator: " ")
+    if failure.isInvalid {
+      self.init(.characterNotInRepertoire, "invalid byte sequence for encoding \"\(failure.source.name)\": \(bytes)")
+      return
+    }
+    self.init(
+      .untranslatableCharacter,
+      "character with byte sequence \(bytes) in encoding \"\(failure.source.name)\" has no equivalent in encoding "
+        + "\"\(failure.target.name)\"")
+  }
+}
