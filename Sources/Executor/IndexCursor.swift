@@ -251,7 +251,7 @@ extension Executor {
 
 extension TableDescriptor {
   /// - Parameter rows: values of the primary key.
-  fileprivate func documentKeys(_ rows: [Row]) throws(SQLError) -> [[UInt8]] {
+  func documentKeys(_ rows: [Row]) throws(SQLError) -> [[UInt8]] {
     var keys: [[UInt8]] = []
     keys.reserveCapacity(rows.count)
     for values in rows { keys.append(try documentKey(keyValues: values)) }

@@ -102,7 +102,9 @@ package final class LeaderProgram: LeaderPlan {
       bytes += value.heapSizeEstimate
       if case .numeric = value, !Expression.constant(value, .numeric).isCheap { return nil }
     }
-    guard bytes <= Self.parameterBytesMax, given.parameters.count <= tree.parameterCount else { return nil }
+    guard bytes <= Self.parameterBytesMax, given.parameters.count <= tree.parameterCount,
+      tree.searchValues.allSatisfy({ !$0.isLarger(than: 100) && $0.foldsQuickly(given) })
+    else { return nil }
     if given.parameters.count == tree.parameterCount, tree.patterns.isEmpty { return given }
     var parameters = given.parameters
     parameters += repeatElement(.null, count: tree.parameterCount - parameters.count)

@@ -57,7 +57,7 @@ extension Expression {
   ]
 
   /// Whether the parts that read no column only put small values together.
-  fileprivate func foldsQuickly(_ evaluation: EvaluationContext) -> Bool {
+  func foldsQuickly(_ evaluation: EvaluationContext) -> Bool {
     let isQuick: Bool
     switch self {
     case .constant(let value, _): isQuick = value.heapSizeEstimate <= 256

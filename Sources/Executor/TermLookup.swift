@@ -1,3 +1,4 @@
+import Batches
 import Expressions
 import Keys
 import Plan
@@ -7,113 +8,98 @@ import Values
 /// Finds the rows that have the terms of a query, at one snapshot.
 ///
 /// Of several terms that must come together it reads only the rarest whole: it reads each list up to a limit, and raises the limit until
-/// enough lists end. The other terms are then looked up for the rows of these lists.
+/// enough lists end. It intersects the rows of these with each other list that is not much longer, and looks them up in the rest.
 struct TermLookup {
-  /// The values of rows' primary keys, by their document keys.
-  private typealias Rows = [[UInt8]: Row]
+  private indirect enum Search {
+    case list(TermList)
+    case atLeast(Int, [Search])
+
+    var reach: [UInt8] { if case .list(let list) = self { list.reach } else { [] } }
+  }
 
   let path: IndexPath
   let executor: Executor
 
-  private static let firstLimit = 64
   /// So few rows are read for less than another look-up of entries costs.
   private static let fewRows = 24
-  private static let termsPerRow = 8
-  private static let pointsPerRead = 4_096
+  /// Looking up one entry costs as much as scanning so many.
+  private static let entriesPerLookup = 8
+  private static let secondLimit = 4_096
   /// What a candidate takes of `work_mem`.
   private static let bytesPerRow = 160
 
   /// The document keys of the candidates; nil where the index does not narrow the rows to as few as memory holds.
   func documentKeys(_ query: TermQuery) async throws(SQLError) -> [[UInt8]]? {
-    let limit = max(Self.firstLimit, executor.limits.memoryBytesMax / Self.bytesPerRow)
-    return try await rows(query, limit: limit).map { Array($0.keys) }
+    let limit = max(TermList.headCount, executor.limits.memoryBytesMax / Self.bytesPerRow)
+    guard let search = try search(for: query), let found = try await owners(search, limit: limit) else { return nil }
+    try executor.budget?.charge(found.reduce(0) { $0 + $1.count })
+    return try path.table.documentKeys(found.flatMap { $0.rows(types: path.keyTypes) })
   }
 
-  /// Nil where that takes more entries of a list than the limit.
-  private func rows(_ query: TermQuery, limit: Int) async throws(SQLError) -> Rows? {
+  private func search(for query: TermQuery) throws(SQLError) -> Search? {
     switch query {
     case .all: return nil
-    case .any(let ranges):
-      let prefixes = try path.termPrefixes(executor.evaluation)
-      guard let entries = try path.relation.entries(withTermsIn: ranges, behind: prefixes) else { return [:] }
-      let owners = try await read(entries, limit: limit + 1)
-      return owners.count > limit ? nil : try keyed(owners)
+    case .any(let ranges): return .list(try TermList(ranges, of: path, executor))
+    case .atLeast(let needed, let parts):
+      var searches: [Search] = []
+      for part in parts { if let search = try search(for: part) { searches.append(search) } }
+      return searches.count == parts.count ? .atLeast(needed, searches) : nil
+    }
+  }
+
+  /// The primary keys of some rows, which may repeat; nil where finding them takes more entries of a list than the limit.
+  private func owners(_ search: Search, limit: Int) async throws(SQLError) -> [Batch]? {
+    switch search {
+    case .list(let list): return try await list.owners(limit: limit)
     case .atLeast(let needed, let parts):
       // A row that satisfies enough parts is in one of any so many of them.
-      let wholeCount = parts.count - needed + 1
-      var (open, found, counts): ([TermQuery], Rows, [[UInt8]: Int]) = (parts, [:], [:])
-      var step = needed == 1 ? limit : min(limit, Self.firstLimit)
+      var missing = parts.count - needed + 1
+      var (open, candidates) = (parts, TermCandidates(path.keyTypes))
+      var step = needed == 1 ? limit : min(limit, TermList.headCount)
       while true {
-        var longer: [TermQuery] = []
-        while parts.count - open.count - longer.count < wholeCount, let part = open.popLast() {
-          guard let rows = try await rows(part, limit: step) else {
+        var longer: [Search] = []
+        for part in open {
+          guard missing > 0, let found = try await owners(part, limit: step) else {
             longer.append(part)
             continue
           }
-          for (key, row) in rows { (found[key], counts[key]) = (row, counts[key, default: 0] + 1) }
-          if found.count > limit { return nil }
+          candidates.add(found)
+          missing -= 1
+          if candidates.count > limit { return nil }
         }
-        open += longer
-        if parts.count - open.count >= wholeCount { return try await narrowed(found, counts, to: needed, by: open) }
+        open = longer.sorted { KeyRange.isLess($1.reach, $0.reach) }
+        if missing <= 0 { return [try await narrowed(candidates, to: needed, by: open)] }
         if step == limit { return nil }
-        step = min(limit, step * 4)
+        step = min(limit, max(Self.secondLimit, step * 4))
       }
     }
   }
 
-  /// The rows that can reach a count with the parts that are left.
-  private func narrowed(_ given: Rows, _ known: [[UInt8]: Int], to needed: Int, by parts: [TermQuery])
-    async throws(SQLError) -> Rows
-  {
-    var (rows, counts) = (given, known)
-    for (place, part) in parts.enumerated() where rows.count > Self.fewRows {
-      for key in try await satisfying(part, among: rows).keys { counts[key, default: 0] += 1 }
-      let left = parts.count - place - 1
-      rows = rows.filter { counts[$0.key, default: 0] + left >= needed }
+  /// The candidates that can reach a count with the parts that are left.
+  private func narrowed(_ given: TermCandidates, to needed: Int, by parts: [Search]) async throws(SQLError) -> Batch {
+    var candidates = given
+    for (place, part) in parts.enumerated() {
+      let rows = candidates.reaching(needed - (parts.count - place))
+      if rows.count <= Self.fewRows { return rows }
+      candidates.credit(try await satisfying(part, among: rows, of: candidates.count))
     }
-    return rows
+    return candidates.reaching(needed)
   }
 
-  /// A range of terms cannot be looked up for a row: all rows pass.
-  private func satisfying(_ query: TermQuery, among rows: Rows) async throws(SQLError) -> Rows {
-    if case .atLeast(let needed, let parts) = query { return try await narrowed(rows, [:], to: needed, by: parts) }
-    guard case .any(let ranges) = query, ranges.count <= Self.termsPerRow, ranges.allSatisfy(\.isSingle) else {
-      return rows
-    }
-    var points: [[UInt8]] = []
-    for term in Set(ranges.map(\.first)) {
-      for owner in rows.values {
-        // The number of a partition also leads the primary key.
-        let leading = Array(owner.prefix(path.index.leadingKeyCount))
-        points.append(try path.relation.documentKey(keyValues: leading + [.bytes(term)] + owner))
+  /// At least those of the rows that satisfy a search.
+  /// - Parameter firstCount: the rows of the shortest lists, of which these are left.
+  private func satisfying(_ search: Search, among rows: Batch, of firstCount: Int) async throws(SQLError) -> [Batch] {
+    switch search {
+    case .atLeast(let needed, let parts):
+      var candidates = TermCandidates(path.keyTypes)
+      candidates.add([rows])
+      return [try await narrowed(candidates, to: needed + 1, by: parts)]
+    case .list(let list):
+      let worthScanning = rows.count * Self.entriesPerLookup
+      if worthScanning > firstCount, let all = try await list.owners(limit: worthScanning) {
+        return all
       }
+      return try await list.owners(among: rows)
     }
-    points.sort(by: KeyRange.isLess)
-    var owners: [Row] = []
-    for start in stride(from: 0, to: points.count, by: Self.pointsPerRead) {
-      owners += try await read(.points(Array(points[start...].prefix(Self.pointsPerRead))), limit: nil)
-    }
-    return try keyed(owners)
-  }
-
-  private func keyed(_ owners: [Row]) throws(SQLError) -> Rows {
-    var rows = Rows(minimumCapacity: owners.count)
-    for owner in owners { rows[try path.table.documentKey(keyValues: owner)] = owner }
-    return rows
-  }
-
-  private func read(_ entries: KeySelection, limit: Int?) async throws(SQLError) -> [Row] {
-    let read = executor.tableRead(path.relation, entries, path.relation.ownersOfEntries(limit: limit), direction: nil)
-    if let found = executor.readAtOnce(read) {
-      try executor.budget?.charge(found.count)
-      return found
-    }
-    let cursor = TabletCursor(try await executor.read(read))
-    var owners: [Row] = []
-    while owners.count < limit ?? .max, let batch = try await cursor.next() {
-      try executor.budget?.charge(batch.count)
-      owners += batch
-    }
-    return owners
   }
 }

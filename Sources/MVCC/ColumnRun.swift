@@ -21,6 +21,9 @@ struct ColumnRun {
   private let isReadingColumns: Bool
   /// Rows that the filter looks at together.
   private let rowsAtOnce: Int
+  /// What the limit of a read without a filter still allows.
+  private var rowsWanted = Int.max
+  private let rowCountBefore: Int
 
   /// Rows that were read, and that the filter has not seen.
   private var rows: PackedRows
@@ -49,13 +52,15 @@ struct ColumnRun {
 
   /// Nil for a read that is answered row by row.
   init?(
-    _ executor: ReadExecutor, _ read: TableRead, at time: HybridTime, limits: BatchLimits, _ context: EvaluationContext
+    _ executor: ReadExecutor, _ read: TableRead, at time: HybridTime, from token: ResumeToken, limits: BatchLimits,
+    _ context: EvaluationContext
   ) throws(MVCCError) {
     let codec = executor.reader.codec
     let columns = read.pipeline.columnsUsed
     guard columns.allSatisfy({ (0..<codec.columnCount).contains($0) }) else { return nil }
     switch read.pipeline.output {
-    case .rows(let projection, nil) where read.wantsColumns:
+    case .rows(let projection, let limit) where read.wantsColumns && (limit == nil || read.pipeline.filter == nil):
+      rowsWanted = limit.map { $0 - token.rowCount } ?? .max
       output = .rows(projection.map { BatchExpression($0) })
       outputTypes = projection.map(\.type.kind)
       rowsAtOnce = min(1024, limits.rowsMax)
@@ -67,6 +72,7 @@ struct ColumnRun {
       rowsAtOnce = 1024
     case .rows, .top, .sample: return nil
     }
+    rowCountBefore = token.rowCount
     reader = executor.reader
     self.time = time
     self.limits = limits
@@ -120,7 +126,8 @@ struct ColumnRun {
 
   /// - Returns: false where the batch is full before the scan's end.
   private mutating func visit(_ scan: inout RowScan, countedBefore: Int) throws(MVCCError) -> Bool {
-    while try scan.next() {
+    while rowsWanted > 0, try scan.next() {
+      rowsWanted -= 1
       if isReadingColumns { try scan.copy(to: &rows) }
       rowCount += 1
       versionCount = countedBefore + scan.versionCount
@@ -129,13 +136,13 @@ struct ColumnRun {
       if limits.isCanceled() {
         throw .statement(SQLError(.queryCanceled, "canceling statement due to user request"))
       }
-      if isFull {
+      if isFull, rowsWanted > 0 {
         resumeKey = KeyRange.successor(ofPrefix: scan.documentKey)
         return false
       }
     }
     versionCount = countedBefore + scan.versionCount
-    return true
+    return rowsWanted > 0
   }
 
   private mutating func isFull(before range: KeyRange) -> Bool {
@@ -204,7 +211,8 @@ struct ColumnRun {
 
   func finish() -> ReadBatch {
     var result = ReadBatch(
-      rows: [], resume: resumeKey.map { ResumeToken(key: $0, rowCount: 0).encoded }, rowsRead: rowsRead)
+      rows: [], resume: resumeKey.map { ResumeToken(key: $0, rowCount: rowCountBefore + readyCount).encoded },
+      rowsRead: rowsRead)
     if case .groups(let grouping) = output {
       result.rows = grouping.partialRows()
       return result

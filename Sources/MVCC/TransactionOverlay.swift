@@ -1,6 +1,7 @@
 import Coding
 import DequeModule
 import Keys
+import Schema
 
 /// What one transaction has written to one tablet, not committed, and not spilled into the store: each document in its
 /// last state, with the way back to every statement before.
@@ -79,7 +80,7 @@ package struct TransactionOverlay: Sendable {
   }
 
   /// The storage id that the key begins with, as a number.
-  private static func relation(of key: [UInt8]) -> UInt64 { key.prefix(8).reduce(0) { $0 << 8 | UInt64($1) } }
+  private static func relation(of key: [UInt8]) -> UInt64 { StorageID(startOf: key).number }
 
   /// Whether something may be written in a range, which is one of a single relation.
   private func mayWrite(in range: KeyRange) -> Bool {

@@ -135,6 +135,7 @@ extension ByteWriter {
     write(relation: path.relation)
     write(path.keys)
     write(optional: path.entryFilter)
+    write(optional: path.termCondition)
     writeArray(path.others) { writer, way in
       switch way {
       case .keys(let keys):
@@ -266,6 +267,8 @@ private struct PlanDecoder {
     var path = IndexPath(
       table: table, index: index, relation: relation, keys: try keys(of: relation), entryFilter: try optional(),
       isWholeCondition: false)
+    path.termCondition = try optional()
+    guard index.isInverted == (path.termCondition != nil) else { throw .malformed(what: "kind of an index") }
     path.others = try list { decoder throws(CodingError) in
       try decoder.reader.readBool() ? .index(try decoder.path(in: table)) : .keys(try decoder.keys(of: table))
     }

@@ -144,6 +144,14 @@ extension TableScan.Access {
     }
   }
 
+  /// Whether it reads an inverted index.
+  package var searchesTerms: Bool {
+    guard case .index(let path) = self else { return false }
+    return ([.index(path)] + path.others).contains {
+      if case .index(let way) = $0 { way.termCondition != nil } else { false }
+    }
+  }
+
   /// The relations that are read by keys which the plan names: more than one for an OR.
   package var searches: [(relation: TableDescriptor, keys: KeyPlan)] {
     switch self {
@@ -240,6 +248,8 @@ package struct LeaderTree: Sendable {
   package var isCounted = false
   /// Of its LIKE conditions. They stay at the gateway, which checks them for each execution.
   package var patterns: [LikePattern] = []
+  /// What its conditions search for in arrays, documents and texts. The gateway checks for each execution that these are small.
+  package var searchValues: [Expression] = []
   /// The tablets that have a part of each of its relations; none where it reads no table.
   package var tablets: [TabletID] = []
   /// Whether the keys of an execution decide on the tablet, as some relation has several.

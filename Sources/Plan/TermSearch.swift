@@ -3,12 +3,12 @@ import Schema
 import Values
 
 /// Turns conditions into the terms that an inverted index has to look for.
-package struct TermSearch {
+package struct TermSearch: Sendable {
   private let kinds: [TermKind]
   /// Each key as it is stored, and as it is in a condition whose constants are folded.
   private let keys: [[Expression]]
   /// Nil while a statement is planned: only constants are known then.
-  private let context: EvaluationContext?
+  package var context: EvaluationContext?
 
   package init(in index: IndexDescriptor, _ context: EvaluationContext? = nil) {
     let folding = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true })

@@ -140,7 +140,10 @@ actor TableReader: RowBatches {
       shares[index].resume = batch.resume
       shares[index].isFinished = batch.resume == nil
       if rows.isEmpty { rows = batch.rows } else { rows.append(contentsOf: batch.rows) }
-      for columns in batch.columns { ready.append(.columns(columns)) }
+      for columns in batch.columns where left > 0 {
+        ready.append(.columns(columns.count <= left ? columns : columns.taking(Array(0..<Int32(left)))))
+        left -= min(left, columns.count)
+      }
     }
     for index in moved.reversed() { try await follow(index) }
     if !moved.isEmpty { try await transaction?.confirmReshapedParticipants() }
@@ -151,7 +154,7 @@ actor TableReader: RowBatches {
     if let time { transaction?.hasRead(at: time) }
     holdHistory()
     // Who wants columns wants them all, and has work to do with them.
-    if read.wantsColumns, !openShares.isEmpty { askAhead() }
+    if read.wantsColumns, left > 0, !openShares.isEmpty { askAhead() }
     return rows
   }
 

@@ -127,6 +127,9 @@ private struct Model {
       let rows = show(try readAll(executor, table, range, at: time, limits, inColumns: .random(using: &random)))
       let expected = keys.compactMap { key in model.read(key, at: time).map { "\(key) \($0)" } }
       #expect(hashed ? rows.sorted() == expected.sorted() : rows == expected, "\(seed)")
+      let limit = Int.random(in: 0...8, using: &random)
+      let first = show(try readAll(executor, table, range, at: time, limits, inColumns: true, limit: limit))
+      #expect(first == Array(rows.prefix(limit)), "\(seed)")
       let backward = show(try readAll(executor, table, range, at: time, limits, isBackward: true))
       #expect(backward == rows.reversed(), "\(seed)")
     }
@@ -134,11 +137,11 @@ private struct Model {
 
   private func readAll(
     _ executor: ReadExecutor, _ table: TableDescriptor, _ range: KeyRange, at time: HybridTime, _ limits: BatchLimits,
-    inColumns: Bool = false, isBackward: Bool = false
+    inColumns: Bool = false, isBackward: Bool = false, limit: Int? = nil
   ) throws -> [Row] {
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([range]),
-      pipeline: RowPipeline(filter: nil, output: .rows(projection: [Make.a, Make.b], limit: nil)), isOrdered: true)
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: [Make.a, Make.b], limit: limit)), isOrdered: true)
     read.wantsColumns = inColumns
     read.isBackward = isBackward
     var rows: [Row] = []

@@ -13,9 +13,12 @@ final class LeaderScan: Operator {
     let use: RelationUse
     /// Where the rows are index entries or keys of other rows: their test, and the primary key that they lead to.
     let toRow: Projection?
+    /// Set for an inverted index.
+    let terms: RareTerms?
 
-    init(_ relation: TableDescriptor, _ keys: KeyPlan, _ use: RelationUse, toRow: Projection?) {
-      (self.relation, self.keys, self.use, self.toRow) = (relation, keys, use, toRow)
+    init(_ relation: TableDescriptor, _ keys: KeyPlan, _ use: RelationUse, toRow: Projection?, terms: RareTerms? = nil)
+    {
+      (self.relation, self.keys, self.use, self.toRow, self.terms) = (relation, keys, use, toRow, terms)
     }
   }
 
@@ -29,6 +32,8 @@ final class LeaderScan: Operator {
     fileprivate let grouping: GroupOperator.Grouping?
     fileprivate let isBackward: Bool
     fileprivate let step: String?
+    /// The filter of a search by terms. Each execution computes once what that searches for.
+    fileprivate let termFilter: Expression?
 
     init(_ scan: TableScan, step: String?) throws(SQLError) {
       let table = scan.access.table
@@ -41,14 +46,17 @@ final class LeaderScan: Operator {
       }
       func search(_ way: RowChoice) throws(SQLError) -> Search {
         var (relation, keys, positions, filter): (TableDescriptor, KeyPlan, [Int], Expression?)
+        var terms: RareTerms?
         switch way {
         case .keys(let own): (relation, keys, positions, filter) = (table, own, table.keyPositions, nil)
         case .index(let path):
           (relation, keys, filter) = (path.relation, path.keys, path.entryFilter)
           positions = Array(path.index.layout(of: table).primaryKeyPositions)
+          terms = RareTerms(path)
         }
         let key = positions.map { Expression.column($0, relation.columns[$0].type) }
-        return Search(relation, keys, try use(relation, by: key + [filter]), toRow: Projection(key, where: filter))
+        return Search(
+          relation, keys, try use(relation, by: key + [filter]), toRow: Projection(key, where: filter), terms: terms)
       }
       relation = if case .indexOnly(let path) = scan.access { path.relation } else { table }
       self.use = try use(relation, by: scan.output.expressions + [scan.filter])
@@ -57,10 +65,12 @@ final class LeaderScan: Operator {
       } else {
         searches = [Search(relation, scan.access.searches[0].keys, self.use, toRow: nil)]
       }
+      termFilter = scan.access.searchesTerms ? scan.filter : nil
+      let filter = termFilter == nil ? scan.filter : nil
       if case .groups(let keys, let aggregates) = scan.output {
-        (projection, grouping) = (Projection([], where: scan.filter), try GroupOperator.Grouping(by: keys, aggregates))
+        (projection, grouping) = (Projection([], where: filter), try GroupOperator.Grouping(by: keys, aggregates))
       } else {
-        (projection, grouping) = (Projection(scan.output.expressions, where: scan.filter), nil)
+        (projection, grouping) = (Projection(scan.output.expressions, where: filter), nil)
       }
       (isBackward, self.step) = (scan.direction == .backward, step)
     }
@@ -79,21 +89,26 @@ final class LeaderScan: Operator {
   /// The row that an entry leads to.
   private var row: Row = []
   private var rowsRead = 0
+  private let termFilter: CompiledExpression?
+  /// Whether `selection` has keys of rows that were gathered from entries.
+  private var isGathered = false
 
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
     (self.scan, self.run, self.tablet, self.context) = (scan, run, tablet, context)
+    termFilter = scan.termFilter.map { CompiledExpression($0.foldConstants(context)) }
     groups = scan.grouping?.empty
     remaining = groups == nil ? demand.bound ?? .max : .max
     batchRows = groups == nil ? max(1, min(remaining, demand.expected ?? .max)) : .max
     let search = scan.searches[0]
     if search.toRow != nil { row = Row(repeating: .null, count: scan.relation.columns.count) }
-    selection = scan.searches.count > 1 ? try keysOfBranches() : try search.keys.selection(in: search.relation, context)
+    isGathered = scan.searches.count > 1 || search.terms != nil
+    selection = isGathered ? try gatheredKeys() : try search.keys.selection(in: search.relation, context)
   }
 
   func next() throws(SQLError) -> Step {
     if remaining > 0, let keys = selection.take() {
-      selection = try visit(keys, of: scan.searches.count > 1 ? nil : scan.searches[0], take)
+      selection = try visit(keys, of: isGathered ? nil : scan.searches[0], take)
       batchRows = min(remaining, batchRows < 1 << 20 ? batchRows * 4 : .max)
       if let step = scan.step, let counters = run.counters {
         counters.count(rowsRead: exchange(&rowsRead, with: 0), in: step)
@@ -116,20 +131,18 @@ final class LeaderScan: Operator {
   }
 
   private func push(_ row: Row) throws(SQLError) -> Bool {
-    guard try scan.projection.admits(row, context) else { return true }
+    guard try scan.projection.admits(row, context), try termFilter?.isTrue(row, context) ?? true else { return true }
     if try groups?.add(row, context) != nil { return true }
     rows.append(try scan.projection.output(of: row, context))
     remaining -= 1
     return rows.count < batchRows
   }
 
-  /// The keys of the rows that any branch of an OR leads to, each once.
-  private func keysOfBranches() throws(SQLError) -> KeySelection? {
+  /// The keys of the rows that any term, or any branch of an OR, leads to, each once.
+  private func gatheredKeys() throws(SQLError) -> KeySelection? {
     var keys: [[UInt8]] = []
     for search in scan.searches {
-      guard let selection = try search.keys.selection(in: search.relation, context), let toRow = search.toRow else {
-        continue
-      }
+      guard let selection = try entries(of: search), let toRow = search.toRow else { continue }
       _ = try visit(selection, of: search) { entry, _ throws(SQLError) in
         if try toRow.admits(entry, context) {
           keys.append(try scan.relation.documentKey(keyValues: toRow.output(of: entry, context)))
@@ -139,6 +152,18 @@ final class LeaderScan: Operator {
     }
     keys.sort(by: KeyRange.isLess)
     return .points(keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] })
+  }
+
+  private func entries(of search: Search) throws(SQLError) -> KeySelection? {
+    guard let terms = search.terms else { return try search.keys.selection(in: search.relation, context) }
+    return try terms.entries(context) { entries, limit throws(SQLError) in
+      var count = 0
+      _ = try visit(entries, of: search) { _, _ in
+        count += 1
+        return count < limit
+      }
+      return count
+    }
   }
 
   /// Hands the rows of some keys to `take`, until that returns false.

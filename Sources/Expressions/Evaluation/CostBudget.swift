@@ -138,7 +138,7 @@ extension BuiltinFunction {
   }
 
   /// `@>`, `&&`, `?` and `@@`, which test the rows that an inverted index finds.
-  private static let searchNames: Set<String> = [
+  package static let searchNames: Set<String> = [
     "arraycontains", "arrayoverlap", "jsonb_contains", "jsonb_exists", "ts_match_vq", "ts_match_qv",
   ]
 }

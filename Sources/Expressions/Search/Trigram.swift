@@ -5,10 +5,13 @@ package struct Trigram: Hashable, Sendable {
   private var packed: UInt64
 
   package var bytes: [UInt8] {
-    let scalars: Scalars = [42, 21, 0].compactMap { (shift: UInt64) in
-      Unicode.Scalar(UInt32(packed >> shift & 0x1f_ffff))
+    var bytes: [UInt8] = []
+    bytes.reserveCapacity(3)
+    for shift: UInt64 in stride(from: 42, through: 0, by: -21) {
+      guard let scalar = Unicode.Scalar(UInt32(packed >> shift & 0x1f_ffff)) else { continue }
+      UTF8.encode(scalar) { bytes.append($0) }
     }
-    return Array(String(scalars: scalars).utf8)
+    return bytes
   }
 
   /// The trigrams of each word.

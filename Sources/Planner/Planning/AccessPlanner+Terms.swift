@@ -43,13 +43,3 @@ extension AccessPlanner {
     return selectivity.fraction(of: Expression.conjunction(used)) * statistics.rowCount <= Self.fewRows
   }
 }
-
-extension TableScan.Access {
-  /// Whether it reads an inverted index, which only the gateway does.
-  var searchesTerms: Bool {
-    guard case .index(let path) = self else { return false }
-    return ([.index(path)] + path.others).contains {
-      if case .index(let way) = $0 { way.termCondition != nil } else { false }
-    }
-  }
-}

@@ -10,6 +10,8 @@ struct LeaderFitness {
   let userParameterCount: Int
   /// The LIKE conditions whose patterns have parameters.
   private(set) var patterns: [Expression] = []
+  /// What operators such as `@>` search for, where that has parameters.
+  private(set) var searchValues: [Expression] = []
   private var queriesLeft = 24
 
   private static let relationsMax = 8
@@ -63,6 +65,7 @@ struct LeaderFitness {
 
   /// The expression without the calls that are cheap here, though not for `CostBudget`.
   private mutating func probe(_ expression: Expression) -> Expression {
+    if let search = withoutSearchValue(expression) { return search }
     let inner = expression.mapOperands { probe($0) }
     // An array is converted element by element.
     if case .cast(let operand, let type, _) = inner, let from = operand.type.kind.element, let to = type.kind.element,
@@ -81,6 +84,16 @@ struct LeaderFitness {
       return .coalesce(inner.operands, type)
     default: return inner
     }
+  }
+
+  /// A search for a value that each execution checks, with a small constant in its place.
+  private mutating func withoutSearchValue(_ expression: Expression) -> Expression? {
+    guard case .call(let id, let operands, let type) = expression, operands.count == 2,
+      BuiltinFunction.searchNames.contains(FunctionCatalog.function(id)?.name ?? ""),
+      let place = operands.firstIndex(where: { $0.isKnown(withParameters: userParameterCount) })
+    else { return nil }
+    searchValues.append(operands[place])
+    return .call(id, [probe(operands[1 - place]), .constant(.null, operands[place].type)], type)
   }
 
   private mutating func hasShortPattern(_ condition: Expression, _ pattern: Expression) -> Bool {

@@ -21,6 +21,7 @@ package struct LeaderPlanner {
 
   /// The estimated work up to which a query goes to the leader, in rows.
   private static let workMax = 2_500.0
+  private static let rowsPerTerm = 20.0
 
   /// - Returns: nil for a statement that never runs at a leader; `.some(nil)` where other parameters may change that.
   package static func tree(
@@ -37,7 +38,7 @@ package struct LeaderPlanner {
       userParameterCount: statement.userParameterCount, values: context)
     guard let root = planner.plan(query), planner.work(of: root).total <= workMax else { return .some(nil) }
     var tree = LeaderTree(root: root, parameterCount: planner.parameters.count)
-    tree.patterns = planner.patterns
+    (tree.patterns, tree.searchValues) = (planner.patterns, fitness.searchValues)
     return .some(planner.place(&tree) ? tree : nil)
   }
 
@@ -153,7 +154,7 @@ package struct LeaderPlanner {
 
   /// The output rows of a query of one table, whose way to them is chosen.
   mutating func scan(of plan: SelectPlan, alias: String?) -> PlanNode? {
-    guard let access = TableScan.Access(plan.source), !access.searchesTerms else { return nil }
+    guard let access = TableScan.Access(plan.source) else { return nil }
     return PlanNode.shaping(plan) { scan(access, $0, of: plan, alias: alias) }
   }
 
@@ -238,7 +239,7 @@ package struct LeaderPlanner {
     switch access {
     case .table(let table, let keys): scan.filter = keys.unimplied(of: plan.filter, in: table)
     case .indexOnly(let path): scan.filter = path.keys.unimplied(of: plan.filter, in: path.relation)
-    case .index(let path) where !path.others.isEmpty: break
+    case .index(let path) where !path.isOneRead: break
     case .index(var path):
       // An entry and its row are read at one time, so what holds for the entry holds for the row.
       let translation = IndexTranslation(path.index, of: path.table)
@@ -250,7 +251,11 @@ package struct LeaderPlanner {
     if case .indexOnly(_, let instead) = plan.source { overRows = instead }
     var rowCount = estimator.inputRows(of: overRows)
     let searches = access.searches
-    if searches.contains(where: { $0.keys.isWhole(of: access.table) }) {
+    if access.searchesTerms {
+      // Terms have no statistics. The leader gives up where they are frequent.
+      rowCount = min(rowCount, Self.rowsPerTerm)
+      scan.rowsLookedAt = rowCount
+    } else if searches.contains(where: { $0.keys.isWhole(of: access.table) }) {
       scan.rowsLookedAt = estimator.rowCount(of: access.table)
     } else {
       if searches.count == 1, let count = searches[0].keys.pointCount { rowCount = min(rowCount, Double(count)) }

@@ -13,7 +13,7 @@ extension ClusterTests {
         "values",
         "sessions",
         "row_security", "merge_and_views", "aggregates_and_options", "policies_with_routines",
-        "text_search", "jsonpath", "inverted_indexes", "exclusion_constraints", "trigrams",
+        "text_search", "jsonpath", "inverted_indexes", "frequent_terms", "exclusion_constraints", "trigrams",
         "names_and_rows", "views", "names", "clauses", "cascades", "plpgsql", "triggers",
         "composites", "collations", "extensions", "bits_and_money", "migrations",
         "earlier_rows", "moved_rows", "stored_functions", "small_parts", "multiranges",

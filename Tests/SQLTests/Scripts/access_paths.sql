@@ -315,3 +315,22 @@ count:bigint|min:text
 2|∅
 SELECT 1
 
+
+# The leader finds the rows of a rare term. The gateway intersects frequent ones, and reads only the rows that have all.
+CREATE TABLE tagged (id int PRIMARY KEY, tags int[]);
+----
+CREATE TABLE
+
+INSERT INTO tagged SELECT i, ARRAY[i % 7, 10 + i % 11, 100 + i % 500] FROM generate_series(1, 2000) i;
+----
+INSERT 0 2000
+
+CREATE INDEX ON tagged USING gin (tags);
+----
+CREATE INDEX
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHERE tags @> ARRAY[3, 103];
+----
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHERE tags @> ARRAY[3, 13];
+----
