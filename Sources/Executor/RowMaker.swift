@@ -220,15 +220,6 @@ package struct RowMaker {
     }
   }
 
-  /// - Throws: 23514 where no partition takes the row, or not the one that the statement names.
-  func requirePartition(of row: Row) throws(SQLError) {
-    for bounds in table.checks where bounds.name.isEmpty {
-      if case .bool(true) = try bounds.expression.evaluate(row: row, evaluation) { continue }
-      throw SQLError(.checkViolation, bounds.sql, detail: failing(row))
-    }
-    if let position = table.partitionPosition, row[position].isNull { throw table.missingPartition(for: row) }
-  }
-
   func violation(of check: String, by row: Row) -> SQLError {
     var error = SQLError(
       .checkViolation, "new row for relation \"\(table.name)\" violates check constraint \"\(check)\"",

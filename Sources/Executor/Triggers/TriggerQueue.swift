@@ -115,15 +115,8 @@ package final class TriggerQueue: Sendable {
     if operation != .delete, !table.checks.isEmpty {
       write.checksReadTable = runner.catalog.mayRead(table, from: table.routineChecks.flatMap(\.condition.routines))
     }
-    // A `BEFORE` trigger may set the partition key.
-    let mayMove = operation == .update && !write.before.isEmpty
-    write.ofMoves = whole.triggers(ofMovesBy: mayMove ? table.keyPositions : assigned, isReplica: isReplica)
+    write.ofMoves = whole.triggers(ofMovesBy: assigned, isReplica: isReplica)
     return write
-  }
-
-  /// A table as the statement's plan has it: with the bounds of the partition that the statement names.
-  func updated(_ table: TableDescriptor) -> TableDescriptor {
-    state.withLock { state in state.place(of: table.id, .update).map { state.writes[$0].write.table } } ?? table
   }
 
   /// - Returns: false where the statement has deferred the foreign keys to this table already.

@@ -142,9 +142,7 @@ struct TriggeredWriter: Sendable {
         write.checks = plan.checks
         for (position, new) in resolution.updated {
           let change = RowChange(old: resolution.replaced[position], new: new)
-          guard let row = try await execute(change, write) else { continue }
-          if write.moves(new, row) { throw Self.movedByTrigger }
-          written.append((position, row))
+          if let row = try await execute(change, write) { written.append((position, row)) }
         }
       }
       if !resolution.inserted.isEmpty {
@@ -194,12 +192,12 @@ struct TriggeredWriter: Sendable {
       guard case .generated(let value, _)? = column.defaultValue else { continue }
       new[position] = try value.evaluate(row: new, executor.evaluation)
     }
-    if given.old == nil, let proposed = given.new, write.moves(proposed, new) { throw Self.movedByTrigger }
+    if let place = write.table.partitionPosition, let old = given.new?[place], !old.isIdentical(to: new[place]) {
+      throw SQLError(
+        .featureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")
+    }
     return new
   }
-
-  private static let movedByTrigger = SQLError(
-    .featureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")
 
   /// Updates or deletes a row that is locked.
   /// - Returns: as `fireBefore` does.
@@ -209,7 +207,6 @@ struct TriggeredWriter: Sendable {
     guard table.isStored else { return row }
     let key = KeySelection.points([try table.documentKey(for: old)])
     if write.moves(old, row) {
-      try RowMaker(table: queue.updated(table), evaluation: executor.evaluation).requirePartition(of: row)
       let leaving = write.step(ofMove: .delete)
       guard try await fireBefore(RowChange(old: old, new: nil), leaving) != nil else { return nil }
       guard let arrived = try await fireBefore(RowChange(old: nil, new: row), write.step(ofMove: .insert)) else {

@@ -214,10 +214,7 @@ package struct StatementBinder {
     switch try context.relation(relation) {
     case .table(let view) where view.isMaterializedView && !orMaterializedView && !context.isRefreshing:
       throw SQLError(.wrongObjectType, "cannot change materialized view \"\(view.name)\"")
-    case .table(let stored):
-      var table = stored.written(as: writtenPartition)
-      if let updatedPartition { table.requireRows(of: updatedPartition, context.numbers(of: updatedPartition)) }
-      return table
+    case .table(let table): return table.written(as: writtenPartition)
     case .query(let view, _) where view.id == triggeredView: return view
     case .query(let partition, _) where partition.partition != nil:
       throw .unsupported(

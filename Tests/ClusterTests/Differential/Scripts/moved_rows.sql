@@ -27,29 +27,3 @@ INSERT INTO t1 VALUES (11, 'new')
 UPDATE t1 SET v = 'newer' WHERE k = 11
 DELETE FROM t1 WHERE k = 11
 SELECT line FROM log ORDER BY n -- ordered
--- A BEFORE UPDATE trigger sets the partition key.
-CREATE TABLE jobs (id int, state int, note text, PRIMARY KEY (id, state)) PARTITION BY LIST (state)
-CREATE TABLE jobs_open PARTITION OF jobs FOR VALUES IN (1)
-CREATE TABLE jobs_ended PARTITION OF jobs FOR VALUES IN (2, 3) PARTITION BY LIST (state)
-CREATE TABLE jobs_done PARTITION OF jobs_ended FOR VALUES IN (2)
-CREATE TABLE jobs_failed PARTITION OF jobs_ended FOR VALUES IN (3)
-CREATE INDEX ON jobs (note)
-CREATE TABLE job_log (n serial, line text)
-CREATE FUNCTION job_step() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO job_log (line) VALUES (concat_ws(' ', tg_when, tg_op, tg_table_name, OLD, NEW)); IF tg_op = 'UPDATE' AND tg_when = 'BEFORE' THEN NEW.state := NEW.note::int; END IF; IF tg_op = 'DELETE' THEN RETURN OLD; END IF; RETURN NEW; END $$
-INSERT INTO jobs SELECT n, 1, '1' FROM generate_series(1, 4) n
-CREATE TRIGGER b BEFORE INSERT OR UPDATE OR DELETE ON jobs FOR EACH ROW EXECUTE FUNCTION job_step()
-CREATE TRIGGER a AFTER INSERT OR UPDATE OR DELETE ON jobs FOR EACH ROW EXECUTE FUNCTION job_step()
-UPDATE jobs SET note = '2' WHERE id = 1 RETURNING *
-UPDATE jobs SET state = 2 WHERE id = 2 RETURNING *
-UPDATE jobs SET note = '9' WHERE id = 2 -- fails
-UPDATE jobs_open SET note = '2' WHERE id = 2 -- fails
-UPDATE jobs_open SET note = given FROM (VALUES ('2')) v (given) WHERE id = 2 -- fails
-UPDATE jobs_ended SET note = '1' -- fails
-UPDATE jobs_ended SET note = '3' RETURNING *
-UPDATE jobs SET note = given FROM (VALUES ('3')) v (given) WHERE id = 3
-MERGE INTO jobs_open USING (VALUES (4)) v (n) ON id = n WHEN MATCHED THEN UPDATE SET note = '2' -- fails
-MERGE INTO jobs USING (VALUES (4)) v (n) ON id = n WHEN MATCHED THEN UPDATE SET note = '2'
-INSERT INTO jobs VALUES (2, 1, '1') ON CONFLICT (id, state) DO UPDATE SET note = '2' -- fails
-SELECT line FROM job_log ORDER BY n -- ordered
-SELECT * FROM jobs WHERE note = '3'
-SELECT * FROM jobs_done
