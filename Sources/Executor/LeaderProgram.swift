@@ -20,6 +20,8 @@ package final class LeaderProgram: LeaderPlan {
 
   /// Values of more bytes may make a cheap expression costly.
   private static let parameterBytesMax = 128 << 10
+  /// The time of a search is the size of a row's value times that of the value that it looks for.
+  private static let searchBytesMax = 512
 
   package init(_ tree: LeaderTree) throws(SQLError) {
     var compiler = PlanCompiler(folding: nil, isCounted: tree.isCounted)
@@ -102,12 +104,16 @@ package final class LeaderProgram: LeaderPlan {
       bytes += value.heapSizeEstimate
       if case .numeric = value, !Expression.constant(value, .numeric).isCheap { return nil }
     }
-    guard bytes <= Self.parameterBytesMax, given.parameters.count <= tree.parameterCount,
-      tree.searchValues.allSatisfy({ !$0.isLarger(than: 100) && $0.foldsQuickly(given) })
-    else { return nil }
+    guard bytes <= Self.parameterBytesMax, given.parameters.count <= tree.parameterCount else { return nil }
     if given.parameters.count == tree.parameterCount, tree.patterns.isEmpty { return given }
     var parameters = given.parameters
     parameters += repeatElement(.null, count: tree.parameterCount - parameters.count)
+    for searched in tree.searchValues {
+      guard !searched.value.isLarger(than: 100), searched.value.foldsQuickly(given),
+        let value = try? searched.value.evaluate(row: [], given), value.heapSizeEstimate <= Self.searchBytesMax
+      else { return nil }
+      parameters[searched.parameter] = value
+    }
     for pattern in tree.patterns {
       guard case .call(let function, let operands, let type) = pattern.condition,
         let value = try? operands[1].evaluate(row: [], given), case .text(let text) = value,

@@ -1,5 +1,6 @@
 import Expressions
 import Schema
+import Values
 
 extension SelectPlan {
   /// Whether any expression of the query, or of a query below it, satisfies a condition.
@@ -97,5 +98,62 @@ extension KeyPlan {
       }
     }
     return all
+  }
+}
+
+extension PlanNode {
+  /// The same tree with other `expressions` in each node.
+  package func mapped(_ map: (Expression) -> Expression) -> PlanNode {
+    var node = self
+    switch operation {
+    case .result, .source, .block: break
+    case .scan(var scan):
+      if case .index(let path) = scan.access { scan.access = .index(path.mappingConditions(map)) }
+      scan.filter = scan.filter.map(map)
+      switch scan.output {
+      case .rows(let projection): scan.output = .rows(projection.map(map))
+      case .top(let projection, let keys): scan.output = .top(projection.map(map), keys)
+      case .groups(let keys, let calls): scan.output = .groups(by: keys.map(map), calls.map { $0.mapped(map) })
+      }
+      node.operation = .scan(scan)
+    case .project(let input, let filter, let output):
+      node.operation = .project(input.mapped(map), filter: filter.map(map), output.map(map))
+    case .group(let input, let keys, let calls, let merges):
+      node.operation = .group(input.mapped(map), by: keys.map(map), calls.map { $0.mapped(map) }, merges: merges)
+    case .sort(let input, let keys): node.operation = .sort(input.mapped(map), keys)
+    case .unique(let input, let columns): node.operation = .unique(input.mapped(map), columns)
+    case .limit(let input, let limit): node.operation = .limit(input.mapped(map), limit)
+    case .append(let branches): node.operation = .append(branches.map { $0.mapped(map) })
+    case .nestedLoop(let outer, let inner, let parameters, var kind):
+      if case .subplan(var value, let condition) = kind {
+        if case .quantified(let comparison, let isAll) = value { value = .quantified(map(comparison), isAll: isAll) }
+        kind = .subplan(value, guard: condition.map(map))
+      }
+      let values = parameters.map { OuterValue(parameter: $0.parameter, value: map($0.value)) }
+      node.operation = .nestedLoop(outer: outer.mapped(map), inner: inner.mapped(map), values, kind)
+    case .initPlan(let query, let value, let parameter, let body):
+      node.operation = .initPlan(query.mapped(map), value, parameter: parameter, body: body.mapped(map))
+    }
+    return node
+  }
+}
+
+extension IndexPath {
+  fileprivate func mappingConditions(_ map: (Expression) -> Expression) -> IndexPath {
+    var path = self
+    (path.entryFilter, path.termCondition) = (entryFilter.map(map), termCondition.map(map))
+    for place in others.indices {
+      if case .index(let other) = others[place] { path.others[place] = .index(other.mappingConditions(map)) }
+    }
+    return path
+  }
+}
+
+extension AggregateCall {
+  package func mapped(_ map: (Expression) -> Expression) -> AggregateCall {
+    var call = self
+    (call.arguments, call.filter) = (arguments.map(map), filter.map(map))
+    for place in order.indices { call.order[place].key = map(order[place].key) }
+    return call
   }
 }

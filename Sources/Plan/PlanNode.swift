@@ -248,8 +248,9 @@ package struct LeaderTree: Sendable {
   package var isCounted = false
   /// Of its LIKE conditions. They stay at the gateway, which checks them for each execution.
   package var patterns: [LikePattern] = []
-  /// What its conditions search for in arrays, documents and texts. The gateway checks for each execution that these are small.
-  package var searchValues: [Expression] = []
+  /// What its conditions search for in arrays, documents and texts. The gateway computes these for each execution, and checks that
+  /// they are small.
+  package var searchValues: [OuterValue] = []
   /// The tablets that have a part of each of its relations; none where it reads no table.
   package var tablets: [TabletID] = []
   /// Whether the keys of an execution decide on the tablet, as some relation has several.

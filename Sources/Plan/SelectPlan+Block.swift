@@ -77,13 +77,7 @@ extension SelectPlan.Shape {
     switch self {
     case .plain(let projection): return .plain(projection.map(map))
     case .grouped(let keys, let aggregates, let having, let projection):
-      let aggregates = aggregates.map { call in
-        var call = call
-        call.arguments = call.arguments.map(map)
-        call.filter = call.filter.map(map)
-        for index in call.order.indices { call.order[index].key = map(call.order[index].key) }
-        return call
-      }
+      let aggregates = aggregates.map { $0.mapped(map) }
       return .grouped(
         by: keys.map(map), aggregates: aggregates, having: having.map(map), projection: projection.map(map))
     }

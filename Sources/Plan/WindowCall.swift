@@ -117,12 +117,7 @@ package struct WindowCall: Sendable {
     call.arguments = arguments.map(map)
     call.partition = partition.map(map)
     for index in order.indices { call.order[index].value = map(order[index].value) }
-    if var aggregate {
-      aggregate.arguments = aggregate.arguments.map(map)
-      aggregate.filter = aggregate.filter.map(map)
-      for index in aggregate.order.indices { aggregate.order[index].key = map(aggregate.order[index].key) }
-      call.aggregate = aggregate
-    }
+    call.aggregate = aggregate?.mapped(map)
     call.measure = measure.map(map)
     (call.start, call.end) = (start.mapped(map), end.mapped(map))
     return call

@@ -32,8 +32,6 @@ final class LeaderScan: Operator {
     fileprivate let grouping: GroupOperator.Grouping?
     fileprivate let isBackward: Bool
     fileprivate let step: String?
-    /// The filter of a search by terms. Each execution computes once what that searches for.
-    fileprivate let termFilter: Expression?
 
     init(_ scan: TableScan, step: String?) throws(SQLError) {
       let table = scan.access.table
@@ -65,12 +63,10 @@ final class LeaderScan: Operator {
       } else {
         searches = [Search(relation, scan.access.searches[0].keys, self.use, toRow: nil)]
       }
-      termFilter = scan.access.searchesTerms ? scan.filter : nil
-      let filter = termFilter == nil ? scan.filter : nil
       if case .groups(let keys, let aggregates) = scan.output {
-        (projection, grouping) = (Projection([], where: filter), try GroupOperator.Grouping(by: keys, aggregates))
+        (projection, grouping) = (Projection([], where: scan.filter), try GroupOperator.Grouping(by: keys, aggregates))
       } else {
-        (projection, grouping) = (Projection(scan.output.expressions, where: filter), nil)
+        (projection, grouping) = (Projection(scan.output.expressions, where: scan.filter), nil)
       }
       (isBackward, self.step) = (scan.direction == .backward, step)
     }
@@ -89,14 +85,12 @@ final class LeaderScan: Operator {
   /// The row that an entry leads to.
   private var row: Row = []
   private var rowsRead = 0
-  private let termFilter: CompiledExpression?
   /// Whether `selection` has keys of rows that were gathered from entries.
   private var isGathered = false
 
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
     (self.scan, self.run, self.tablet, self.context) = (scan, run, tablet, context)
-    termFilter = scan.termFilter.map { CompiledExpression($0.foldConstants(context)) }
     groups = scan.grouping?.empty
     remaining = groups == nil ? demand.bound ?? .max : .max
     batchRows = groups == nil ? max(1, min(remaining, demand.expected ?? .max)) : .max
@@ -131,7 +125,7 @@ final class LeaderScan: Operator {
   }
 
   private func push(_ row: Row) throws(SQLError) -> Bool {
-    guard try scan.projection.admits(row, context), try termFilter?.isTrue(row, context) ?? true else { return true }
+    guard try scan.projection.admits(row, context) else { return true }
     if try groups?.add(row, context) != nil { return true }
     rows.append(try scan.projection.output(of: row, context))
     remaining -= 1

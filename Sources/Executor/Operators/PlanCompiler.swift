@@ -111,13 +111,7 @@ struct PlanCompiler {
 }
 
 extension AggregateCall {
-  func folded(_ context: EvaluationContext) -> AggregateCall {
-    var call = self
-    call.arguments = arguments.map { $0.foldConstants(context) }
-    call.filter = filter?.foldConstants(context)
-    for index in order.indices { call.order[index].key = order[index].key.foldConstants(context) }
-    return call
-  }
+  func folded(_ context: EvaluationContext) -> AggregateCall { mapped { $0.foldConstants(context) } }
 }
 
 /// Single operators over the rows of a cursor, for the stages of a block.

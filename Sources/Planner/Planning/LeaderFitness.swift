@@ -10,12 +10,13 @@ struct LeaderFitness {
   let userParameterCount: Int
   /// The LIKE conditions whose patterns have parameters.
   private(set) var patterns: [Expression] = []
-  /// What operators such as `@>` search for, where that has parameters.
+  /// What operators such as `@>` search for.
   private(set) var searchValues: [Expression] = []
   private var queriesLeft = 24
 
   private static let relationsMax = 8
   private static let aggregatesMax = 50
+  private static let searchValuesMax = 16
 
   init(userParameterCount: Int) { self.userParameterCount = userParameterCount }
 
@@ -90,7 +91,8 @@ struct LeaderFitness {
   private mutating func withoutSearchValue(_ expression: Expression) -> Expression? {
     guard case .call(let id, let operands, let type) = expression, operands.count == 2,
       BuiltinFunction.searchNames.contains(FunctionCatalog.function(id)?.name ?? ""),
-      let place = operands.firstIndex(where: { $0.isKnown(withParameters: userParameterCount) })
+      let place = operands.firstIndex(where: { $0.isKnown(withParameters: userParameterCount) }),
+      searchValues.count < Self.searchValuesMax
     else { return nil }
     searchValues.append(operands[place])
     return .call(id, [probe(operands[1 - place]), .constant(.null, operands[place].type)], type)

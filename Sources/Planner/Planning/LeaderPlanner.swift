@@ -37,8 +37,9 @@ package struct LeaderPlanner {
       patterns: fitness.patterns.map { LeaderTree.LikePattern(condition: $0) },
       userParameterCount: statement.userParameterCount, values: context)
     guard let root = planner.plan(query), planner.work(of: root).total <= workMax else { return .some(nil) }
-    var tree = LeaderTree(root: root, parameterCount: planner.parameters.count)
-    (tree.patterns, tree.searchValues) = (planner.patterns, fitness.searchValues)
+    let searched = fitness.searchValues.map { OuterValue(parameter: planner.newParameter(), value: $0) }
+    var tree = LeaderTree(root: root.reading(searched), parameterCount: planner.parameters.count)
+    (tree.patterns, tree.searchValues) = (planner.patterns, searched)
     return .some(planner.place(&tree) ? tree : nil)
   }
 
@@ -323,5 +324,18 @@ extension KeyPlan {
         else { return true }
         return Comparison(function) != .equal || !tested.isSame(as: array)
       } ?? [])
+  }
+}
+
+extension PlanNode {
+  /// The same tree, which reads these values from their parameters where it would compute them.
+  fileprivate func reading(_ values: [OuterValue]) -> PlanNode {
+    let computed = values.filter { !$0.value.operands.isEmpty }
+    guard !computed.isEmpty else { return self }
+    return mapped { expression in
+      expression.replacing { node in
+        computed.first { $0.value.isSame(as: node) }.map { Expression.parameter($0.parameter, node.type) }
+      }
+    }
   }
 }

@@ -29,3 +29,9 @@ EXECUTE search (499, 11)
 SELECT count(*), sum(id) FROM tagged WHERE tags @> '{2,3,5}'
 ROLLBACK
 DEALLOCATE search
+-- The gateway computes what a leader searches for, wherever the search stands.
+PREPARE worded (text, int) AS SELECT count(*) FILTER (WHERE tags && ARRAY[$2, 13]), bool_or(words @@ to_tsquery('simple', $1)) FROM tagged WHERE shelf = 's1' AND id < 200 AND (tags @> ARRAY[$2] OR words @@ to_tsquery('simple', $1))
+EXECUTE worded ('b3 & a1', 5)
+EXECUTE worded ('nothing', 499)
+EXECUTE worded ('b3 &', 5) -- fails
+DEALLOCATE worded
