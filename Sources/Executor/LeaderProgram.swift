@@ -78,14 +78,18 @@ package final class LeaderProgram: LeaderPlan {
     let all =
       tree.root.nodes.flatMap(\.expressions) + tree.root.scans.flatMap(\.access.searches).flatMap(\.keys.expressions)
     // A parameter counts as stable, though it needs no session.
-    let stable = all.filter { expression in
+    var stable = all.filter { expression in
       expression.replacing { if case .parameter(_, let type) = $0 { .constant(.null, type) } else { nil } }.volatility
         > .immutable
+    }
+    // The session decides how these write times and names.
+    for call in tree.root.nodes.flatMap(\.aggregates) where call.type.kind == .json || call.type.kind == .jsonb {
+      stable += call.arguments
     }
     let needsNames = stable.contains { expression in
       expression.contains { node in
         let kind = node.type.kind.element ?? node.type.kind
-        return node.type.ownObject != nil || kind.isObjectName
+        return node.type.ownObject != nil || kind.isObjectName || kind == .record
       }
     }
     return needsNames || stable.contains(where: \.storedNeedsCatalog)

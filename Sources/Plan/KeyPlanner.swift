@@ -147,11 +147,26 @@ package struct KeyPlanner {
       bound.conjunct = index
       return [(column, bound)]
     }
+    if let bounds = timeBounds(conjunct, index) { return bounds }
     guard let match = PrefixMatch(conjunct), let column = keyColumn(match.operand) else { return [] }
     let bounds = [(Comparison.greaterOrEqual, Optional(match.prefix)), (.less, match.successor)]
     return bounds.compactMap { comparison, text in
       text.flatMap { condition(column, comparison, [.constant(.text($0), .text)], index) }
     }
+  }
+
+  /// The bounds of a date or timestamp that is compared with a value of another of these types.
+  private func timeBounds(_ conjunct: Expression, _ index: Int) -> [(column: Int, Condition)]? {
+    guard case .call(let function, let operands, _) = conjunct, operands.count == 2, let written = Comparison(function),
+      written != .notEqual, let place = operands.firstIndex(where: isFixed),
+      let column = keyColumn(operands[1 - place]),
+      let (lower, upper) = operands[place].timeBounds(as: table.columns[column].type.kind)
+    else { return nil }
+    let comparison = place == 1 ? written : written.commuted
+    var bounds: [(Comparison, Expression)] = []
+    if comparison == .equal || comparison.isLowerBound { bounds.append((.greaterOrEqual, lower)) }
+    if !comparison.isLowerBound { bounds.append((.lessOrEqual, upper)) }
+    return bounds.compactMap { condition(column, $0.0, [$0.1], index) }
   }
 
   /// The comparisons of `a > x OR (a = x AND (b > y OR …))`, which is what `(a, b, …) > (x, y, …)` means: one for each key
@@ -241,6 +256,28 @@ package struct KeyPlanner {
     case .boolean, .int2, .int4, .int8, .oid, .text, .varchar, .uuid, .date, .time, .timestamp, .timestampTZ: true
     default: false
     }
+  }
+}
+
+extension Expression {
+  /// For a date or timestamp: values of another of these types, of which no smaller one is at or after it, and no greater one at or before it.
+  fileprivate func timeBounds(as kind: TypeKind) -> (lower: Expression, upper: Expression)? {
+    let kinds: [TypeKind] = [.date, .timestamp, .timestampTZ]
+    guard kind != type.kind, kinds.contains(kind), kinds.contains(type.kind) else { return nil }
+    func cast(_ value: Expression, _ kind: TypeKind) -> Expression {
+      value.type.kind == kind ? value : .cast(value, to: SQLType(kind), isExplicit: true)
+    }
+    guard type.kind == .timestampTZ else { return (cast(self, kind), cast(self, kind)) }
+    // Near a change of the zone's offset, a local time may be read with the offset on either side of it.
+    let (local, instantPlus, localPlus) = (SQLType(.timestamp), FunctionID(1189), FunctionID(2032))
+    let readings = [-48, 0, 48].map { (hours: Int64) -> Expression in
+      func shift(_ hours: Int64) -> Expression {
+        .constant(.interval(Interval(months: 0, days: 0, microseconds: hours * 3_600_000_000)), SQLType(.interval))
+      }
+      let moved = Expression.call(instantPlus, [self, shift(hours)], SQLType(.timestampTZ))
+      return .call(localPlus, [cast(moved, .timestamp), shift(-hours)], local)
+    }
+    return (cast(.least(readings, local), kind), cast(.greatest(readings, local), kind))
   }
 }
 

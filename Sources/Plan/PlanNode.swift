@@ -219,6 +219,12 @@ extension PlanNode {
     }
   }
 
+  package var aggregates: [AggregateCall] {
+    if case .group(_, _, let calls, _) = operation { return calls }
+    if case .scan(let scan) = operation, case .groups(_, let calls) = scan.output { return calls }
+    return []
+  }
+
   /// What it computes itself, beside keys.
   package var expressions: [Expression] {
     switch operation {

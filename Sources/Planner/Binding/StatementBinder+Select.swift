@@ -146,6 +146,7 @@ extension StatementBinder {
     plan.subqueries = subqueries ?? []
     (plan.windows, plan.sets, plan.distinctOn, plan.groupingSets) = (windows, setCalls, distinctOn, sets)
     correlateCostlyLists(of: &plan)
+    listFewMatches(of: &plan)
     // With a subquery's value its conditions say more: see `Executor.resolved`.
     plan.isUnplanned = isUnplanned
     if plan.subqueries.isEmpty, !isUnplanned { SelectPlanner.improve(&plan, in: context.catalog) }

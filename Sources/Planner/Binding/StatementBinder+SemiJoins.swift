@@ -1,5 +1,7 @@
 import Expressions
 import Plan
+import Schema
+import SessionState
 import Values
 
 extension StatementBinder {
@@ -34,5 +36,67 @@ extension StatementBinder {
       guard SubqueryBatch(subquery, behind: plan.source.types.count, evaluation) != nil else { continue }
       plan.subqueries[place - SubqueryPlan.valueBase] = subquery
     }
+  }
+}
+
+extension StatementBinder {
+  /// The opposite: turns `WHERE EXISTS (SELECT … AND y = x)` into `WHERE x IN (SELECT y …)` where the subquery's own conditions
+  /// lead to far fewer rows than the table around it has. Its rows then choose those of that table.
+  func listFewMatches(of plan: inout SelectPlan) {
+    guard outer.isEmpty, !plan.subqueries.isEmpty, case .table = plan.source,
+      plan.subqueries.allSatisfy(\.guards.isEmpty)
+    else { return }
+    let evaluation = EvaluationContext(
+      statementTime: context.now, transactionTime: context.now, settings: context.format, isCanceled: { true })
+    let estimator = RowEstimator(catalog: context.catalog, context: evaluation)
+    let conditions = plan.filter?.conjuncts ?? []
+    var around = plan
+    around.filter = .conjunction(conditions.filter { $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } })
+    let outerRows = estimator.inputRows(of: around)
+    // A few rows are tested one by one. So are those of a table without statistics.
+    guard outerRows > RowEstimator.unknownRows else { return }
+    // The first rows of a LIMIT may be found before a long list is read.
+    let rowsMax = min(outerRows / 4, plan.limit == nil ? .infinity : RowEstimator.unknownRows)
+    for case .column(let place, _) in conditions where plan.subqueries.indices.contains(place - SubqueryPlan.valueBase)
+    {
+      let number = place - SubqueryPlan.valueBase
+      guard plan.subqueries.count(where: { $0.writing == plan.subqueries[number].writing }) == 1,
+        var list = plan.subqueries[number].asList(behind: plan.source.types.count, evaluation),
+        case .table(let table, _) = list.query.source, context.catalog.statistics(of: table) != nil,
+        estimator.inputRows(of: list.query) < rowsMax
+      else { continue }
+      SelectPlanner.improve(&list.query, in: context.catalog)
+      if case .table(_, let keys) = list.query.source, keys.isWhole, estimator.rowCount(of: table) > outerRows {
+        continue
+      }
+      plan.subqueries[number] = list
+    }
+  }
+}
+
+extension SubqueryPlan {
+  /// An EXISTS that one equality ties to the row around it, as an IN whose query has no way to its rows yet.
+  fileprivate func asList(behind width: Int, _ context: EvaluationContext) -> SubqueryPlan? {
+    func readsOuter(_ expression: Expression) -> Bool {
+      expression.contains { node in
+        if case .parameter(let number, _) = node { outer.contains { $0.parameter == number } } else { false }
+      }
+    }
+    guard case .exists = kind, !isOverGroups, let batch = SubqueryBatch(self, behind: width, context),
+      batch.query.subqueries.isEmpty, let ties = whole?.filter?.conjuncts.filter(readsOuter), ties.count == 1,
+      case .call(let function, let operands, _) = ties[0], Comparison(function) == .equal, operands.count == 2,
+      let place = operands.firstIndex(where: { !$0.readsColumns }), !readsOuter(operands[1 - place]),
+      let equality = place == 0 ? function : FunctionCatalog.commutator(of: function)
+    else { return nil }
+    let listed = operands[1 - place]
+    let tested = operands[place].replacing { node in
+      if case .parameter(let number, _) = node { outer.first { $0.parameter == number }?.value } else { nil }
+    }
+    var list = self
+    list.kind = .quantified(.call(equality, [tested, .column(Self.resultBase, listed.type)], .boolean), isAll: false)
+    (list.query, list.whole, list.outer) = (batch.query, nil, [])
+    (list.query.shape, list.query.isDistinct, list.query.visibleCount) = (.plain([listed]), false, 1)
+    list.query.columns = [ResultColumn(name: "?column?", type: listed.type)]
+    return list
   }
 }

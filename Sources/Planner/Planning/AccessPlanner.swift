@@ -117,9 +117,11 @@ struct AccessPlanner {
       let translation = IndexTranslation(index, of: table)
       let path = self.path(index, relation, condition, translation)
       let isOneRow = index.isUnique && path.keys.isPoints && !path.keys.hasSpan
-      let merit = merit(
+      var merit = merit(
         of: path.keys, isOneRow: isOneRow, isSorted: isSorted(relation, path.keys, translation),
         needsNoLookup: covers(translation), isUnique: index.isUnique)
+      // The first entries of a partial index pass its equalities as if they were keys.
+      if merit.isSorted { merit.equalityCount += equalityCount(inPredicateOf: index) }
       if own.keys.isWhole(of: table), !isOneRow, !merit.isSorted, !merit.needsNoLookup, leadsToMany(path, condition) {
         continue
       }
@@ -137,11 +139,22 @@ struct AccessPlanner {
     return (best, bestMerit)
   }
 
+  private func equalityCount(inPredicateOf index: IndexDescriptor) -> Int {
+    (table.ownPredicate(of: index)?.expression.withoutRecord.conjuncts ?? []).count { condition in
+      if case .call(let function, _, _) = condition { Comparison(function) == .equal } else { false }
+    }
+  }
+
   /// Whether looking up the rows that an index leads to costs more than looking at every row.
   private func leadsToMany(_ path: IndexPath, _ condition: Expression?) -> Bool {
     guard catalog.statistics(of: table) != nil else { return false }
-    let bound = path.index.keys.prefix(path.keys.candidates.count + 1).dropFirst(table.leadingKeyCount).compactMap(
-      \.column)
+    let keys = path.index.keys.prefix(path.keys.candidates.count + 1).dropFirst(table.leadingKeyCount)
+    // Expressions have no statistics.
+    let usedCount = path.keys.candidates.count + (path.keys.lower.isEmpty && path.keys.upper.isEmpty ? 0 : 1)
+    if path.index.keys.prefix(usedCount).dropFirst(table.leadingKeyCount).contains(where: { $0.column == nil }) {
+      return false
+    }
+    let bound = keys.compactMap(\.column)
     let conditions = condition?.conjuncts.filter { part in
       let used = part.columnsUsed
       return !used.isEmpty && used.isSubset(of: bound)

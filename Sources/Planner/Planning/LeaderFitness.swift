@@ -57,10 +57,12 @@ struct LeaderFitness {
   /// Functions beside those of `CostBudget` whose time is linear in their arguments.
   private static let linearNames: Set<String> = [
     "starts_with", "date_trunc", "date_part", "extract", "jsonb_object_field", "jsonb_object_field_text", "timezone",
-    "array", "cardinality", "array_length",
+    "array", "cardinality", "array_length", "json_build_object", "jsonb_build_object", "json_build_array",
+    "jsonb_build_array", "to_json", "to_jsonb", "row_to_json",
   ]
   private static let linearAggregates: Set<String> = [
-    "count", "sum", "min", "max", "avg", "bool_and", "bool_or", "every", "array_agg", "string_agg",
+    "count", "sum", "min", "max", "avg", "bool_and", "bool_or", "every", "array_agg", "string_agg", "json_agg",
+    "jsonb_agg",
   ]
   private static let likeNames: Set<String> = ["textlike", "textnlike", "texticlike", "texticnlike"]
 

@@ -24,6 +24,17 @@ extension SelectPlan {
     }
   }
 
+  /// Whether a parameter can turn a condition off, as in `$1 IS NULL OR id = $1`.
+  var hasOptionalCondition: Bool {
+    (filter?.conjuncts ?? []).contains { condition in
+      guard case .or(let branches) = condition, condition.readsColumns else { return false }
+      return branches.contains { branch in
+        !branch.readsColumns && !branch.isVolatile
+          && branch.contains { if case .parameter = $0 { true } else { false } }
+      }
+    }
+  }
+
   /// Whether an output column is NULL in no row, so that the place of NULLs in its order does not matter.
   func excludesNulls(in output: Expression) -> Bool {
     guard case .table(let table, _) = source, case .column(let place, _) = output, table.columns.indices.contains(place)

@@ -62,7 +62,7 @@ package enum SelectPlanner {
         plan.filter = path.entryFilter
       }
     }
-    if !isLate, !access.isPoints, query.matchesKeyWithParameter(of: table) {
+    if !isLate, !access.isPoints, query.matchesKeyWithParameter(of: table) || query.hasOptionalCondition {
       plan = query
       plan.isPlannedLate = true
     } else if plan.direction == nil, !access.isPoints, let parts = query.readingNullsApart(of: table, in: catalog) {

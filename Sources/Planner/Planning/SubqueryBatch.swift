@@ -130,8 +130,9 @@ extension SelectPlan {
     }
     switch (kind, shape) {
     case (.exists, .plain):
-      guard let limit else { return true }
-      if case .constant(.int8(let count), _) = limit { return count > 0 } else { return false }
+      guard var limit else { return true }
+      if case .cast(let written, _, _) = limit { limit = written }
+      if case .constant(let count, _) = limit { return count.integer ?? 0 > 0 } else { return false }
     case (.scalar, .plain): return limit == nil
     case (.scalar, .grouped(let keys, _, let having, _)):
       return limit == nil && keys.isEmpty && having == nil && groupingSets == nil && !isDistinct

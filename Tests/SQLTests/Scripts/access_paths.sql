@@ -334,3 +334,45 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHER
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHERE tags @> ARRAY[3, 13];
 ----
+
+CREATE TABLE posts (id int PRIMARY KEY, title text, state text, at timestamp(3));
+----
+
+CREATE TABLE labels (post int, tag int, PRIMARY KEY (tag, post));
+----
+
+INSERT INTO posts SELECT i, 'T' || i, CASE WHEN i % 100 = 7 THEN 'new' ELSE 'done' END, timestamp '2024-01-01' + i * interval '1 hour' FROM generate_series(1, 3000) i;
+----
+
+INSERT INTO labels SELECT i, i % 600 FROM generate_series(1, 3000) i;
+----
+
+CREATE INDEX ON posts (at); CREATE INDEX ON posts (lower(title)); CREATE INDEX ON posts (state); CREATE INDEX fresh ON posts (id) WHERE state = 'new'; ANALYZE posts, labels;
+----
+
+# A time of another type bounds a key.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts WHERE at > timestamptz '2024-05-04 20:00:00.000001+00';
+----
+
+# An index on an expression has no statistics, and is used.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT at FROM posts WHERE lower(title) = 't77';
+----
+
+# A partial index has the first rows of its condition.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts WHERE state = 'new' ORDER BY id LIMIT 1;
+----
+
+# The few rows of an EXISTS choose those around it.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts p WHERE EXISTS (SELECT 1 FROM labels l WHERE l.post = p.id AND l.tag = 3 LIMIT 1);
+----
+
+# A parameter turns a condition on.
+PREPARE optional (int) AS SELECT title FROM posts WHERE $1 IS NULL OR id = $1;
+----
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) EXECUTE optional (7);
+----
+
+# A leader aggregates JSON for the first rows only.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT p.id, (SELECT jsonb_agg(l.post) FROM labels l WHERE l.tag = p.id) FROM posts p ORDER BY p.id LIMIT 2;
+----
