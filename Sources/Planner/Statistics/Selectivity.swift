@@ -47,6 +47,12 @@ struct Selectivity {
     case .inList(let operand, let elements):
       if elements.count > Self.listedMax { return listed(operand, count: Double(elements.count)) }
       return min(1, elements.reduce(0) { $0 + equality(operand, $1) })
+    case .quantified(let function, let operand, let array, isAll: false)
+    where Comparison(function) == .equal && !array.readsColumns && !array.isVolatile:
+      if case .array(let list)? = try? array.evaluate(row: [], context), list.elements.count > Self.listedMax {
+        return listed(operand, count: Double(list.elements.count))
+      }
+      return tried(condition) ?? guess(condition)
     case .call(let function, let operands, _) where Comparison(function) == .equal && operands.count == 2:
       if !operands[1].readsColumns { return equality(operands[0], operands[1]) }
       if !operands[0].readsColumns { return equality(operands[1], operands[0]) }
@@ -105,7 +111,7 @@ struct Selectivity {
   private func tried(_ condition: Expression) -> Double? {
     let used = condition.columnsUsed
     guard used.count == 1, let place = used.first, let column = columns[place], !condition.isVolatile,
-      !condition.containsOpenValue(context)
+      !condition.hasUnusableValue(context)
     else { return nil }
     if column.withholdsValues {
       if case .isNull(.column) = condition { return column.nullFraction }
@@ -153,9 +159,17 @@ extension Expression {
     return self
   }
 
-  /// Whether it reads a parameter whose value is not known yet.
-  fileprivate func containsOpenValue(_ context: EvaluationContext) -> Bool {
-    contains { if case .parameter(let index, _) = $0 { index >= context.parameters.count } else { false } }
+  /// Whether it reads a parameter whose value is not known yet, or a value that is too long to be tried for each statistic.
+  fileprivate func hasUnusableValue(_ context: EvaluationContext) -> Bool {
+    let bytesMax = 16 << 10
+    return contains { node in
+      switch node {
+      case .parameter(let index, _):
+        index >= context.parameters.count || context.parameters[index].heapSizeEstimate > bytesMax
+      case .constant(let value, _): value.heapSizeEstimate > bytesMax
+      default: false
+      }
+    }
   }
 }
 
