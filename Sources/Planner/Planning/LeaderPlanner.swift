@@ -146,6 +146,12 @@ package struct LeaderPlanner {
   }
 
   private mutating func body(of written: SelectPlan, alias: String?) -> PlanNode? {
+    // Where a key has the order, the first distinct rows come without reading the others.
+    if let ordered = written.withoutAccess.distinctByOrder, let node = body(of: ordered, alias: alias),
+      !node.nodes.contains(where: { if case .sort = $0.operation { true } else { false } })
+    {
+      return node
+    }
     let plan = chosen(written.withoutAccess).pruningSource
     if plan.needsBlock { return joins(of: plan) }
     if plan.source.isTable { return scan(of: plan, alias: alias).map { finish($0, plan) } }
@@ -291,6 +297,24 @@ package struct LeaderPlanner {
 }
 
 extension SelectPlan {
+  /// A DISTINCT with a LIMIT as DISTINCT ON its order, where rows that tie in the order are equal; nil for any other query.
+  fileprivate var distinctByOrder: SelectPlan? {
+    guard isDistinct, limit != nil, !hasTies, !sort.isEmpty, case .plain(let output) = shape else { return nil }
+    if case .indexOnly = source { return nil }
+    let sorted = sort.map(\.column)
+    let hasWholeKey = joinTree.leaves.contains { leaf in
+      guard case .table(let table, _) = leaf.query.source else { return false }
+      return output.allSatisfy { $0.columnsUsed.allSatisfy(leaf.range.contains) }
+        && table.keyPositions.allSatisfy { position in
+          sorted.contains { if case .column(leaf.offset + position, _) = output[$0] { true } else { false } }
+        }
+    }
+    guard hasWholeKey || output.indices.allSatisfy(sorted.contains) else { return nil }
+    var plan = self
+    (plan.isDistinct, plan.distinctOn) = (false, sorted)
+    return plan
+  }
+
   /// The query as it was before an index was chosen for it. Conditions may have been added since.
   fileprivate var withoutAccess: SelectPlan {
     guard case .index(let path) = source else { return self }

@@ -376,3 +376,10 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) EXECUTE optional (7);
 # A leader aggregates JSON for the first rows only.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT p.id, (SELECT jsonb_agg(l.post) FROM labels l WHERE l.tag = p.id) FROM posts p ORDER BY p.id LIMIT 2;
 ----
+
+# The first distinct rows of a join come in the order of a key.
+CREATE INDEX ON labels (post);
+----
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT DISTINCT p.* FROM posts p JOIN labels l ON l.post = p.id ORDER BY p.id LIMIT 3;
+----

@@ -53,3 +53,11 @@ EXECUTE optional (NULL, 'new')
 EXECUTE optional (NULL, NULL)
 EXECUTE optional (8, 'new')
 DEALLOCATE optional
+-- The first distinct rows of an order.
+CREATE INDEX ON labels (post)
+SELECT DISTINCT p.id FROM posts p LEFT JOIN labels l ON l.post = p.id ORDER BY p.id LIMIT 9 OFFSET 2 -- ordered
+SELECT DISTINCT p.* FROM posts p JOIN labels l ON l.post = p.id WHERE l.tag < 150 ORDER BY p.id DESC LIMIT 9 -- ordered
+SELECT DISTINCT p.id, l.tag FROM posts p JOIN labels l ON l.post = p.id WHERE p.id < 15 ORDER BY p.id LIMIT 90
+SELECT DISTINCT state FROM posts ORDER BY state LIMIT 5 -- ordered
+SELECT DISTINCT tag FROM labels ORDER BY tag DESC LIMIT 3 -- ordered
+SELECT count(*) FROM posts p JOIN labels l ON l.post = p.id WHERE p.id = ANY (ARRAY(SELECT generate_series(1, 9000, 3)))
