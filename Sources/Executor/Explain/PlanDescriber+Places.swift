@@ -15,6 +15,9 @@ extension PlanDescriber {
         describer.outerNames[number] = Deparser(columns: []).text(.constant(attempt.context.parameters[number], .text))
       }
     }
+    for searched in attempt.program.tree.searchValues {
+      describer.outerNames[searched.parameter] = describer.deparser([]).text(searched.value)
+    }
     var tree = TreeDescriber(describer, part: "")
     var root = tree.describe(attempt.program.tree.root)
     guard let tablet = attempt.tablet else { return root }

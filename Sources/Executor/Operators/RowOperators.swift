@@ -257,10 +257,10 @@ struct Slice {
     limit = try Self.count(clause.limit, "LIMIT", context)
     let written = try Self.count(clause.offset, "OFFSET", context) ?? 0
     offset = clause.keepsSkippedRows ? 0 : written
-    guard let count = limit, clause.ties == nil else { return }
+    guard let count = limit else { return }
     let (sum, isOverflow) = count.addingReportingOverflow(written)
-    needed = isOverflow ? nil : sum
-    if clause.keepsSkippedRows { limit = needed }
+    if clause.keepsSkippedRows { limit = isOverflow ? nil : sum }
+    if clause.ties == nil, !isOverflow { needed = sum }
   }
 
   static func count(_ expression: Expression?, _ clause: String, _ context: EvaluationContext) throws(SQLError) -> Int?

@@ -45,30 +45,62 @@ extension SelectPlan {
   /// For the first rows of an order that has NULLs at the other end than an index has them: the first rows with a value and
   /// the first rows without, sorted together. Nil unless an index yields those with a value in order.
   func readingNullsApart(of table: TableDescriptor, in catalog: CatalogSnapshot) -> SelectPlan? {
-    guard let limit, let first = sort.first, first.nullsFirst != first.descending, case .plain(let output) = shape,
-      case .column = output[first.column], !excludesNulls(in: output[first.column]), !keepsSkippedRows, !isDistinct,
-      distinctOn.isEmpty, !hasTies, locking == nil, !limit.isVolatile, offset?.isVolatile != true
+    guard let first = sort.first, first.nullsFirst != first.descending, let output = outputOfFirstRows,
+      case .column = output[first.column], !excludesNulls(in: output[first.column])
     else { return nil }
-    let columns = output.map { value in
+    let isNull = Expression.isNull(output[first.column])
+    let values = firstRows(of: table, by: sort, where: [.not(isNull)], in: catalog)
+    guard values.isSortedBySource else { return nil }
+    let nulls = firstRows(of: table, by: Array(sort.dropFirst()), where: [isNull], in: catalog)
+    return sorting(
+      .setOperation(SetOperationPlan(kind: .union, isAll: true, branches: [values, nulls], types: output.map(\.type))))
+  }
+
+  /// For the first rows of an order of which an index has only the first column: the first rows by that column with all that tie
+  /// with them, sorted. Nil unless an index yields these in order, and few rows tie.
+  func readingTies(of table: TableDescriptor, in catalog: CatalogSnapshot) -> SelectPlan? {
+    guard sort.count > 1, let output = outputOfFirstRows, case .column = output[sort[0].column] else { return nil }
+    let estimator = RowEstimator(catalog: catalog, context: EvaluationContext(statementTime: 0, transactionTime: 0))
+    let (rows, values) = (
+      estimator.rowCount(of: table), estimator.distinctCount(of: output[sort[0].column], in: source)
+    )
+    guard rows <= values * Self.tiesMax else { return nil }
+    let first = firstRows(of: table, by: [sort[0]], hasTies: true, in: catalog)
+    return first.isSortedBySource ? sorting(.subquery(first)) : nil
+  }
+
+  private static let tiesMax = 100.0
+
+  /// The output of a plain query with a LIMIT, whose rows may come from other queries with the same limit; nil for any other.
+  private var outputOfFirstRows: [Expression]? {
+    guard let limit, case .plain(let output) = shape, !keepsSkippedRows, !isDistinct, distinctOn.isEmpty, !hasTies,
+      locking == nil, !limit.isVolatile, offset?.isVolatile != true
+    else { return nil }
+    return output
+  }
+
+  /// The rows up to its limit in another order, with all output columns and with those that OFFSET skips.
+  private func firstRows(
+    of table: TableDescriptor, by sort: [SortKey], where conditions: [Expression] = [], hasTies: Bool = false,
+    in catalog: CatalogSnapshot
+  ) -> SelectPlan {
+    let columns = shape.projection.map { value in
       let name = if case .column(let place, _) = value { table.columns[place].name } else { "?column?" }
       return ResultColumn(name: name, type: value.type)
     }
-    func part(_ condition: Expression, sort: [SortKey]) -> SelectPlan {
-      var part = SelectPlan(
-        source: source, filter: Expression.conjunction((filter?.conjuncts ?? []) + [condition]), shape: shape,
-        sort: sort, isDistinct: false, limit: limit, offset: offset, visibleCount: output.count, columns: columns)
-      part.keepsSkippedRows = true
-      SelectPlanner.improve(&part, in: catalog, isLate: true)
-      return part
-    }
-    let values = part(.not(.isNull(output[first.column])), sort: sort)
-    guard values.isSortedBySource else { return nil }
-    let nulls = part(.isNull(output[first.column]), sort: Array(sort.dropFirst()))
+    var part = SelectPlan(
+      source: source, filter: Expression.conjunction((filter?.conjuncts ?? []) + conditions), shape: shape, sort: sort,
+      isDistinct: false, limit: limit, offset: offset, hasTies: hasTies, visibleCount: columns.count, columns: columns)
+    part.keepsSkippedRows = true
+    SelectPlanner.improve(&part, in: catalog, isLate: true)
+    return part
+  }
+
+  /// The same order and limit over rows that have its output already.
+  private func sorting(_ rows: RowSource) -> SelectPlan {
     var plan = self
-    plan.source = .setOperation(
-      SetOperationPlan(kind: .union, isAll: true, branches: [values, nulls], types: output.map(\.type)))
-    plan.filter = nil
-    plan.shape = .plain(output.enumerated().map { .column($0.offset, $0.element.type) })
+    (plan.source, plan.filter) = (rows, nil)
+    plan.shape = .plain(shape.projection.enumerated().map { .column($0.offset, $0.element.type) })
     return plan
   }
 }

@@ -65,7 +65,9 @@ package enum SelectPlanner {
     if !isLate, !access.isPoints, query.matchesKeyWithParameter(of: table) || query.hasOptionalCondition {
       plan = query
       plan.isPlannedLate = true
-    } else if plan.direction == nil, !access.isPoints, let parts = query.readingNullsApart(of: table, in: catalog) {
+    } else if plan.direction == nil, !access.isPoints,
+      let parts = query.readingNullsApart(of: table, in: catalog) ?? query.readingTies(of: table, in: catalog)
+    {
       // A locking clause may still be added, and needs the table as its source.
       plan = isLate ? parts : query
       plan.isPlannedLate = !isLate

@@ -315,7 +315,6 @@ count:bigint|min:text
 2|∅
 SELECT 1
 
-
 # The leader finds the rows of a rare term. The gateway intersects frequent ones, and reads only the rows that have all.
 CREATE TABLE tagged (id int PRIMARY KEY, tags int[]);
 ----
@@ -331,55 +330,159 @@ CREATE INDEX
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHERE tags @> ARRAY[3, 103];
 ----
+QUERY PLAN:text
+Bitmap Heap Scan on tagged (actual rows=1 loops=1)
+  Storage Filter: (tags @> $1)
+  Runs At: leader of tablet 1000
+  Storage Rows Read: 76
+  ->  Bitmap Index Scan on tagged_tags_idx
+        Index Cond: (tags @> $1)
+        Tablets: 1 of 1
+EXPLAIN
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHERE tags @> ARRAY[3, 13];
 ----
+QUERY PLAN:text
+Bitmap Heap Scan on tagged (actual rows=26 loops=1)
+  Storage Filter: (tags @> ARRAY[3, 13])
+  Storage Nodes: 1
+  Storage Round Trips: 5
+  Storage Read Requests: 5
+  Storage Rows Read: 560
+  Storage Rows Returned: 560
+  ->  Bitmap Index Scan on tagged_tags_idx
+        Index Cond: (tags @> ARRAY[3, 13])
+        Tablets: 1 of 1
+EXPLAIN
 
 CREATE TABLE posts (id int PRIMARY KEY, title text, state text, at timestamp(3));
 ----
+CREATE TABLE
 
 CREATE TABLE labels (post int, tag int, PRIMARY KEY (tag, post));
 ----
+CREATE TABLE
 
 INSERT INTO posts SELECT i, 'T' || i, CASE WHEN i % 100 = 7 THEN 'new' ELSE 'done' END, timestamp '2024-01-01' + i * interval '1 hour' FROM generate_series(1, 3000) i;
 ----
+INSERT 0 3000
 
 INSERT INTO labels SELECT i, i % 600 FROM generate_series(1, 3000) i;
 ----
+INSERT 0 3000
 
-CREATE INDEX ON posts (at); CREATE INDEX ON posts (lower(title)); CREATE INDEX ON posts (state); CREATE INDEX fresh ON posts (id) WHERE state = 'new'; ANALYZE posts, labels;
+CREATE INDEX ON posts (at); CREATE INDEX ON posts (lower(title)); CREATE INDEX ON posts (state, at); CREATE INDEX fresh ON posts (id) WHERE state = 'new'; ANALYZE posts, labels;
 ----
+CREATE INDEX
+CREATE INDEX
+CREATE INDEX
+CREATE INDEX
+ANALYZE
 
 # A time of another type bounds a key.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts WHERE at > timestamptz '2024-05-04 20:00:00.000001+00';
 ----
+QUERY PLAN:text
+Index Scan using posts_at_idx on posts (actual rows=4 loops=1)
+  Index Cond: (at >= LEAST(((('2024-05-04 20:00:00.000001+00'::timestamp with time zone + '-48:00:00'::interval))::timestamp without time zone + '48:00:00'::interval), ((('2024-05-04 20:00:00.000001+00'::timestamp with time zone + '00:00:00'::interval))::timestamp without time zone + '00:00:00'::interval), ((('2024-05-04 20:00:00.000001+00'::timestamp with time zone + '48:00:00'::interval))::timestamp without time zone + '-48:00:00'::interval)))
+  Index Filter: (at > '2024-05-04 20:00:00.000001+00'::timestamp with time zone)
+  Tablets: 1 of 1
+  Runs At: leader of tablet 1000
+  Storage Rows Read: 8
+EXPLAIN
 
 # An index on an expression has no statistics, and is used.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT at FROM posts WHERE lower(title) = 't77';
 ----
+QUERY PLAN:text
+Index Scan using posts_lower_idx on posts (actual rows=1 loops=1)
+  Index Cond: (lower(title) = 't77'::text)
+  Tablets: 1 of 1
+  Runs At: leader of tablet 1000
+  Storage Rows Read: 2
+EXPLAIN
 
 # A partial index has the first rows of its condition.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts WHERE state = 'new' ORDER BY id LIMIT 1;
 ----
+QUERY PLAN:text
+Limit (actual rows=1 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Index Scan using posts_state_idx on posts (actual rows=1 loops=1)
+        Index Cond: (state = 'new'::text)
+        Tablets: 1 of 1
+        Storage Rows Read: 2
+EXPLAIN
 
 # The few rows of an EXISTS choose those around it.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts p WHERE EXISTS (SELECT 1 FROM labels l WHERE l.post = p.id AND l.tag = 3 LIMIT 1);
 ----
+QUERY PLAN:text
+Index Scan using posts_pkey on posts (actual rows=5 loops=1)
+  Index Cond: (id = ANY ($0))
+  Runs At: leader of tablet 1000
+  Storage Rows Read: 5
+  InitPlan 1 (returns $0)
+    ->  Index Scan using labels_pkey on labels (actual rows=5 loops=1)
+          Index Cond: (tag = 3)
+          Tablets: 1 of 1
+          Storage Rows Read: 5
+EXPLAIN
 
 # A parameter turns a condition on.
 PREPARE optional (int) AS SELECT title FROM posts WHERE $1 IS NULL OR id = $1;
 ----
+PREPARE
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) EXECUTE optional (7);
 ----
+QUERY PLAN:text
+Index Scan using posts_pkey on posts (actual rows=1 loops=1)
+  Index Cond: (id = 7)
+  Tablets: 1 of 1
+  Storage Nodes: 1
+  Storage Round Trips: 1
+  Storage Read Requests: 1
+  Storage Rows Read: 1
+  Storage Rows Returned: 1
+EXPLAIN
 
 # A leader aggregates JSON for the first rows only.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT p.id, (SELECT jsonb_agg(l.post) FROM labels l WHERE l.tag = p.id) FROM posts p ORDER BY p.id LIMIT 2;
 ----
+QUERY PLAN:text
+Limit (actual rows=2 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Index Scan using posts_pkey on posts (actual rows=2 loops=1)
+        Tablets: 1 of 1
+        Storage Rows Read: 2
+        SubPlan 1
+          ->  Aggregate (actual rows=1 loops=2)
+                Storage Rows Read: 10
+                ->  Index Scan using labels_pkey on labels
+                      Index Cond: (tag = posts.id)
+EXPLAIN
 
 # The first distinct rows of a join come in the order of a key.
 CREATE INDEX ON labels (post);
 ----
+CREATE INDEX
 
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT DISTINCT p.* FROM posts p JOIN labels l ON l.post = p.id ORDER BY p.id LIMIT 3;
+----
+QUERY PLAN:text
+Limit (actual rows=3 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Unique
+        ->  Nested Loop (actual rows=3 loops=1)
+              ->  Index Scan using posts_pkey on posts p (actual rows=3 loops=1)
+                    Tablets: 1 of 1
+                    Storage Rows Read: 3
+              ->  Index Only Scan using labels_post_idx on labels l (actual rows=1 loops=3)
+                    Index Cond: (post = p.id)
+                    Storage Rows Read: 3
+EXPLAIN
+
+# An index has only the first column of an order.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM posts ORDER BY at DESC, title LIMIT 3;
 ----

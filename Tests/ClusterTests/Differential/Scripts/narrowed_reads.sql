@@ -61,3 +61,13 @@ SELECT DISTINCT p.id, l.tag FROM posts p JOIN labels l ON l.post = p.id WHERE p.
 SELECT DISTINCT state FROM posts ORDER BY state LIMIT 5 -- ordered
 SELECT DISTINCT tag FROM labels ORDER BY tag DESC LIMIT 3 -- ordered
 SELECT count(*) FROM posts p JOIN labels l ON l.post = p.id WHERE p.id = ANY (ARRAY(SELECT generate_series(1, 9000, 3)))
+-- An index has only the first column of an order.
+CREATE INDEX ON posts (author)
+SELECT id FROM posts ORDER BY author, id DESC LIMIT 6 -- ordered
+SELECT id, state FROM posts ORDER BY author DESC, state, id LIMIT 5 OFFSET 2 -- ordered
+SELECT id FROM posts WHERE author > 100 AND state = 'done' ORDER BY author, -id LIMIT 3 OFFSET 3 -- ordered
+SELECT id FROM posts ORDER BY author, id DESC LIMIT 0
+SELECT id FROM posts ORDER BY author, id DESC LIMIT NULL OFFSET 1995 -- ordered
+SELECT id FROM posts ORDER BY author, id DESC LIMIT 2 FOR UPDATE -- ordered
+SELECT id, lpad(state, 5) FROM posts ORDER BY author, id DESC LIMIT 5 OFFSET 1 -- ordered
+SELECT * FROM (SELECT id FROM posts ORDER BY author, id DESC LIMIT 6) s WHERE id > 600
