@@ -332,11 +332,11 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM tagged WHER
 ----
 QUERY PLAN:text
 Bitmap Heap Scan on tagged (actual rows=1 loops=1)
-  Storage Filter: (tags @> $1)
+  Storage Filter: (tags @> ARRAY[3, 103])
   Runs At: leader of tablet 1000
   Storage Rows Read: 76
   ->  Bitmap Index Scan on tagged_tags_idx
-        Index Cond: (tags @> $1)
+        Index Cond: (tags @> ARRAY[3, 103])
         Tablets: 1 of 1
 EXPLAIN
 
@@ -408,8 +408,8 @@ EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT title FROM posts WH
 QUERY PLAN:text
 Limit (actual rows=1 loops=1)
   Runs At: leader of tablet 1000
-  ->  Index Scan using posts_state_idx on posts (actual rows=1 loops=1)
-        Index Cond: (state = 'new'::text)
+  ->  Index Scan using fresh on posts (actual rows=1 loops=1)
+        Storage Filter: (state = 'new'::text)
         Tablets: 1 of 1
         Storage Rows Read: 2
 EXPLAIN
@@ -486,3 +486,14 @@ EXPLAIN
 # An index has only the first column of an order.
 EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT id FROM posts ORDER BY at DESC, title LIMIT 3;
 ----
+QUERY PLAN:text
+Limit (actual rows=3 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Sort (actual rows=3 loops=1)
+        Sort Key: at DESC, title
+        ->  Limit (actual rows=3 loops=1)
+              ->  Index Scan Backward using posts_at_idx on posts (actual rows=15 loops=1)
+                    Tablets: 1 of 1
+                    Storage Rows Read: 30
+EXPLAIN
+

@@ -378,9 +378,10 @@ Limit (actual rows=3 loops=1)
   Runs At: leader of tablet 1000
   ->  Sort (actual rows=3 loops=1)
         Sort Key: author, at DESC
-        ->  Seq Scan on feed (actual rows=200 loops=1)
-              Tablets: 1 of 1
-              Storage Rows Read: 200
+        ->  Limit (actual rows=40 loops=1)
+              ->  Index Scan using feed_author_at_idx on feed (actual rows=63 loops=1)
+                    Tablets: 1 of 1
+                    Storage Rows Read: 126
 EXPLAIN
 
 EXPLAIN (TIMING) SELECT 1;
