@@ -23,6 +23,15 @@ let strictMemory: [SwiftSetting] =
     .enableExperimentalFeature("Lifetimes"),
   ]
 
+/// Links Swift's runtime into the program: a statement then takes a tenth less CPU, as it calls the runtime thousands of times.
+/// SwiftPM has a flag for this and no setting, so the list names what Foundation's archives need.
+let staticRuntime: [LinkerSetting] =
+  [.unsafeFlags(["-static-stdlib"])]
+  + [
+    "CoreFoundation", "FoundationEssentials", "FoundationInternationalization", "_FoundationICU", "_FoundationCShims",
+    "_FoundationCollections", "_CFXMLInterface", "xml2", "swiftSynchronization",
+  ].map { .linkedLibrary($0) }
+
 let nio: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let nioHTTP: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
@@ -261,7 +270,7 @@ let package = Package(
       ],
       swiftSettings: strict,
       // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
-      linkerSettings: [.linkedLibrary("tcmalloc_minimal")]),
+      linkerSettings: [.linkedLibrary("tcmalloc_minimal")] + staticRuntime),
 
     // Floor of its own: what several test targets share.
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: strict),

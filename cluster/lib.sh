@@ -123,13 +123,15 @@ pid_of() {
 }
 
 start_node() { # number
-  local number=$1 home="$dir/node$1" pid
+  local number=$1 home="$dir/node$1" pid swift
   pid=$(pid_of "$number")
   [ -n "$pid" ] && return 0
   # One that was just killed has lost its command line, and may not have ended yet.
   pid=$(cat "$home/apus.pid" 2>/dev/null) || true
   while [ -n "$pid" ] && grep -qs '^apus' "/proc/$pid/comm" && ! grep -qs . "/proc/$pid/cmdline" && runs "$pid"; do sleep 0.02; done
   mkdir -p "$home"
+  # The program has Swift's runtime in it, which prints the backtrace of a crash only if it finds the toolchain.
+  if swift=$(command -v swift); then export SWIFT_ROOT=${SWIFT_ROOT:-$(dirname "$(dirname "$(realpath "$swift")")")}; fi
   # A session of its own: the nodes outlive the terminal.
   setsid "$(apus_binary)" start --config "$home/apus.yaml" >>"$home/apus.log" 2>&1 </dev/null &
   pid=$!
