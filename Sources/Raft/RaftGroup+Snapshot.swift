@@ -13,6 +13,13 @@ extension RaftGroup {
     leadership?.replications[position].snapshotEnded(sent: sent, in: round)
   }
 
+  /// At the leader: sends entries that the log has let go of, and that the shell has kept for the receiver of a checkpoint.
+  /// They are committed, so the leader of any later term may send them.
+  package mutating func sendCompacted(_ append: Append, to replica: ReplicaID, effects: inout [Effect]) {
+    precondition(append.commit <= commitIndex, "the shell has kept entries that are not committed")
+    if leadership?.position(of: replica) != nil { send(.append(append), to: replica, effects: &effects) }
+  }
+
   /// At the follower: a checkpoint of the state machine at `position` is durable and has replaced the one before. A
   /// log that holds the position keeps what follows (Raft §7); any other starts anew behind it. One that is not ahead
   /// of what is applied must not be installed, and changes nothing but that the leader hears how far this member is. A

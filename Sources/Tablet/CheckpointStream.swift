@@ -14,6 +14,7 @@ struct OutgoingCheckpoint {
   /// Drawn for it: pieces of two checkpoints must never be mixed.
   var id: UInt64
   var directory: String
+  var backlog: Backlog
   /// When the follower last asked for a piece, in monotonic nanoseconds.
   var lastRead: UInt64?
 }

@@ -15,13 +15,19 @@ package enum ForkStep: Hashable, Sendable {
   /// No majority will have them. The old tablet still has all rows, and is cut again.
   case cutAnew
 
-  /// - Parameter isLate: a voter that has not answered by now may be gone for good. The others are a majority perhaps, and then
-  ///   all rows have to be served without it.
-  package static func next(_ forks: [Fork], of voterCount: Int, isLate: Bool) -> ForkStep {
+  /// For how long clients wait for a slow voter where a majority has the rows. It makes its copy later.
+  private static let slowMilliseconds: UInt64 = 250
+  /// A voter that has not answered by then may be gone for good. The others are a majority perhaps, and then all rows have to be
+  /// served without it.
+  private static let goneMilliseconds: UInt64 = 2_000
+
+  /// - Parameter milliseconds: since the leader has made its own copy.
+  package static func next(_ forks: [Fork], of voterCount: Int, after milliseconds: UInt64) -> ForkStep {
+    let isLate = milliseconds > goneMilliseconds
     let majority = voterCount / 2 + 1
     let made = forks.count { $0 == .made }
     let missed = forks.count { $0 == .missed }
-    if made == voterCount || isLate && made >= majority { return .publish }
+    if made == voterCount || milliseconds > slowMilliseconds && made >= majority { return .publish }
     if voterCount - missed < majority || isLate && made + missed >= majority { return .cutAnew }
     return .wait
   }

@@ -110,8 +110,6 @@ package struct TabletSettings: Sendable {
   package var logTailBytes = 8 << 20
   /// The same for all tablets of this loop together: where there are many, each keeps less.
   package var logTailsBytesMax = 64 << 20
-  /// Of one tablet, while a new replica copies the store.
-  package var copiedTailBytes = 128 << 20
   /// Bytes of checkpoints that the node sends and fetches in a second, together,
   package var copyBytesPerSecond = 64 << 20
   /// in pieces of this size.

@@ -1,6 +1,7 @@
 import Coding
 import Keys
 import Logging
+import Mutants
 import Raft
 import Runtime
 import Schema
@@ -26,17 +27,23 @@ extension TabletHost {
     guard checkpoints[key] == nil, replicas[tablet] != nil else { return }
     checkpoints[key] = OutgoingCheckpoint(
       id: environment.runtime.random.next(),
-      directory: "\(directory(of: tablet))/\(Self.checkpointPrefix)\(follower.raw)")
+      directory: "\(directory(of: tablet))/\(Self.checkpointPrefix)\(follower.raw)",
+      backlog: Backlog(path: "\(directory(of: tablet))/\(Self.backlogPrefix)\(follower.raw)"))
     loop.spawn { await self.streamCheckpoint(key, node: follower.node, rebuild: rebuild) }
   }
 
   private static var checkpointPrefix: String { "checkpoint-" }
+  private static var backlogPrefix: String { "backlog-" }
 
   /// Removes the checkpoints that a replica was sending when its node ended.
   func removeCheckpoints(in directory: String) async throws {
-    let engine = environment.engine
-    for name in try environment.runtime.files.list(directory) where name.hasPrefix(Self.checkpointPrefix) {
-      try await work(on: flusher) { try engine.destroyStore(at: "\(directory)/\(name)") }
+    let (engine, files) = (environment.engine, environment.runtime.files)
+    for name in try files.list(directory) {
+      if name.hasPrefix(Self.checkpointPrefix) {
+        try await work(on: flusher) { try engine.destroyStore(at: "\(directory)/\(name)") }
+      } else if name.hasPrefix(Self.backlogPrefix) {
+        try await work(on: flusher) { try files.remove("\(directory)/\(name)") }
+      }
     }
   }
 
@@ -49,6 +56,7 @@ extension TabletHost {
       }
       guard let mark = try replica.saveMeta() else { throw CheckpointError(description: "nothing applied yet") }
       replica.checkpoints[key.follower] = mark.position.index
+      if Rule.keepsLogForCopies.holds { checkpoints[key]?.backlog.end = mark.position.index }
       let engine = environment.engine
       let directory = outgoing.directory
       let (bounds, isLinked) = (replica.boundsToTrimTo, store.isLinked)
@@ -75,15 +83,22 @@ extension TabletHost {
         rebuild: rebuild)
       try await deliver(offer, key, from: replica)
       sent = true
+      try await work(on: flusher) { try engine.destroyStore(at: directory) }
+      try await sendBacklog(key, from: replica, after: mark.position.index)
     } catch {
       environment.logger.warning(
         "a checkpoint did not arrive",
         metadata: ["tablet": "\(key.tablet)", "to": "\(node)", "error": "\(error)"])
     }
     if let outgoing = checkpoints.removeValue(forKey: key) {
-      let engine = environment.engine
-      try? await work(on: flusher) { try engine.destroyStore(at: outgoing.directory) }
+      let (engine, files) = (environment.engine, environment.runtime.files)
+      try? await work(on: flusher) {
+        try? files.remove(outgoing.backlog.path)
+        try engine.destroyStore(at: outgoing.directory)
+      }
     }
+    // Raft asks for the next checkpoint as soon as it hears of a failure.
+    if !sent { await loop.sleep(nanoseconds: 5 * environment.settings.tickNanoseconds) }
     guard let replica = replicas[key.tablet] else { return }
     replica.raft.snapshotReport(to: key.follower, sent: sent)
     turns.mark(replica)

@@ -61,6 +61,7 @@ extension TabletHost {
       let settings = environment.settings
       let share = Rule.boundsLogTails.holds ? settings.logTailsBytesMax / max(1, replicas.count) : .max
       let tailBytesMax = min(settings.logTailBytes, share)
+      extendBacklogs(of: replica, through: mark.position.index)
       replica.flushed(through: mark, tailBytesMax: environment.runtime.memory.isShort ? 0 : tailBytesMax)
     case .failure(let error) where Self.isOutOfSpace(error):
       replica.isFlushing = false

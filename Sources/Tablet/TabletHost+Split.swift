@@ -35,8 +35,10 @@ extension TabletHost {
       replica.refusal(Void.self) == nil, replica.mayBeCut,
       cut.leavesNothing ? !leader.hasLongTransaction : leader.drainsSoon
     else { return }
-    // Nobody is served while the replicas write what is in their memory.
-    if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax { return flush(replica) }
+    // Nobody is served while the replicas write what is in their memory. Under a load there is always some, so each second
+    // of waiting allows more.
+    let seconds = Int((replica.now - (leader.wantedCut?.since ?? replica.now)) / 1_000_000_000)
+    if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax * (1 + seconds) { return flush(replica) }
     leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)
     leader.proposePostponed()
     let id = replica.id
@@ -66,9 +68,9 @@ extension TabletHost {
     {
       let voters = replica.raft.configuration.voters
       let forks = await self.forks(child, of: id, on: voters.map(\.node))
-      let isLate = environment.runtime.clock.monotonicNanoseconds() > began + Self.slowestForkPatience
+      let waited = (environment.runtime.clock.monotonicNanoseconds() - began) / 1_000_000
       if let services = environment.peers.services {
-        switch ForkStep.next(forks, of: voters.count, isLate: isLate) {
+        switch ForkStep.next(forks, of: voters.count, after: waited) {
         case .wait: break
         case .cutAnew:
           replica.probe("a tablet is cut anew, since too few replicas have made the new one")
@@ -81,9 +83,6 @@ extension TabletHost {
       await loop.sleep(nanoseconds: 10_000_000)
     }
   }
-
-  /// A replica that is away gets a copy of the new tablet later.
-  private static var slowestForkPatience: UInt64 { 2_000_000_000 }
 
   private func forks(_ child: TabletID, of parent: TabletID, on nodes: [NodeID]) async -> [Fork] {
     var writer = ByteWriter()

@@ -151,7 +151,9 @@ package actor TabletHost {
     guard ticksToPreference <= 0 else { return }
     ticksToPreference = environment.settings.preferenceTicks
     var begun = 0
-    for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce {
+    // The next leader would have to begin such a copy anew.
+    let copied = Set(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
+    for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce && !copied.contains(id) {
       if replicas[id]?.leader?.preferLeader() == true { begun += 1 }
     }
   }

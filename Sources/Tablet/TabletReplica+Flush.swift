@@ -1,5 +1,4 @@
 import Keys
-import Mutants
 import Raft
 import Storage
 
@@ -64,10 +63,6 @@ extension TabletReplica {
   private func tailStart(before index: LogIndex, bytesMax: Int) -> LogIndex {
     let base = raft.basePosition.index
     guard index > base else { return base }
-    let progress = raft.progress()
-    // A new replica needs all that comes while it copies: else it would need another copy then, and another.
-    let isCopied = progress.contains { $0.isLearner && $0.isActive || $0.state == .snapshot }
-    let bytesMax = isCopied && Rule.keepsLogForCopies.holds ? environment.settings.copiedTailBytes : bytesMax
     var bytes = 0
     var start = index
     for entry in raft.entries(from: base.next, through: index).reversed() {
@@ -77,7 +72,7 @@ extension TabletReplica {
     }
     // A leader keeps no more than its slowest follower needs.
     guard raft.role == .leader else { return start }
-    let slowest = progress.map { max($0.match, checkpoints[$0.id] ?? .zero) }.min() ?? index
+    let slowest = raft.progress().map { max($0.match, checkpoints[$0.id] ?? .zero) }.min() ?? index
     return max(start, min(slowest, index))
   }
 }

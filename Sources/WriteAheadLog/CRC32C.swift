@@ -1,7 +1,7 @@
 import CISAL
 
 /// The Castagnoli checksum (RFC 3720, appendix B.4), by the processor's own instruction where it has one.
-struct CRC32C {
+package struct CRC32C {
   private var state: UInt32 = 0xffff_ffff
 
   init() {}
@@ -21,7 +21,7 @@ struct CRC32C {
 
   var value: UInt32 { ~state }
 
-  static func of(_ bytes: ArraySlice<UInt8>) -> UInt32 {
+  package static func of(_ bytes: ArraySlice<UInt8>) -> UInt32 {
     var crc = CRC32C()
     crc.add(bytes)
     return crc.value

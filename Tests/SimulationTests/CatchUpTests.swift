@@ -47,5 +47,6 @@ struct CatchUpTests {
     cluster.world.advance(nanoseconds: 1_000_000_000)
     #expect(try applied(on: 3, cluster) == applied(on: 1, cluster))
     #expect(cluster.world.faults.probeCount("checkpoint installed") == 1)
+    #expect(cluster.world.faults.probeCount("a follower gets the entries behind its checkpoint from a file") > 0)
   }
 }

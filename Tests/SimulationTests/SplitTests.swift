@@ -33,6 +33,28 @@ struct SplitTests {
     try watch.settle()
   }
 
+  @Test("cuts a tablet whose writers never leave its memtable small")
+  func underLoad() throws {
+    let cluster = SimulatedCluster(seed: 4)
+    cluster.tuneTablets = { $0.splitMemtableBytesMax = 500 }
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    let tabletCount = try cluster.run(on: 1) { core in
+      _ = try await core.run("CREATE TABLE t (k int PRIMARY KEY, v text)", timeout: "60s")
+      _ = try await core.run("INSERT INTO t VALUES (1, 'a')", timeout: "60s")
+      let writer = Task(executorPreference: core.runtime.loops[0]) {
+        while !Task.isCancelled {
+          _ = try await core.run("UPDATE t SET v = repeat('x', 600)", timeout: "60s")
+          await core.runtime.loops[0].sleep(nanoseconds: 10_000_000)
+        }
+      }
+      defer { writer.cancel() }
+      _ = try await core.run("ALTER TABLE t SPLIT AT VALUES ((50))", timeout: "30s")
+      return try PairTable("t", at: core).tablets.count
+    }
+    #expect(tabletCount == 2)
+  }
+
   /// Node 3 is away while the tablet is cut, and gets a copy from behind the cut. Node 2 goes for good before it has said that it
   /// has the new tablet. The two that are left are a majority, and one of them has all rows.
   @Test("goes on where one node has missed the cut and another one is lost", arguments: 1...3)

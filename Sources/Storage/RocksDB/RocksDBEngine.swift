@@ -121,6 +121,9 @@ import CRocksDB
     unsafe rocksdb_options_set_max_compaction_bytes(base, 1 << 40)
     unsafe rocksdb_options_set_compression(base, CInt(rocksdb_lz4_compression))
 
+    // Files go to the disk while they are written. A sync of a whole file would hold up the syncs of the log.
+    unsafe rocksdb_options_set_bytes_per_sync(base, 1 << 20)
+
     // Idle stores: about 100 KiB less for each with small buffers and an unsharded table of open files.
     unsafe rocksdb_options_set_writable_file_max_buffer_size(base, 16 << 10)
     unsafe rocksdb_options_set_table_cache_numshardbits(base, 0)
