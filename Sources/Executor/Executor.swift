@@ -165,6 +165,12 @@ package struct Executor: Sendable {
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
     let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation)
     if plan.locking != nil, plan.limit != nil, let cursor = try await openLockingFirst(plan) { return cursor }
+    if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
+    return try run(plan)
+  }
+
+  /// The rows of a query whose way is chosen.
+  func run(_ plan: SelectPlan) throws(SQLError) -> any RowCursor {
     var compiler = PlanCompiler(folding: evaluation, isCounted: counters != nil)
     return Driver(try compiler.compile(PlanNode(atGateway: plan))(Run(self), evaluation, .all))
   }

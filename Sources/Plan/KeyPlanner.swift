@@ -147,12 +147,40 @@ package struct KeyPlanner {
       bound.conjunct = index
       return [(column, bound)]
     }
+    if let bound = keysetBound(conjunct, index) { return [bound] }
     if let bounds = timeBounds(conjunct, index) { return bounds }
     guard let match = PrefixMatch(conjunct), let column = keyColumn(match.operand) else { return [] }
     let bounds = [(Comparison.greaterOrEqual, Optional(match.prefix)), (.less, match.successor)]
     return bounds.compactMap { comparison, text in
       text.flatMap { condition(column, comparison, [.constant(.text($0), .text)], index) }
     }
+  }
+
+  /// `a >= LEAST($1, $2)` for `a > $1 OR (a = $2 AND b > $3)`, whose first two values are equal in a query for the next page.
+  private func keysetBound(_ conjunct: Expression, _ index: Int) -> (column: Int, Condition)? {
+    func isInequality(_ part: Expression) -> Bool {
+      guard case .call(let function, _, _) = part, let comparison = Comparison(function) else { return false }
+      return comparison != .equal && comparison != .notEqual
+    }
+    guard case .or(let branches) = conjunct, let place = branches.firstIndex(where: isInequality),
+      let (column, first) = keyCondition(branches[place], index)
+    else { return nil }
+    var values = first.values
+    for other in branches.indices where other != place {
+      let parts = branches[other].conjuncts
+      guard parts.contains(where: { $0.contains(where: isInequality) }),
+        let (_, tie) = parts.lazy.compactMap({ keyCondition($0, index) }).first(where: {
+          $0.column == column && $0.1.comparison == .equal && !$0.1.isArray
+        }),
+        // A value that is computed may fail where another part of its branch is false.
+        tie.values.allSatisfy({ $0.operands.isEmpty && $0.type.kind == first.values[0].type.kind })
+      else { return nil }
+      values += tie.values
+    }
+    let type = values[0].type.unmodified
+    return first.comparison.isLowerBound
+      ? condition(column, .greaterOrEqual, [.least(values, type)], index)
+      : condition(column, .lessOrEqual, [.greatest(values, type)], index)
   }
 
   /// The bounds of a date or timestamp that is compared with a value of another of these types.

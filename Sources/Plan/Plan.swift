@@ -215,7 +215,7 @@ package struct SelectPlan: Sendable {
   package var distinctOn: [Int] = []
   /// Where the keys of its groups are those of several groupings.
   package var groupingSets: GroupingSets?
-  /// Whether it is the query of a view, for whose rows no way was chosen yet.
+  /// Whether no way to its rows was chosen yet, as it may merge with the query around it.
   package var isUnplanned = false
   /// Whether it hides rows that the conditions of a query around it must not see, unless they are leakproof.
   package var isBarrier = false
@@ -481,11 +481,11 @@ extension SelectPlan {
       switch source {
       case .index: 2
       // An index may be chosen when it runs.
-      case .table(let table, _): isPlannedLate || !table.indexes.isEmpty && needsBlock ? 2 : 1
+      case .table(let table, _): isPlannedLate || !table.indexes.isEmpty && (needsBlock || isUnplanned) ? 2 : 1
       default: source.isTable ? 1 : 0
       }
     let below = inner.reduce(0) { $0 + $1.readCount }
-    return own + min(2, repeatsQueries ? 2 * below : below)
+    return own + min(2, repeatsQueries || isPlannedLate ? 2 * below : below)
   }
 
   /// Whether a query below it may run more than once: for each row, or for each step of a recursion.

@@ -1,7 +1,7 @@
 import Expressions
 import Values
 
-/// A condition that holds only for texts with a constant beginning: `LIKE 'abc%'` and `starts_with(…, 'abc')`.
+/// A condition that holds only for texts with a constant beginning: `LIKE 'abc%'`, `~ '^abc'` and `starts_with(…, 'abc')`.
 /// Text is ordered by its bytes, so these texts are one range of keys.
 package struct PrefixMatch {
   let operand: Expression
@@ -13,6 +13,7 @@ package struct PrefixMatch {
     else { return nil }
     switch FunctionCatalog.function(function)?.name {
     case "textlike", "namelike": prefix = Self.literalPrefix(of: pattern)
+    case "textregexeq": prefix = Self.literalPrefix(ofRegularExpression: pattern)
     case "starts_with": prefix = pattern
     default: return nil
     }
@@ -24,7 +25,7 @@ package struct PrefixMatch {
   package static func operandMatchingParameter(in condition: Expression) -> Expression? {
     guard case .call(let function, let operands, _) = condition, operands.count == 2, !operands[1].isConstant,
       !operands[1].readsColumns, !operands[1].isVolatile,
-      ["textlike", "namelike", "starts_with"].contains(FunctionCatalog.function(function)?.name)
+      ["textlike", "namelike", "textregexeq", "starts_with"].contains(FunctionCatalog.function(function)?.name)
     else { return nil }
     return operands[0]
   }
@@ -54,5 +55,14 @@ package struct PrefixMatch {
       prefix.append(literal)
     }
     return String(prefix)
+  }
+
+  private static func literalPrefix(ofRegularExpression pattern: String) -> String {
+    let scalars = pattern.unicodeScalars
+    guard scalars.first == "^", !scalars.contains("|") else { return "" }
+    let plain = scalars.dropFirst().prefix { !#"\.[](){}^$*+?"#.unicodeScalars.contains($0) }
+    // A quantifier may follow, also behind a comment, and make the last character optional.
+    let isLastOptional = scalars[plain.endIndex...].first.map("*?{(".unicodeScalars.contains) ?? false
+    return String(String.UnicodeScalarView(plain.dropLast(isLastOptional ? 1 : 0)))
   }
 }

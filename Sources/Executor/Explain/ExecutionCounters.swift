@@ -34,8 +34,14 @@ package final class ExecutionCounters: Sendable {
   private let meters = Mutex<[String: ReadMeter]>([:])
 
   private let lookups = Mutex<[String: [JoinKey]]>([:])
+  private let narrowedQueries = Mutex<[String: SelectPlan]>([:])
 
   package init() {}
+
+  /// Records the query that has run in the place of a part (`FirstRowsBound`).
+  func note(narrowed query: SelectPlan, as part: String) { narrowedQueries.withLock { $0[part] = query } }
+
+  func narrowed(_ part: String) -> SelectPlan? { narrowedQueries.withLock { $0[part] } }
 
   /// Records the keys by which a join looked up the rows of one of its relations.
   func note(_ keys: [JoinKey], of relation: String) { lookups.withLock { $0[relation] = keys } }

@@ -77,7 +77,15 @@ package struct PlanDescriber {
   package func describe(_ plan: SelectPlan, _ part: String?) -> ExplainNode {
     var describer = self
     let subplans = describer.nameSubqueries(of: plan, part)
-    return describer.describe(plan.plannedLate(in: executor.catalog, executor.evaluation), part, with: subplans)
+    let late = plan.plannedLate(in: executor.catalog, executor.evaluation)
+    guard let (bound, _) = executor.firstRowsBound(of: late) else {
+      return describer.describe(late, part, with: subplans)
+    }
+    // The values of its subqueries are written into the query that has run.
+    let narrowed = late.subqueries.isEmpty ? part.flatMap { executor.counters?.narrowed($0) } : nil
+    var node = describer.describe(narrowed ?? late, part, with: subplans)
+    node.details.append(.init(name: "First Rows By", value: .text(Deparser.quoted(bound.columnName))))
+    return node
   }
 
   private func describe(_ plan: SelectPlan, _ part: String?, with subplans: [ExplainNode]) -> ExplainNode {

@@ -86,7 +86,7 @@ extension ExpressionBinder {
     let context = call?.context ?? context
     var binder = StatementBinder(context: context, parameters: parameters)
     binder.outer = arguments.map { [[$0.scope]] } ?? [scopes.list] + scopes.outer
-    binder.isForView = true
+    binder.leavesUnplanned = true
     var query = try binder.bindSelect(syntax)
     parameters = binder.parameters
     dependsOnTime = dependsOnTime || binder.dependsOnTime

@@ -89,6 +89,7 @@ extension StatementBinder {
         try select.requireNoChanges()
         binder.lockedEntries.isNextLocked = binder.lockedEntries.contains(alias)
         defer { binder.lockedEntries.isNextLocked = false }
+        binder.leavesUnplanned = !isLateral && !binder.lockedEntries.isNextLocked && select.onlyFilters
         let plan = try binder.bindSelect(select)
         return (.subquery(plan), try Self.scope(named: alias, columnAliases, over: plan))
       }
@@ -173,7 +174,7 @@ extension StatementBinder {
     context.isInPartition = view.partition != nil
     defer { (context, outer) = around }
     do throws(SQLError) {
-      isForView = true
+      leavesUnplanned = true
       return try bindSelect(try StoredQuery.parse(definition.sql))
     } catch {
       // A place in its text is none in the user's.

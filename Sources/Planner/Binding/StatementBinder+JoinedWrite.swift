@@ -60,6 +60,7 @@ extension StatementBinder {
       source: source, filter: condition, shape: .plain(output), sort: [], isDistinct: false, limit: nil, offset: nil,
       visibleCount: output.count, columns: output.map { ResultColumn(name: "", type: $0.type) })
     query.subqueries = subqueries
+    if table.isStored { listFewMatches(of: &query) }
     if subqueries.isEmpty, others.isEmpty { SelectPlanner.improve(&query, in: context.catalog) }
     let keepsKeys = assignments.map { !table.hasKeyColumn(among: $0) } ?? false
     query.joinLocks = [

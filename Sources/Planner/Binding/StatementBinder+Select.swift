@@ -14,16 +14,13 @@ extension StatementBinder {
     try depth.enter(levels)
     defer { depth.leave(levels) }
     let before = self
-    var plan: SelectPlan
     do throws(SQLError) {
-      plan = try bindSelect(syntax, literals, isGrouped: false)
+      return try bindSelect(syntax, literals, isGrouped: false).callingLast
     } catch {
       guard error.asksForGroups else { throw error }
       self = before
-      plan = try bindSelect(syntax, literals, isGrouped: true)
+      return try bindSelect(syntax, literals, isGrouped: true).callingLast
     }
-    plan.hasTies = syntax.hasTies
-    return plan.callingLast
   }
 
   /// - Parameter isGrouped: whether it is, even if it has no sign of that itself.
@@ -35,8 +32,8 @@ extension StatementBinder {
         clause, hint: "Run its parts as statements of their own, or put them together in the client.",
         at: syntax.unsupportedLocation)
     }
-    let isUnplanned = isForView
-    isForView = false
+    let isUnplanned = leavesUnplanned
+    leavesUnplanned = false
     let around = (context.commonTables, subqueries, locksRows)
     (subqueries, locksRows) = ([], !syntax.locking.isEmpty)
     defer { (context.commonTables, subqueries, locksRows) = around }
@@ -44,9 +41,15 @@ extension StatementBinder {
     defer { lockedEntries = outerLocks }
     lockedEntries = LockedEntries(syntax.locking, in: outerLocks)
     if let with = syntax.with { try bindWith(with) }
-    if let operation = syntax.setOperation { return try bindSetOperation(operation, syntax) }
+    if let operation = syntax.setOperation {
+      var plan = try bindSetOperation(operation, syntax)
+      plan.hasTies = syntax.hasTies
+      plan.narrowBranches(in: context.catalog)
+      return plan
+    }
     if !syntax.values.isEmpty {
       var plan = try bindValues(syntax)
+      plan.hasTies = syntax.hasTies
       try lock(&plan, syntax.locking, syntax, Scopes())
       return plan
     }
@@ -142,7 +145,7 @@ extension StatementBinder {
     var plan = SelectPlan(
       source: source, filter: filter, shape: shape, sort: sort, isDistinct: syntax.isDistinct && distinctOn.isEmpty,
       limit: try bindCount(syntax.limit, "LIMIT"), offset: try bindCount(syntax.offset, "OFFSET"),
-      visibleCount: visibleCount, columns: columns)
+      hasTies: syntax.hasTies, visibleCount: visibleCount, columns: columns)
     plan.subqueries = subqueries ?? []
     (plan.windows, plan.sets, plan.distinctOn, plan.groupingSets) = (windows, setCalls, distinctOn, sets)
     correlateCostlyLists(of: &plan)

@@ -62,15 +62,30 @@ extension StatementBinder {
       let number = place - SubqueryPlan.valueBase
       guard plan.subqueries.count(where: { $0.writing == plan.subqueries[number].writing }) == 1,
         var list = plan.subqueries[number].asList(behind: plan.source.types.count, evaluation),
-        case .table(let table, _) = list.query.source, context.catalog.statistics(of: table) != nil,
-        estimator.inputRows(of: list.query) < rowsMax
+        hasFewRows(list.query, below: rowsMax, scanningAtMost: outerRows, estimator)
       else { continue }
       SelectPlanner.improve(&list.query, in: context.catalog)
-      if case .table(_, let keys) = list.query.source, keys.isWhole, estimator.rowCount(of: table) > outerRows {
-        continue
-      }
       plan.subqueries[number] = list
     }
+  }
+
+  /// Whether a query over analyzed tables has few rows, and one of its filtered tables leads to them without a long scan.
+  private func hasFewRows(
+    _ query: SelectPlan, below rowsMax: Double, scanningAtMost scannedMax: Double, _ estimator: RowEstimator
+  ) -> Bool {
+    let tree = JoinPlanner(catalog: context.catalog, estimator.context)
+      .push(query.filter?.conjuncts ?? [], into: query.joinTree).0
+    var (largest, isReachable) = (1.0, false)
+    for var leaf in tree.leaves {
+      guard case .table(let table, _) = leaf.query.source, context.catalog.statistics(of: table) != nil else {
+        return false
+      }
+      largest = max(largest, estimator.rowCount(of: table))
+      guard leaf.query.filter != nil || tree.leaves.count == 1 else { continue }
+      SelectPlanner.improve(&leaf.query, in: context.catalog)
+      isReachable = isReachable || !leaf.query.hasNoWay || estimator.rowCount(of: table) <= scannedMax
+    }
+    return isReachable && largest * estimator.share(of: tree) < rowsMax
   }
 }
 

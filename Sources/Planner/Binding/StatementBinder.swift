@@ -20,9 +20,9 @@ package struct StatementBinder {
   package var changes: [CommonTable] = []
   /// What RETURNING computes of the statement's rows, if it has subqueries.
   package var returned: ReturnedQuery?
-  /// The next query is that of a view or in an expression: a way to its rows is chosen by whoever asked for it, as its
+  /// The next query is in a view, in FROM, in WITH or in an expression: a way to its rows is chosen by whoever asked for it, as its
   /// conditions may become others.
-  var isForView = false
+  var leavesUnplanned = false
   /// Whether the query that is being bound has `FOR UPDATE` or its like.
   var locksRows = false
   var lockedEntries = LockedEntries()
@@ -40,7 +40,7 @@ package struct StatementBinder {
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
     subqueries: [SubqueryPlan]? = nil, changes: [CommonTable] = [], returned: ReturnedQuery? = nil,
-    isForView: Bool = false, locksRows: Bool = false, updatedPartition: TableDescriptor? = nil
+    leavesUnplanned: Bool = false, locksRows: Bool = false, updatedPartition: TableDescriptor? = nil
   ) {
     self.context = context
     self.parameters = parameters
@@ -49,7 +49,7 @@ package struct StatementBinder {
     self.subqueries = subqueries
     self.changes = changes
     self.returned = returned
-    self.isForView = isForView
+    self.leavesUnplanned = leavesUnplanned
     self.locksRows = locksRows
     self.updatedPartition = updatedPartition
   }

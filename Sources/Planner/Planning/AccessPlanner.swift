@@ -164,15 +164,19 @@ struct AccessPlanner {
 
   private func isCheaperToScan(_ conditions: [Expression]) -> Bool {
     guard catalog.statistics(of: table) != nil else { return false }
-    // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
-    let estimator = RowEstimator(
-      catalog: catalog,
-      context: EvaluationContext(statementTime: 0, transactionTime: 0, parameters: parameters, isCanceled: { true }))
-    let selectivity = estimator.selectivity(over: .table(table, .whole))
-    // As for a table that was never analyzed.
-    if conditions.contains(where: selectivity.lacksValues) { return false }
-    return selectivity.fraction(of: Expression.conjunction(conditions)) * (Cost.lookup + Cost.row) > Cost.scanned
+    return Self.extremeTimes.allSatisfy { now in
+      // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
+      let context = EvaluationContext(
+        statementTime: now, transactionTime: now, parameters: parameters, isCanceled: { true })
+      let selectivity = RowEstimator(catalog: catalog, context: context).selectivity(over: .table(table, .whole))
+      // As for a table that was never analyzed.
+      if conditions.contains(where: selectivity.lacksValues) { return false }
+      return selectivity.fraction(of: Expression.conjunction(conditions)) * (Cost.lookup + Cost.row) > Cost.scanned
+    }
   }
+
+  /// The years 2000 and 2200. A plan serves executions at any time, so a scan has to pay whatever `now()` is.
+  private static let extremeTimes: [Int64] = [0, 200 * 365 * 86_400_000_000]
 
   private func merit(
     of keys: KeyPlan, isOneRow: Bool, isSorted: Bool, needsNoLookup: Bool, isUnique: Bool

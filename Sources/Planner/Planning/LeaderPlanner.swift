@@ -212,12 +212,20 @@ package struct LeaderPlanner {
     if case .table(let table, let keys) = plan.source {
       guard keys.isWhole else { return plan }
       if !plan.needsBlock, plan.matchesKeyWithParameter(of: table) {
-        let conditions = plan.filter?.conjuncts ?? []
-        plan.filter = Expression.conjunction(conditions + conditions.flatMap { prefixBounds(of: $0) })
+        plan.filter = plan.filter.map { withPrefixBounds($0) }
       }
     }
     SelectPlanner.improve(&plan, in: catalog, isLate: true, parameters: parameters)
     return plan
+  }
+
+  /// An equal condition, except that it may be FALSE where this one is NULL.
+  private mutating func withPrefixBounds(_ filter: Expression) -> Expression {
+    var conditions = filter.conjuncts
+    for case (let place, .or(let branches)) in conditions.enumerated() {
+      conditions[place] = .or(branches.map { withPrefixBounds($0) })
+    }
+    return Expression.conjunction(conditions + conditions.flatMap { prefixBounds(of: $0) }) ?? filter
   }
 
   /// For `x LIKE $1` with a value such as `'abc%'`: the bounds of `x`, as parameters that each execution sets.

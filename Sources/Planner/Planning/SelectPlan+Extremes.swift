@@ -8,7 +8,7 @@ import Values
 extension SelectPlan {
   /// For a query whose aggregates are all `min` or `max`: one row of the table for each, from the end of a key or an index.
   /// The aggregates have the same values over these rows as over all.
-  /// - Returns: nil unless each of these rows can be read first, without a look-up.
+  /// - Returns: nil unless each of these rows can be read first, with one look-up at most.
   func extremeRows(of table: TableDescriptor, in catalog: CatalogSnapshot) -> RowSource? {
     guard case .grouped(let keys, let aggregates, _, _) = shape, keys.isEmpty, !aggregates.isEmpty, groupingSets == nil,
       locking == nil, filter?.isVolatile != true
@@ -28,7 +28,7 @@ extension SelectPlan {
         isDistinct: false, limit: .constant(.int8(1), .int8), offset: nil, visibleCount: row.count,
         columns: table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
       SelectPlanner.improve(&first, in: catalog, isLate: true)
-      if case .index = first.source { return nil }
+      if case .index(let path) = first.source, !path.isWholeCondition { return nil }
       guard first.isSortedBySource else { return nil }
       branches.append(first)
     }

@@ -17,21 +17,23 @@ extension SelectPlan {
 
   /// Whether `LIKE $1` tests a key. With `'abc%'` a range of that key is read, and with `'%abc'` it is of no use.
   func matchesKeyWithParameter(of table: TableDescriptor) -> Bool {
-    (filter?.conjuncts ?? []).contains { condition in
-      guard let used = PrefixMatch.operandMatchingParameter(in: condition)?.columnsUsed else { return false }
-      return !used.isDisjoint(with: table.keyPositions)
-        || table.indexes.contains { $0.keys.contains { $0.expression.columnsUsed == used } }
+    func matches(_ condition: Expression) -> Bool {
+      switch condition {
+      case .and(let parts), .or(let parts): return parts.contains(where: matches)
+      default:
+        guard let used = PrefixMatch.operandMatchingParameter(in: condition)?.columnsUsed else { return false }
+        return !used.isDisjoint(with: table.keyPositions)
+          || table.indexes.contains { $0.keys.contains { $0.expression.columnsUsed == used } }
+      }
     }
+    return filter.map(matches) ?? false
   }
 
-  /// Whether a parameter can turn a condition off, as in `$1 IS NULL OR id = $1`.
+  /// Whether a value can turn a condition off, as in `$1 IS NULL OR id = $1`.
   var hasOptionalCondition: Bool {
     (filter?.conjuncts ?? []).contains { condition in
       guard case .or(let branches) = condition, condition.readsColumns else { return false }
-      return branches.contains { branch in
-        !branch.readsColumns && !branch.isVolatile
-          && branch.contains { if case .parameter = $0 { true } else { false } }
-      }
+      return branches.contains { !$0.readsColumns && !$0.isVolatile }
     }
   }
 

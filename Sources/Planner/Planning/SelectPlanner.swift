@@ -11,11 +11,14 @@ package enum SelectPlanner {
     _ plan: inout SelectPlan, in catalog: CatalogSnapshot, isLate: Bool = false, parameters: [Datum] = []
   ) {
     plan.isPlannedLate = false
-    while case .subquery(var view) = plan.source, view.isUnplanned {
+    plan.inlineCommonTable(isLate: isLate)
+    while case .subquery(var view) = plan.source, view.isUnplanned || view.source.isSetOperation {
       if let merged = plan.merged(with: view) {
         plan = merged
+        plan.inlineCommonTable(isLate: isLate)
         continue
       }
+      guard view.isUnplanned else { break }
       view.isUnplanned = false
       // The conditions count in its choice of a way.
       if let filter = plan.filter { plan.filter = Expression.conjunction(view.taking(filter.conjuncts)) }
@@ -30,6 +33,7 @@ package enum SelectPlanner {
         plan.source = .subquery(inner)
       }
     }
+    plan.narrowBranches(in: catalog)
     // Where the gateway puts the rows together, it chooses the way to them when it knows all conditions.
     guard !plan.needsBlock, case .table(let table, _) = plan.source else { return }
     if let extremes = plan.extremeRows(of: table, in: catalog) {
@@ -128,26 +132,37 @@ package enum SelectPlanner {
 }
 
 extension SelectPlan {
+  /// Reads a table of WITH as a query in FROM, where no other place reads it. That is known once the statement is bound.
+  fileprivate mutating func inlineCommonTable(isLate: Bool) {
+    guard case .common(let table) = source, case .query(let query) = table.rows, locking == nil,
+      filter != nil || limit != nil, !query.isVolatile
+    else { return }
+    isPlannedLate = !isLate
+    if isLate, table.inlined != nil { source = .subquery(query) }
+  }
+
   /// Whether every row of its source is looked at, so that a way to fewer rows can be chosen.
-  fileprivate var hasNoWay: Bool {
+  var hasNoWay: Bool {
     switch source {
     case .table(_, let keys): keys.isWhole
-    case .subquery, .joined: true
+    case .subquery, .joined, .setOperation, .common: true
     default: false
     }
   }
 
   /// Takes over conditions on its output where that changes no other row: those that it can test before it groups.
   /// - Returns: the others.
-  fileprivate mutating func taking(_ conditions: [Expression]) -> [Expression] {
+  mutating func taking(_ conditions: [Expression]) -> [Expression] {
     guard limit == nil, offset == nil, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty, locking == nil,
       joinLocks.isEmpty, groupingSets == nil
     else { return conditions }
     if case .indexOnly = source { return conditions }
     let output: [Expression?]
+    var hasHaving = false
     switch shape {
     case .plain(let projection): output = projection
-    case .grouped(let keys, _, _, let projection):
+    case .grouped(let keys, _, let having, let projection):
+      hasHaving = having != nil
       output = projection.map { value in
         if case .column(let place, _) = value, keys.indices.contains(place) { keys[place] } else { nil }
       }
@@ -155,8 +170,9 @@ extension SelectPlan {
     var (own, rest): ([Expression], [Expression]) = ([], [])
     for condition in conditions {
       let used = condition.columnsUsed
+      // HAVING may be what keeps a condition from failing.
       let isTaken =
-        !used.isEmpty && !condition.isVolatile
+        !used.isEmpty && !condition.isVolatile && (!hasHaving || condition.isLeakproof)
         && used.allSatisfy { place in
           guard output.indices.contains(place), let value = output[place] else { return false }
           return !value.isVolatile && value.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
@@ -224,6 +240,10 @@ extension SelectPlan {
     }
     return hasOutgrown ? nil : merged
   }
+}
+
+extension RowSource {
+  fileprivate var isSetOperation: Bool { if case .setOperation = self { true } else { false } }
 }
 
 extension Expression {

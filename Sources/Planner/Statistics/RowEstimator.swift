@@ -72,6 +72,13 @@ package struct RowEstimator {
     return max(1, count)
   }
 
+  /// The part of a join's rows that the filters of its relations leave, which must have been pushed to them.
+  func share(of tree: JoinTree, without excluded: JoinLeaf? = nil) -> Double {
+    tree.leaves.filter { $0.offset != excluded?.offset && !tree.isNullable($0.offset) }.reduce(1) { share, leaf in
+      share * min(1, inputRows(of: leaf.query) / max(1, rows(of: leaf.query.source)))
+    }
+  }
+
   // MARK: - Sources
 
   /// Before any filter.

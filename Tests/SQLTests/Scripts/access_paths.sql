@@ -497,3 +497,146 @@ Limit (actual rows=3 loops=1)
                     Storage Rows Read: 30
 EXPLAIN
 
+# A query in FROM, a table of WITH and the branches of a UNION learn what the query around them asks for.
+EXPLAIN (COSTS OFF) SELECT * FROM (SELECT id, name FROM people WHERE note IS NULL) s ORDER BY name LIMIT 2;
+----
+QUERY PLAN:text
+Limit
+  Runs At: leader of tablet 1000
+  ->  Index Scan using people_name_idx on people
+        Storage Filter: (note IS NULL)
+        Tablets: 1 of 1
+EXPLAIN
+
+EXPLAIN (COSTS OFF) WITH known AS (SELECT * FROM people WHERE note IS NULL) SELECT id FROM known WHERE email = 'e5';
+----
+QUERY PLAN:text
+Index Scan using people_email_key on people
+  Index Cond: (email = 'e5'::text)
+  Storage Filter: (note IS NULL)
+  Tablets: 1 of 1
+  Runs At: leader of tablet 1000
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT * FROM (SELECT id, name FROM people UNION ALL SELECT id, title FROM posts) s WHERE id > 7 ORDER BY id LIMIT 2;
+----
+QUERY PLAN:text
+Limit
+  Runs At: leader of tablet 1000
+  ->  Sort
+        Sort Key: id
+        ->  Append
+              ->  Limit
+                    ->  Index Scan using people_pkey on people
+                          Index Cond: (id > 7)
+                          Tablets: 1 of 1
+              ->  Limit
+                    ->  Index Scan using posts_pkey on posts
+                          Index Cond: (id > 7)
+                          Tablets: 1 of 1
+EXPLAIN
+
+# The next page, where each value is a parameter of its own.
+PREPARE next_page (text, text, int) AS SELECT id FROM people WHERE name > $1 OR (name = $2 AND id > $3) ORDER BY name LIMIT 2;
+----
+PREPARE
+
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) EXECUTE next_page ('n5', 'n5', 5);
+----
+QUERY PLAN:text
+Limit (actual rows=2 loops=1)
+  Runs At: leader of tablet 1000
+  ->  Index Only Scan using people_name_idx on people (actual rows=2 loops=1)
+        Index Cond: (name >= LEAST($1, $2))
+        Storage Filter: ((name > $1) OR ((name = $2) AND (id > $3)))
+        Tablets: 1 of 1
+        Storage Rows Read: 3
+EXPLAIN
+
+# A pattern has a prefix also in a branch of OR, and as a regular expression.
+PREPARE sought (int, text) AS SELECT note FROM people WHERE id = $1 OR name LIKE $2;
+----
+PREPARE
+
+EXPLAIN (COSTS OFF) EXECUTE sought (1, 'n99%');
+----
+QUERY PLAN:text
+Bitmap Heap Scan on people
+  Storage Filter: ((id = $1) OR ((name ~~ $2) AND (name >= 'n99'::text) AND (name < 'n9:'::text)))
+  Runs At: leader of tablet 1000
+  ->  BitmapOr
+        ->  Bitmap Index Scan on people_name_idx
+              Index Cond: ((name >= 'n99'::text) AND (name < 'n9:'::text))
+              Index Filter: (name ~~ $2)
+              Tablets: 1 of 1
+        ->  Bitmap Index Scan on people_pkey
+              Index Cond: (id = $1)
+              Tablets: 1 of 1
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT note FROM people WHERE name ~ '^n99\d';
+----
+QUERY PLAN:text
+Index Scan using people_name_idx on people
+  Index Cond: ((name >= 'n99'::text) AND (name < 'n9:'::text))
+  Index Filter: (name ~ '^n99\d'::text)
+  Storage Filter: (name ~ '^n99\d'::text)
+  Tablets: 1 of 1
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT min(name), max(boss) FROM people;
+----
+QUERY PLAN:text
+Aggregate
+  Runs At: leader of tablet 1000
+  ->  Append
+        ->  Limit
+              ->  Index Scan using people_name_idx on people
+                    Index Filter: (name IS NOT NULL)
+                    Tablets: 1 of 1
+        ->  Limit
+              ->  Index Scan Backward using people_boss_idx on people
+                    Index Filter: (boss IS NOT NULL)
+                    Tablets: 1 of 1
+EXPLAIN
+
+# The first groups of a join come from the first rows of one table.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) SELECT p.id, count(l.tag) FROM posts p LEFT JOIN labels l ON l.post = p.id GROUP BY p.id ORDER BY p.id LIMIT 2;
+----
+QUERY PLAN:text
+Limit (actual rows=2 loops=1)
+  First Rows By: id
+  ->  Sort (actual rows=2 loops=1)
+        Sort Key: p.id
+        ->  HashAggregate (actual rows=4 loops=1)
+              Group Key: p.id
+              ->  Hash Left Join (actual rows=4 loops=1)
+                    Hash Cond: (l.post = p.id)
+                    ->  Index Scan using posts_pkey on posts p (actual rows=4 loops=1)
+                          Index Cond: (id <= 4)
+                          Tablets: 1 of 1
+                          Storage Nodes: 1
+                          Storage Round Trips: 1
+                          Storage Read Requests: 1
+                          Storage Rows Read: 4
+                          Storage Rows Returned: 4
+                    ->  Index Only Scan using labels_post_idx on labels l (actual rows=4 loops=1)
+                          Index Cond: (post = p.id)
+                          Storage Nodes: 1
+                          Storage Round Trips: 1
+                          Storage Read Requests: 1
+                          Storage Rows Read: 4
+                          Storage Rows Returned: 4
+EXPLAIN
+
+# The newest rows are few, whenever the plan runs.
+EXPLAIN (COSTS OFF) SELECT title FROM posts WHERE at > now() - interval '1 day';
+----
+QUERY PLAN:text
+Index Scan using posts_at_idx on posts
+  Index Cond: (at >= LEAST(((((now() - '1 day'::interval) + '-48:00:00'::interval))::timestamp without time zone + '48:00:00'::interval), ((((now() - '1 day'::interval) + '00:00:00'::interval))::timestamp without time zone + '00:00:00'::interval), ((((now() - '1 day'::interval) + '48:00:00'::interval))::timestamp without time zone + '-48:00:00'::interval)))
+  Index Filter: (at > (now() - '1 day'::interval))
+  Storage Filter: (at > (now() - '1 day'::interval))
+  Tablets: 1 of 1
+EXPLAIN
+
