@@ -157,6 +157,10 @@ extension TabletHost {
       // It is tried again with the next tick.
       replica.storeIsFull = true
       return
+    case .failure(StorageError.busy):
+      // The node began an empty replica of the new tablet while this one was rebuilt. The next attempt finds that, and makes none.
+      loop.spawn { await self.retryFork(of: id) }
+      return
     case .failure(let error): return replica.storeFailed(error, "cannot make a replica of a new tablet")
     }
     replica.applyCommitted()
@@ -166,6 +170,13 @@ extension TabletHost {
     flush(replica)
     turns.mark(replica)
     tendSplits()
+  }
+
+  private func retryFork(of id: TabletID) async {
+    await loop.sleep(nanoseconds: environment.settings.tickNanoseconds)
+    guard !isStopped, let replica = replicas[id] else { return }
+    replica.applyCommitted()
+    turns.mark(replica)
   }
 
   /// What this node's replica of a tablet has made of a new one, for good.
