@@ -35,8 +35,8 @@ extension TabletHost {
       replica.refusal(Void.self) == nil, replica.mayBeCut,
       cut.leavesNothing ? !leader.hasLongTransaction : leader.drainsSoon
     else { return }
-    // Nobody is served while the replicas write what is in their memory. Under a load there is always some, so each second
-    // of waiting allows more.
+    // Clients wait while the replicas flush for the split, so the leader flushes first. Writers keep filling the memtable, so it
+    // accepts a larger one with each second.
     let seconds = Int((replica.now - (leader.wantedCut?.since ?? replica.now)) / 1_000_000_000)
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax * (1 + seconds) { return flush(replica) }
     leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)

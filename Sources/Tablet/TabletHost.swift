@@ -151,7 +151,7 @@ package actor TabletHost {
     guard ticksToPreference <= 0 else { return }
     ticksToPreference = environment.settings.preferenceTicks
     var begun = 0
-    // The next leader would have to begin such a copy anew.
+    // A leader stays while a follower fetches its checkpoint: the next one would have to send another.
     let copied = Set(checkpoints.filter { $0.value.lastRead != nil }.keys.map(\.tablet))
     for id in replicas.keys.sorted() where begun < environment.settings.transfersAtOnce && !copied.contains(id) {
       if replicas[id]?.leader?.preferLeader() == true { begun += 1 }

@@ -26,7 +26,7 @@ extension StatementBinder {
     try query.requireNoChanges()
     leavesUnplanned = query.onlyFilters
     var plan = try bindSelect(query)
-    // Whoever opens it chooses the way, unless it has merged with the query that reads it.
+    // The executor chooses its key or index, unless the planner has merged it with the query that reads it.
     if plan.isUnplanned, plan.subqueries.isEmpty { plan.isPlannedLate = true }
     let scope = try Self.scope(named: syntax.name, syntax.columnAliases, over: plan)
     return CommonTable(

@@ -20,8 +20,8 @@ package struct StatementBinder {
   package var changes: [CommonTable] = []
   /// What RETURNING computes of the statement's rows, if it has subqueries.
   package var returned: ReturnedQuery?
-  /// The next query is in a view, in FROM, in WITH or in an expression: a way to its rows is chosen by whoever asked for it, as its
-  /// conditions may become others.
+  /// The binder chooses no key or index for the next query, which is in a view, in FROM, in WITH or in an expression. The planner
+  /// does that later, when it knows the conditions of the query around it.
   var leavesUnplanned = false
   /// Whether the query that is being bound has `FOR UPDATE` or its like.
   var locksRows = false
