@@ -15,7 +15,7 @@ package struct CRC32C {
     bytes.withUnsafeBufferPointer { buffer in
       guard let start = buffer.baseAddress else { return }
       // The library takes a signed 32-bit length; nothing that is checked here is near that.
-      state = crc32_iscsi(UnsafeMutablePointer(mutating: start), CInt(buffer.count), state)
+      state = apus_crc32c(start, CInt(buffer.count), state)
     }
   }
 
