@@ -25,9 +25,8 @@ package final class FolderRecord: Sendable {
   private let files: any FileSystem
   private static let formatVersion = Format.folderRecord.version
 
-  /// - Parameter hasLost: the log lacks records that it had. What it counts from here on must not be taken for less than before.
   /// - Throws: `NodeStartError` where another node has said that this folder is an older copy.
-  package init(directory: String, files: any FileSystem, hasLost: Bool) throws {
+  package init(directory: String, files: any FileSystem) throws {
     path = "\(directory)/folders"
     self.files = files
     var state = State()
@@ -46,9 +45,13 @@ package final class FolderRecord: Sendable {
     }
     if state.isOlderCopy { throw NodeStartError.olderCopy(directory) }
     saved = Mutex(state)
-    if hasLost { state.losses &+= 1 }
     self.state = Mutex(state)
-    if hasLost { try save() }
+  }
+
+  /// The log may count on from a lower number than it had reached. Blocks.
+  package func countLoss() throws(FileError) {
+    state.withLock { $0.losses &+= 1 }
+    try save()
   }
 
   /// Grows with every frame of the log, and most with every loss.

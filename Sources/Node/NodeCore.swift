@@ -77,9 +77,11 @@ package final class NodeCore: Sendable {
       directory: configuration.dataDirectory, cluster: configuration.cluster, node: configuration.node,
       members: configuration.members, versions: configuration.versions, runtime: runtime)
     let loop = runtime.loops[0]
+    let folders = try FolderRecord(directory: configuration.dataDirectory, files: runtime.files)
+    // A new folder counts as one that has lost its log. That does no harm: the other nodes do not know it yet.
     let opened = try await WriteAheadLog.open(
-      directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: configuration.log, loop: loop
-    ) { fatal("the write-ahead log failed: \($0)") }
+      directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: configuration.log, loop: loop,
+      onFailure: { fatal("the write-ahead log failed: \($0)") }, onLostFrames: { try folders.countLoss() })
     if !reserve.isThere {
       opened.log.limit(toBytes: reserve.logBytesMax)
       logger.critical(
@@ -93,9 +95,6 @@ package final class NodeCore: Sendable {
     try runtime.files.createDirectory(tabletDirectory)
     try runtime.files.syncDirectory(configuration.dataDirectory)
     let reachedTime = try ReachedTime(directory: configuration.dataDirectory, files: runtime.files)
-    // A new folder counts as one that has lost its log. That does no harm: the other nodes do not know it yet.
-    let hasLost = !opened.recovered.damage.isEmpty || opened.recovered.mayMissGroups
-    let folders = try FolderRecord(directory: configuration.dataDirectory, files: runtime.files, hasLost: hasLost)
     let core = NodeCore(
       configuration, folderLock: folderLock, identity: identity, folders: folders, reserve: reserve, runtime: runtime,
       log: opened.log, recovery: opened.recovered, reachedTime: reachedTime, engine: engine,

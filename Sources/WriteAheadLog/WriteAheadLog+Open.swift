@@ -7,17 +7,21 @@ extension WriteAheadLog {
   /// - Parameters:
   ///   - loop: where the log does its own short work, such as completing appends.
   ///   - onFailure: runs on `loop` when writing or syncing has failed. No append completes from then on; end the node.
+  ///   - onLostFrames: runs before anything is written, where the log is new or may count on from a lower number than it had reached.
+  ///     A later start does not report the same loss again. It may block.
   /// - Throws: `WriteAheadLogError` for a log that this node must not touch, `FileError` where files cannot be read or
   ///   written. Damage is no error: it is in the recovery.
   package static func open(
     directory: String, runtime: Runtime, settings: Settings = Settings(), loop: any Loop,
-    onFailure: @escaping @Sendable (WriteAheadLogError) -> Void
+    onFailure: @escaping @Sendable (WriteAheadLogError) -> Void,
+    onLostFrames: @escaping @Sendable () throws -> Void = {}
   ) async throws -> (log: WriteAheadLog, recovered: LogRecovery) {
     let worker = runtime.blocking.makeWorker(named: "write-ahead log")
     return try await withCheckedThrowingContinuation { continuation in
       worker.submit(on: loop) {
         try openBlocking(
-          directory: directory, runtime: runtime, settings: settings, loop: loop, worker: worker, onFailure: onFailure)
+          directory: directory, runtime: runtime, settings: settings, loop: loop, worker: worker, onFailure: onFailure,
+          onLostFrames: onLostFrames)
       } completion: { result in
         if case .failure = result { worker.shutdown() }
         continuation.resume(with: result)
@@ -27,11 +31,14 @@ extension WriteAheadLog {
 
   private static func openBlocking(
     directory: String, runtime: Runtime, settings: Settings, loop: any Loop, worker: any BlockingWorker,
-    onFailure: @escaping @Sendable (WriteAheadLogError) -> Void
+    onFailure: @escaping @Sendable (WriteAheadLogError) -> Void, onLostFrames: () throws -> Void
   ) throws -> (log: WriteAheadLog, recovered: LogRecovery) {
     let files = runtime.files
     try files.createDirectory(directory)
     let replay = try LogReplay(directory: directory, files: files)
+    // Whether a log that has no segment is a new one, or was lost, its node has to find out.
+    let hasLostFrames = replay.catalog.mayMissGroups || replay.lastPath == nil
+    if hasLostFrames { try onLostFrames() }
     if let cut = replay.cut { try files.truncate(cut.path, to: UInt64(cut.byteCount)) }
     if let last = replay.lastPath {
       // Before the next segment makes this one's tail something that must be whole. Also where nothing was cut: a process
@@ -42,8 +49,7 @@ extension WriteAheadLog {
     }
     let logID = replay.logID ?? runtime.random.next()
     var catalog = replay.catalog
-    // Whether a log that has no segment is a new one, or was lost, its node has to find out.
-    if catalog.mayMissGroups || replay.lastPath == nil { catalog.damage(LogCatalog.unnamedGroups) }
+    if hasLostFrames { catalog.damage(LogCatalog.unnamedGroups) }
     let writer = try createSegment(
       number: replay.nextSegment, sequence: replay.nextSequence, statements: catalog.restatements, logID: logID,
       directory: directory, files: files)

@@ -53,7 +53,8 @@ extension Sample {
 
   static func folderRecords() throws -> [Sample] {
     let sample = try file("folders") { directory, isNew in
-      let record = try FolderRecord(directory: directory.path, files: directory.runtime.files, hasLost: isNew)
+      let record = try FolderRecord(directory: directory.path, files: directory.runtime.files)
+      if isNew { try record.countLoss() }
       let peer = NodeIdentity(cluster: ClusterID(high: 8, low: 9), node: NodeID(3), incarnation: 7)
       #expect(record.heard(peer, isNew ? 500 : 0) == 500)
       try record.save()

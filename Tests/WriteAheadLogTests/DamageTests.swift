@@ -1,4 +1,5 @@
 import Runtime
+import Synchronization
 import Testing
 import WriteAheadLog
 
@@ -112,6 +113,22 @@ struct DamageTests {
     #expect(again.recovered.mayMissGroups && again.recovered.damage.isEmpty)
     await again.log.hasAllGroups()
     #expect(try await !Bench(disk).open().recovered.mayMissGroups)
+  }
+
+  @Test("Only the start that finds a loss reports it")
+  func lossCountsOnce() async throws {
+    let bench = Bench()
+    var log = try await bench.open().log
+    #expect(bench.losses.withLock { $0 } == 1)
+    log = try await bench.open().log
+    log.appendNow([.hardState(group: 1, [1])])
+    #expect(bench.losses.withLock { $0 } == 1)
+    let path = try #require(bench.disk.images.keys.max())
+    bench.disk.withState { $0.files[path]?.bytes[9] ^= 1 }
+    for _ in 1...2 {
+      #expect(try await bench.open().recovered.mayMissGroups)
+      #expect(bench.losses.withLock { $0 } == 2)
+    }
   }
 
   @Test("A flipped bit anywhere is damage or a torn tail, never wrong data", arguments: [0, 30])

@@ -110,6 +110,7 @@ final class Bench: Sendable {
   let worker = HeldWorker()
   let loop = DirectLoop()
   let failures = Mutex<[WriteAheadLogError]>([])
+  let losses = Mutex(0)
   let logID: UInt64
 
   init(_ disk: MemoryDisk = MemoryDisk(), logID: UInt64 = 1) {
@@ -128,7 +129,8 @@ final class Bench: Sendable {
       blocking: worker, faults: NoFaults())
     return try await WriteAheadLog.open(
       directory: Self.directory, runtime: runtime, settings: settings, loop: loop,
-      onFailure: { [self] error in failures.withLock { $0.append(error) } })
+      onFailure: { [self] error in failures.withLock { $0.append(error) } },
+      onLostFrames: { [self] in losses.withLock { $0 += 1 } })
   }
 }
 
