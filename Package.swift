@@ -323,7 +323,7 @@ let package = Package(
       swiftSettings: tests),
     .testTarget(
       name: "TransactionsTests",
-      dependencies: ["Transactions", "Tablet", "Coding", "Schema", "Keys", "Values"],
+      dependencies: ["Transactions", "Tablet", "Coding", "Schema", "Keys", "Runtime", "Values"],
       swiftSettings: tests),
     .testTarget(
       name: "SQLTests",

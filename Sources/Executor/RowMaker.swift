@@ -207,6 +207,7 @@ package struct RowMaker {
         "null value in column \"\(column.name)\" of relation \"\(table.name)\" violates not-null constraint",
         detail: failing(row))
       (error.schema, error.table, error.column) = (table.schema, table.name, column.name)
+      error.partition = table.partitionNumber(of: row)
       return error
     }
     for position in row.indices where row[position].isNull && columns[position].isNotNull {
@@ -225,6 +226,7 @@ package struct RowMaker {
       .checkViolation, "new row for relation \"\(table.name)\" violates check constraint \"\(check)\"",
       detail: failing(row))
     (error.schema, error.table, error.constraint) = (table.schema, table.name, check)
+    error.partition = table.partitionNumber(of: row)
     return error
   }
 

@@ -9,7 +9,7 @@ extension TableDescriptor {
     let column = columns[position]
     var error = violation(
       .notNullViolation,
-      "null value in column \"\(column.name)\" of relation \"\(name)\" violates not-null constraint")
+      "null value in column \"\(column.name)\" of relation \"\(name)\" violates not-null constraint", by: row)
     error.detail = failingRow(row)
     error.column = column.name
     return error
@@ -18,7 +18,7 @@ extension TableDescriptor {
   func checkViolation(of check: CheckConstraint, in row: Row) -> SQLError {
     if let position = check.notNullPosition { return notNullViolation(at: position, in: row) }
     var error = violation(
-      .checkViolation, "new row for relation \"\(name)\" violates check constraint \"\(check.name)\"")
+      .checkViolation, "new row for relation \"\(name)\" violates check constraint \"\(check.name)\"", by: row)
     error.detail = failingRow(row)
     error.constraint = check.name
     return error
@@ -27,7 +27,7 @@ extension TableDescriptor {
   /// A second row with the key of this one.
   func uniqueViolation(by row: Row) -> SQLError {
     var error = violation(
-      .uniqueViolation, "duplicate key value violates unique constraint \"\(primaryKey.constraintName)\"")
+      .uniqueViolation, "duplicate key value violates unique constraint \"\(primaryKey.constraintName)\"", by: row)
     // What only tells entries of an index apart is hidden, and so is the number of a partition.
     let shown = keyPositions.filter { !columns[$0].isHidden }
     let names = shown.map { isIndex ? columns[$0].name : SQLText.identifier(columns[$0].name) }
@@ -37,10 +37,11 @@ extension TableDescriptor {
     return error
   }
 
-  private func violation(_ state: SQLState, _ message: String) -> SQLError {
+  private func violation(_ state: SQLState, _ message: String, by row: Row) -> SQLError {
     var error = SQLError(state, message)
     error.schema = schema
     error.table = name
+    error.partition = partitionNumber(of: row)
     return error
   }
 

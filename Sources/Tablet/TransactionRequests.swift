@@ -251,7 +251,7 @@ extension SQLError {
       hint: "Lock fewer rows at a time.")
   }
 
-  static func noMemory(for what: String, _ budget: MemoryBudget) -> SQLError {
+  package static func noMemory(for what: String, _ budget: MemoryBudget) -> SQLError {
     SQLError(
       .outOfMemory, "out of memory for \(what)",
       detail: "All that clients of \(budget.owner) have asked for may take \(budget.bytesMax >> 20) MiB.",

@@ -16,6 +16,8 @@ package struct DeferredKeys: Sendable {
     var values: [Datum]
     /// Whether the referenced row went away; otherwise a row came that refers to nothing.
     var isReferencedGone: Bool
+    /// Its place among all values that were left.
+    fileprivate var number: Int
   }
   /// New entries of one unique index, by their document keys.
   package struct Entries: Sendable {
@@ -45,12 +47,13 @@ package struct DeferredKeys: Sendable {
   /// What was found in order, by the statements that judged it: once one of them is taken back, what it relied on may be gone.
   private var judged: [Judged] = []
   /// Of all of them.
-  private var count = 0
+  private(set) var count = 0
+  private var nextNumber = 0
   /// The last ones hold.
   private var modes: [Modes] = []
 
-  /// Values that one transaction may leave: they are in its gateway's memory.
-  private static let countMax = 500_000
+  /// About the memory that they take.
+  var byteCount: Int { count * 256 }
 
   package init() {}
 
@@ -81,38 +84,26 @@ package struct DeferredKeys: Sendable {
     return deferral.isDeferrable && modes.last?.ofAll ?? (deferral == .initially)
   }
 
-  /// - Throws: 53200 for too many entries.
-  package mutating func add(_ keys: [[UInt8]], of index: TableID, in table: TableID) throws(SQLError) {
+  package mutating func add(_ keys: [[UInt8]], of index: TableID, in table: TableID) {
     var known = entries.removeValue(forKey: index) ?? Entries(table: table)
     for key in keys where known.keys.insert(key).inserted { count += 1 }
     entries[index] = known
-    try requireRoom()
   }
 
   /// - Returns: false where the key is to be judged at once.
-  /// - Throws: 53200 for too many values.
   package mutating func add(
     _ values: [[Datum]], of key: ForeignKey, in table: TableID, isReferencedGone: Bool
-  ) throws(SQLError) -> Bool {
+  ) -> Bool {
     guard isDeferred(key, of: table) else { return false }
     let name = DeferrableConstraint(table: table, name: key.name)
     for value in values {
       var encoded = ByteWriter()
       for datum in value { encoded.write(datum) }
-      let added = Value(values: value, isReferencedGone: isReferencedGone)
+      let added = Value(values: value, isReferencedGone: isReferencedGone, number: nextNumber)
       if waiting[name, default: [:]].updateValue(added, forKey: encoded.bytes) == nil { count += 1 }
+      nextNumber += 1
     }
-    try requireRoom()
     return true
-  }
-
-  private func requireRoom() throws(SQLError) {
-    guard count <= Self.countMax else {
-      throw SQLError(
-        .outOfMemory, "out of memory",
-        detail: "More than \(Self.countMax) keys are left to deferred constraints.",
-        hint: "Write in several transactions, or first what others refer to.")
-    }
   }
 
   /// Takes what this statement is to judge: all of it, or what is not deferred any more.
@@ -124,7 +115,7 @@ package struct DeferredKeys: Sendable {
       if !all, let key, isDeferred(key, of: name.table) { continue }
       let values = waiting.removeValue(forKey: name) ?? [:]
       judged.values[name] = values
-      taken.keys.append((name, values.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)))
+      taken.keys.append((name, Self.inOrder(values)))
     }
     for relation in entries.keys.sorted() {
       guard let left = entries[relation] else { continue }
@@ -150,7 +141,7 @@ package struct DeferredKeys: Sendable {
       if values.isEmpty { continue }
       waiting[name] = all.filter { values[$0.key] == nil }
       judged.values[name] = values
-      taken.keys.append((name, values.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)))
+      taken.keys.append((name, Self.inOrder(values)))
     }
     for (relation, left) in entries.sorted(by: { $0.key < $1.key }) where tables.contains(left.table) {
       entries[relation] = nil
@@ -160,6 +151,8 @@ package struct DeferredKeys: Sendable {
     if !taken.isEmpty { self.judged.append(judged) }
     return taken
   }
+
+  private static func inOrder(_ values: [[UInt8]: Value]) -> [Value] { values.values.sorted { $0.number < $1.number } }
 
   /// The statements after the mark are taken back. What they left to be judged stays, as it is in order without them.
   package mutating func rollBack(to mark: SavepointMark) {
@@ -188,24 +181,30 @@ extension DependentWrites {
       guard let child = catalog.tables[name.table], let key = child.foreignKeys.first(where: { $0.name == name.name }),
         let table = catalog.tables[key.referencedTable]
       else { continue }
-      // The values are known without their partitions. The search for rows that have them goes by the scope.
-      var unlimited = key
-      unlimited.scope = nil
-      var keys = try ReferencedKeys(of: unlimited, on: child, in: catalog)
-      for value in values { try keys.add(child.row(key, value.values)) }
-      guard let read = keys.read else { continue }
-      let absent = try keys.absent(from: try await rows(of: read, locking: ReferencedKeys.locking))
-      for missing in absent {
-        let isGone = values.first { $0.values.elementsEqual(missing, by: { Datum.compare($0, $1) == 0 }) }?
-          .isReferencedGone
-        let referring = ReferencingRows(child, key, [GoneKeys.Key(old: missing, new: nil, encoded: [])])
-        do throws(SQLError) {
-          try await refuseIfReferenced(referring, of: table, key, in: child)
-        } catch {
-          throw error.state == .foreignKeyViolation && isGone == false ? keys.missing(missing) : error
-        }
+      for start in stride(from: 0, to: values.count, by: Self.valuesPerCheck) {
+        try await check(values[start...].prefix(Self.valuesPerCheck), of: key, in: child, referring: table)
       }
     }
+  }
+
+  private static let valuesPerCheck = 50_000
+
+  private func check(
+    _ values: ArraySlice<DeferredKeys.Value>, of key: ForeignKey, in child: TableDescriptor,
+    referring table: TableDescriptor
+  ) async throws(SQLError) {
+    // The values are known without their partitions. The search for rows that have them goes by the scope.
+    var unlimited = key
+    unlimited.scope = nil
+    var keys = try ReferencedKeys(of: unlimited, on: child, in: catalog)
+    for value in values { try keys.add(child.row(of: value.values, at: key.columns)) }
+    guard let read = keys.read else { return }
+    let absent = try keys.absent(from: try await lockReferenced(read, isOfSameTable: false))
+    if absent.isEmpty { return }
+    let gone = absent.map { GoneKeys.Key(old: key.values(in: $0), new: nil, encoded: []) }
+    guard let row = try await first(of: ReferencingRows(child, key, gone), key, in: child) else { return }
+    let broken = values.first { $0.values.isEqual(to: key.values(in: row), at: Array(key.columns.indices)) }
+    throw broken?.isReferencedGone == false ? keys.missing(for: row) : table.stillReferenced(by: row, key, in: child)
   }
 }
 
@@ -240,14 +239,5 @@ extension DependentWrites {
       _ = try await carrier.mutateAlone(
         mutation(.insert(rows: settled, onConflict: .fail), wantsChanges: false), deadline: deadline)
     } catch { throw error.renamed(to: table) }
-  }
-}
-
-extension TableDescriptor {
-  /// A row that has nothing but the values of a foreign key.
-  fileprivate func row(_ key: ForeignKey, _ values: [Datum]) -> Row {
-    var row = Row(repeating: .null, count: columns.count)
-    for (position, value) in zip(key.columns, values) { row[position] = value }
-    return row
   }
 }

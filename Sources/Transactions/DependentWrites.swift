@@ -132,10 +132,13 @@ package struct DependentWrites: Sendable {
     return (result, changes, earlier)
   }
 
+  /// The gateway works on so many changed rows at a time. Its loop also drives consensus.
+  private static let rowsPerPart = 20_000
+
   /// After how many rows the indexes follow a mutation that is still running; nil for one that cannot be so large. A unique key may
   /// pass from one row to another only within a part, so the parts are large where that can happen.
   private static func earlyRowCount(of mutation: TableMutation, _ table: TableDescriptor) -> Int? {
-    let (small, large) = (20_000, 500_000)
+    let (small, large) = (rowsPerPart, 500_000)
     switch mutation.mutation {
     case .insert: return nil
     case .update(.points(let keys), _, _) where keys.count <= small: return nil
@@ -160,17 +163,22 @@ package struct DependentWrites: Sendable {
     part.movesRows = true
     var changes = try await carrier.mutateAlone(part, deadline: deadline).changes
     if changes.isEmpty { return (.none, [], []) }
-    var rows: [Row] = []
+    var result = MutationResult.none
     let evaluation = carrier.evaluation.stopping { Task.isCancelled }
-    for index in changes.indices {
-      guard let old = changes[index].old else { throw SQLError(.internalError, "a delete did not say what it deleted") }
-      let new = try assignments.apply(to: old, seeing: old, evaluation)
-      changes[index].new = new
-      rows.append(new)
+    for start in stride(from: 0, to: changes.count, by: Self.rowsPerPart) {
+      var rows: [Row] = []
+      for index in start..<min(start + Self.rowsPerPart, changes.count) {
+        guard let old = changes[index].old else {
+          throw SQLError(.internalError, "a delete did not say what it deleted")
+        }
+        let new = try assignments.apply(to: old, seeing: old, evaluation)
+        changes[index].new = new
+        rows.append(new)
+      }
+      part = mutation
+      (part.mutation, part.wantsChanges, part.movesRows) = (.insert(rows: rows, onConflict: .fail), false, false)
+      result.add(try await carrier.mutateAlone(part, deadline: deadline))
     }
-    part = mutation
-    (part.mutation, part.wantsChanges, part.movesRows) = (.insert(rows: rows, onConflict: .fail), false, false)
-    var result = try await carrier.mutateAlone(part, deadline: deadline)
     if mutation.wantsChanges { result.changes = changes }
     return (result, changes, [])
   }
@@ -192,6 +200,8 @@ package struct DependentWrites: Sendable {
       } else if try !carrier.defer(action.keys.map(\.old), of: action.key, in: action.child.id, isReferencedGone: true)
       {
         leftToEnd.merge(action)
+      } else if action.keys.count > Self.rowsPerPart / 2 {
+        await Task.yield()
       }
     }
     for action in leftToEnd { _ = try await execute(action) }
@@ -204,31 +214,69 @@ package struct DependentWrites: Sendable {
   {
     if changes.isEmpty { return [] }
     let exclusions = try await lockExclusions(for: changes, of: table)
-    try await followInIndexes(changes, of: table)
+    let parts =
+      changes.count <= Self.rowsPerPart
+      ? [changes]
+      : stride(from: 0, to: changes.count, by: Self.rowsPerPart).map { Array(changes[$0...].prefix(Self.rowsPerPart)) }
+    try await followInIndexes(parts, of: table)
     for (exclusion, rows) in exclusions { try await exclusion.check(rows, reading: newestRows) }
     if table.skipsForeignKeys || skipsForeignKeys { return [] }
-    try await requireReferenced(changes, of: table)
+    for part in parts { try await requireReferenced(part, of: table) }
     var actions: [ReferenceAction] = []
     for child in catalog.referencing(table.id) {
       for key in child.foreignKeys where key.referencedTable == table.id {
-        let gone = GoneKeys(changes, of: key, from: table, in: child)
-        for (kind, keys) in [(key.onDelete, gone.deleted), (key.onUpdate, gone.updated)] {
-          // Under NO ACTION it is enough that another row has the key now.
-          let left = kind == .noAction ? keys.filter { !gone.stillThere.contains($0.encoded) } : keys
-          if !left.isEmpty {
-            actions.append(ReferenceAction(kind: kind, table: table, child: child, key: key, keys: left))
-          }
-        }
+        actions += await self.actions(of: key, in: child, following: parts, of: table)
       }
     }
     return actions
   }
 
-  private func followInIndexes(_ changes: [RowChange], of table: TableDescriptor) async throws(SQLError) {
+  private func actions(
+    of key: ForeignKey, in child: TableDescriptor, following parts: [[RowChange]], of table: TableDescriptor
+  ) async -> [ReferenceAction] {
+    var all: [GoneKeys] = []
+    var stillThere: Set<[UInt8]> = []
+    for part in parts {
+      let gone = GoneKeys(part, of: key, from: table, in: child)
+      all.append(gone)
+      stillThere.formUnion(gone.stillThere)
+      if parts.count > 1 { await Task.yield() }
+    }
+    // Keys may change places, so one action gives all referring rows their new ones.
+    let updated = key.onUpdate == .cascade ? [all.flatMap(\.updated)] : all.map(\.updated)
+    var actions: [ReferenceAction] = []
+    for (kind, lists) in [(key.onDelete, all.map(\.deleted)), (key.onUpdate, updated)] {
+      for keys in lists {
+        // Under NO ACTION it is enough that another row has the key now.
+        let left = kind == .noAction ? keys.filter { !stillThere.contains($0.encoded) } : keys
+        if !left.isEmpty {
+          actions.append(ReferenceAction(kind: kind, table: table, child: child, key: key, keys: left))
+        }
+        if parts.count > 1 { await Task.yield() }
+      }
+    }
+    return actions
+  }
+
+  /// All entries that go away do so before the first new one comes, as a unique key may pass from one part to another.
+  private func followInIndexes(_ parts: [[RowChange]], of table: TableDescriptor) async throws(SQLError) {
     let deferred = Set(
       table.indexes.filter { $0.isUnique && carrier.defersDuplicates(in: $0, of: table.id) }.map(\.relation))
-    let mutations = try IndexMaintenance.mutations(
-      following: changes, of: table, in: catalog, deferred: deferred)
+    var later: [[TableMutation]] = []
+    for part in parts {
+      let (removals, additions) = try IndexMaintenance.mutations(
+        following: part, of: table, in: catalog, deferred: deferred)
+      if parts.count == 1 { return try await mutateEntries(removals + additions, of: table, deferred: deferred) }
+      try await mutateEntries(removals, of: table, deferred: deferred)
+      later.append(additions)
+      await Task.yield()
+    }
+    for additions in later { try await mutateEntries(additions, of: table, deferred: deferred) }
+  }
+
+  private func mutateEntries(
+    _ mutations: [TableMutation], of table: TableDescriptor, deferred: Set<TableID>
+  ) async throws(SQLError) {
     if mutations.isEmpty { return }
     do throws(SQLError) {
       try await carrier.mutateEntries(mutations, deadline: deadline)
@@ -263,14 +311,16 @@ package struct DependentWrites: Sendable {
       let found = try await lockReferenced(read, isOfSameTable: key.referencedTable == table.id)
       let absent = try keys.absent(from: found)
       guard let first = absent.first else { continue }
-      guard try carrier.defer(absent, of: key, in: table.id, isReferencedGone: false) else { throw keys.missing(first) }
+      guard try carrier.defer(absent.map(key.values), of: key, in: table.id, isReferencedGone: false) else {
+        throw keys.missing(for: first)
+      }
     }
   }
 
   /// A leader keeps a limited number of a transaction's locks in memory. Beyond that the rows are written again as they are, which
   /// also keeps them from being deleted, and can spill.
   /// - Parameter isOfSameTable: the running statement may still change these rows, so no later one may write them.
-  private func lockReferenced(_ read: TableRead, isOfSameTable: Bool) async throws(SQLError) -> [Row] {
+  func lockReferenced(_ read: TableRead, isOfSameTable: Bool) async throws(SQLError) -> [Row] {
     do throws(SQLError) {
       return try await rows(of: read, locking: ReferencedKeys.locking)
     } catch  where error.state == .outOfMemory && !isOfSameTable {
@@ -299,7 +349,9 @@ package struct DependentWrites: Sendable {
     let (child, key, rows) = (action.child, action.key, action.rows)
     switch action.kind {
     case .noAction, .restrict:
-      try await refuseIfReferenced(rows, of: action.table, key, in: child)
+      if let row = try await first(of: rows, key, in: child) {
+        throw action.table.stillReferenced(by: row, key, in: child)
+      }
       return []
     case .cascade where action.keys[0].new == nil:
       return try await mutate(child, rows, at: keys) { .delete($0, filter: $1) }
@@ -319,11 +371,13 @@ package struct DependentWrites: Sendable {
     }
   }
 
-  func refuseIfReferenced(
-    _ rows: ReferencingRows, of table: TableDescriptor, _ key: ForeignKey, in child: TableDescriptor
-  ) async throws(SQLError) {
-    guard let selection = try await selection(of: rows) else { return }
-    let projection = key.columns.map { Expression.column($0, child.columns[$0].type) }
+  /// A row that refers to one of the keys. It has only the columns of the foreign key, and the number of its partition.
+  func first(
+    of rows: ReferencingRows, _ key: ForeignKey, in child: TableDescriptor
+  ) async throws(SQLError) -> Row? {
+    guard let selection = try await selection(of: rows) else { return nil }
+    let positions = key.columns + [child.partitionPosition].compactMap(\.self)
+    let projection = positions.map { Expression.column($0, child.columns[$0].type) }
     func found(limit: Int?) async throws(SQLError) -> [Row] {
       try await self.rows(
         of: TableRead(
@@ -340,14 +394,7 @@ package struct DependentWrites: Sendable {
       referring = try await found(limit: 1)
       if referring.isEmpty { throw error }
     }
-    guard let row = referring.first else { return }
-    var error = SQLError(
-      .foreignKeyViolation,
-      "update or delete on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\" on table "
-        + "\"\(child.name)\"",
-      detail: "\(table.shownKey(key.referencedColumns, row)) is still referenced from table \"\(child.name)\".")
-    (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
-    throw error
+    return referring.first.map { child.row(of: $0, at: positions) }
   }
 
   /// Changes the referring rows.
@@ -421,6 +468,28 @@ package struct DependentWrites: Sendable {
       keys.sort(by: KeyRange.isLess)
       return keys.isEmpty ? nil : .points(keys)
     }
+  }
+}
+
+extension TableDescriptor {
+  /// A row that has nothing but these values.
+  func row(of values: [Datum], at positions: [Int]) -> Row {
+    var row = Row(repeating: .null, count: columns.count)
+    for (position, value) in zip(positions, values) { row[position] = value }
+    return row
+  }
+
+  /// 23503 for a key of this table that went away.
+  func stillReferenced(by row: Row, _ key: ForeignKey, in child: TableDescriptor) -> SQLError {
+    var error = SQLError(
+      .foreignKeyViolation,
+      "update or delete on table \"\(name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
+      detail:
+        "\(shownKey(key.referencedColumns, key.values(in: row))) is still referenced from table \"\(child.name)\"."
+    )
+    (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
+    error.partition = key.scope?.numbers.first
+    return error
   }
 }
 

@@ -8,19 +8,6 @@ extension GatewayTransaction {
   /// Rows to be changed by their keys that are sent at a time.
   private static var changedKeysMax: Int { 5_000 }
 
-  /// Rows of one tablet that a statement may bring here, for `RETURNING` or to give them other keys: they are in this node's memory
-  /// until it ends.
-  private static var heldRowsMax: Int { 500_000 }
-  private static var heldBytesMax: Int { 1 << 30 }
-  private static var holdsTooMuch: SQLError {
-    SQLError(
-      .outOfMemory, "out of memory",
-      detail:
-        "The statement changes more than \(heldRowsMax) rows or a GiB of one tablet, and RETURNING or a change of the primary key "
-        + "needs to see all of them.",
-      hint: "Change fewer rows at a time.")
-  }
-
   /// One statement that locks or writes, on all its tablets at the same time.
   /// - Parameters:
   ///   - searches: whether tablets have to look for its rows.
@@ -122,6 +109,7 @@ extension GatewayTransaction {
     var payload = pieces.removeFirst()
     var all: MutateAnswer?
     var heldBytes = 0
+    let held = HeldRows(in: router.runtime.memory)
     while true {
       var answer = await self.answer(
         to: payload, in: part.tablet, isWhole: isWhole, statement: statement, readTime: readTime,
@@ -137,15 +125,16 @@ extension GatewayTransaction {
         before.result.add(done.result)
         done.result = before.result
       }
-      if let early, done.result.changes.count >= early.rowCount || heldBytes > Self.heldBytesMax / 2 {
-        do throws(SQLError) { try await hand(done.result.changes, to: early) } catch { return .failure(error) }
-        done.result.changes = []
-        heldBytes = done.result.returned.isEmpty ? 0 : done.result.sizeEstimate
-      }
-      if max(done.result.changes.count, done.result.returned.count) > Self.heldRowsMax || heldBytes > Self.heldBytesMax
-      {
-        return .failure(Self.holdsTooMuch)
-      }
+      do throws(SQLError) {
+        if let early, done.result.changes.count >= early.rowCount || heldBytes > HeldRows.grantedBytes / 2 {
+          try await hand(done.result.changes, to: early)
+          done.result.changes = []
+          heldBytes = done.result.returned.isEmpty ? 0 : done.result.sizeEstimate
+        }
+        try held.hold(
+          count: max(done.result.changes.count, done.result.returned.count), bytes: heldBytes,
+          for: "the rows that a statement changes")
+      } catch { return .failure(error) }
       all = done
       if let rest = done.rest {
         // As of the time of the first piece.

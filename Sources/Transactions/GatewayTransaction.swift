@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Runtime
 import Schema
 import Synchronization
 import Tablet
@@ -105,6 +106,13 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var hasLostLocks = false
     /// What foreign keys have left to the commit.
     var deferred = DeferredKeys()
+    var deferredMemory: HeldRows?
+
+    mutating func holdDeferred(in budget: MemoryBudget) throws(SQLError) {
+      if deferredMemory == nil { deferredMemory = HeldRows(in: budget) }
+      try deferredMemory?.hold(
+        count: deferred.count, bytes: deferred.byteCount, for: "the keys of deferred constraints")
+    }
 
     /// - Parameter statement: nil for one that has no number yet.
     mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
@@ -155,7 +163,9 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     _ values: [[Datum]], of key: ForeignKey, in table: TableID, isReferencedGone: Bool
   ) throws(SQLError) -> Bool {
     try state.withLock { (state) throws(SQLError) in
-      try state.deferred.add(values, of: key, in: table, isReferencedGone: isReferencedGone)
+      guard state.deferred.add(values, of: key, in: table, isReferencedGone: isReferencedGone) else { return false }
+      try state.holdDeferred(in: router.runtime.memory)
+      return true
     }
   }
 
@@ -164,7 +174,10 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   }
 
   package func deferDuplicates(among entries: [[UInt8]], in index: TableID, of table: TableID) throws(SQLError) {
-    try state.withLock { (state) throws(SQLError) in try state.deferred.add(entries, of: index, in: table) }
+    try state.withLock { (state) throws(SQLError) in
+      state.deferred.add(entries, of: index, in: table)
+      try state.holdDeferred(in: router.runtime.memory)
+    }
   }
 
   package func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool) {

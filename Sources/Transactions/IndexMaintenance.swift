@@ -14,7 +14,7 @@ package enum IndexMaintenance {
   /// - Throws: what the indexes' expressions throw.
   package static func mutations(
     following changes: [RowChange], of table: TableDescriptor, in catalog: CatalogSnapshot, deferred: Set<TableID> = []
-  ) throws(SQLError) -> [TableMutation] {
+  ) throws(SQLError) -> (removals: [TableMutation], additions: [TableMutation]) {
     var removals: [TableMutation] = []
     var additions: [TableMutation] = []
     for index in table.indexes {
@@ -32,7 +32,7 @@ package enum IndexMaintenance {
       removals += change.removals
       if let addition = change.addition { additions.append(addition) }
     }
-    return removals + additions
+    return (removals, additions)
   }
 }
 

@@ -24,7 +24,7 @@ extension [ReferenceAction] {
   /// Adds the action's keys to an earlier one of its foreign key, so that one search serves both.
   mutating func merge(_ action: ReferenceAction) {
     // A search travels in one message.
-    guard let index = lastIndex(where: action.isOfSameKey), self[index].keys.count < 500_000 else {
+    guard let index = lastIndex(where: action.isOfSameKey), self[index].keys.count < 100_000 else {
       return append(action)
     }
     self[index].keys += action.keys

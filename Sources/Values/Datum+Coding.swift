@@ -109,7 +109,9 @@ extension ByteWriter {
   package mutating func write(_ error: SQLError) {
     write(error.state.code)
     write(error.message)
-    writeOptional(error.position) { $0.writeSigned(Int64($1)) }
+    write(UInt8(error.position == nil ? 0 : 1) | (error.partition == nil ? 0 : 2))
+    if let position = error.position { writeSigned(Int64(position)) }
+    if let partition = error.partition { writeSigned(Int64(partition)) }
     for field in error.optionalTexts { writeOptional(field) { $0.write($1) } }
   }
 }
@@ -277,7 +279,10 @@ extension ByteReader {
     let code = try readString()
     guard code.utf8.count == 5 else { throw .malformed(what: "SQLSTATE") }
     var error = SQLError(SQLState(code: code), try readString())
-    error.position = try readOptional { reader throws(CodingError) in Int(try reader.readSigned()) }
+    let numbers = try readByte()
+    guard numbers < 4 else { throw .malformed(what: "fields of an error") }
+    if numbers & 1 != 0 { error.position = Int(try readSigned()) }
+    if numbers & 2 != 0 { error.partition = Int16(clamping: try readSigned()) }
     func text() throws(CodingError) -> String? {
       try readOptional { reader throws(CodingError) in try reader.readString() }
     }

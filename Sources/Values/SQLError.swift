@@ -14,6 +14,7 @@ public struct SQLError: Error, Hashable, Sendable {
     var dataType: String?
     var constraint: String?
     var context: String?
+    var partition: Int16?
   }
 
   private indirect enum Box: Hashable { case of(Fields) }
@@ -79,6 +80,11 @@ public struct SQLError: Error, Hashable, Sendable {
   public var context: String? {
     get { fields.context }
     set { fields.context = newValue }
+  }
+  /// The number of the partition of `table` whose row breaks a constraint. The session puts the partition's names into the error.
+  package var partition: Int16? {
+    get { fields.partition }
+    set { fields.partition = newValue }
   }
 }
 

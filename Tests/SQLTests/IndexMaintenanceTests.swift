@@ -40,7 +40,8 @@ import Values
   /// What is asked of the index's relation, in words.
   private func story(_ changes: [RowChange], _ made: (CatalogSnapshot, TableDescriptor)) throws -> [String] {
     let relation = try #require(made.0.tables[TableID(8)])
-    return try IndexMaintenance.mutations(following: changes, of: made.1, in: made.0).map { mutation in
+    let (removals, additions) = try IndexMaintenance.mutations(following: changes, of: made.1, in: made.0)
+    return try (removals + additions).map { mutation in
       #expect(mutation.table == relation.id && mutation.schemaVersion == relation.version)
       switch mutation.mutation {
       case .delete(.points(let keys), nil):

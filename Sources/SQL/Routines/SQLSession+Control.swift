@@ -114,7 +114,7 @@ extension SQLSession {
       guard let found = block.handlers.first(where: { $0.states.contains(where: error.state.belongs) }) else {
         throw error
       }
-      (handler, failure) = (found, naming(withoutForbiddenValues(error)))
+      (handler, failure) = (found, shown(error))
       let phase = transaction?.phase ?? .implicit
       try await rollBack(toSavepoint: savepoint)
       transaction?.phase = phase

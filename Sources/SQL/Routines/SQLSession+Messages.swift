@@ -64,7 +64,7 @@ extension SQLSession {
         case "constraint_name": error?.constraint
         case "pg_datatype_name": error?.dataType
         case "table_name": error?.table
-        case "schema_name": error?.schema?.split(separator: DatabaseName.mark).last.map(String.init)
+        case "schema_name": error?.shownSchema
         default: nil
         }
       let value =

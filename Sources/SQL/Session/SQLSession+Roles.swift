@@ -108,24 +108,6 @@ extension SQLSession {
     context.authorize(defaultsOf: table.columns.indices.filter { !given.contains($0) }.map { table.columns[$0] })
     try context.requirePrivileges()
   }
-
-  /// The error of a constraint quotes a row. A role that may not read all of the table gets it without the row.
-  func withoutForbiddenValues(_ error: SQLError) -> SQLError {
-    guard error.detail != nil, error.state.code.hasPrefix("23"), !rights.isSuperuser else { return error }
-    var bare = error
-    bare.detail = nil
-    // That of a partition's bound names no table.
-    guard let name = error.table else { return bare }
-    let schema = error.schema?.split(separator: DatabaseName.mark).last.map(String.init) ?? ""
-    let table = catalog.relation(schema: schema, name: name)
-    // That of a foreign key may quote the table that is referred to.
-    let key = table?.foreignKeys.first { $0.name == error.constraint }
-    let quoted =
-      error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
-    // A failed transaction may have taken its new table along.
-    guard let quoted, !rights.has(.select, on: quoted) || rights.isLimited(byPoliciesOf: quoted) else { return error }
-    return bare
-  }
 }
 
 extension SessionFacts {

@@ -93,21 +93,6 @@ extension SQLSession {
     ) { given, context throws(SQLError) in try sharedPlan(of: statement, given: given, in: context) }
   }
 
-  /// An error as the user sees it, with the names of types that the catalog has.
-  func naming(_ error: SQLError) -> SQLError {
-    guard [error.message, error.detail, error.hint, error.context].contains(where: { $0?.contains("\"#") ?? false })
-    else {
-      return error
-    }
-    let names = names
-    var named = error
-    named.message = names.naming(message: error.message)
-    named.detail = error.detail.map(names.naming(message:))
-    named.hint = error.hint.map(names.naming(message:))
-    named.context = error.context.map(names.naming(message:))
-    return named
-  }
-
   /// Runs the work of one statement in a task that `cancel` and the statement's timeout can stop.
   func run<T: Sendable>(
     _ work: @escaping @Sendable (isolated SQLSession) async throws(SQLError) -> T
@@ -118,7 +103,7 @@ extension SQLSession {
       do throws(SQLError) {
         return .success(try await work(self))
       } catch {
-        return .failure(self.naming(self.withoutForbiddenValues(error)))
+        return .failure(self.shown(error))
       }
     }
     running.started(number) { task.cancel() }

@@ -23,8 +23,8 @@ package struct ReferencedKeys {
     /// The tie of an index.
     case nothing
   }
-  /// Document keys of the target, and the referring values, in the order in which they came.
-  private var wanted: [(key: [UInt8], values: [Datum])] = []
+  /// Document keys of the target, and the first row that refers to each, in the order in which they came.
+  private var wanted: [(key: [UInt8], row: Row)] = []
   private var known: Set<[UInt8]> = []
 
   package init(of key: ForeignKey, on table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
@@ -58,7 +58,7 @@ package struct ReferencedKeys {
   /// - Throws: 23503 where `MATCH FULL` does not allow the row.
   package mutating func add(_ row: Row) throws(SQLError) {
     guard let document = try documentKey(referredToBy: row) else { return }
-    if known.insert(document).inserted { wanted.append((document, key.columns.map { row[$0] })) }
+    if known.insert(document).inserted { wanted.append((document, row)) }
   }
 
   /// The key in `target` that a row refers to; nil where a column is NULL.
@@ -68,7 +68,7 @@ package struct ReferencedKeys {
     let nullCount = key.columns.count { row[$0].isNull }
     if nullCount > 0 {
       guard !key.isMatchFull || nullCount == key.columns.count else {
-        throw violation("MATCH FULL does not allow mixing of null and nonnull key values.")
+        throw violation("MATCH FULL does not allow mixing of null and nonnull key values.", by: row)
       }
       return nil
     }
@@ -82,7 +82,7 @@ package struct ReferencedKeys {
           row[position].converted(from: table.columns[position].type, toKeyOf: target.columns[column.column].type)
         case .partition(let number): try partition(number, of: row)
         }
-      guard let found = value else { throw missing(key.columns.map { row[$0] }) }
+      guard let found = value else { throw missing(for: row) }
       values.append(found)
     }
     return try target.documentKey(keyValues: values)
@@ -116,28 +116,35 @@ package struct ReferencedKeys {
   /// - Parameter found: the rows of `read`.
   /// - Throws: 23503 for the first key that is not there.
   package func check(_ found: [Row]) throws(SQLError) {
-    if let absent = try absent(from: found).first { throw missing(absent) }
+    if let absent = try absent(from: found).first { throw missing(for: absent) }
   }
 
-  /// The referring values whose keys are not there, in the order of the foreign key's columns.
+  /// For each key that is not there, the first row that refers to it.
   /// - Parameter found: the rows of `read`.
-  package func absent(from found: [Row]) throws(SQLError) -> [[Datum]] {
+  package func absent(from found: [Row]) throws(SQLError) -> [Row] {
     var present: Set<[UInt8]> = []
     for row in found { present.insert(try target.documentKey(keyValues: row)) }
-    return wanted.filter { !present.contains($0.key) }.map(\.values)
+    return wanted.filter { !present.contains($0.key) }.map(\.row)
   }
 
-  package func missing(_ values: [Datum]) -> SQLError {
-    violation("\(table.shownKey(key.columns, values)) is not present in table \"\(referenced.name)\".")
+  package func missing(for row: Row) -> SQLError {
+    violation(
+      "\(table.shownKey(key.columns, key.values(in: row))) is not present in table \"\(referenced.name)\".", by: row)
   }
 
-  private func violation(_ detail: String) -> SQLError {
+  private func violation(_ detail: String, by row: Row) -> SQLError {
     var error = SQLError(
       .foreignKeyViolation,
       "insert or update on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\"", detail: detail)
     (error.schema, error.table, error.constraint) = (table.schema, table.name, key.name)
+    error.partition = table.partitionNumber(of: row)
     return error
   }
+}
+
+extension ForeignKey {
+  /// What a row of its table refers to, in the order of the key's columns.
+  package func values(in row: Row) -> [Datum] { columns.map { row[$0] } }
 }
 
 extension TableDescriptor {

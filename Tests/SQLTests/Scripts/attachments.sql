@@ -122,7 +122,7 @@ ALTER TABLE
 
 INSERT INTO south VALUES (1, 's', 100);
 ----
-ERROR: 23514: new row for relation "trips" violates check constraint "trips_km_check"
+ERROR: 23514: new row for relation "south" violates check constraint "trips_km_check"
 DETAIL: Failing row contains (1, s, 100).
 
 # The rows of a new key would leave their tablespace.

@@ -661,7 +661,7 @@ CREATE TABLE
 
 INSERT INTO refers VALUES (1, 1);
 ----
-ERROR: 23503: insert or update on table "refers" violates foreign key constraint "refers_a_fkey"
+ERROR: 23503: insert or update on table "refers_1" violates foreign key constraint "refers_a_fkey"
 DETAIL: Key (a)=(1) is not present in table "plain".
 
 INSERT INTO plain VALUES (1);

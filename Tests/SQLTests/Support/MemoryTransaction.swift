@@ -167,10 +167,12 @@ final class MemoryTransaction: Transaction, RequestCarrier {
   }
 
   /// A plane of its own over this transaction's rows.
-  var view: MemoryDataPlane {
+  var view: MemoryDataPlane { view(at: nil) }
+
+  private func view(at mark: SavepointMark?) -> MemoryDataPlane {
     let view = MemoryDataPlane()
     let catalog = plane.catalog
-    let rows = state.withLock { $0.rows }
+    let rows = state.withLock { state in mark.map { state.marks[Int($0.sequence)].rows } ?? state.rows }
     view.state.withLock { state in
       state.catalog = catalog
       state.rows = rows
@@ -202,13 +204,13 @@ final class MemoryTransaction: Transaction, RequestCarrier {
       }
       if locking.policy == .skipLocked { read.selection = .points(keys.filter { !others.contains($0) }) }
     }
-    return try await view.read(read, deadline: deadline)
+    return try await view(at: locking == nil ? read.ownWritesThrough : nil).read(read, deadline: deadline)
   }
 
   /// Where a test has it so.
   func readAtOnce(_ read: TableRead) -> [Row]? {
     guard plane.state.withLock({ $0.readsAtOnce }) else { return nil }
-    let view = view
+    let view = view(at: read.ownWritesThrough)
     view.state.withLock { $0.readsAtOnce = true }
     return view.readAtOnce(read)
   }
@@ -299,9 +301,7 @@ final class MemoryTransaction: Transaction, RequestCarrier {
   func `defer`(
     _ values: [[Datum]], of key: ForeignKey, in table: TableID, isReferencedGone: Bool
   ) throws(SQLError) -> Bool {
-    try state.withLock { (state) throws(SQLError) in
-      try state.deferred.add(values, of: key, in: table, isReferencedGone: isReferencedGone)
-    }
+    state.withLock { $0.deferred.add(values, of: key, in: table, isReferencedGone: isReferencedGone) }
   }
 
   func defersDuplicates(in index: IndexDescriptor, of table: TableID) -> Bool {
@@ -309,7 +309,7 @@ final class MemoryTransaction: Transaction, RequestCarrier {
   }
 
   func deferDuplicates(among entries: [[UInt8]], in index: TableID, of table: TableID) throws(SQLError) {
-    try state.withLock { (state) throws(SQLError) in try state.deferred.add(entries, of: index, in: table) }
+    state.withLock { $0.deferred.add(entries, of: index, in: table) }
   }
 
   func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool) {

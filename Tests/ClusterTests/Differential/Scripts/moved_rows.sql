@@ -27,3 +27,11 @@ INSERT INTO t1 VALUES (11, 'new')
 UPDATE t1 SET v = 'newer' WHERE k = 11
 DELETE FROM t1 WHERE k = 11
 SELECT line FROM log ORDER BY n -- ordered
+-- Keys pass from row to row across the parts of a large statement.
+CREATE TABLE many (id int PRIMARY KEY, code int UNIQUE)
+CREATE TABLE of_many (id int REFERENCES many, code int REFERENCES many (code))
+INSERT INTO many SELECT n, n FROM generate_series(1, 25000) n
+INSERT INTO of_many VALUES (20000, 20000)
+UPDATE many SET id = id - 1, code = code - 1
+UPDATE many SET id = id + 25000 -- fails
+SELECT count(*), min(id), max(code), (SELECT id FROM many WHERE code = 20000) FROM many

@@ -1,0 +1,47 @@
+import Schema
+import SessionState
+import Values
+
+extension SQLSession {
+  /// An error as the session's role sees it.
+  func shown(_ error: SQLError) -> SQLError {
+    naming(catalog.namingPartition(in: withoutForbiddenValues(error), schema: error.shownSchema ?? ""))
+  }
+
+  /// An error with the names of types that the catalog has.
+  func naming(_ error: SQLError) -> SQLError {
+    guard [error.message, error.detail, error.hint, error.context].contains(where: { $0?.contains("\"#") ?? false })
+    else {
+      return error
+    }
+    let names = names
+    var named = error
+    named.message = names.naming(message: error.message)
+    named.detail = error.detail.map(names.naming(message:))
+    named.hint = error.hint.map(names.naming(message:))
+    named.context = error.context.map(names.naming(message:))
+    return named
+  }
+
+  /// The error of a constraint quotes a row. A role that may not read all of the table gets it without the row.
+  private func withoutForbiddenValues(_ error: SQLError) -> SQLError {
+    guard error.detail != nil, error.state.code.hasPrefix("23"), !rights.isSuperuser else { return error }
+    var bare = error
+    bare.detail = nil
+    // That of a partition's bound names no table.
+    guard let name = error.table else { return bare }
+    let table = catalog.relation(schema: error.shownSchema ?? "", name: name)
+    // That of a foreign key may quote the table that is referred to.
+    let key = table?.foreignKeys.first { $0.name == error.constraint }
+    let quoted =
+      error.message.hasPrefix("update or delete") ? key.flatMap { catalog.tables[$0.referencedTable] } : table
+    // A failed transaction may have taken its new table along.
+    guard let quoted, !rights.has(.select, on: quoted) || rights.isLimited(byPoliciesOf: quoted) else { return error }
+    return bare
+  }
+}
+
+extension SQLError {
+  /// Without the name of its database.
+  var shownSchema: String? { schema?.split(separator: DatabaseName.mark).last.map(String.init) }
+}
