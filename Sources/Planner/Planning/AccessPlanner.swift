@@ -28,18 +28,21 @@ struct AccessPlanner {
     var isSorted = false
     /// `IS NULL` often holds for most rows, so it counts for less than an equality.
     var testsNull = false
+    /// Only its predicate leaves rows out.
+    var isPartial = false
     var needsNoLookup = false
     var isUnique = false
 
     private var order: [Int] {
       [
-        isOneRow ? 1 : 0, equalityCount, isBounded ? 1 : 0, isSorted ? 1 : 0, testsNull ? 1 : 0, needsNoLookup ? 1 : 0,
+        isOneRow ? 1 : 0, equalityCount, isBounded ? 1 : 0, isSorted ? 1 : 0, testsNull ? 1 : 0, isPartial ? 1 : 0,
+        needsNoLookup ? 1 : 0,
         isUnique ? 1 : 0,
       ]
     }
     static func < (a: Self, b: Self) -> Bool { a.order.lexicographicallyPrecedes(b.order) }
     /// Whether it leads to fewer rows than all, or to the first of them.
-    var isWorthALookup: Bool { isOneRow || equalityCount > 0 || isBounded || isSorted || testsNull }
+    var isWorthALookup: Bool { isOneRow || equalityCount > 0 || isBounded || isSorted || testsNull || isPartial }
 
     /// Whether its keys leave fewer rows than those of another way.
     func isNarrower(than other: Merit) -> Bool {
@@ -58,7 +61,7 @@ struct AccessPlanner {
   func access(
     for given: Expression?,
     isSorted: (TableDescriptor, KeyPlan, IndexTranslation?) -> Bool = { _, _, _ in false },
-    covers: (IndexTranslation) -> Bool = { _ in false }
+    covers: (IndexDescriptor) -> Bool = { _ in false }
   ) -> Access {
     let byAddress = given?.conjuncts.flatMap(\.conditionsOnKey) ?? []
     let given = byAddress.isEmpty ? given : Expression.conjunction(byAddress + (given?.conjuncts ?? []))
@@ -104,7 +107,7 @@ struct AccessPlanner {
 
   private func best(
     for condition: Expression?, isSorted: (TableDescriptor, KeyPlan, IndexTranslation?) -> Bool,
-    covers: (IndexTranslation) -> Bool
+    covers: (IndexDescriptor) -> Bool
   ) -> (Access, Merit) {
     let own = KeyPlanner(table: table).plan(condition)
     var best = Access.table(own.keys, filter: own.filter)
@@ -119,9 +122,10 @@ struct AccessPlanner {
       let isOneRow = index.isUnique && path.keys.isPoints && !path.keys.hasSpan
       var merit = merit(
         of: path.keys, isOneRow: isOneRow, isSorted: isSorted(relation, path.keys, translation),
-        needsNoLookup: covers(translation), isUnique: index.isUnique)
+        needsNoLookup: covers(index), isUnique: index.isUnique)
       // The first entries of a partial index pass its equalities as if they were keys.
       if merit.isSorted { merit.equalityCount += equalityCount(inPredicateOf: index) }
+      merit.isPartial = !merit.isWorthALookup && own.keys.isWhole(of: table) && !table.predicateParts(of: index).isEmpty
       if own.keys.isWhole(of: table), !isOneRow, !merit.isSorted, !merit.needsNoLookup, leadsToMany(path, condition) {
         continue
       }
@@ -140,7 +144,7 @@ struct AccessPlanner {
   }
 
   private func equalityCount(inPredicateOf index: IndexDescriptor) -> Int {
-    (table.ownPredicate(of: index)?.expression.withoutRecord.conjuncts ?? []).count { condition in
+    table.predicateParts(of: index).count { condition in
       if case .call(let function, _, _) = condition { Comparison(function) == .equal } else { false }
     }
   }
@@ -155,11 +159,12 @@ struct AccessPlanner {
       return false
     }
     let bound = keys.compactMap(\.column)
-    let conditions = condition?.conjuncts.filter { part in
+    let conditions = (condition?.conjuncts ?? []).filter { part in
       let used = part.columnsUsed
       return !used.isEmpty && used.isSubset(of: bound)
     }
-    return isCheaperToScan(conditions ?? [])
+    let predicate = table.predicateParts(of: path.index).filter { !conditions.imply($0) }
+    return isCheaperToScan(conditions + predicate)
   }
 
   private func isCheaperToScan(_ conditions: [Expression]) -> Bool {
@@ -204,27 +209,14 @@ struct AccessPlanner {
     }
     return IndexPath(
       table: table, index: index, relation: relation, keys: keys, entryFilter: filter,
-      isWholeCondition: known.count == conjuncts.count)
+      isWholeCondition: known.count == conjuncts.count
+        || conjuncts.allSatisfy { translation($0) != nil || table.index(index, guarantees: $0) })
   }
 
-  /// Whether every row that the condition lets through has an entry: the predicate's parts are parts of the condition,
-  /// or say that a column is not NULL that a comparison of the condition needs.
+  /// Whether every row that the condition lets through has an entry.
   func impliesPredicate(of index: IndexDescriptor, _ condition: Expression?) -> Bool {
     if let scope = table.scope(of: index), !isWithin(scope, condition) { return false }
-    guard let predicate = table.ownPredicate(of: index)?.expression.withoutRecord else { return true }
-    let conjuncts = condition?.conjuncts ?? []
-    return predicate.conjuncts.allSatisfy { part in
-      if conjuncts.contains(where: { $0.isSame(as: part) }) { return true }
-      guard case .not(.isNull(let operand)) = part else { return false }
-      return conjuncts.contains { conjunct in
-        switch conjunct {
-        case .call(let function, let operands, _):
-          Comparison(function) != nil && operands.contains { $0.isSame(as: operand) }
-        case .inList(let tested, _): tested.isSame(as: operand)
-        default: false
-        }
-      }
-    }
+    return table.predicateParts(of: index).allSatisfy((condition?.conjuncts ?? []).imply)
   }
 }
 

@@ -115,4 +115,12 @@ extension AccessPlanner.Access {
     case .index(let path): path.keys.isPoints
     }
   }
+
+  /// Whether it has values for the first column of a key.
+  var hasEquality: Bool {
+    switch self {
+    case .table(let keys, _): keys.candidates.contains { !$0.isSpan }
+    case .index(let path): !path.isOneRead || path.keys.candidates.contains { !$0.isSpan }
+    }
+  }
 }

@@ -48,7 +48,7 @@ package enum SelectPlanner {
         query.limit != nil && direction(query, relation, keys, translation) != nil
       },
       // Of rows that are to be locked, the entries are not enough: others wait for the rows.
-      covers: { query.locking == nil && translated(query, $0) != nil })
+      covers: { query.locking == nil && translated(query, to: $0, of: table) != nil })
     switch access {
     case .index(let path) where !path.isOneRead:
       (plan.source, plan.direction) = (.index(path), nil)
@@ -60,13 +60,16 @@ package enum SelectPlanner {
       let translation = IndexTranslation(path.index, of: table)
       plan.direction = direction(plan, path.relation, path.keys, translation)
       plan.source = .index(path)
-      if plan.locking == nil, let covered = translated(plan, translation) {
+      if plan.locking == nil, let covered = translated(plan, to: path.index, of: table) {
         plan.source = .indexOnly(path, instead: plan)
         plan.shape = covered
         plan.filter = path.entryFilter
       }
     }
-    if !isLate, !access.isPoints, query.matchesKeyWithParameter(of: table) || query.hasOptionalCondition {
+    if !isLate, !access.isPoints,
+      query.matchesKeyWithParameter(of: table) || query.hasOptionalCondition
+        || !access.hasEquality && table.parametersMayChooseIndex(for: query.filter)
+    {
       plan = query
       plan.isPlannedLate = true
     } else if plan.direction == nil, !access.isPoints,
@@ -79,8 +82,12 @@ package enum SelectPlanner {
   }
 
   /// The query's output over an index's entries; nil where they do not have all that it reads.
-  private static func translated(_ plan: SelectPlan, _ translation: IndexTranslation) -> SelectPlan.Shape? {
-    if let filter = plan.filter, translation(filter) == nil { return nil }
+  private static func translated(_ plan: SelectPlan, to index: IndexDescriptor, of table: TableDescriptor) -> SelectPlan
+    .Shape?
+  {
+    let translation = IndexTranslation(index, of: table)
+    guard (plan.filter?.conjuncts ?? []).allSatisfy({ translation($0) != nil || table.index(index, guarantees: $0) })
+    else { return nil }
     switch plan.shape {
     case .plain(let projection): return translation(all: projection).map { .plain($0) }
     case .grouped(let keys, let aggregates, let having, let projection):
