@@ -72,6 +72,8 @@ package struct Executor: Sendable {
   package private(set) var part = ""
   /// Rows of WITH that several places read.
   package var commonRows = CommonRows()
+  /// The tables that the statement changes before it reads them, and where it began. Its queries see them as they were then.
+  package var beginning: (changedTables: Set<TableID>, mark: SavepointMark)?
 
   package init(
     session: Session, evaluation: EvaluationContext, deadline: Deadline?, limits: ExecutionLimits,
@@ -195,8 +197,13 @@ package struct Executor: Sendable {
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: selection, pipeline: pipeline,
       isOrdered: direction != nil)
-    (read.isBackward, read.meter) = (direction == .backward, meter)
+    (read.isBackward, read.meter, read.ownWritesThrough) = (direction == .backward, meter, ownWritesSeen(in: table))
     return read
+  }
+
+  /// Up to where a query sees its transaction's writes to a table or an index; nil for all of them.
+  func ownWritesSeen(in relation: TableDescriptor) -> SavepointMark? {
+    beginning.flatMap { $0.changedTables.contains(relation.indexedTable ?? relation.id) ? $0.mark : nil }
   }
 
   package func count(_ expression: Expression?, _ clause: String) throws(SQLError) -> Int? {

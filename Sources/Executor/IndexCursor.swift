@@ -19,6 +19,7 @@ final class IndexCursor: RowCursor {
   private let locking: RowLocking?
   private let deadline: Deadline?
   private let meter: ReadMeter?
+  private let ownWritesThrough: SavepointMark?
   /// Set where the transaction ends with this cursor.
   private let isOwner: Bool
   private let visibleCount: Int?
@@ -38,7 +39,7 @@ final class IndexCursor: RowCursor {
     _ keys: [[UInt8]], then entries: (any RowBatches)?, of table: TableDescriptor, _ pipeline: RowPipeline,
     direction: ScanDirection?,
     in transaction: any Transaction, isOwner: Bool, locking: RowLocking?, deadline: Deadline?,
-    meter: ReadMeter?
+    meter: ReadMeter?, ownWritesThrough: SavepointMark?
   ) {
     self.transaction = transaction
     self.isOwner = isOwner
@@ -48,6 +49,7 @@ final class IndexCursor: RowCursor {
     self.locking = locking
     self.deadline = deadline
     self.meter = meter
+    self.ownWritesThrough = ownWritesThrough
     var pipeline = pipeline
     let isOrdered = direction != nil
     left = .max
@@ -88,7 +90,7 @@ final class IndexCursor: RowCursor {
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .points(keys.sorted(by: KeyRange.isLess)),
       pipeline: pipeline, isOrdered: false)
-    read.meter = meter
+    (read.meter, read.ownWritesThrough) = (meter, ownWritesThrough)
     var rows: [Row] = []
     if locking == nil, let found = transaction.readAtOnce(read) {
       rows = found
@@ -170,7 +172,7 @@ extension Executor {
     }
     return IndexCursor(
       keys, then: entries, of: path.table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
-      locking: locking, deadline: deadline, meter: meter)
+      locking: locking, deadline: deadline, meter: meter, ownWritesThrough: ownWritesSeen(in: path.table))
   }
 
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are

@@ -229,10 +229,20 @@ package struct TransactionOverlay: Sendable {
   /// - Parameters:
   ///   - ranges: what will be scanned, and nothing else looked up; or none, if documents will be looked up by their keys.
   ///   - spilled: what has left for the store.
-  package mutating func view(of ranges: [KeyRange], spilled: SpilledWrites? = nil) -> OverlayView {
+  ///   - statement: the last one whose writes are seen.
+  package mutating func view(
+    of ranges: [KeyRange], spilled: SpilledWrites? = nil, through statement: UInt32 = .max
+  ) -> OverlayView {
+    var spilled = spilled
+    spilled?.drop(after: statement, through: .max)
     // A scan takes a while on another thread; what it need not have is not copied when the transaction goes on meanwhile.
-    if !ranges.isEmpty { return OverlayView(sorted: writes(in: ranges), spilled: spilled) }
-    return OverlayView(latest: latest, entries: entries, firstNumber: firstNumber, spilled: spilled)
+    let scanned = ranges.isEmpty ? nil : OverlayView(sorted: writes(in: ranges), spilled: spilled)
+    if let scanned, entries.last?.statement ?? 0 <= statement { return scanned }
+    var byKey = OverlayView(latest: latest, entries: entries, firstNumber: firstNumber, spilled: spilled)
+    byKey.lastStatement = statement
+    guard let scanned else { return byKey }
+    let earlier = ranges.flatMap(scanned.writes).compactMap { byKey[$0.documentKey] }
+    return OverlayView(sorted: earlier, spilled: spilled)
   }
 }
 
@@ -243,6 +253,8 @@ package struct OverlayView: Sendable {
   fileprivate var latest: [HashedKey: Int] = [:]
   fileprivate var entries: Deque<TransactionOverlay.Entry> = []
   fileprivate var firstNumber = 0
+  /// Later entries do not count.
+  fileprivate var lastStatement = UInt32.max
   /// In key order; of one for scans.
   fileprivate var sorted: [DocumentWrite] = []
   /// Those that are in the store; what is here is newer.
@@ -284,7 +296,12 @@ package struct OverlayView: Sendable {
   var soleMark: HybridTime? { committed.count == 1 && spilled == nil && sorted.isEmpty ? committed[0].mark : nil }
 
   subscript(documentKey: [UInt8]) -> DocumentWrite? {
-    if let number = latest[HashedKey(documentKey)] { return entries[number - firstNumber].write }
+    var next = latest[HashedKey(documentKey)]
+    while let number = next, number >= firstNumber {
+      let entry = entries[number - firstNumber]
+      if entry.statement <= lastStatement { return entry.write }
+      next = entry.previous
+    }
     let index = firstIndex(notBefore: documentKey)
     return index < sorted.count && sorted[index].documentKey == documentKey ? sorted[index] : nil
   }

@@ -29,8 +29,10 @@ package final class StatementPlan: Sendable {
   package let columns: [ResultColumn]?
   /// Whether another execution may use it.
   package let isReusable: Bool
-  /// The tables of WITH that change data, and those that read what these change. They run first, each once.
+  /// The tables of WITH that change data, and those that would see these changes. They run first, each once.
   package let changes: [CommonTable]
+  /// The tables that a later part may read when an earlier one has changed them.
+  package let changedTables: Set<TableID>
   package let returned: ReturnedQuery?
   /// Set where the statement is right for one changed row only: the error that it ends with if it changes more.
   package let secondRowRefusal: SQLError?
@@ -47,7 +49,7 @@ package final class StatementPlan: Sendable {
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
     isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil, secondRowRefusal: SQLError? = nil,
-    runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:]
+    runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:], changedTables: Set<TableID> = []
   ) {
     self.parameterDomains = parameterDomains
     self.body = body
@@ -57,6 +59,7 @@ package final class StatementPlan: Sendable {
     self.columns = columns
     self.isReusable = isReusable
     self.changes = changes
+    self.changedTables = changedTables
     self.returned = returned
     self.secondRowRefusal = secondRowRefusal
     self.runsRoutines = runsRoutines

@@ -92,7 +92,8 @@ extension TabletHost {
     var overlay: OverlayView?
     if let transaction = request.transaction {
       guard let leader = replica.leader else { return .failure(Refusal(.notReady)) }
-      overlay = leader.overlay(of: transaction, scanning: request.read.selection)
+      overlay = leader.overlay(
+        of: transaction, scanning: request.read.selection, through: request.read.ownWritesThrough)
       if overlay == nil { return .failure(Refusal(.failed(.transactionLost))) }
     }
     let own = request.transaction?.id

@@ -108,6 +108,7 @@ extension ReadRequest {
     writer.writeCount(maxRows)
     writer.writeCount(maxBytes)
     writer.writeOptional(transaction) { $0.write($1) }
+    if let mark = read.ownWritesThrough { writer.writeVarint(UInt64(mark.sequence)) }
     return writer.bytes
   }
 
@@ -122,6 +123,7 @@ extension ReadRequest {
     maxRows = Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 30))
     maxBytes = Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 30))
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
+    if !reader.isAtEnd { read.ownWritesThrough = SavepointMark(sequence: try reader.readNarrow()) }
   }
 }
 

@@ -18,8 +18,8 @@ package struct BindingContext: Sendable {
   package var roles = BindingRoles()
   /// The tables of `WITH` that are in reach, by name.
   var commonTables: TextMap<CommonTable> = [:]
-  /// The tables that WITH changes, as they were before: so the rest of the statement reads them.
-  var changedTables: [TableID: CommonTable] = [:]
+  /// The tables that earlier parts of the statement change.
+  var changedTables: Set<TableID> = []
   /// Those of which several parts of the statement update or delete rows (see `SharedWrites`).
   var sharedTables: Set<TableID> = []
   /// Where it is to be known what the names of the query stood for.

@@ -6,10 +6,10 @@ import SessionState
 import Syntax
 import Values
 
-/// No part of a statement sees what the statement itself changes. Changes of WITH are made first, so what other parts read of
-/// the same tables is read, and kept, before.
+/// No part of a statement sees what the statement itself changes. Changes of WITH are made first, and later parts read
+/// these tables without the statement's writes. A read that locks cannot do that, nor can a function that the session runs.
 extension StatementBinder {
-  /// The changes of WITH in their order, each behind the tables of WITH that the statement needs as they were before it.
+  /// The changes of WITH in their order, each behind the tables of WITH that would see it.
   /// - Throws: 0A000 where a later part would search for rows to change among those that are changed already.
   func steps(before body: StatementPlan.Body) throws(SQLError) -> [CommonTable] {
     var parts = changes.compactMap(\.change)
@@ -26,8 +26,11 @@ extension StatementBinder {
           hint: "Use two statements.")
       }
       let queries = (part.returned.map { [$0.query] } ?? []) + later.flatMap { $0.body.queries(with: $0.returned) }
-      for reader in queries.flatMap({ $0.commonTables(reading: changed) })
+      for reader in queries.flatMap({ $0.commonTables(seeingChangesOf: changed) })
       where !steps.contains(where: { $0 === reader }) {
+        if changes.dropFirst(index).contains(where: { change in reader.queries.contains { $0.reads(change) } }) {
+          continue
+        }
         reader.readFirst()
         steps.append(reader)
       }
@@ -91,7 +94,7 @@ extension BindingContext {
 
   /// From here on, the statement reads these tables as they were before it.
   package mutating func read(beforeChanging tables: [TableDescriptor]) {
-    for table in tables where changedTables[table.id] == nil { changedTables[table.id] = .rows(of: table) }
+    changedTables.formUnion(tables.map(\.id))
   }
 }
 
@@ -99,31 +102,24 @@ extension CommonTable {
   fileprivate var change: (body: StatementPlan.Body, returned: ReturnedQuery?)? {
     if case .change(let body, let returned) = rows { (body, returned) } else { nil }
   }
-
-  /// All rows of a table.
-  fileprivate static func rows(of table: TableDescriptor) -> CommonTable {
-    let query = SelectPlan(
-      allOf: .table(table, .whole), table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
-    return CommonTable(
-      name: table.name, columns: table.columns.map { ScopeColumn(name: $0.name, type: $0.type) }, rows: .query(query),
-      isMaterialized: true)
-  }
 }
 
 extension SelectPlan {
-  /// The tables of WITH whose own queries read one of these tables.
-  fileprivate func commonTables(reading tables: Set<TableID>) -> [CommonTable] {
+  /// The tables of WITH whose own queries would see what the statement has written to these tables.
+  fileprivate func commonTables(seeingChangesOf tables: Set<TableID>) -> [CommonTable] {
     var found: [CommonTable] = []
-    if case .common(let common) = source, common.queries.contains(where: { $0.readsItself(tables) }) {
+    if case .common(let common) = source, common.queries.contains(where: { $0.seesChanges(of: tables) }) {
       found.append(common)
     }
-    return found + inner.flatMap { $0.commonTables(reading: tables) }
+    return found + inner.flatMap { $0.commonTables(seeingChangesOf: tables) }
   }
 
-  /// Whether it reads one of these tables other than by way of a table of WITH.
-  private func readsItself(_ tables: Set<TableID>) -> Bool {
-    if case .common = source { return subqueries.contains { $0.query.readsItself(tables) } }
-    return source.table.map(tables.contains) ?? false || inner.contains { $0.readsItself(tables) }
+  /// Whether it locks rows of one of these tables, or calls a function that may read them, other than by way of a table of WITH.
+  private func seesChanges(of tables: Set<TableID>) -> Bool {
+    if !tables.isEmpty, subqueries.contains(where: { $0.routineCall != nil }) { return true }
+    if case .common = source { return subqueries.contains { $0.query.seesChanges(of: tables) } }
+    if locking != nil, let table = source.table, tables.contains(table) { return true }
+    return joinLocks.contains { tables.contains($0.table.id) } || inner.contains { $0.seesChanges(of: tables) }
   }
 }
 

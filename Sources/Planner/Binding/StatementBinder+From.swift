@@ -125,8 +125,7 @@ extension StatementBinder {
       var scope = try Scope(table: table, alias: relation.alias, at: nil)
       scope = isTarget ? context.authorized(target: scope) : context.authorized(reading: scope, of: table)
       scope = try context.entry(scope, for: relation, table.id)
-      let rows: RowSource = context.changedTables[table.id].map { .common($0) } ?? .table(table, .whole)
-      return (try visibleRows(rows, of: table, named: scope.name, isTarget: isTarget), scope)
+      return (try visibleRows(.table(table, .whole), of: table, named: scope.name, isTarget: isTarget), scope)
     case .query(let view, let definition):
       lockedEntries.isNextLocked = lockedEntries.contains(relation.alias ?? view.name)
       defer { lockedEntries.isNextLocked = false }

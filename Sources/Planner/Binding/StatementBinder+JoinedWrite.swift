@@ -29,10 +29,10 @@ extension StatementBinder {
     _ assign: (StatementBinder, TableDescriptor, inout ExpressionBinder) throws(SQLError) -> [Assignment]?
   ) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
     let isShared = context.sharedTables.contains(table.id)
-    let before = context.changedTables
-    defer { context.changedTables = before }
+    let changed = context.changedTables
+    defer { context.changedTables.formUnion(changed) }
     // Its rows are found before any part of the statement has changed such a table.
-    if isShared { context.changedTables = before.filter { !context.sharedTables.contains($0.key) } }
+    if isShared { context.changedTables.subtract(context.sharedTables) }
     subqueries = []
     context.roles.isTargetNext = table.isStored
     let (source, scopes) = try bindFrom([.relation(relation)] + others)

@@ -69,7 +69,7 @@ extension StatementBinder {
     let names = clause.relations.map(\.name)
     for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
       if let table = leaf.query.source.lockableTable {
-        try table.requireLockable()
+        try requireLockable(table)
         if tree.isNullable(leaf.offset) {
           throw SQLError(
             .featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
@@ -100,7 +100,7 @@ extension StatementBinder {
       plan = instead
       try lock(&plan, locking)
     case .table, .index:
-      try plan.soleTable?.requireLockable()
+      if let table = plan.source.table.flatMap({ context.catalog.tables[$0] }) { try requireLockable(table) }
       // A tablet cannot test a correlated subquery for the rows that it locks up to a limit.
       if let table = plan.soleTable, plan.limit != nil, plan.subqueries.contains(where: \.isCorrelated),
         case .plain(let output) = plan.shape
@@ -121,6 +121,7 @@ extension StatementBinder {
     case .subquery(var inner):
       // Only the rows that pass the conditions of this query, too, are locked.
       if let table = inner.securedTable, case .plain(let output) = plan.shape {
+        try requireLockable(table)
         plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
         plan.shape = .plain(output + table.types.enumerated().map { Expression.column($0.offset, $0.element) })
         return
@@ -134,11 +135,16 @@ extension StatementBinder {
     case .nothing, .view, .functions, .values: break
     }
   }
-}
 
-extension TableDescriptor {
-  fileprivate func requireLockable() throws(SQLError) {
-    if isMaterializedView { throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(name)\"") }
+  private func requireLockable(_ table: TableDescriptor) throws(SQLError) {
+    if table.isMaterializedView {
+      throw SQLError(.wrongObjectType, "cannot lock rows in materialized view \"\(table.name)\"")
+    }
+    if context.changedTables.contains(table.id) {
+      throw .unsupported(
+        "locking rows of the table \"\(table.name)\" behind a change of it in the same statement",
+        hint: "Lock them in a table of WITH before the change.")
+    }
   }
 }
 

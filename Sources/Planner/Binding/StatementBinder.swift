@@ -168,12 +168,14 @@ package struct StatementBinder {
     try parameters.checkAllKnown()
     let body = accountingForTriggers(body)
     let steps = try steps(before: body)
+    let readsLater = !steps.isEmpty || returned != nil || isExplaining
     return StatementPlan(
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
       slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps,
       returned: returned,
       secondRowRefusal: mergeRefusal ?? context.secondRowRefusal(of: body, returning: returned),
-      runsRoutines: context.routineUse.isNoted, parameterDomains: parameters.domains)
+      runsRoutines: context.routineUse.isNoted, parameterDomains: parameters.domains,
+      changedTables: readsLater ? context.changedTables : [])
   }
 
   // MARK: - Shared by statements

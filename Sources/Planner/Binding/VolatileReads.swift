@@ -65,8 +65,9 @@ extension BindingContext {
   /// - Throws: 0A000 if the function is volatile and reads a table that an earlier part of the statement changes.
   func noteReads(of function: FunctionDescriptor, _ body: SelectPlan, at location: Int?) throws(SQLError) {
     guard function.volatility == .volatile, !roles.isInPolicy else { return }
-    for (_, before) in changedTables.sorted(by: { $0.key < $1.key }) where body.reads(before) {
-      throw SQLError.readsOwnChanges(function.name, before.name).at(location)
+    let changed = changedTables.isEmpty ? nil : body.tablesRead().first { changedTables.contains($0.table) }
+    if let table = changed.flatMap({ catalog.tables[$0.table] }) {
+      throw SQLError.readsOwnChanges(function.name, table.name).at(location)
     }
     volatileReads.add(body, of: function.name)
   }

@@ -106,6 +106,9 @@ extension SQLSession {
     _ select: SelectSyntax, _ binder: inout StatementBinder
   ) throws(SQLError) -> (SelectPlan, [SlotSource]) {
     let plan = try binder.bindSelect(select)
+    guard binder.changes.isEmpty else {
+      throw .unsupported("COPY of a query whose WITH changes data", hint: "Run the statement without COPY.")
+    }
     try binder.context.requirePrivileges()
     return (plan, binder.parameters.slots)
   }

@@ -38,6 +38,9 @@ extension SQLSession {
         ReadScope.keys(of: plan, in: catalog, context)
       }
       execution.executor.transaction = data
+      if !execution.plan.changedTables.isEmpty {
+        execution.executor.beginning = mark.map { [plan = execution.plan] in (plan.changedTables, $0) }
+      }
       execution.executor.joinPlans = execution.statement.joinPlans
       let catalogVersion = catalog.version
       // Functions change more than rows.

@@ -30,6 +30,8 @@ package struct TableRead: Sendable {
   package var wantsColumns = false
   /// Whether an ordered read goes from the last key to the first. Not for reads that lock.
   package var isBackward = false
+  /// Set where a read without locks must not see what its transaction has written after this mark.
+  package var ownWritesThrough: SavepointMark?
   /// Counts what the read costs. It stays at the gateway.
   package var meter: ReadMeter?
   /// The session of a read outside of transactions, for its `HistoryHold`. It stays at the gateway.

@@ -9,7 +9,9 @@ import Schema
 /// the lock table; from then on the intents stand for both.
 extension TabletLeader {
   /// A transaction's own writes, as a read of the selection sees them.
-  func view(of transaction: OpenTransaction, scanning selection: KeySelection) -> OverlayView {
+  func view(of transaction: OpenTransaction, scanning selection: KeySelection, through mark: SavepointMark? = nil)
+    -> OverlayView
+  {
     var ranges: [KeyRange] = []
     if case .ranges(let scanned) = selection { ranges = scanned }
     var spilled: SpilledWrites?
@@ -17,7 +19,7 @@ extension TabletLeader {
       spilled = tablet.ledger.staged[transaction.id]?.spill
       spilled?.dropped = transaction.dropped
     }
-    return transaction.overlay.view(of: ranges, spilled: spilled)
+    return transaction.overlay.view(of: ranges, spilled: spilled, through: mark?.sequence ?? .max)
   }
 
   /// How much of one transaction may be in memory before it spills.

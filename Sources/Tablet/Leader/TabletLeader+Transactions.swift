@@ -113,11 +113,13 @@ extension TabletLeader {
 
   /// What a reading transaction has written here.
   /// - Returns: nil if this leader does not know it (any more).
-  func overlay(of reference: TransactionReference, scanning selection: KeySelection) -> OverlayView? {
+  func overlay(of reference: TransactionReference, scanning selection: KeySelection, through mark: SavepointMark? = nil)
+    -> OverlayView?
+  {
     guard let transaction = transactions[reference.id], transaction.epoch == reference.epoch, transaction.isOpen
     else { return nil }
     transaction.lastHeard = now
-    return view(of: transaction, scanning: selection)
+    return view(of: transaction, scanning: selection, through: mark)
   }
 
   // MARK: The end of it

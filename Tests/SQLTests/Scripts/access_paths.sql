@@ -640,3 +640,44 @@ Index Scan using posts_at_idx on posts
   Tablets: 1 of 1
 EXPLAIN
 
+CREATE TABLE loans (id int PRIMARY KEY, state text, due int); CREATE INDEX urgent ON loans (due) WHERE state IN ('late', 'lost');
+----
+CREATE TABLE
+CREATE INDEX
+
+# A partial index serves a condition that implies its predicate, and its scan does not test that.
+EXPLAIN (COSTS OFF) SELECT id FROM loans WHERE state = 'late' ORDER BY due LIMIT 1;
+----
+QUERY PLAN:text
+Limit
+  Runs At: leader of tablet 1000
+  ->  Index Scan using urgent on loans
+        Storage Filter: (state = 'late'::text)
+        Tablets: 1 of 1
+EXPLAIN
+
+EXPLAIN (COSTS OFF) SELECT max(due) FROM loans WHERE state IN ('late', 'lost');
+----
+QUERY PLAN:text
+Aggregate
+  Runs At: leader of tablet 1000
+  ->  Limit
+        ->  Index Only Scan Backward using urgent on loans
+              Storage Filter: (due IS NOT NULL)
+              Tablets: 1 of 1
+EXPLAIN
+
+# A later part of a statement looks a changed table's rows up by their keys.
+EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) WITH changed AS (UPDATE posts SET title = 'other' WHERE id = 5) SELECT title FROM posts WHERE id = 5;
+----
+QUERY PLAN:text
+Index Scan using posts_pkey on posts (actual rows=1 loops=1)
+  Index Cond: (id = 5)
+  Tablets: 1 of 1
+  Storage Nodes: 1
+  Storage Round Trips: 1
+  Storage Read Requests: 1
+  Storage Rows Read: 1
+  Storage Rows Returned: 1
+EXPLAIN
+
