@@ -26,11 +26,10 @@ extension StatementBinder {
           hint: "Use two statements.")
       }
       let queries = (part.returned.map { [$0.query] } ?? []) + later.flatMap { $0.body.queries(with: $0.returned) }
-      for reader in queries.flatMap({ $0.commonTables(seeingChangesOf: changed) })
-      where !steps.contains(where: { $0 === reader }) {
-        if changes.dropFirst(index).contains(where: { change in reader.queries.contains { $0.reads(change) } }) {
-          continue
-        }
+      let earlier = declaredTables.filter { $0.changeCount <= index }.map(\.table)
+      for reader in queries.flatMap(\.commonTables) where !reader.varies && !steps.contains(where: { $0 === reader }) {
+        let mayCall = !changed.isEmpty && earlier.contains { $0 === reader }
+        guard reader.queries.contains(where: { $0.seesChanges(of: changed, byCalls: mayCall) }) else { continue }
         reader.readFirst()
         steps.append(reader)
       }
@@ -105,21 +104,20 @@ extension CommonTable {
 }
 
 extension SelectPlan {
-  /// The tables of WITH whose own queries would see what the statement has written to these tables.
-  fileprivate func commonTables(seeingChangesOf tables: Set<TableID>) -> [CommonTable] {
-    var found: [CommonTable] = []
-    if case .common(let common) = source, common.queries.contains(where: { $0.seesChanges(of: tables) }) {
-      found.append(common)
-    }
-    return found + inner.flatMap { $0.commonTables(seeingChangesOf: tables) }
+  /// The tables of WITH that it reads, at any depth.
+  fileprivate var commonTables: [CommonTable] {
+    let below = inner.flatMap(\.commonTables)
+    return if case .common(let common) = source { [common] + below } else { below }
   }
 
-  /// Whether it locks rows of one of these tables, or calls a function that may read them, other than by way of a table of WITH.
-  private func seesChanges(of tables: Set<TableID>) -> Bool {
-    if !tables.isEmpty, subqueries.contains(where: { $0.routineCall != nil }) { return true }
-    if case .common = source { return subqueries.contains { $0.query.seesChanges(of: tables) } }
+  /// Whether it locks rows of one of these tables, other than by way of a table of WITH.
+  /// - Parameter byCalls: whether a call of a function that the session runs counts, too.
+  fileprivate func seesChanges(of tables: Set<TableID>, byCalls: Bool) -> Bool {
+    if byCalls, subqueries.contains(where: { $0.routineCall != nil }) { return true }
+    if case .common = source { return subqueries.contains { $0.query.seesChanges(of: tables, byCalls: byCalls) } }
     if locking != nil, let table = source.table, tables.contains(table) { return true }
-    return joinLocks.contains { tables.contains($0.table.id) } || inner.contains { $0.seesChanges(of: tables) }
+    return joinLocks.contains { tables.contains($0.table.id) }
+      || inner.contains { $0.seesChanges(of: tables, byCalls: byCalls) }
   }
 }
 

@@ -17,6 +17,7 @@ extension StatementBinder {
       let depth = context.depth
       let table = try depth.measuring { () throws(SQLError) in try bindTable(syntax, isRecursive: with.isRecursive) }
       context.commonTables[syntax.name] = table
+      declaredTables.append((table, changes.count))
     }
   }
 

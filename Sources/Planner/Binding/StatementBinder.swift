@@ -18,6 +18,8 @@ package struct StatementBinder {
   package var subqueries: [SubqueryPlan]?
   /// The tables of WITH that change data, in their order.
   package var changes: [CommonTable] = []
+  /// The tables of WITH, each with the number of changes that were declared before it.
+  var declaredTables: [(table: CommonTable, changeCount: Int)] = []
   /// What RETURNING computes of the statement's rows, if it has subqueries.
   package var returned: ReturnedQuery?
   /// The binder chooses no key or index for the next query, which is in a view, in FROM, in WITH or in an expression. The planner
