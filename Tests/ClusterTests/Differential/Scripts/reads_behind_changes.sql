@@ -21,7 +21,7 @@ CREATE FUNCTION uses_of(int) RETURNS int LANGUAGE plpgsql STABLE AS 'BEGIN RETUR
 WITH old AS (SELECT id, uses_of(id) FROM tags WHERE id = 30), u AS (UPDATE tags SET uses = -1 WHERE id = 30) SELECT * FROM old
 WITH old AS (SELECT id FROM tags WHERE id < 40 AND uses_of(id) = 31), d AS (DELETE FROM tags WHERE id = 31) SELECT * FROM old
 WITH u AS (UPDATE tags SET uses = -1 WHERE id = 34 RETURNING id), next AS (SELECT uses_of(id + 1) FROM u) SELECT * FROM next
-WITH u AS (UPDATE tags SET uses = -1 WHERE id = 36) SELECT (WITH own AS MATERIALIZED (SELECT uses_of(n)) SELECT * FROM own) FROM generate_series(37, 38) n
+WITH u AS (UPDATE tags SET uses = -1 WHERE id = 36) SELECT (WITH own AS MATERIALIZED (SELECT uses_of(n)) SELECT * FROM own) AS uses FROM generate_series(37, 38) n
 WITH d AS (DELETE FROM tags WHERE id = 32) UPDATE tags SET uses = 0 WHERE id IN (SELECT id FROM tags WHERE id = 33 FOR UPDATE SKIP LOCKED) RETURNING id
 -- What the transaction wrote before the statement is seen.
 BEGIN
