@@ -188,7 +188,13 @@ package struct SimulationRun {
     var found: [String] = []
     for table in core.catalog.current.tables.values.sorted(by: { $0.id < $1.id }) where table.isStored && !table.isIndex
     {
-      found += try await core.gateway.inconsistencies(of: table.id, deadline: nil)
+      do {
+        found += try await core.gateway.inconsistencies(of: table.id, deadline: nil)
+      } catch {
+        // A change that no client waits for any more may drop the table, or one of its indexes.
+        guard core.catalog.current.tables[table.id]?.version != table.version else { throw error }
+        throw SQLError(.serializationFailure, "table \"\(table.name)\" changed during its check")
+      }
     }
     return found
   }
