@@ -192,7 +192,9 @@ package struct SimulationRun {
         found += try await core.gateway.inconsistencies(of: table.id, deadline: nil)
       } catch {
         // A change that no client waits for any more may drop the table, or one of its indexes.
-        guard core.catalog.current.tables[table.id]?.version != table.version else { throw error }
+        guard error.state == .undefinedTable, core.catalog.current.tables[table.id]?.version != table.version else {
+          throw error
+        }
         throw SQLError(.serializationFailure, "table \"\(table.name)\" changed during its check")
       }
     }
