@@ -151,4 +151,6 @@ final class NoRows: LeaderRows {
     _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
     _ take: (Row) throws(SQLError) -> Bool
   ) -> ScanEnd { ScanEnd(stop: nil, versionCount: 0) }
+
+  func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) -> Intersection? { nil }
 }

@@ -56,6 +56,11 @@ final class OfferedRows: LeaderRows {
     } catch { throw Self.stopped }
   }
 
+  func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) throws(SQLError) -> Intersection? {
+    let reader = try reader(of: .ranges(ranges), in: relation)
+    do throws(MVCCError) { return try reader.intersect(ranges, stepsMax: stepsMax) } catch { throw Self.stopped }
+  }
+
   private func reader(of selection: KeySelection, in use: RelationUse) throws(SQLError) -> RowReader {
     if !relations.contains(where: { $0.id == use.table }) {
       guard let (reader, bounds) = view.reader(of: use.table, version: use.version) else { throw Self.stopped }

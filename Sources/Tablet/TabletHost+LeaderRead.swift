@@ -139,6 +139,11 @@ private final class ReplicaRows: LeaderRows {
     } catch { throw failure(error) }
   }
 
+  func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) throws(SQLError) -> Intersection? {
+    let (reader, _) = try reader(of: .ranges(ranges), in: relation)
+    do throws(MVCCError) { return try reader.intersect(ranges, stepsMax: stepsMax) } catch { throw failure(error) }
+  }
+
   private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> PointReader {
     let relation = try relation(use)
     if let points = relation.points, points.bounds.contains(key) { return points }

@@ -88,6 +88,9 @@ final class LeaderScan: Operator {
   /// Whether `selection` has keys of rows that were gathered from entries.
   private var isGathered = false
 
+  /// So many steps over stored keys cost as much as one row.
+  private static let stepsPerRow = 6
+
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }
     (self.scan, self.run, self.tablet, self.context) = (scan, run, tablet, context)
@@ -136,28 +139,37 @@ final class LeaderScan: Operator {
   private func gatheredKeys() throws(SQLError) -> KeySelection? {
     var keys: [[UInt8]] = []
     for search in scan.searches {
-      guard let selection = try entries(of: search), let toRow = search.toRow else { continue }
-      _ = try visit(selection, of: search) { entry, _ throws(SQLError) in
-        if try toRow.admits(entry, context) {
-          keys.append(try scan.relation.documentKey(keyValues: toRow.output(of: entry, context)))
+      guard let toRow = search.toRow else { continue }
+      for selection in try entries(of: search) {
+        _ = try visit(selection, of: search) { entry, _ throws(SQLError) in
+          if try toRow.admits(entry, context) {
+            keys.append(try scan.relation.documentKey(keyValues: toRow.output(of: entry, context)))
+          }
+          return true
         }
-        return true
       }
     }
     keys.sort(by: KeyRange.isLess)
     return .points(keys.indices.compactMap { $0 > 0 && keys[$0] == keys[$0 - 1] ? nil : keys[$0] })
   }
 
-  private func entries(of search: Search) throws(SQLError) -> KeySelection? {
-    guard let terms = search.terms else { return try search.keys.selection(in: search.relation, context) }
-    return try terms.entries(context) { entries, limit throws(SQLError) in
+  private func entries(of search: Search) throws(SQLError) -> [KeySelection] {
+    guard let terms = search.terms else {
+      return try search.keys.selection(in: search.relation, context).map { [$0] } ?? []
+    }
+    let lists = RareTerms.Lists { [self] entries, limit throws(SQLError) in
       var count = 0
       _ = try visit(entries, of: search) { _, _ in
         count += 1
         return count < limit
       }
       return count
+    } intersect: { [self] ranges throws(SQLError) in
+      let found = try tablet.intersect(search.use, ranges, stepsMax: run.workLeft * Self.stepsPerRow)
+      try run.charge((found?.stepCount ?? 0) / Self.stepsPerRow)
+      return found?.keys
     }
+    return try terms.entries(context, in: lists)
   }
 
   /// Hands the rows of some keys to `take`, until that returns false.

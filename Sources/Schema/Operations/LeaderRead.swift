@@ -76,6 +76,23 @@ package protocol LeaderRows: AnyObject {
     _ relation: RelationUse, _ ranges: [KeyRange], isBackward: Bool, versionsMax: Int, into row: inout Row,
     _ take: (Row) throws(SQLError) -> Bool
   ) throws(SQLError) -> ScanEnd
+
+  /// Finds the endings that keys have behind all of some prefixes, and perhaps more.
+  /// - Parameter ranges: sorted and disjoint; each has the keys that begin with its lower bound.
+  /// - Returns: nil where a transaction's writes lie over the stored keys.
+  /// - Throws: 54000 beyond `stepsMax`.
+  func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) throws(SQLError) -> Intersection?
+}
+
+package struct Intersection {
+  /// Behind one of the prefixes, in order. Some may have no row at the read's time.
+  package var keys: [[UInt8]]
+  package var stepCount: Int
+
+  package init(keys: [[UInt8]], stepCount: Int) {
+    self.keys = keys
+    self.stepCount = stepCount
+  }
 }
 
 package struct ScanEnd {

@@ -77,4 +77,6 @@ private final class MemoryTablet: LeaderRows {
     }
     return ScanEnd(stop: nil, versionCount: 0)
   }
+
+  func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) -> Intersection? { nil }
 }
