@@ -95,7 +95,10 @@ extension Sample {
       let request = TransactionRequest(tablet: tablet, transaction: id, epoch: 4, step: step)
       return Sample("\(name) step", bytes: request.encoded()) { try TransactionRequest(decoding: $0).encoded() }
     }
+    var ofPartition = SQLError(.checkViolation, "m")
+    ofPartition.partition = 3
     let answers: KeyValuePairs<String, TabletAnswer<TransactionAnswer>> = [
+      "failed in a partition": .failed(ofPartition),
       "done": .done(.done), "time": .done(.time(Example.time)), "committed": .done(.status(.committed(Example.time))),
       "unprepared": .done(.unprepared), "failed": .failed(SQLError(.internalError, "m", detail: "d", hint: "h")),
       "not leader": .notLeader(hint: NodeID(2)), "not ready": .notReady, "no room": .noRoom, "moved": .moved,
@@ -111,6 +114,8 @@ extension Sample {
     let reading = ReadRequest(
       tablet: tablet, read: read, time: Example.time, resume: [1], maxRows: 10, maxBytes: 300,
       transaction: TransactionReference(id: id, epoch: 4))
+    var marked = reading
+    marked.read.ownWritesThrough = SavepointMark(sequence: 5)
     let values = try Example.values()
     var batch = BatchBuilder(types: values.map(\.type.kind), places: Array(values.indices))
     batch.append(values.map(\.value), at: Array(values.indices))
@@ -118,6 +123,7 @@ extension Sample {
     let probe = DeadlockProbe(path: [id], target: id)
     return try mutations + stepRequests + stepAnswers + leaderReads() + [
       Sample("read", bytes: reading.encoded()) { try ReadRequest(decoding: $0).encoded() },
+      Sample("read through a mark", bytes: marked.encoded()) { try ReadRequest(decoding: $0).encoded() },
       Sample("snapshot time", bytes: SnapshotTimeRequest(tablet: tablet, ranges: [.everything], waits: true).encoded())
       {
         try SnapshotTimeRequest(decoding: $0).encoded()
