@@ -21,14 +21,7 @@ extension Expression {
     case (.inSession(let session, let node), _) where session.isFixed: return node.isSame(as: other)
     case (_, .inSession(let session, let node)) where session.isFixed: return isSame(as: node)
     case (.constant(let a, let type), .constant(let b, let otherType)):
-      guard type == otherType, type.kind.hasSameOrder(as: otherType.kind), a.isNull == b.isNull,
-        Datum.compare(a, b) == 0
-      else { return false }
-      // '1 month' equals '30 days', and 1.0 equals 1.00, but they compute other results.
-      var (first, second) = (ByteWriter(), ByteWriter())
-      first.write(a)
-      second.write(b)
-      return first.bytes == second.bytes
+      return type == otherType && type.kind.hasSameOrder(as: otherType.kind) && a.isIdentical(to: b)
     case (.column(let a, _), .column(let b, _)): return a == b
     case (.parameter(let a, _), .parameter(let b, _)): return a == b
     case (.call(let a, _, _), .call(let b, _, _)): guard a == b else { return false }

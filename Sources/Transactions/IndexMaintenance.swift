@@ -1,4 +1,3 @@
-import Coding
 import Expressions
 import Keys
 import Schema
@@ -70,7 +69,7 @@ private struct EntryChanges {
     let new = try change.new.flatMap { row throws(SQLError) in
       try maker.entry(for: row, isProvisional: isDeferred)
     }
-    if let old, let new, old.isIdentical(to: new, at: old.indices) { return }
+    if let old, let new, old.elementsEqual(new, by: { $0.isIdentical(to: $1) }) { return }
     if let old { removed.append(try relation.documentKey(for: old)) }
     if let old, index.state == .writeOnly {
       unfilled.append(old)
@@ -149,18 +148,6 @@ extension RowChange {
   /// Whether it is an update that leaves these columns as they are.
   fileprivate func keeps(_ positions: Set<Int>) -> Bool {
     guard let old, let new else { return false }
-    return old.isIdentical(to: new, at: positions)
-  }
-}
-
-extension Row {
-  /// Whether values are the same to the last bit: 1.0 and 1.00 are equal, and yet an index has to keep the one that is.
-  fileprivate func isIdentical(to other: Row, at positions: some Sequence<Int>) -> Bool {
-    var (mine, theirs) = (ByteWriter(reservingCapacity: 64), ByteWriter(reservingCapacity: 64))
-    for position in positions {
-      mine.write(self[position])
-      theirs.write(other[position])
-    }
-    return mine.bytes == theirs.bytes
+    return positions.allSatisfy { old[$0].isIdentical(to: new[$0]) }
   }
 }

@@ -302,3 +302,18 @@ extension TypeKind {
   /// No type has this object id.
   fileprivate static let collationMark: UInt64 = 140
 }
+
+extension Datum {
+  /// Whether both are the same to the last bit. `1.0` and `1.00` are equal and not identical, as are `1 month` and `30 days`.
+  package func isIdentical(to other: Datum) -> Bool {
+    switch (self, other) {
+    case (.int4(let a), .int4(let b)): return a == b
+    case (.int8(let a), .int8(let b)): return a == b
+    default:
+      var (first, second) = (ByteWriter(), ByteWriter())
+      first.write(self)
+      second.write(other)
+      return first.bytes == second.bytes
+    }
+  }
+}

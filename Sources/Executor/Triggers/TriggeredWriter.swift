@@ -1,4 +1,3 @@
-import Coding
 import Expressions
 import Keys
 import Plan
@@ -304,15 +303,5 @@ struct TriggeredWriter: Sendable {
     }
     transaction.setConstraints(keys, isDeferred: false)
     try await transaction.checkConstraints(deadline: executor.deadline)
-  }
-}
-
-extension Datum {
-  /// Whether both are held alike, which `1.0` and `1.00` are not.
-  fileprivate func isIdentical(to other: Datum) -> Bool {
-    var (first, second) = (ByteWriter(), ByteWriter())
-    first.write(self)
-    second.write(other)
-    return first.bytes == second.bytes
   }
 }
