@@ -4,129 +4,87 @@ import Storage
 
 /// Intersects the documents behind several key prefixes by the rest of their keys, as the lists of an inverted index need it.
 ///
-/// The two sparsest lists lead, and each other one is only moved to the endings that those share. It compares stored keys and looks at no
-/// version, so a deleted document counts as present.
+/// It takes the cached lists first, then the others from the sparsest on, and stops when few candidates are left.
 struct SharedEndings {
-  private final class List {
-    let prefix: [UInt8]
-    var cursor: Cursor
-    /// The ending at which its first keys end. The later that is, the sparser the list probably is.
-    var reach: [UInt8] = []
+  /// So few rows are read for less than another list costs.
+  private static let fewRows = 24
+  /// A seek costs about as much as so many steps of a cursor,
+  private static let stepsPerSeek = 16
+  /// and a step as much as so many comparisons of endings.
+  private static let comparisonsPerStep = 16
 
-    init(_ range: KeyRange, in store: any Store) throws(StorageError) {
-      prefix = range.lower
-      cursor = try store.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
-    }
+  private let store: any Store
+  private let time: HybridTime
+  private(set) var stepsLeft: Int
+  /// Nil before the first list.
+  private var candidates: KeyEndings?
 
-    @inline(__always) func withEnding(_ body: (UnsafeRawBufferPointer) -> Void) {
-      Self.withEnding(under: cursor, behind: prefix.count, body)
-    }
+  init(in store: any Store, at time: HybridTime, stepsMax: Int) {
+    (self.store, self.time, stepsLeft) = (store, time, stepsMax)
+  }
 
-    @inline(__always) private static func withEnding(
-      under cursor: borrowing Cursor, behind start: Int, _ body: (UnsafeRawBufferPointer) -> Void
-    ) {
-      let key = cursor.keySpan
-      key.extracting(start..<max(start, key.count - VersionedKey.suffixByteCount)).withUnsafeBytes(body)
-    }
+  private var isNarrow: Bool { candidates.map { $0.count <= Self.fewRows } ?? false }
 
-    /// Negative, zero or positive, as its ending is before, at or behind the given one.
-    func compare(to other: [UInt8]) -> Int {
-      var order = 0
-      withEnding { own in
-        var index = 0
-        let shared = min(own.count, other.count)
-        while index < shared, own[index] == other[index] { index += 1 }
-        order = index < shared ? Int(own[index]) - Int(other[index]) : own.count - other.count
-      }
-      return order
-    }
-
-    func copyEnding(to ending: inout [UInt8]) {
-      withEnding { own in
-        if ending.count == own.count {
-          ending.withUnsafeMutableBytes { $0.copyMemory(from: own) }
-        } else {
-          ending = Array(own)
-        }
+  /// - Returns: nil where the steps do not suffice for any list.
+  mutating func endings(of ranges: [KeyRange]) throws(StorageError) -> KeyEndings? {
+    var stored: [KeyRange] = []
+    for range in ranges where !isNarrow {
+      if let cached = store.cachedEndings(behind: range.lower, at: time) {
+        narrow(to: cached)
+      } else {
+        stored.append(range)
       }
     }
-  }
-
-  /// A list with at most so many versions is taken as it is: reading its rows costs less than opening the other lists.
-  private static let headCount = 24
-  /// A seek costs about as much as so many steps.
-  private static let stepsPerSeek = 8
-
-  private let stepsMax: Int
-  private(set) var stepCount = 0
-
-  init(stepsMax: Int) { self.stepsMax = stepsMax }
-
-  /// - Returns: nil beyond `stepsMax`.
-  mutating func keys(in ranges: [KeyRange], of store: any Store) throws(StorageError) -> [[UInt8]]? {
-    var lists: [List] = []
-    for range in ranges {
-      let list = try List(range, in: store)
-      for _ in 0..<Self.headCount where list.cursor.isValid { try step(list) }
-      guard list.cursor.isValid else { return try intersect([list]) }
-      list.copyEnding(to: &list.reach)
-      lists.append(list)
+    // The later the first entries of a list end, the sparser it probably is.
+    var long: [(range: KeyRange, reach: [UInt8])] = []
+    for range in stored where !isNarrow {
+      if let reach = try narrow(to: range, versionsMax: Self.fewRows) { long.append((range, reach)) }
     }
-    return try intersect(lists.sorted { KeyRange.isLess($1.reach, $0.reach) })
-  }
-
-  private mutating func intersect(_ lists: [List]) throws(StorageError) -> [[UInt8]]? {
-    for list in lists { try seek(list, to: []) }
-    let lead = lists[0]
-    var (keys, ending): ([[UInt8]], [UInt8]) = ([], [])
-    candidates: while lead.cursor.isValid {
-      guard stepCount < stepsMax else { return nil }
-      lead.copyEnding(to: &ending)
-      for list in lists.dropFirst() {
-        guard let order = try advance(list, to: ending) else { return keys }
-        if order == 0 { continue }
-        list.copyEnding(to: &ending)
-        _ = try advance(lead, to: ending)
-        continue candidates
+    for (range, _) in long.sorted(by: { KeyRange.isLess($1.reach, $0.reach) }) where !isNarrow && stepsLeft > 0 {
+      let seekSteps = candidates.map { $0.count * Self.stepsPerSeek } ?? .max
+      if try narrow(to: range, versionsMax: min(stepsLeft, seekSteps)) != nil, seekSteps <= stepsLeft {
+        try lookUp(in: range)
       }
-      if keys.last?.dropFirst(lead.prefix.count).elementsEqual(ending) != true { keys.append(lead.prefix + ending) }
-      try step(lead)
     }
-    return keys
+    return candidates
   }
 
-  /// Moves a list to its first ending that is not before the given one.
-  /// - Returns: how the two compare; nil where the list has run out.
-  private mutating func advance(_ list: List, to ending: [UInt8]) throws(StorageError) -> Int? {
-    var steps = 0
-    while list.cursor.isValid {
-      let order = list.compare(to: ending)
-      if order >= 0 { return order }
-      steps += 1
-      if steps == Self.stepsPerSeek { try seek(list, to: ending) } else { try step(list) }
+  private mutating func narrow(to list: KeyEndings) {
+    stepsLeft -= candidates.map { ($0.count + list.count) / Self.comparisonsPerStep } ?? 0
+    candidates = candidates?.intersection(list) ?? list
+  }
+
+  /// - Returns: the ending at which a longer list was given up.
+  private mutating func narrow(to range: KeyRange, versionsMax: Int) throws(StorageError) -> [UInt8]? {
+    var left = versionsMax
+    let (list, stop) = try store.endings(behind: range.lower, before: range.upper, at: time, versionsLeft: &left)
+    stepsLeft -= Self.stepsPerSeek + versionsMax - left
+    if stop == nil { narrow(to: list) }
+    return stop
+  }
+
+  /// Keeps the candidates that have any version in a list.
+  private mutating func lookUp(in range: KeyRange) throws(StorageError) {
+    var cursor = try store.cursor(.regular, lower: range.lower, upper: range.upper, pointPrefix: nil)
+    var kept = KeyEndings()
+    for key in candidates?.keys(behind: range.lower) ?? [] {
+      stepsLeft -= Self.stepsPerSeek
+      try cursor.seek(toVersionOf: key, notAfter: time)
+      if cursor.isValid { kept.append(key.span.extracting(droppingFirst: range.lower.count)) }
     }
-    return nil
-  }
-
-  private mutating func step(_ list: List) throws(StorageError) {
-    stepCount += 1
-    try list.cursor.next()
-  }
-
-  private mutating func seek(_ list: List, to ending: [UInt8]) throws(StorageError) {
-    stepCount += Self.stepsPerSeek
-    try list.cursor.seek(to: list.prefix + ending)
+    candidates = kept
   }
 }
 
 extension RowReader {
   /// See `LeaderRows.intersect`.
-  package func intersect(_ ranges: [KeyRange], stepsMax: Int) throws(MVCCError) -> Intersection? {
+  package func intersect(_ ranges: [KeyRange], at time: HybridTime, stepsMax: Int) throws(MVCCError) -> Intersection? {
     guard overlay == nil else { return nil }
-    var search = SharedEndings(stepsMax: stepsMax)
-    let keys: [[UInt8]]?
-    do { keys = try search.keys(in: ranges, of: store) } catch { throw .storage(error) }
-    guard let keys else { throw .tooManyVersions }
-    return Intersection(keys: keys, stepCount: search.stepCount)
+    try requireHistory(at: time)
+    var search = SharedEndings(in: store, at: time, stepsMax: stepsMax)
+    let endings: KeyEndings?
+    do { endings = try search.endings(of: ranges) } catch { throw .storage(error) }
+    guard let endings, endings.count <= stepsMax else { throw .tooManyVersions }
+    return Intersection(keys: endings.keys(behind: ranges[0].lower), stepCount: stepsMax - search.stepsLeft)
   }
 }

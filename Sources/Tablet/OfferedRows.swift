@@ -58,7 +58,9 @@ final class OfferedRows: LeaderRows {
 
   func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) throws(SQLError) -> Intersection? {
     let reader = try reader(of: .ranges(ranges), in: relation)
-    do throws(MVCCError) { return try reader.intersect(ranges, stepsMax: stepsMax) } catch { throw Self.stopped }
+    do throws(MVCCError) { return try reader.intersect(ranges, at: view.time, stepsMax: stepsMax) } catch {
+      throw Self.stopped
+    }
   }
 
   private func reader(of selection: KeySelection, in use: RelationUse) throws(SQLError) -> RowReader {

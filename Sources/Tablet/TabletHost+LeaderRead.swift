@@ -140,8 +140,10 @@ private final class ReplicaRows: LeaderRows {
   }
 
   func intersect(_ relation: RelationUse, _ ranges: [KeyRange], stepsMax: Int) throws(SQLError) -> Intersection? {
-    let (reader, _) = try reader(of: .ranges(ranges), in: relation)
-    do throws(MVCCError) { return try reader.intersect(ranges, stepsMax: stepsMax) } catch { throw failure(error) }
+    let (reader, time) = try reader(of: .ranges(ranges), in: relation)
+    do throws(MVCCError) { return try reader.intersect(ranges, at: time, stepsMax: stepsMax) } catch {
+      throw failure(error)
+    }
   }
 
   private func pointReader(for key: [UInt8], in use: RelationUse) throws(SQLError) -> PointReader {

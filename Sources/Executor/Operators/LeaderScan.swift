@@ -89,7 +89,7 @@ final class LeaderScan: Operator {
   private var isGathered = false
 
   /// So many steps over stored keys cost as much as one row.
-  private static let stepsPerRow = 6
+  private static let stepsPerRow = 4
 
   init(_ scan: Compiled, _ run: Run, _ context: EvaluationContext, _ demand: Demand) throws(SQLError) {
     guard let tablet = run.tablet else { throw SQLError(.internalError, "a leader's scan without a tablet") }

@@ -85,7 +85,7 @@ package protocol LeaderRows: AnyObject {
 }
 
 package struct Intersection {
-  /// Behind one of the prefixes, in order. Some may have no row at the read's time.
+  /// Behind the first prefix, in order. Some may have no row at the read's time.
   package var keys: [[UInt8]]
   package var stepCount: Int
 

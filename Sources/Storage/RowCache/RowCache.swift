@@ -53,6 +53,8 @@ package final class RowCache: Sendable {
     let number: UInt32
     package let emptySpans: EmptySpans
     let prefixes: CachedPrefixes
+    /// Those whose entries are `KeyEndings`.
+    let endings: CachedPrefixes
     /// Batches that were written, and ranges that were offered to the `RangeCache`.
     let writeCount = Atomic<UInt64>(0)
     let offerCount = Atomic<UInt64>(0)
@@ -63,7 +65,7 @@ package final class RowCache: Sendable {
       self.cache = cache
       number = cache.drawOwner()
       emptySpans = EmptySpans(cache.spanBudget)
-      prefixes = CachedPrefixes(in: cache)
+      (prefixes, endings) = (CachedPrefixes(in: cache), CachedPrefixes(in: cache))
     }
 
     /// The newest version of a document, if it is here.
@@ -89,6 +91,7 @@ package final class RowCache: Sendable {
       cache.ranges.wrote(batch, to: number)
       emptySpans.wrote(batch)
       prefixes.wrote(batch)
+      endings.wrote(batch)
       guard isUsed.load(ordering: .sequentiallyConsistent) else { return }
       let bytes = batch.bytes
       for change in batch.changes where change.family == .regular && !change.isDeletion {
