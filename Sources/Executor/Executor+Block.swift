@@ -72,7 +72,9 @@ extension Executor {
         needed.formUnion(subquery.columnsUsed)
       }
       let kinds = types.map(\.kind)
-      if plan.readsTable, plan.subqueries.contains(where: { $0.routineCall != nil && $0.isVolatile }) {
+      if plan.readsTable,
+        plan.subqueries.contains(where: { $0.hasEffects && ($0.routineCall != nil || !$0.isOrderedCall) })
+      {
         stages = RelationStage(
           ReadAheadCursor(WholeRows(stages, kinds), limits), at: Array(kinds.indices), types: kinds)
       }

@@ -8,7 +8,7 @@ extension Executor {
   func require(_ checks: [RowCheck], _ subject: RowCheck.Subject, of rows: [Row]) async throws(SQLError) {
     for check in checks where check.subject == subject {
       guard let width = rows.first?.count else { return }
-      let known = try await results(of: check.subqueries, mayPostpone: true)
+      let known = try await results(of: check.subqueries, rowsCanAsk: true, choosing: Set(check.subqueries.indices))
       let condition = check.condition.putting(known).foldConstants(evaluation)
       let (subqueries, places) = applied(check.subqueries.putting(known), for: condition.columnsUsed, behind: width)
       let test = CompiledExpression(condition.mapColumns { places[$0] ?? $0 })

@@ -112,7 +112,7 @@ extension Executor {
 
   func insertAtOnce(_ bound: InsertPlan, random: () -> UInt64) async throws(SQLError) -> WriteOutcome {
     var plan = bound
-    if !plan.subqueries.isEmpty { plan.put(try await results(of: plan.subqueries)) }
+    if !plan.subqueries.isEmpty { plan.put(try await results(of: plan.subqueries, rowsCanAsk: true)) }
     let maker = RowMaker(table: plan.table, executor: self)
     switch plan.source {
     case .values(let sources):

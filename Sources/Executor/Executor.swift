@@ -243,6 +243,7 @@ package struct Executor: Sendable {
   /// Rows that are no table's.
   /// - Parameter filter: a system view may leave out the rows that fail it.
   func open(_ source: RowSource, where filter: Expression?) async throws(SQLError) -> any RowCursor {
+    if filter?.isNeverTrue == true { return ListCursor([]) }
     switch source {
     case .view(let view):
       let input = VirtualTables.Input(

@@ -48,7 +48,7 @@ final class AppliedSubquery {
 
   /// `x = ANY (SELECT …)` of a query that is the same for all rows: what is compared, and with what of the query's rows.
   var membership: Membership? {
-    guard !plan.isCorrelated, case .quantified(let comparison, isAll: false) = plan.kind,
+    guard !plan.isCorrelated, !plan.hasEffects, case .quantified(let comparison, isAll: false) = plan.kind,
       case .call(let function, let operands, _) = comparison, Comparison(function) == .equal,
       operands[0].type.kind == operands[1].type.kind,
       operands[0].columnsUsed.allSatisfy({ $0 < SubqueryPlan.valueBase }),
@@ -67,8 +67,7 @@ final class AppliedSubquery {
     // One batch of outer rows can mean thousands of scans.
     try Pace.checkCancellation()
     for premise in premises {
-      if try premise.isTrue(row, executor.evaluation) { continue }
-      if case .exists = plan.kind { return .bool(false) } else { return .null }
+      guard try premise.isTrue(row, executor.evaluation) else { return plan.skippedValue }
     }
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
@@ -226,59 +225,6 @@ extension Executor {
     }
     return all
   }
-
-  // MARK: - Subqueries that are the same for all rows
-
-  /// The most values of `IN (SELECT …)` that are sent to the tablets.
-  static var listedMax: Int { 10_000 }
-
-  /// Runs the subqueries that do not depend on the row around them, and puts their results into the expressions. So a
-  /// condition with one can go to the tablets, and choose a key.
-  func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
-    guard !plan.subqueries.isEmpty else { return plan }
-    return plan.putting(try await results(of: plan.subqueries, mayPostpone: true)).improved(in: catalog)
-  }
-
-  /// What stands for the value of each subquery; nil where it differs from row to row, or is too large to be written out.
-  /// - Parameter mayPostpone: whether a guarded subquery that fails is left to the rows that ask for its value.
-  func results(of subqueries: [SubqueryPlan], mayPostpone: Bool = false) async throws(SQLError) -> [Expression?] {
-    // What they read, and what the statement around them reads or searches, is of one time.
-    if subqueries.readTables { try await transaction?.takeSnapshot() }
-    var results: [Expression?] = []
-    for subquery in subqueries {
-      // It may read the values of subqueries that stand before it.
-      let subquery = subquery.mappingInputs { $0.putting(results) }
-      do throws(SQLError) {
-        results.append(try await within(PlanStep.expression).result(of: subquery))
-      } catch {
-        let isOfValues = error.state.code.hasPrefix("21") || error.state.code.hasPrefix("22")
-        guard mayPostpone, isOfValues, !subquery.guards.isEmpty, !subquery.runsFirst else { throw error }
-        results.append(nil)
-      }
-    }
-    return results
-  }
-
-  private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
-    if subquery.isPruned { return nil }
-    if subquery.runsFirst {
-      return .constant(try await AppliedSubquery(subquery, at: 0, self) { $0 }.value(for: []), subquery.type)
-    }
-    if subquery.routineCall != nil { return try await result(ofCall: subquery) }
-    if subquery.isCorrelated { return nil }
-    guard case .quantified(let comparison, let isAll) = subquery.kind else {
-      return .constant(try await run(subquery, with: []).value(for: [], evaluation), subquery.type)
-    }
-    let cursor = try await open(subquery.query)
-    var rows: [Row] = []
-    while rows.count <= Self.listedMax, let more = try await cursor.next() { rows += more }
-    if rows.count <= Self.listedMax { return comparison.written(over: rows, isAll: isAll) }
-    guard comparison.columnsUsed.allSatisfy(SubqueryPlan.results.contains) else { return nil }
-    // It reads nothing of a row, and so it is one value.
-    rows += try await all(of: cursor, "A subquery")
-    let compared = try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation)
-    return .constant(try compared.holds(for: [], evaluation), .boolean)
-  }
 }
 
 extension RowCursor {
@@ -287,20 +233,6 @@ extension RowCursor {
     guard let rows = try await next() else { return nil }
     guard rows.count == 1, try await next() == nil else { throw .moreThanOneRow }
     return rows[0]
-  }
-}
-
-extension Expression {
-  /// A comparison with all rows of a subquery, written out.
-  fileprivate func written(over rows: [Row], isAll: Bool) -> Expression {
-    if rows.isEmpty { return .constant(.bool(isAll), .boolean) }
-    if !isAll, case .call(let function, let operands, _) = self, Comparison(function) == .equal,
-      operands[0].type.kind == operands[1].type.kind, case .column(let place, let type) = operands[1]
-    {
-      return .inList(operands[0], rows.map { .constant($0[place - SubqueryPlan.resultBase], type) })
-    }
-    let parts = rows.map { comparing(with: $0) }
-    return parts.count == 1 ? parts[0] : isAll ? .and(parts) : .or(parts)
   }
 }
 

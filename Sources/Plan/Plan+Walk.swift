@@ -21,7 +21,8 @@ extension SelectPlan {
   /// Whether it may yield other rows when it runs again on the same data.
   package var isVolatile: Bool { contains(where: \.isVolatile) || callsVolatile }
 
-  private var callsVolatile: Bool {
+  /// Whether it calls a function of the session that may change something.
+  package var callsVolatile: Bool {
     subqueries.contains { if case .call(let source) = $0.kind { source.isVolatile } else { false } }
       || inner.contains(where: \.callsVolatile)
   }

@@ -90,6 +90,12 @@ package struct SubqueryPlan: Sendable {
     isOrderedCall || isCorrelated && query.isVolatile
   }
 
+  /// Whether it shows if it has run: it calls a function that may change something.
+  package var hasEffects: Bool { if case .call(let source) = kind { source.isVolatile } else { query.callsVolatile } }
+
+  /// Its value where it does not run.
+  package var skippedValue: Datum { if case .exists = kind { .bool(false) } else { .null } }
+
   package var isOrderedCall: Bool { if case .call(let source) = kind { source.isOrdered } else { false } }
 }
 

@@ -59,7 +59,9 @@ extension ExpressionBinder {
     subqueries?.append(
       SubqueryPlan(
         kind: kind, query: query, whole: whole, outer: outer, type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow))
+        isOverGroups: grouping != nil && !isInsideAggregate, writing: syntax.writing, runsFirst: hasNoRow,
+        // With a guard of its own it gets those of AND and OR, too.
+        guards: query.callsVolatile ? [.constant(.bool(true), .boolean)] : []))
     return .column(SubqueryPlan.valueBase + number, type)
   }
 

@@ -207,7 +207,11 @@ extension StatementBinder {
     let condition = try restricted(given, of: table)
     let subqueries = takeSubqueries()
     let checks = try checks(ofUpdateOf: table, assignments)
-    if subqueries.contains(where: \.isCorrelated) || !checks.isEmpty {
+    let assigned = subqueries.asked(by: Set(assignments.flatMap(\.value.columnsUsed)))
+    // A subquery with effects runs only if there is a row.
+    if subqueries.contains(where: \.isCorrelated) || assigned.contains(where: { subqueries[$0].hasEffects })
+      || !checks.isEmpty
+    {
       self = before
       return try bindJoinedUpdate(syntax)
     }

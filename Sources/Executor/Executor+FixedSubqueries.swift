@@ -1,0 +1,95 @@
+import Expressions
+import Plan
+import Planner
+import Values
+
+/// Subqueries that are the same for all rows.
+///
+/// PostgreSQL runs one when a row first asks for its value. Here it runs before the query, so that its value can go to the tablets and
+/// choose a key. Where that would show, by an effect or an error, it is left to the rows.
+extension Executor {
+  /// The most values of `IN (SELECT …)` that are sent to the tablets.
+  static var listedMax: Int { 10_000 }
+
+  /// Puts the results into the expressions.
+  func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
+    guard !plan.subqueries.isEmpty else { return plan }
+    var conditions = plan.filter?.conjuncts ?? []
+    if case .joined(let tree) = plan.source { conditions += tree.conditions }
+    let choosing = plan.subqueries.asked(by: Set(conditions.flatMap(\.columnsUsed)))
+    return plan.putting(try await results(of: plan.subqueries, rowsCanAsk: true, choosing: choosing)).improved(
+      in: catalog)
+  }
+
+  /// What stands for the value of each subquery; nil where rows have to ask for it, or it is too large to be written out.
+  /// - Parameters:
+  ///   - rowsCanAsk: whether the statement can run a subquery when a row needs its value.
+  ///   - choosing: those whose values choose the rows.
+  func results(of subqueries: [SubqueryPlan], rowsCanAsk: Bool = false, choosing: Set<Int> = []) async throws(SQLError)
+    -> [Expression?]
+  {
+    // What they read, and what the statement around them reads or searches, is of one time.
+    if subqueries.readTables { try await transaction?.takeSnapshot() }
+    var results: [Expression?] = []
+    for (number, given) in subqueries.enumerated() {
+      // It may read the values of subqueries that stand before it.
+      let subquery = given.mappingInputs { $0.putting(results) }
+      let mayWait = rowsCanAsk && !subquery.runsFirst
+      let isLate = mayWait && !choosing.contains(number)
+      do throws(SQLError) {
+        results.append(isLate && subquery.hasEffects ? nil : try await within(PlanStep.expression).result(of: subquery))
+      } catch {
+        guard isLate || mayWait && !subquery.guards.isEmpty, !subquery.hasEffects, error.isOfValues else { throw error }
+        results.append(nil)
+      }
+    }
+    return results
+  }
+
+  private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+    if subquery.isPruned { return nil }
+    if subquery.runsFirst {
+      return .constant(try await AppliedSubquery(subquery, at: 0, self) { $0 }.value(for: []), subquery.type)
+    }
+    if !subquery.isCorrelated, subquery.guards.contains(where: { $0.foldConstants(evaluation).isNeverTrue }) {
+      return .constant(subquery.skippedValue, subquery.type)
+    }
+    if subquery.routineCall != nil { return try await result(ofCall: subquery) }
+    if subquery.isCorrelated { return nil }
+    guard case .quantified(let comparison, let isAll) = subquery.kind else {
+      return .constant(try await run(subquery, with: []).value(for: [], evaluation), subquery.type)
+    }
+    let cursor = try await open(subquery.query)
+    var rows: [Row] = []
+    while rows.count <= Self.listedMax, let more = try await cursor.next() { rows += more }
+    if rows.count <= Self.listedMax { return comparison.written(over: rows, isAll: isAll) }
+    guard comparison.columnsUsed.allSatisfy(SubqueryPlan.results.contains) else { return nil }
+    // It reads nothing of a row, and so it is one value.
+    rows += try await all(of: cursor, "A subquery")
+    let compared = try ComparedRows(rows, comparison.foldConstants(evaluation), isAll: isAll, evaluation)
+    return .constant(try compared.holds(for: [], evaluation), .boolean)
+  }
+}
+
+extension SQLError {
+  /// Whether it follows from the values that a query has met, or a function has raised it. A second attempt then gets the same.
+  fileprivate var isOfValues: Bool {
+    let kind = state.code.prefix(2)
+    return kind == "21" || kind == "22"
+      || context != nil && !["08", "25", "40", "53", "54", "55", "57", "58", "72", "XX"].contains(kind)
+  }
+}
+
+extension Expression {
+  /// A comparison with all rows of a subquery, written out.
+  fileprivate func written(over rows: [Row], isAll: Bool) -> Expression {
+    if rows.isEmpty { return .constant(.bool(isAll), .boolean) }
+    if !isAll, case .call(let function, let operands, _) = self, Comparison(function) == .equal,
+      operands[0].type.kind == operands[1].type.kind, case .column(let place, let type) = operands[1]
+    {
+      return .inList(operands[0], rows.map { .constant($0[place - SubqueryPlan.resultBase], type) })
+    }
+    let parts = rows.map { comparing(with: $0) }
+    return parts.count == 1 ? parts[0] : isAll ? .and(parts) : .or(parts)
+  }
+}
