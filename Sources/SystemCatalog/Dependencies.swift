@@ -44,6 +44,7 @@ struct Dependencies {
       guard let type = column.domain?.id ?? column.type.ownObject.map({ TableID($0) }) else { continue }
       add(whole, part: place + 1, on: type)
     }
+    if let base = object.domain?.type.ownObject { add(whole, on: TableID(base)) }
     for check in object.domain?.checks ?? [] {
       let own: Object = (.constraint, object.partIDs[.constraint(check.name)] ?? 0)
       add(own, on: whole, "a")

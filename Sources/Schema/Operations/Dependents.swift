@@ -129,7 +129,9 @@ package struct Dependents {
           owned.isOwned = true
           users[owner, default: []].append(owned)
         }
-        if let base = object.domain?.base { users[base.id, default: []].append(whole) }
+        if let base = object.domain?.base?.id ?? object.domain?.type.kind.ownEnumeration.map({ TableID($0) }) {
+          users[base, default: []].append(whole)
+        }
         for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
         for function in object.functionsOfDefaults where catalog.tables[function]?.function != nil {
           users[function, default: []].append(whole)
