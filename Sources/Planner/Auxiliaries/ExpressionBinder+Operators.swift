@@ -36,14 +36,15 @@ extension BindingContext {
   func ownOperator(_ name: String, _ operands: [SQLType], at location: Int?) throws(SQLError)
     -> (id: TableID, definition: OperatorDescriptor)?
   {
+    let kinds = operands.map(\.kind)
     let fitting = ownOperators(named: name).filter { _, own in
-      own.operands.count == operands.count
-        && zip(own.operands, operands).allSatisfy {
-          $0.composite == nil || $1.composite ?? $0.composite == $0.composite
-        }
+      guard own.operands.count == operands.count,
+        zip(own.operands, operands).allSatisfy({ $0.composite == nil || $1.composite ?? $0.composite == $0.composite }),
+        case .one = selectOverload([Candidate(types: own.operands.map(\.kind))], for: kinds, casts: implicitCasts)
+      else { return false }
+      return true
     }
     if fitting.isEmpty { return nil }
-    let kinds = operands.map(\.kind)
     let builtIn = FunctionCatalog.operators.filter { known in
       known.name == name && (known.left == nil) == (kinds.count == 1)
         && Extension.owning(known.function.rawValue).map { catalog.installed(extension: $0.name) != nil } ?? true
