@@ -204,7 +204,7 @@ extension SQLSession {
     if case .routine(let plan) = execution.plan.body {
       let isAlone = isAlone
       let result = try await run(plan, execution, sink: sink)
-      if isAlone { try await commitStep() }
+      if isAlone, mayCommitByItself { try await commitStep() }
       return result
     }
     return try await startRestarting(execution, sink: sink)

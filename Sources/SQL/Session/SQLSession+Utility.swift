@@ -214,7 +214,8 @@ extension SQLSession {
     if isNoWait { changes.transaction?.setLockTimeout(milliseconds: 1) }
     for table in tables {
       do throws(SQLError) {
-        try await changes.redefine(table.id) { _ in }
+        try await changes.lock(table.id)
+        if !routines.frames.isEmpty { routines.lockedTables.insert(table.id) }
       } catch  where isNoWait && error.state == .lockNotAvailable {
         throw SQLError(
           .lockNotAvailable, "could not obtain lock on relation \"\(table.name)\"", detail: error.detail)
