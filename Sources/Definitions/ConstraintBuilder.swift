@@ -346,9 +346,8 @@ struct ConstraintBuilder {
 
   // MARK: - Checks
 
-  /// - Parameter column: the column that the constraint stands with, if it stands with one.
   func check(
-    _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax, column: String?
+    _ constraint: ConstraintSyntax, _ condition: ExpressionSyntax
   ) throws(SQLError) -> CheckConstraint {
     var binder = try ExpressionBinder(over: table, clause: "check constraints", context)
     binder.storesRoutines = true
@@ -366,7 +365,7 @@ struct ConstraintBuilder {
     }
     bound = try binder.coerce(bound, to: .boolean, .implicit, at: condition.location)
     let used = bound.columnsUsed.sorted()
-    let middle = used.count == 1 ? table.columns[used[0]].name : column
+    let middle = used.count == 1 ? table.columns[used[0]].name : nil
     let ofPartitions = context.catalog.partitions(of: table).flatMap(\.checks).map(\.name)
     let isTaken = { (name: String) in table.constraintNames.contains(name) || ofPartitions.contains(name) }
     if let name = constraint.name, isTaken(name) {

@@ -140,7 +140,7 @@ extension Definer {
       case .exclusion(let syntax, let deferral):
         try await build(try builder.exclusion(constraint, syntax, deferral), on: table, isOnly: isOnly, changes)
       case .check(let condition):
-        var check = try builder.check(constraint, condition, column: column)
+        var check = try builder.check(constraint, condition)
         // A statement on its own may end with its node before it has seen all rows.
         check.isValidated = !constraint.skipsValidation && changes.transaction != nil
         try await changes.change(.alterTable(table.id, .addCheck(check)))

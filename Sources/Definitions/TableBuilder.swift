@@ -223,7 +223,7 @@ struct TableBuilder {
     for (constraint, column) in all {
       switch constraint.kind {
       case .check(let condition):
-        builder.table.checks.append(try builder.check(constraint, condition, column: column))
+        builder.table.checks.append(try builder.check(constraint, condition))
       case .unique(let names, let includes, let nullsAreEqual, let deferral):
         let index = try builder.unique(
           constraint, columns: column.map { [$0] } ?? names, includes: includes, nullsAreEqual: nullsAreEqual,

@@ -100,7 +100,7 @@ extension Definer {
       case .usingIndex(let name, let isPrimaryKey):
         try await add(constraint, usingIndex: name, isPrimaryKey: isPrimaryKey, toPartition: object, changes)
       case .check(let condition):
-        var check = try builder.check(constraint, condition, column: column)
+        var check = try builder.check(constraint, condition)
         check.isValidated = !constraint.skipsValidation
         let stored = try await add(check, to: object, changes)
         if check.isValidated { try await requireAll(try changes.table(of: object).id, stored, changes) }

@@ -51,7 +51,7 @@ extension FunctionCatalog {
     if let cast = casts[TypePair(from: from, to: to)] { return cast }
     // Whether a row type has a name, and so can be read from text, shows when the value is converted.
     let isRow = (to.element ?? to) == .record && (from.isText || from.element?.isText == true)
-    guard from != .void, to != .void, to != .unknown, to.category != "P" || isRow else { return nil }
+    guard from != .void || to.isText, to != .void, to != .unknown, to.category != "P" || isRow else { return nil }
     if from == .unknown { return BuiltinCast(from: from, to: to, context: .implicit, method: .text) }
     if let a = from.element, let b = to.element, !to.isVector, let element = cast(from: a, to: b) {
       return BuiltinCast(from: from, to: to, context: element.context, method: .elements)
