@@ -160,6 +160,8 @@ package struct AdvisoryCall: Sendable {
 /// Functions without arguments about the session, its client and its node (PostgreSQL manual, 9.26.1).
 package enum SessionFact: String, Sendable {
   case clientAddress = "inet_client_addr"
+  case clientPort = "inet_client_port"
+  case processID = "pg_backend_pid"
   case serverAddress = "inet_server_addr"
   case serverPort = "inet_server_port"
   case start = "pg_postmaster_start_time"
@@ -174,7 +176,7 @@ package enum SessionFact: String, Sendable {
   package var type: SQLType {
     switch self {
     case .clientAddress, .serverAddress: SQLType(.inet)
-    case .serverPort, .triggerDepth: .int4
+    case .clientPort, .processID, .serverPort, .triggerDepth: .int4
     case .start, .configurationLoad: .timestampTZ
     case .query: .text
     case .transaction: .int8

@@ -64,6 +64,8 @@ final class ChannelSocket: ClientSocket {
     }
   }
 
+  var peerPort: UInt16? { channel.remoteAddress?.port.flatMap { UInt16(exactly: $0) } }
+
   func abort() { channel.close(promise: nil) }
 }
 

@@ -116,6 +116,7 @@ extension ClientConnection {
         guard let self else { return }
         loop.execute { self.assumeIsolated { $0.end(error, urgently: true) } }
       }
+      client.port = socket.peerPort
       client.tls = tls.map { ($0.facts.version, $0.facts.cipher) }
       client.hear = { [weak self, loop] message in
         guard let self else { return }

@@ -4,6 +4,8 @@ import NIOCore
 /// through `ClientConnection.received`, `writabilityChanged` and `disconnected`.
 package protocol ClientSocket: Sendable {
   var peer: ClientAddress { get }
+  /// Nil without TCP.
+  var peerPort: UInt16? { get }
   /// Queues bytes to leave now.
   func send(_ bytes: ByteBuffer)
   /// False while more unsent bytes wait than the connection's settings allow.

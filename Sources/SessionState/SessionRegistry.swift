@@ -22,6 +22,8 @@ package final class SessionActivity: Sendable {
     var stateChange: UInt64
     var applicationName = ""
     var clientAddress: String?
+    var clientPort: UInt16?
+    var advisoryLocks: [AdvisoryLock.Key: AdvisoryLock] = [:]
     var changedTable: UInt32?
     var progress: WorkProgress?
     var counts = SessionCounts(sessions: 1, open: 1)
@@ -46,7 +48,10 @@ package final class SessionActivity: Sendable {
     (status.clientAddress, status.start) = (now.clientAddress, startMicroseconds)
     (status.transactionStart, status.queryStart) = (now.transactionStart, now.queryStart)
     (status.stateChange, status.state) = (now.stateChange, now.state.rawValue)
-    (status.changedTable, status.progress) = (now.changedTable, now.progress)
+    (status.changedTable, status.progress, status.clientPort) = (now.changedTable, now.progress, now.clientPort)
+    status.advisoryLocks = now.advisoryLocks.values.sorted {
+      ($0.key.space, $0.key.number) < ($1.key.space, $1.key.number)
+    }
     status.query = SQLParser.redacted(
       String(decoding: now.query.utf8.prefix(SessionStatus.queryBytesMax), as: UTF8.self))
     return status
@@ -82,6 +87,9 @@ package final class SessionActivity: Sendable {
   /// The session waits for a change of a table's definition to reach everybody; nil: it does no more.
   package func changes(_ table: TableID?) { state.withLock { $0.changedTable = table?.rawValue } }
 
+  /// The session holds an advisory lock or waits for it; nil: it does no more.
+  package func has(_ lock: AdvisoryLock?, on key: AdvisoryLock.Key) { state.withLock { $0.advisoryLocks[key] = lock } }
+
   /// The session begins work that shows its progress; nil: it has ended that.
   package func begin(_ progress: WorkProgress?) { state.withLock { $0.progress = progress } }
 
@@ -94,7 +102,7 @@ package final class SessionActivity: Sendable {
   }
 
   func attached(_ client: SessionClient) {
-    state.withLock { $0.clientAddress = client.address }
+    state.withLock { ($0.clientAddress, $0.clientPort) = (client.address, client.port) }
   }
 }
 
@@ -199,6 +207,7 @@ package final class SessionRegistry: Sendable {
 package struct SessionClient: Sendable {
   /// An IP address; nil where there is none.
   package var address: String?
+  package var port: UInt16?
   /// Ends the connection with a FATAL error, as soon as no statement runs. From any thread.
   package var end: @Sendable (SQLError) -> Void
   /// Tells it, between its transactions, what came by a channel that it listens to. From any thread.

@@ -25,10 +25,12 @@ package enum ActivityView {
       uniquingKeysWith: { first, _ in first })
     let sessions = (input.registry.statuses + (await others)).sorted { $0.processID < $1.processID }
     let rights = input.rights
+    let databases = input.databaseOIDs
     return sessions.map { session in
       let role = input.catalog.role(of: session)
       let known: Row = [
-        .oid(5), .text(session.database), .int4(session.processID), .null, .oid(role.rawValue), .text(session.user),
+        databases[session.database] ?? .null, .text(session.database), .int4(session.processID), .null,
+        .oid(role.rawValue), .text(session.user),
         .text(session.applicationName),
       ]
       guard rights.hasPrivileges(of: role) || rights.hasPrivileges(of: .readAllStats) else {
@@ -50,7 +52,7 @@ package enum ActivityView {
         try? TextFormat.parse($0, as: SQLType(.inet), settings: .standard, now: 0)
       }
       return known + [
-        address ?? .null, .null, .null,
+        address ?? .null, .null, session.clientPort.map { .int4(Int32($0)) } ?? .null,
         time(session.start), time(session.transactionStart), time(session.queryStart), time(session.stateChange),
         event.map { .text($0.type) } ?? .null, event.map { .text($0.name) } ?? .null, .text(session.state),
         transaction.map { .text("\($0.id)") } ?? .null, .null, .null, .text(session.query), .text("client backend"),

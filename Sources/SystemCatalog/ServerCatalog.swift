@@ -176,3 +176,10 @@ extension SettingDefinition {
     return String(Settings.base(shown, unit))
   }
 }
+
+extension VirtualTables.Input {
+  /// By name.
+  var databaseOIDs: [String: Datum] {
+    Dictionary(ServerCatalog.databases(dataPlane, facts).map { ($0.name, .oid($0.oid)) }) { first, _ in first }
+  }
+}

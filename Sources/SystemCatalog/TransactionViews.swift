@@ -36,7 +36,7 @@ enum TransactionViews {
 
   /// `pg_locks` (PostgreSQL manual, 54.12): for each transaction itself, each relation that it has rows of, and, not
   /// granted, the transactions that it waits for, which is how PostgreSQL shows the wait for a row; also not granted, the
-  /// relation of each session that is waiting to change one.
+  /// relation of each session that is waiting to change one; and the advisory locks.
   static let locks = VirtualTable(
     schema: "pg_catalog", name: "pg_locks", oid: 12_073,
     columns: [
@@ -47,12 +47,27 @@ enum TransactionViews {
     ]
   ) { input in
     async let others = input.dataPlane.otherSessions()
-    let changes = (input.registry.statuses + (await others)).compactMap { session -> Row? in
-      guard let table = session.changedTable else { return nil }
-      return [
-        .text("relation"), .oid(5), .oid(table), .null, .null, .null, .null, .null, .null, .null, .null,
-        .int4(session.processID), .text("AccessExclusiveLock"), .bool(false), .bool(false),
-        ActivityView.time(session.queryStart),
+    let (sessions, oids) = (input.registry.statuses + (await others), input.databaseOIDs)
+    // The names of the cluster's own database share their locks.
+    let aliases = input.facts.clusterDatabases.contains(input.facts.database) ? input.facts.clusterDatabases : []
+    let databases = Dictionary(
+      sessions.map { ($0.processID, oids[aliases.contains($0.database) ? input.facts.database : $0.database] ?? .null) }
+    ) { first, _ in first }
+    let ofSessions = sessions.flatMap { session -> [Row] in
+      func row(_ type: String, _ object: Row, _ mode: String, isGranted: Bool) -> Row {
+        [.text(type), databases[session.processID] ?? .null] + object + [
+          .null, .int4(session.processID), .text(mode), .bool(isGranted), .bool(false),
+          isGranted ? .null : ActivityView.time(session.queryStart),
+        ]
+      }
+      let advisory = session.advisoryLocks.map { lock in
+        let halves = [lock.key.number >> 32, lock.key.number].map { Datum.oid(UInt32(truncatingIfNeeded: $0)) }
+        let object = Row(repeating: .null, count: 5) + halves + [.int2(lock.key.space)]
+        return row("advisory", object, lock.isShared ? "ShareLock" : "ExclusiveLock", isGranted: lock.isGranted)
+      }
+      guard let table = session.changedTable else { return advisory }
+      return advisory + [
+        row("relation", [.oid(table)] + Row(repeating: .null, count: 7), "AccessExclusiveLock", isGranted: false)
       ]
     }
     return await input.dataPlane.openTransactions().flatMap { activity in
@@ -60,7 +75,8 @@ enum TransactionViews {
         let since = holder == activity.id ? nil : activity.wait?.sinceMicroseconds
         let isGranted = holder == nil || holder == activity.id
         return [
-          .text(type), relation == nil ? .null : .oid(5), relation.map { .oid($0.rawValue) } ?? .null, .null, .null,
+          .text(type), relation == nil ? .null : activity.processID.flatMap { databases[$0] } ?? .null,
+          relation.map { .oid($0.rawValue) } ?? .null, .null, .null,
           .null, holder.map { .text("\($0)") } ?? .null, .null, .null, .null, .text("\(activity.id)"),
           activity.processID.map { .int4($0) } ?? .null, .text(mode), .bool(isGranted), .bool(false),
           isGranted ? .null : ActivityView.time(since),
@@ -72,7 +88,7 @@ enum TransactionViews {
       let own = activity.touched.isEmpty ? [] : [row("transactionid", of: activity.id, "ExclusiveLock")]
       let waits = (activity.wait?.blockers ?? []).map { row("transactionid", of: $0, "ShareLock") }
       return relations + own + waits
-    } + changes
+    } + ofSessions
   }
 }
 

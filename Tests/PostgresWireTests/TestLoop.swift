@@ -59,6 +59,7 @@ final class TestLoop: Loop, @unchecked Sendable {
 final class TestSocket: ClientSocket, @unchecked Sendable {
   // `@unchecked`: used on its test's one thread only.
   let peer: ClientAddress
+  let peerPort: UInt16? = nil
   /// What was sent, a piece for each flush.
   var sent: [ByteBuffer] = []
   var isWritable = true

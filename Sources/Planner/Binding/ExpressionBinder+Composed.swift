@@ -56,7 +56,6 @@ extension ExpressionBinder {
   mutating func callInDefault(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     guard context.isInDefault else { return nil }
     if name == "current_setting" { return try resolvedCall(name, call).1 }
-    if name == "pg_backend_pid" { throw .unsupported("\(name) in a DEFAULT", at: call.location) }
     func leftToSession(_ id: FunctionID, _ arguments: [Expression], _ type: SQLType) -> Expression {
       .call(.routine, [.constant(.oid(id.rawValue), .oid)] + arguments, type)
     }

@@ -263,7 +263,9 @@ extension ExpressionBinder {
     }
     if let distribution = try distributionFunction(name, call) { return distribution }
     if let monitoring = try monitoringFunction(name, call) { return monitoring }
-    if let fact = SessionFact(rawValue: name), count == 0 { return try slot(.fact(fact), fact.type, call) }
+    if let fact = SessionFact(rawValue: name), fact != .processID, count == 0 {
+      return try slot(.fact(fact), fact.type, call)
+    }
     switch (name, count) {
     case ("pg_typeof", 1):
       guard let declared = declaredType(of: call.arguments[0]) else { return nil }

@@ -2,6 +2,7 @@ import Expressions
 import Keys
 import Plan
 import Schema
+import SessionState
 import Values
 
 /// The advisory locks of a session, which hold in the whole cluster.
@@ -9,11 +10,7 @@ import Values
 /// Each is the lock of a row that stands for the key, in a transaction of its own that never writes. So waiting, `NOWAIT`
 /// and the end of a node that dies are those of row locks. But it is kept when its tablet gets another leader.
 final class AdvisoryLocks {
-  /// `(bigint)` and `(int, int)` are two spaces of keys.
-  struct Key: Hashable {
-    var space: Int16
-    var number: Int64
-  }
+  typealias Key = AdvisoryLock.Key
 
   private struct Hold {
     var transaction: any Transaction
@@ -28,6 +25,10 @@ final class AdvisoryLocks {
   private var holds: [Key: Hold] = [:]
   /// Locks that were taken so far: a savepoint remembers how many.
   private(set) var takenCount = 0
+
+  private let activity: SessionActivity
+
+  init(shownIn activity: SessionActivity) { self.activity = activity }
 
   var isEmpty: Bool { holds.isEmpty }
 
@@ -45,6 +46,8 @@ final class AdvisoryLocks {
       }
     } else {
       let transaction = dataPlane.begin(options)
+      if call.action == .lock { activity.has(AdvisoryLock(key, isShared: call.isShared, isGranted: false), on: key) }
+      defer { activity.has(holds[key].map { AdvisoryLock(key, isShared: !$0.isExclusive, isGranted: true) }, on: key) }
       do throws(SQLError) {
         try await Self.lock(key, call, transaction, dataPlane, deadline: deadline)
         try await transaction.keepLocks(deadline: deadline)
@@ -99,6 +102,7 @@ final class AdvisoryLocks {
     let free = holds.filter { $0.value.isFree }
     for (key, hold) in free {
       holds[key] = nil
+      activity.has(nil, on: key)
       await hold.transaction.rollback()
     }
   }

@@ -64,7 +64,7 @@ package actor SQLSession: Session {
   let sequenceValues = SequenceValues()
   /// Set by `setseed`.
   var seededRandom: SeededRandom?
-  let advisoryLocks = AdvisoryLocks()
+  let advisoryLocks: AdvisoryLocks
   /// Nil until it makes a temporary table.
   var temporarySchema: String?
 
@@ -98,6 +98,7 @@ package actor SQLSession: Session {
     self.registry = registry
     meter = registry.statements.meter(of: loop)
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
+    advisoryLocks = AdvisoryLocks(shownIn: activity)
     registry.add(activity, cancel: { [running] in running.cancel($0) })
   }
 

@@ -8,6 +8,7 @@ package struct SessionStatus: Hashable, Sendable {
   package var database = ""
   package var applicationName = ""
   package var clientAddress: String?
+  package var clientPort: UInt16?
   package var start: UInt64 = 0
   package var transactionStart: UInt64?
   package var queryStart: UInt64?
@@ -19,6 +20,7 @@ package struct SessionStatus: Hashable, Sendable {
   /// The table whose definition it is changing, while that waits for all nodes, and for those that have written to it.
   package var changedTable: UInt32?
   package var progress: WorkProgress?
+  package var advisoryLocks: [AdvisoryLock] = []
 
   /// As PostgreSQL's `track_activity_query_size`.
   package static let queryBytesMax = 1024
@@ -47,6 +49,60 @@ package struct SessionStatus: Hashable, Sendable {
     transactionStart = try reader.readOptional { reader throws(CodingError) in try reader.readVarint() }
     queryStart = try reader.readOptional { reader throws(CodingError) in try reader.readVarint() }
     changedTable = try reader.readOptional { reader throws(CodingError) in try reader.readNarrow() }
+  }
+}
+
+/// An advisory lock that a session holds or waits for.
+package struct AdvisoryLock: Hashable, Sendable {
+  /// `(bigint)` and `(int, int)` are the spaces 1 and 2.
+  package struct Key: Hashable, Sendable {
+    package var space: Int16
+    package var number: Int64
+
+    package init(space: Int16, number: Int64) { (self.space, self.number) = (space, number) }
+  }
+
+  package var key: Key
+  package var isShared: Bool
+  package var isGranted: Bool
+
+  package init(_ key: Key, isShared: Bool, isGranted: Bool) {
+    (self.key, self.isShared, self.isGranted) = (key, isShared, isGranted)
+  }
+}
+
+extension ByteWriter {
+  /// - Parameter withDetails: from cluster version 11 on. The details follow all sessions.
+  package mutating func write(_ sessions: [SessionStatus], withDetails: Bool) {
+    writeArray(sessions) { $1.write(to: &$0) }
+    guard withDetails else { return }
+    for session in sessions {
+      writeOptional(session.progress) { $1.write(to: &$0) }
+      writeOptional(session.clientPort) { $0.writeVarint(UInt64($1)) }
+      writeArray(session.advisoryLocks) { writer, lock in
+        writer.writeVarint(UInt64(lock.key.space))
+        writer.writeSigned(lock.key.number)
+        writer.write(lock.isShared)
+        writer.write(lock.isGranted)
+      }
+    }
+  }
+}
+
+extension ByteReader {
+  /// Reads to the end.
+  package mutating func readSessions() throws(CodingError) -> [SessionStatus] {
+    var sessions = try readArray(minimumSize: 12) { reader throws(CodingError) in try SessionStatus(from: &reader) }
+    if isAtEnd { return sessions }
+    for index in sessions.indices {
+      sessions[index].progress = try readOptional { reader throws(CodingError) in try WorkProgress(from: &reader) }
+      sessions[index].clientPort = try readOptional { reader throws(CodingError) in try reader.readNarrow() }
+      sessions[index].advisoryLocks = try readArray(minimumSize: 4) { reader throws(CodingError) in
+        let key = AdvisoryLock.Key(space: try reader.readNarrow(), number: try reader.readSigned())
+        return AdvisoryLock(key, isShared: try reader.readBool(), isGranted: try reader.readBool())
+      }
+    }
+    return sessions
   }
 }
 

@@ -33,38 +33,18 @@ package struct WorkProgress: Hashable, Sendable {
     self.table = table
   }
 
-  fileprivate func write(to writer: inout ByteWriter) {
+  func write(to writer: inout ByteWriter) {
     for text in [command.rawValue, phase.rawValue] { writer.write(text) }
     for id in [table, index] { writer.writeVarint(UInt64(id.rawValue)) }
     for count in [rowsRead, rowsWritten, rowsExcluded, byteCount] { writer.writeCount(count) }
   }
 
-  fileprivate init(from reader: inout ByteReader) throws(CodingError) {
+  init(from reader: inout ByteReader) throws(CodingError) {
     guard let command = Command(rawValue: try reader.readString()), let phase = Phase(rawValue: try reader.readString())
     else { throw .malformed(what: "progress") }
     self.init(command, table: try reader.readTableID())
     (self.phase, index) = (phase, try reader.readTableID())
     (rowsRead, rowsWritten) = (try reader.readNarrow(), try reader.readNarrow())
     (rowsExcluded, byteCount) = (try reader.readNarrow(), try reader.readNarrow())
-  }
-}
-
-extension ByteWriter {
-  /// - Parameter withProgress: from cluster version 11 on. It follows all sessions.
-  package mutating func write(_ sessions: [SessionStatus], withProgress: Bool) {
-    writeArray(sessions) { $1.write(to: &$0) }
-    if withProgress { for session in sessions { writeOptional(session.progress) { $1.write(to: &$0) } } }
-  }
-}
-
-extension ByteReader {
-  /// Reads to the end.
-  package mutating func readSessions() throws(CodingError) -> [SessionStatus] {
-    var sessions = try readArray(minimumSize: 12) { reader throws(CodingError) in try SessionStatus(from: &reader) }
-    if isAtEnd { return sessions }
-    for index in sessions.indices {
-      sessions[index].progress = try readOptional { reader throws(CodingError) in try WorkProgress(from: &reader) }
-    }
-    return sessions
   }
 }
