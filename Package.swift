@@ -32,6 +32,9 @@ let staticRuntime: [LinkerSetting] =
     "_FoundationCollections", "_CFXMLInterface", "xml2", "swiftSynchronization",
   ].map { .linkedLibrary($0) }
 
+/// Aligns the program's code so that a node can map it with huge pages (`ProgramCode`).
+let hugePages: LinkerSetting = .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "max-page-size=2097152"])
+
 let nio: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let nioHTTP: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
@@ -270,7 +273,7 @@ let package = Package(
       ],
       swiftSettings: strict,
       // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
-      linkerSettings: [.linkedLibrary("tcmalloc_minimal")] + staticRuntime),
+      linkerSettings: [.linkedLibrary("tcmalloc_minimal"), hugePages] + staticRuntime),
 
     // Floor of its own: what several test targets share.
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: strict),

@@ -1,4 +1,3 @@
-import Definitions
 import Executor
 import Plan
 import Planner
@@ -29,7 +28,6 @@ extension SQLSession {
     if runsAlone, transaction?.data == nil, let rows = try await rowsAtLeader(execution) {
       return .rows(ListCursor(rows), columns: execution.plan.columns, .select, count: nil)
     }
-    if routines.frames.isEmpty, !routines.lockedTables.isEmpty { routines.lockedTables = [] }
     while true {
       let query: SelectPlan? = if case .select(let query) = execution.plan.body { query } else { nil }
       let data = try dataTransaction(for: execution.plan.rowAccess, writes: execution.plan.writes, query: query)
@@ -75,10 +73,6 @@ extension SQLSession {
       registry.countRestart()
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
       guard await loop.sleep(nanoseconds: pause) else { throw RunningStatement.Reason.userRequest.error }
-      // A lock gives its table another version, so the statement would lose against its own function again.
-      for table in routines.lockedTables.sorted() where catalog.tables[table] != nil {
-        try await definer(execution, sink: sink).schemaChanges("LOCK TABLE", isOneStep: false).lock(table)
-      }
       // What it lost against may have been a change of the table.
       let wasLifted = execution.statement.lifted != nil && runningPortal?.sentText != nil
       execution = try replanned(execution, of: runningPortal)
