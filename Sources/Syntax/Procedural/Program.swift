@@ -192,3 +192,14 @@ package struct VariableNames: Sendable {
     return nil
   }
 }
+
+extension Fragment {
+  /// A query of which the program takes only the first rows. It must not compute, lock or call functions for the others.
+  func limited(to count: Int32) -> Fragment {
+    guard case .select(var query) = statement.syntax, query.limit == nil, !query.from.isEmpty else { return self }
+    query.limit = .constant(.integer(count), at: nil)
+    var limited = statement
+    limited.syntax = .select(query)
+    return Fragment(number: number, statement: limited, names: names, mentioned: mentioned)
+  }
+}

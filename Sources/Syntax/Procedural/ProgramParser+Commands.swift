@@ -68,7 +68,9 @@ extension ProgramParser {
     let targets = try targets()
     let sql = text.text(range.lowerBound..<into) + " " + text.text(text.place..<range.upperBound)
     text.place = range.upperBound
-    return .execute(.written(try fragment(sql, reading: range)), into: targets, isStrict: isStrict)
+    // STRICT has to know of a second row.
+    return .execute(
+      .written(try fragment(sql, reading: range).limited(to: isStrict ? 2 : 1)), into: targets, isStrict: isStrict)
   }
 
   private mutating func dynamicCommand() throws(SQLError) -> Program.Action {

@@ -268,7 +268,10 @@ extension Program {
       let fragment = Fragment(
         number: number, statement: statement, names: VariableNames(of: function), mentioned: Array(variables.indices))
       let isResult = number == statements.count - 1 && function.result.kind != .void
-      block.body.append(Statement(action: isResult ? .result(fragment) : .perform(fragment), line: number + 1))
+      block.body.append(
+        Statement(
+          action: isResult ? .result(function.returnsSet ? fragment : fragment.limited(to: 1)) : .perform(fragment),
+          line: number + 1))
     }
   }
 }
