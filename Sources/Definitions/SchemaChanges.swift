@@ -94,7 +94,7 @@ package struct SchemaChanges: Sendable {
   /// Keeps others from changing an object, and from writing to it, until the transaction ends.
   /// - Returns: the object as it is from then on.
   @discardableResult
-  package func lock(_ id: TableID) async throws(SQLError) -> TableDescriptor {
+  func lock(_ id: TableID) async throws(SQLError) -> TableDescriptor {
     if let transaction, dataPlane.catalog.pending[id]?.owner != transaction.id { try await redefine(id) { _ in } }
     return try table(id)
   }

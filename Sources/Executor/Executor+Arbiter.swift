@@ -58,9 +58,12 @@ extension Executor {
     let keys = try ArbiterKeys(plan.arbiter, of: plan.table, in: catalog)
     let names = plan.arbiter.names(in: plan.table)
     let mark = transaction.mark()
+    // With triggers the rows come one by one.
+    var reader = self
+    reader.beginning?.changedTables.insert(plan.table.id)
     var previous: SQLError?
     for _ in 0..<Self.arbiterAttemptsMax {
-      let (subqueries, places) = applied(
+      let (subqueries, places) = reader.applied(
         plan.subqueries, for: onConflict.columnsUsed, behind: 2 * plan.table.columns.count)
       let settled = onConflict.mapped { $0.mapColumns { places[$0] ?? $0 } }
       var resolution =

@@ -29,6 +29,16 @@ package struct ExecutionLimits: Sendable {
   package func share() -> MemoryShare { MemoryShare(of: memory, bytesMax: memoryBytesMax) }
 }
 
+/// Where a statement began, and the tables that its queries see as they were then, since it changes them.
+package struct StatementBeginning: Sendable {
+  package var changedTables: Set<TableID>
+  package var mark: SavepointMark
+
+  package init(_ changedTables: Set<TableID>, at mark: SavepointMark) {
+    (self.changedTables, self.mark) = (changedTables, mark)
+  }
+}
+
 /// Carries out plans for one execution: parameters and time are fixed.
 package struct Executor: Sendable {
   /// What the session had when the execution began. It lies behind one reference, as each step copies its executor.
@@ -72,8 +82,7 @@ package struct Executor: Sendable {
   package private(set) var part = ""
   /// Rows of WITH that several places read.
   package var commonRows = CommonRows()
-  /// The tables that the statement changes before it reads them, and where it began. Its queries see them as they were then.
-  package var beginning: (changedTables: Set<TableID>, mark: SavepointMark)?
+  package var beginning: StatementBeginning?
 
   package init(
     session: Session, evaluation: EvaluationContext, deadline: Deadline?, limits: ExecutionLimits,
@@ -128,9 +137,10 @@ package struct Executor: Sendable {
     if locking != nil { counters?.countWrite() }
     try budget?.admit(read, in: catalog)
     limits.spillSpace?.sources?.add(read.selection, in: catalog)
+    var read = read
+    read.schemaVersion = version(of: read.table, planned: read.schemaVersion)
     if let transaction { return try await transaction.read(read, locking: locking, deadline: deadline) }
     guard locking == nil else { throw SQLError(.internalError, "row locks without a transaction") }
-    var read = read
     read.processID = facts.processID
     return try await dataPlane.read(read, deadline: deadline)
   }
@@ -145,7 +155,9 @@ package struct Executor: Sendable {
     return try await mutateWithoutTriggers(mutation)
   }
 
-  func mutateWithoutTriggers(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
+  func mutateWithoutTriggers(_ given: TableMutation) async throws(SQLError) -> MutationResult {
+    var mutation = given
+    mutation.schemaVersion = version(of: given.table, planned: given.schemaVersion)
     counters?.countWrite()
     if mutation.returning != nil { limits.spillSpace?.sources?.add(mutation.keys(in: catalog), in: catalog) }
     if let transaction { return try await transaction.mutate(mutation, deadline: deadline) }
@@ -195,7 +207,8 @@ package struct Executor: Sendable {
     _ table: TableDescriptor, _ selection: KeySelection, _ pipeline: RowPipeline, direction: ScanDirection?
   ) -> TableRead {
     var read = TableRead(
-      table: table.id, schemaVersion: table.version, selection: selection, pipeline: pipeline,
+      table: table.id, schemaVersion: version(of: table.id, planned: table.version), selection: selection,
+      pipeline: pipeline,
       isOrdered: direction != nil)
     (read.isBackward, read.meter, read.ownWritesThrough) = (direction == .backward, meter, ownWritesSeen(in: table))
     return read
@@ -204,6 +217,11 @@ package struct Executor: Sendable {
   /// Up to where a query sees its transaction's writes to a table or an index; nil for all of them.
   func ownWritesSeen(in relation: TableDescriptor) -> SavepointMark? {
     beginning.flatMap { $0.changedTables.contains(relation.indexedTable ?? relation.id) ? $0.mark : nil }
+  }
+
+  /// Whether a leader may run a query over these relations. It shows all that the transaction has written.
+  package func seesAllWrites(to relations: [RelationUse]) -> Bool {
+    beginning == nil || relations.allSatisfy { catalog.tables[$0.table].flatMap(ownWritesSeen) == nil }
   }
 
   package func count(_ expression: Expression?, _ clause: String) throws(SQLError) -> Int? {

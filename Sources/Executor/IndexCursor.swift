@@ -170,8 +170,10 @@ extension Executor {
         entries = try await reader.read(read)
       }
     }
+    var table = path.table
+    table.version = version(of: table.id, planned: table.version)
     return IndexCursor(
-      keys, then: entries, of: path.table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
+      keys, then: entries, of: table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
       locking: locking, deadline: deadline, meter: meter, ownWritesThrough: ownWritesSeen(in: path.table))
   }
 

@@ -9,6 +9,12 @@ import Values
 extension Executor {
   var triggeredWriter: TriggeredWriter? { triggers.map { TriggeredWriter(executor: self, queue: $0) } }
 
+  /// The version by which requests name a table. A function of the statement may have locked it since the plan was made.
+  func version(of table: TableID, planned: UInt32) -> UInt32 {
+    guard let triggers, let transaction else { return planned }
+    return triggers.runner.version(of: table, planned: planned, in: transaction.id)
+  }
+
   /// Whether a trigger may change a new row, or write to other tables, before the row is stored.
   func firesBeforeInsert(into table: TableDescriptor) -> Bool {
     triggers?.write(.insert, on: table).before.isEmpty == false

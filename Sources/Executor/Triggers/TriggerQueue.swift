@@ -24,6 +24,8 @@ package struct TriggerEvent: Sendable {
 /// The session, as the triggers of one statement need it.
 package protocol TriggerRunner: Sendable {
   var catalog: CatalogSnapshot { get }
+  /// The version under which a statement goes on whose function has locked its table.
+  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32
   /// Evaluates the trigger's `WHEN`.
   func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool
   /// - Returns: the row that the trigger's function returns, with all columns of the table.
@@ -91,6 +93,8 @@ package final class TriggerQueue: Sendable {
     var writes: [(write: Write, rows: [RowChange])] = []
     var events: [TriggerEvent] = []
     var deferring: Set<TableID> = []
+    /// By table whose rows are being changed one by one: the actions of its keys to itself.
+    var postponed: [TableID: [TableMutation]] = [:]
     var bytes = 0
     let memory: MemoryShare
 
@@ -122,6 +126,28 @@ package final class TriggerQueue: Sendable {
   /// - Returns: false where the statement has deferred the foreign keys to this table already.
   package func beginDeferringKeys(to table: TableID) -> Bool { state.withLock { $0.deferring.insert(table).inserted } }
   func endDeferringKeys(to table: TableID) { state.withLock { _ = $0.deferring.remove(table) } }
+
+  /// - Returns: false where they are being postponed already.
+  func beginPostponingActions(on table: TableID) -> Bool {
+    state.withLock { state in
+      guard state.postponed[table] == nil else { return false }
+      state.postponed[table] = []
+      return true
+    }
+  }
+
+  /// - Returns: false where the action has to run now.
+  func postpone(_ action: TableMutation) -> Bool {
+    state.withLock { $0.postponed[action.table]?.append(action) != nil }
+  }
+
+  func takeActions(on table: TableID) -> [TableMutation] {
+    state.withLock { $0.postponed[table] == nil ? [] : $0.postponed.updateValue([], forKey: table) ?? [] }
+  }
+
+  func endPostponingActions(on table: TableID) -> [TableMutation] {
+    state.withLock { $0.postponed.removeValue(forKey: table) ?? [] }
+  }
 
   /// Fires the `BEFORE` triggers of the statement, unless it has begun this operation on this table already.
   package func begin(

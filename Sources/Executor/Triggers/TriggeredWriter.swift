@@ -30,7 +30,8 @@ struct TriggeredWriter: Sendable {
   // MARK: - UPDATE and DELETE
 
   func mutate(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
-    guard let table = executor.catalog.table(mutation.table, version: mutation.schemaVersion) else {
+    let version = executor.version(of: mutation.table, planned: mutation.schemaVersion)
+    guard let table = executor.catalog.table(mutation.table, version: version) else {
       throw SQLError(
         .serializationFailure, "a table was changed during the statement", hint: "Run the statement again.")
     }
@@ -60,7 +61,7 @@ struct TriggeredWriter: Sendable {
     let rows = try await found.finish().cursor
     let change = try assignments.map { own throws(SQLError) in try RowAssignments(own, columnCount: whole.count) }
     var outcome = WriteOutcome(.none)
-    try await deferringOwnKeys(of: table) { () throws(SQLError) in
+    try await changingRows(of: table) { () throws(SQLError) in
       while let batch = try await rows.next() {
         for old in batch {
           let new = try change?.apply(to: old, seeing: old, executor.evaluation)
@@ -79,7 +80,7 @@ struct TriggeredWriter: Sendable {
     write.checks = plan.checks
     let count = plan.table.columns.count
     var outcome = WriteOutcome(.none)
-    try await deferringOwnKeys(of: plan.table) { () throws(SQLError) in
+    try await changingRows(of: plan.table) { () throws(SQLError) in
       for row in found.rows {
         let new = plan.assigned.map { _ in Array(plan.updated(row).prefix(count)) }
         let written = try await execute(RowChange(old: Array(row.prefix(count)), new: new), write)
@@ -205,6 +206,9 @@ struct TriggeredWriter: Sendable {
     let table = write.table
     guard table.isStored else { return row }
     let key = KeySelection.points([try table.documentKey(for: old)])
+    // The actions that wait name their rows by key.
+    let movesKey = table.keyPositions.contains { !row[$0].isIdentical(to: old[$0]) }
+    while movesKey, case let actions = queue.takeActions(on: table.id), !actions.isEmpty { try await run(actions) }
     if write.moves(old, row) {
       let leaving = write.step(ofMove: .delete)
       guard try await fireBefore(RowChange(old: old, new: nil), leaving) != nil else { return nil }
@@ -259,7 +263,10 @@ struct TriggeredWriter: Sendable {
     mutation.wantsChanges =
       given.wantsChanges || !write.after.isEmpty || !write.ofMoves.isEmpty || write.keepsRows || isChecked
     mutation.skipsForeignKeys = queue.isReplica
-    mutation.actionWriter = { action async throws(SQLError) in try await self.mutate(action) }
+    mutation.actionWriter = { action async throws(SQLError) in
+      guard action.table == given.table, queue.postpone(action) else { return try await self.mutate(action) }
+      return MutationResult(affectedCount: try await self.countAtSnapshot(action), returned: [])
+    }
     let mark = queue.mark
     let result = try await executor.mutateWithoutTriggers(mutation)
     if isChecked { try await requireRoutineChecks(of: result.changes.compactMap(\.new), in: write.table) }
@@ -275,6 +282,44 @@ struct TriggeredWriter: Sendable {
           throw maker.violation(of: name, by: row)
         }
       }
+    }
+  }
+
+  /// As in PostgreSQL, the actions of a table's keys to itself follow the last row: until then its triggers see the rows as they were.
+  private func changingRows(of table: TableDescriptor, _ body: () async throws(SQLError) -> Void) async throws(SQLError)
+  {
+    try await deferringOwnKeys(of: table) { () throws(SQLError) in
+      // The check that follows SET DEFAULT cannot wait.
+      let setsDefault = table.foreignKeys.contains {
+        $0.referencedTable == table.id && [$0.onDelete, $0.onUpdate].contains(.setDefault)
+      }
+      guard !setsDefault, queue.beginPostponingActions(on: table.id) else { return try await body() }
+      do throws(SQLError) { try await body() } catch {
+        _ = queue.endPostponingActions(on: table.id)
+        throw error
+      }
+      try await run(queue.endPostponingActions(on: table.id))
+    }
+  }
+
+  private func run(_ actions: [TableMutation]) async throws(SQLError) {
+    for action in actions { _ = try await mutate(action) }
+  }
+
+  /// Above `READ COMMITTED` an action fails if it would miss rows that are newer than the snapshot, so their number counts.
+  private func countAtSnapshot(_ action: TableMutation) async throws(SQLError) -> Int {
+    guard executor.transaction?.options.isolation != .readCommitted else { return 0 }
+    switch action.mutation {
+    case .update(let keys, let filter, _), .delete(let keys, let filter):
+      let pipeline = RowPipeline(filter: filter, output: .rows(projection: [], limit: nil))
+      let batches = try await executor.read(
+        TableRead(
+          table: action.table, schemaVersion: action.schemaVersion, selection: keys, pipeline: pipeline,
+          isOrdered: false))
+      var count = 0
+      while let batch = try await batches.next() { count += batch.count }
+      return count
+    case .insert: return 0
     }
   }
 

@@ -121,6 +121,13 @@ extension SelectPlan {
   }
 }
 
+extension StatementPlan {
+  /// The tables whose rows any part of it changes.
+  package func writtenTables(in catalog: CatalogSnapshot) -> Set<TableID> {
+    changedTables.union(body.changedTables(in: catalog).map(\.id))
+  }
+}
+
 extension StatementPlan.Body {
   /// The tables whose rows it changes.
   func changedTables(in catalog: CatalogSnapshot) -> [TableDescriptor] {

@@ -70,8 +70,7 @@ final class RoutineState {
   /// The functions that are running, the innermost last.
   var frames: [RoutineFrame] = []
   var triggerDepth = 0
-  /// The tables that functions have named in `LOCK` during the client's statement.
-  var lockedTables: Set<TableID> = []
+  let lockedVersions = LockedVersions()
   /// Whether the statement that a function is starting may end the transaction.
   var allowsTransactionEnd = false
   /// The portals of the running `FOR` loops, which outlive a `COMMIT`.

@@ -16,6 +16,8 @@ struct TypedValue {
 final class RoutineFrame {
   let routine: CompiledRoutine
   let sink: any ResultSink
+  /// Of the calling statement, for a function that must not see what that has written.
+  var beginning: StatementBeginning?
   /// These three by the numbers of the variables.
   var values: [Datum]
   var types: [SQLType]

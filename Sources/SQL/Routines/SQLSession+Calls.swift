@@ -31,7 +31,8 @@ extension SQLSession {
       arguments =
         try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
     }
-    let results = try await call(plan.call, arguments, mayEndTransaction: mayEndTransaction, sink: sink)
+    let results = try await call(
+      plan.call, arguments, since: executor.beginning, mayEndTransaction: mayEndTransaction, sink: sink)
     if transaction?.data != nil { transaction?.statementCount += 1 }
     guard let columns = execution.plan.columns else { return .command(tag: "CALL") }
     let rows = results.map { result -> Row in
@@ -53,8 +54,10 @@ extension SQLSession {
   }
 
   /// A call in the middle of a statement. A set is an array.
-  func value(of routine: RoutineCall, _ arguments: Row, sink: any ResultSink) async throws(SQLError) -> Datum {
-    var results = try await call(routine, arguments, mayEndTransaction: false, sink: sink)
+  func value(of routine: RoutineCall, _ arguments: Row, since beginning: StatementBeginning?, sink: any ResultSink)
+    async throws(SQLError) -> Datum
+  {
+    var results = try await call(routine, arguments, since: beginning, mayEndTransaction: false, sink: sink)
     let function = routine.function
     guard function.returnsSet else { return results.first ?? .null }
     guard function.gathersInRows else { return .array(ArrayValue(results, of: function.result.kind)) }
@@ -69,7 +72,8 @@ extension SQLSession {
   }
 
   private func call(
-    _ call: RoutineCall, _ arguments: Row, mayEndTransaction: Bool, sink: any ResultSink
+    _ call: RoutineCall, _ arguments: Row, since beginning: StatementBeginning?, mayEndTransaction: Bool,
+    sink: any ResultSink
   ) async throws(SQLError) -> [Datum] {
     let function = call.function
     if function.isStrict, arguments.contains(where: \.isNull) { return function.returnsSet ? [] : [.null] }
@@ -83,6 +87,7 @@ extension SQLSession {
       return try CompiledRoutine(current, fields: call.fields, in: bindingContext())
     }
     let frame = try self.frame(of: routine, arguments, sink: sink)
+    if function.volatility != .volatile { frame.beginning = beginning }
     frame.mayEndTransaction =
       mayEndTransaction && !function.hasOwnContext && function.traits.settings.isEmpty
       && function.traits.language == .plpgsql

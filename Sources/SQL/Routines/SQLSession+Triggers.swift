@@ -31,14 +31,15 @@ struct DeferredTriggers {
 extension SQLSession {
   func triggerQueue(sink: any ResultSink) -> TriggerQueue {
     TriggerQueue(
-      SessionTriggers(session: self, sink: sink, catalog: catalog), isReplica: settings.isReplica,
+      SessionTriggers(session: self, sink: sink, catalog: catalog, locked: routines.lockedVersions),
+      isReplica: settings.isReplica,
       memory: limits.execution.memory)
   }
 
   /// Gives an executor what it needs to call functions and to fire triggers.
-  func attachRoutines(to executor: inout Executor, sink: any ResultSink) {
+  func attachRoutines(to executor: inout Executor, of plan: StatementPlan? = nil, sink: any ResultSink) {
     if !place.isPart { executor.triggers = triggerQueue(sink: sink) }
-    attachValues(to: &executor, sink: sink)
+    attachValues(to: &executor, of: plan, sink: sink)
   }
 
   /// At the end of a statement: fires its `AFTER` triggers, or leaves them to the transaction.
@@ -76,9 +77,8 @@ extension SQLSession {
       }
       return try CompiledRoutine(function, in: bindingContext())
     }
-    let fields = event.table.rowFields
-    let frame = try self.frame(
-      of: routine, [event.change.new, event.change.old].map { event.table.record($0, fields) }, sink: sink)
+    let rows = [event.change.new, event.change.old].map(RowLayout(of: event.table, as: nil).record)
+    let frame = try self.frame(of: routine, rows, sink: sink)
     try await run(frame, of: nil)
     return if case .bool(true)? = frame.results.first { true } else { false }
   }
@@ -88,7 +88,13 @@ extension SQLSession {
     guard let object = trigger.functionObject(in: catalog), let function = object.function else {
       throw SQLError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" was dropped")
     }
-    let fields = table.rowFields
+    var shown = table
+    // For a row, the function sees the partition as its table.
+    if let place = table.partitionPosition, case .int2(let number)? = (event.change.old ?? event.change.new)?[place] {
+      shown = catalog.partitions(of: table).first { $0.partition?.number == number } ?? table
+    }
+    let layout = RowLayout(of: table, as: shown.partition)
+    let fields = layout.fields
     let key = CompiledRoutine.Key(
       id: object.id, fields: fields, table: trigger.owner?.partition ?? table.id,
       trigger: trigger.builtIn.map { _ in trigger.name })
@@ -99,20 +105,15 @@ extension SQLSession {
     }
     let frame = try self.frame(of: routine, [], sink: sink)
     let rowType = routine.function.result
-    var shown = table
-    // For a row, the function sees the partition as its table.
-    if let place = table.partitionPosition, case .int2(let number)? = (event.change.old ?? event.change.new)?[place] {
-      shown = catalog.partitions(of: table).first { $0.partition?.number == number } ?? table
-    }
     for (place, variable) in TriggerVariable.allCases.enumerated() {
       let number = (routine.program.firstOfTrigger ?? 0) + place
       switch variable {
       case .new, .old:
         frame.declare(
-          number, TypedValue(table.record(variable == .new ? event.change.new : event.change.old, fields), rowType))
+          number, TypedValue(layout.record(variable == .new ? event.change.new : event.change.old), rowType))
       case .newTable, .oldTable:
         guard let name = variable == .newTable ? trigger.newTable : trigger.oldTable else { continue }
-        let rows = event.transitions.map { table.record(variable == .newTable ? $0.new : $0.old, fields) }
+        let rows = event.transitions.map { layout.record(variable == .newTable ? $0.new : $0.old) }
         let type = SQLType(TypeKind.record.array ?? .record, rowType.modifier)
         frame.declare(number, TypedValue(.array(ArrayValue(rows, of: .record)), type))
         frame.tables.append((name, number))
@@ -127,7 +128,7 @@ extension SQLSession {
     guard case .record(let result)? = frame.results.first, var row = event.change.new ?? event.change.old else {
       return nil
     }
-    for (position, value) in zip(row.indices.filter { !table.columns[$0].isHidden }, result.values) {
+    for (position, value) in zip(layout.positions, result.values) {
       row[position] = value
     }
     return row
@@ -138,6 +139,11 @@ private struct SessionTriggers: TriggerRunner {
   let session: SQLSession
   let sink: any ResultSink
   let catalog: CatalogSnapshot
+  let locked: LockedVersions
+
+  func version(of table: TableID, planned: UInt32, in transaction: TransactionID) -> UInt32 {
+    locked.version(of: table, planned: planned, in: transaction)
+  }
 
   func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
     if event.trigger.condition == nil { return true }
@@ -153,13 +159,17 @@ extension TriggerEvent {
   }
 }
 
-extension TableDescriptor {
-  fileprivate var rowFields: [RecordValue.Field] {
-    visibleColumns.map { RecordValue.Field(name: $0.name, type: $0.type) }
+/// A row as `NEW` and `OLD` have it: without the hidden columns, and in the order of its partition.
+private struct RowLayout {
+  let positions: [Int]
+  let fields: [RecordValue.Field]
+
+  init(of table: TableDescriptor, as partition: Partition?) {
+    positions = (partition?.positions(of: table) ?? Array(table.columns.indices)).filter { !table.columns[$0].isHidden }
+    fields = positions.map { RecordValue.Field(name: table.columns[$0].name, type: table.columns[$0].type) }
   }
 
-  /// A row as `NEW` and `OLD` have it: without the hidden columns.
-  fileprivate func record(_ row: Row?, _ fields: [RecordValue.Field]) -> Datum {
-    row.map { .record(RecordValue(zip($0, columns).filter { !$1.isHidden }.map(\.0), fields: fields)) } ?? .null
+  func record(_ row: Row?) -> Datum {
+    row.map { row in .record(RecordValue(positions.map { row[$0] }, fields: fields)) } ?? .null
   }
 }

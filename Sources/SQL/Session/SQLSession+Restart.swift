@@ -38,8 +38,10 @@ extension SQLSession {
         ReadScope.keys(of: plan, in: catalog, context)
       }
       execution.executor.transaction = data
-      if !execution.plan.changedTables.isEmpty {
-        execution.executor.beginning = mark.map { [plan = execution.plan] in (plan.changedTables, $0) }
+      if !execution.plan.changedTables.isEmpty || execution.plan.runsRoutines && execution.plan.writes {
+        execution.executor.beginning = mark.map { [plan = execution.plan] in
+          StatementBeginning(plan.changedTables, at: $0)
+        }
       }
       execution.executor.joinPlans = execution.statement.joinPlans
       let catalogVersion = catalog.version
@@ -113,6 +115,7 @@ extension SQLSession {
     if data.options.isolation == .readCommitted, !isStale {
       do throws(SQLError) {
         try await data.rollback(to: mark)
+        routines.lockedVersions.forgetThose(notIn: catalog)
         return true
       } catch {
         // It can only be rolled back whole.

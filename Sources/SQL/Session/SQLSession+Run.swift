@@ -145,7 +145,9 @@ extension SQLSession {
     guard parameters.count >= plan.userParameterCount else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
-    return Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
+    var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
+    if let frame = routines.frames.last { execution.executor.beginning = frame.beginning }
+    return execution
   }
 
   func evaluation(parameters: [Datum]) -> EvaluationContext {
@@ -214,7 +216,7 @@ extension SQLSession {
   func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     guard execution.plan.runsRoutines else { return try await carryOutParts(execution) }
     var execution = execution
-    attachRoutines(to: &execution.executor, sink: sink)
+    attachRoutines(to: &execution.executor, of: execution.plan, sink: sink)
     var result = try await carryOutParts(execution)
     // The query behind WITH must not see what the triggers of its changes do.
     if !execution.plan.changes.isEmpty, case .rows(let cursor, let columns, .select, let count) = result {
@@ -284,7 +286,8 @@ extension SQLSession {
   func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
     let executor = execution.executor
     guard let query = execution.statement.leaderQuery,
-      let attempt = query.attempt(executor.evaluation, in: executor.catalog)
+      let attempt = query.attempt(executor.evaluation, in: executor.catalog),
+      executor.seesAllWrites(to: attempt.program.relations)
     else { return nil }
     return try await query.rows(attempt, by: dataPlane, in: executor.transaction, deadline: executor.deadline)
   }
@@ -372,7 +375,7 @@ extension SQLSession {
     var parameters = execution.executor.evaluation.parameters
     var executor = execution.executor
     for slot in execution.plan.slots {
-      let value = try await self.value(of: slot, executor.evaluation, sink: sink)
+      let value = try await self.value(of: slot, executor.evaluation, since: executor.beginning, sink: sink)
       parameters.append(value)
       executor = executor.with(parameters: parameters)
     }
@@ -380,16 +383,21 @@ extension SQLSession {
     return executor
   }
 
-  func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
+  /// - Parameter plan: of a statement that may write.
+  func attachValues(to executor: inout Executor, of plan: StatementPlan? = nil, sink: any ResultSink) {
+    executor.sessionValue = { [weak self, beginning = executor.beginning] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
-      return try await self.value(of: slot, context, sink: sink)
+      var beginning = beginning
+      if beginning != nil, !slot.isVolatile, let plan {
+        beginning?.changedTables.formUnion(plan.writtenTables(in: await self.catalog))
+      }
+      return try await self.value(of: slot, context, since: beginning, sink: sink)
     }
   }
 
   private func value(
     of slot: SlotSource, _ context: EvaluationContext, in function: FunctionContext = FunctionContext(),
-    sink: any ResultSink
+    since beginning: StatementBeginning?, sink: any ResultSink
   ) async throws(SQLError) -> Datum {
     func text(_ expression: Expression) async throws(SQLError) -> String? {
       guard case .text(let text) = try await evaluate(expression, context) else { return nil }
@@ -399,11 +407,12 @@ extension SQLSession {
       if case .bool(true) = try await evaluate(expression, context) { true } else { false }
     }
     switch slot {
-    case .within(let function, let call): return try await value(of: call, context, in: function, sink: sink)
+    case .within(let function, let call):
+      return try await value(of: call, context, in: function, since: beginning, sink: sink)
     case .routine(let call, let arguments):
       var values: Row = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
-      return try await value(of: call, values, sink: sink)
+      return try await value(of: call, values, since: beginning, sink: sink)
     case .nextValue(let name):
       guard let name = try await text(name) else { return .null }
       let sequence = try sequence(named: name, needing: [.usage, .update], in: function)

@@ -318,6 +318,7 @@ extension SQLSession {
     let savepoint = transaction.savepoints[index]
     if let mark = savepoint.mark { try await transaction.data?.rollback(to: mark) }
     await advisoryLocks.transactionEnded(after: savepoint.locksTaken)
+    routines.lockedVersions.forgetThose(notIn: catalog)
     transaction.savepoints.removeSubrange((index + 1)...)
     transaction.savepointBytes = savepoint.savepointBytes + SessionTransaction.bytesPerSavepoint
     self.transaction?.phase = .block

@@ -212,10 +212,14 @@ extension SQLSession {
     let changes = try definer(execution, sink: sink).schemaChanges("LOCK TABLE", isOneStep: false)
     // The next statement sets it anew.
     if isNoWait { changes.transaction?.setLockTimeout(milliseconds: 1) }
-    for table in tables {
+    let owner = try beginData().id
+    for table in tables where dataPlane.catalog.pending[table.id]?.owner != owner {
       do throws(SQLError) {
-        try await changes.lock(table.id)
-        if !routines.frames.isEmpty { routines.lockedTables.insert(table.id) }
+        var before = table.version
+        try await changes.redefine(table.id) { before = $0.version }
+        if let after = catalog.tables[table.id]?.version {
+          routines.lockedVersions.note(table.id, from: before, to: after, in: owner)
+        }
       } catch  where isNoWait && error.state == .lockNotAvailable {
         throw SQLError(
           .lockNotAvailable, "could not obtain lock on relation \"\(table.name)\"", detail: error.detail)

@@ -36,7 +36,7 @@ final class SessionTransaction {
     /// Portals from this number on were made behind it.
     var portalNumber: UInt64
     var channels: ChannelChanges
-    var droppedAtCommit: [TableName]
+    var droppedAtCommit: [TableID]
     /// Of the transaction, before this one.
     var savepointBytes: Int
     var triggers: DeferredTriggers
@@ -66,7 +66,7 @@ final class SessionTransaction {
   /// Statements of `data` that succeeded.
   var statementCount = 0
   /// Temporary tables that it made `ON COMMIT DROP`.
-  var droppedAtCommit: [TableName] = []
+  var droppedAtCommit: [TableID] = []
   var mayHaveWritten = false
   /// The innermost last.
   var savepoints: [Savepoint] = []

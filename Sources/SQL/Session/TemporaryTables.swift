@@ -50,9 +50,9 @@ extension SQLSession {
 
   /// Notes what `ON COMMIT` says of a new table.
   func note(_ action: CommitActionSyntax?, of name: TableName) {
-    if action == .drop { transaction?.droppedAtCommit.append(name) }
-    guard action == .deleteRows, let table = catalog.table(schema: name.schema, name: name.name) else { return }
-    emptiedAtCommit.append(table.id)
+    guard action != nil, let table = catalog.table(schema: name.schema, name: name.name) else { return }
+    if action == .drop { transaction?.droppedAtCommit.append(table.id) }
+    if action == .deleteRows { emptiedAtCommit.append(table.id) }
   }
 
   /// `ON COMMIT DELETE ROWS`: right before a transaction commits that may have written.
@@ -72,7 +72,7 @@ extension SQLSession {
   /// `ON COMMIT DROP`: right before the transaction commits.
   func dropAtCommit() async throws(SQLError) {
     guard let transaction, let data = transaction.data else { return }
-    let ids = transaction.droppedAtCommit.compactMap { data.catalog.relation(schema: $0.schema, name: $0.name)?.id }
+    let ids = transaction.droppedAtCommit.filter { data.catalog.tables[$0] != nil }
     if ids.isEmpty { return }
     _ = try await data.change(.dropObjects(ids, cascade: true), deadline: statementDeadline())
   }
