@@ -79,7 +79,19 @@ package struct DependentWrites: Sendable {
     var writes = self
     (writes.skipsForeignKeys, writes.actionWriter) = (mutation.skipsForeignKeys, mutation.actionWriter)
     let written = try await writes.write(mutation, of: table)
-    try await writes.execute(all: written.actions + writes.actions(following: written.changes, of: table))
+    var due: [ReferenceAction] = []
+    for action in try await written.actions + writes.actions(following: written.changes, of: table) {
+      if let postpone = mutation.postponeAction, action.child.id == table.id, action.kind != .noAction,
+        action.kind != .restrict
+      {
+        postpone(
+          PostponedAction(of: action.key.name) { [writes] () throws(SQLError) in try await writes.execute(all: [action])
+          })
+      } else {
+        due.append(action)
+      }
+    }
+    try await writes.execute(all: due)
     return written.result
   }
 

@@ -94,7 +94,7 @@ package final class TriggerQueue: Sendable {
     var events: [TriggerEvent] = []
     var deferring: Set<TableID> = []
     /// By table whose rows are being changed one by one: the actions of its keys to itself.
-    var postponed: [TableID: [TableMutation]] = [:]
+    var postponed: [TableID: [PostponedAction]] = [:]
     var bytes = 0
     let memory: MemoryShare
 
@@ -136,16 +136,11 @@ package final class TriggerQueue: Sendable {
     }
   }
 
-  /// - Returns: false where the action has to run now.
-  func postpone(_ action: TableMutation) -> Bool {
-    state.withLock { $0.postponed[action.table]?.append(action) != nil }
-  }
+  func postponesActions(on table: TableID) -> Bool { state.withLock { $0.postponed[table] != nil } }
 
-  func takeActions(on table: TableID) -> [TableMutation] {
-    state.withLock { $0.postponed[table] == nil ? [] : $0.postponed.updateValue([], forKey: table) ?? [] }
-  }
+  func postpone(_ action: PostponedAction, on table: TableID) { state.withLock { $0.postponed[table]?.append(action) } }
 
-  func endPostponingActions(on table: TableID) -> [TableMutation] {
+  func endPostponingActions(on table: TableID) -> [PostponedAction] {
     state.withLock { $0.postponed.removeValue(forKey: table) ?? [] }
   }
 

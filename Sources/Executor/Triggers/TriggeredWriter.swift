@@ -206,9 +206,6 @@ struct TriggeredWriter: Sendable {
     let table = write.table
     guard table.isStored else { return row }
     let key = KeySelection.points([try table.documentKey(for: old)])
-    // The actions that wait name their rows by key.
-    let movesKey = table.keyPositions.contains { !row[$0].isIdentical(to: old[$0]) }
-    while movesKey, case let actions = queue.takeActions(on: table.id), !actions.isEmpty { try await run(actions) }
     if write.moves(old, row) {
       let leaving = write.step(ofMove: .delete)
       guard try await fireBefore(RowChange(old: old, new: nil), leaving) != nil else { return nil }
@@ -263,10 +260,8 @@ struct TriggeredWriter: Sendable {
     mutation.wantsChanges =
       given.wantsChanges || !write.after.isEmpty || !write.ofMoves.isEmpty || write.keepsRows || isChecked
     mutation.skipsForeignKeys = queue.isReplica
-    mutation.actionWriter = { action async throws(SQLError) in
-      guard action.table == given.table, queue.postpone(action) else { return try await self.mutate(action) }
-      return MutationResult(affectedCount: try await self.countAtSnapshot(action), returned: [])
-    }
+    mutation.actionWriter = { action async throws(SQLError) in try await self.mutate(action) }
+    if queue.postponesActions(on: given.table) { mutation.postponeAction = { queue.postpone($0, on: given.table) } }
     let mark = queue.mark
     let result = try await executor.mutateWithoutTriggers(mutation)
     if isChecked { try await requireRoutineChecks(of: result.changes.compactMap(\.new), in: write.table) }
@@ -289,37 +284,24 @@ struct TriggeredWriter: Sendable {
   private func changingRows(of table: TableDescriptor, _ body: () async throws(SQLError) -> Void) async throws(SQLError)
   {
     try await deferringOwnKeys(of: table) { () throws(SQLError) in
-      // The check that follows SET DEFAULT cannot wait.
-      let setsDefault = table.foreignKeys.contains {
-        $0.referencedTable == table.id && [$0.onDelete, $0.onUpdate].contains(.setDefault)
-      }
-      guard !setsDefault, queue.beginPostponingActions(on: table.id) else { return try await body() }
+      guard let transaction = executor.transaction,
+        table.foreignKeys.contains(where: { $0.referencedTable == table.id }),
+        queue.beginPostponingActions(on: table.id)
+      else { return try await body() }
       do throws(SQLError) { try await body() } catch {
         _ = queue.endPostponingActions(on: table.id)
         throw error
       }
-      try await run(queue.endPostponingActions(on: table.id))
-    }
-  }
-
-  private func run(_ actions: [TableMutation]) async throws(SQLError) {
-    for action in actions { _ = try await mutate(action) }
-  }
-
-  /// Above `READ COMMITTED` an action fails if it would miss rows that are newer than the snapshot, so their number counts.
-  private func countAtSnapshot(_ action: TableMutation) async throws(SQLError) -> Int {
-    guard executor.transaction?.options.isolation != .readCommitted else { return 0 }
-    switch action.mutation {
-    case .update(let keys, let filter, _), .delete(let keys, let filter):
-      let pipeline = RowPipeline(filter: filter, output: .rows(projection: [], limit: nil))
-      let batches = try await executor.read(
-        TableRead(
-          table: action.table, schemaVersion: action.schemaVersion, selection: keys, pipeline: pipeline,
-          isOrdered: false))
-      var count = 0
-      while let batch = try await batches.next() { count += batch.count }
-      return count
-    case .insert: return 0
+      let actions = queue.endPostponingActions(on: table.id)
+      if actions.isEmpty { return }
+      // A row that a trigger has led to a key which was gone is an error. The action must not take it along.
+      let keys = table.foreignKeys.filter { key in !key.deferral.isDeferrable && actions.contains { $0.key == key.name }
+      }
+      .map { DeferrableConstraint(table: table.id, name: $0.name) }
+      transaction.setConstraints(keys, isDeferred: false)
+      try await transaction.checkConstraints(deadline: executor.deadline)
+      transaction.setConstraints(keys, isDeferred: true)
+      for action in actions { try await action.run() }
     }
   }
 

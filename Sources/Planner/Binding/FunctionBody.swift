@@ -26,6 +26,8 @@ package struct FunctionBody {
   package static func isRoutine(_ function: FunctionDescriptor) -> Bool {
     let traits = function.traits
     if traits.language != .sql || traits.isProcedure || !traits.settings.isEmpty { return true }
+    // Its query runs to the end, for its effects.
+    if function.result.kind == .void { return true }
     // Only its rows tell which fields it returns.
     if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }

@@ -53,6 +53,9 @@ package struct TableMutation: Sendable {
   package var hasFoundKeys = false
   /// Whether foreign keys are neither checked nor acted on (`session_replication_role`). It stays at the gateway.
   package var skipsForeignKeys = false
+  /// Set where a statement changes the table row by row: it takes the actions of the table's keys to itself, and runs them behind the
+  /// last row. It stays at the gateway.
+  package var postponeAction: (@Sendable (PostponedAction) -> Void)?
   /// Executes the actions of foreign keys on tables whose writes need their session, as for triggers. It stays at the gateway.
   package var actionWriter: (@Sendable (TableMutation) async throws(SQLError) -> MutationResult)?
   package init(
@@ -129,5 +132,15 @@ extension TableMutation {
       return .points(rows.compactMap { try? relation?.documentKey(for: $0) })
     case .update(let selection, _, _), .delete(let selection, _): return selection
     }
+  }
+}
+
+/// The action of a foreign key. It looks for the referring rows when it runs.
+package struct PostponedAction: Sendable {
+  package let key: String
+  package let run: @Sendable () async throws(SQLError) -> Void
+
+  package init(of key: String, run: @escaping @Sendable () async throws(SQLError) -> Void) {
+    (self.key, self.run) = (key, run)
   }
 }

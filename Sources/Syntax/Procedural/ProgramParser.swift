@@ -267,10 +267,15 @@ extension Program {
     for (number, statement) in statements.enumerated() {
       let fragment = Fragment(
         number: number, statement: statement, names: VariableNames(of: function), mentioned: Array(variables.indices))
+      // PostgreSQL runs a query to its end if its WITH changes data.
+      var takesAll = function.returnsSet
+      if case .select(let query) = statement.syntax, query.with?.tables.contains(where: { $0.change != nil }) == true {
+        takesAll = true
+      }
       let isResult = number == statements.count - 1 && function.result.kind != .void
       block.body.append(
         Statement(
-          action: isResult ? .result(function.returnsSet ? fragment : fragment.limited(to: 1)) : .perform(fragment),
+          action: isResult ? .result(takesAll ? fragment : fragment.limited(to: 1)) : .perform(fragment),
           line: number + 1))
     }
   }

@@ -22,6 +22,19 @@ SELECT * FROM staff
 DELETE FROM staff WHERE id IN (2, 3) RETURNING *
 SELECT * FROM staff
 SELECT what FROM seen
+-- An action finds the rows whose keys have changed meanwhile, and takes none along that a trigger has led to a deleted row.
+CREATE TABLE edges (id int UNIQUE, a int REFERENCES edges (id) ON UPDATE CASCADE, b int REFERENCES edges (id) ON UPDATE CASCADE, PRIMARY KEY (a, b))
+CREATE INDEX ON edges (b)
+INSERT INTO edges VALUES (1, 1, 1), (3, 1, 3), (2, 3, 3)
+CREATE TRIGGER note BEFORE UPDATE ON edges FOR EACH ROW EXECUTE FUNCTION note()
+UPDATE edges SET id = 30 WHERE id = 3
+SELECT * FROM edges
+CREATE FUNCTION move() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF OLD.id = 4 THEN UPDATE tree SET id = 20 WHERE id = 2; ELSIF OLD.id = 6 THEN UPDATE tree SET parent = 5 WHERE id = 7; END IF; RETURN OLD; END $$
+CREATE TRIGGER move BEFORE DELETE ON tree FOR EACH ROW EXECUTE FUNCTION move()
+INSERT INTO tree VALUES (1, NULL), (2, 1), (4, NULL), (5, NULL), (6, NULL), (7, 6)
+DELETE FROM tree WHERE id IN (1, 4)
+DELETE FROM tree WHERE id IN (5, 6) -- fails
+SELECT * FROM tree
 -- Subqueries and stable functions see the table as it was.
 CREATE TABLE accounts (id int PRIMARY KEY, balance int, owner int UNIQUE)
 INSERT INTO accounts VALUES (1, 10, 101), (2, 20, 102), (3, 30, 103)
@@ -44,6 +57,12 @@ CREATE FUNCTION claim(int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN UPDATE jobs 
 DO $$ DECLARE n int; BEGIN SELECT claim(id) INTO n FROM jobs ORDER BY id; SELECT 10 / (3 - id) INTO n FROM jobs ORDER BY id; END $$
 CREATE FUNCTION last_job() RETURNS int LANGUAGE sql AS $$ SELECT 1; SELECT claim(id) FROM jobs ORDER BY id DESC $$
 SELECT last_job()
+SELECT * FROM jobs
+CREATE FUNCTION claim_new() RETURNS int LANGUAGE sql AS $$ WITH added AS (INSERT INTO jobs VALUES (6), (7) RETURNING id) SELECT claim(id - 4) FROM added $$
+SELECT claim_new()
+SELECT * FROM jobs
+CREATE FUNCTION claim_all() RETURNS void LANGUAGE sql AS $$ SELECT claim(id) FROM jobs $$
+SELECT claim_all() IS NULL AS a
 SELECT * FROM jobs
 DO $$ DECLARE n int; BEGIN SELECT id INTO STRICT n FROM jobs; END $$ -- fails
 -- A partition's trigger has its order of columns.
