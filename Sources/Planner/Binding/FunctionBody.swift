@@ -26,13 +26,13 @@ package struct FunctionBody {
   package static func isRoutine(_ function: FunctionDescriptor) -> Bool {
     let traits = function.traits
     if traits.language != .sql || traits.isProcedure || !traits.settings.isEmpty { return true }
-    // Its query runs to the end, for its effects.
-    if function.result.kind == .void { return true }
     // Only its rows tell which fields it returns.
     if function.result == .record, function.columns.isEmpty, function.declaredResult == nil { return true }
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }
-    if statements.count == 1, case .select(let query) = statements[0].syntax { return query.changesData }
-    return true
+    guard statements.count == 1, case .select(let query) = statements[0].syntax else { return true }
+    // The query of a function without a value runs to its end, for the effects of all rows.
+    let readsRows = !query.from.isEmpty || query.setOperation != nil || !query.values.isEmpty
+    return query.changesData || function.result.kind == .void && readsRows
   }
 
   /// Binds a body apart from any call.

@@ -37,8 +37,8 @@ SELECT pg_advisory_unlock_all()::text
 SELECT * FROM held
 -- An audit log names the client.
 CREATE TABLE audit (id int, pid int DEFAULT pg_backend_pid(), port int DEFAULT inet_client_port(), other int CHECK (other <> id))
-INSERT INTO audit VALUES (1) RETURNING pid = pg_backend_pid() AS own, port = inet_client_port() AS same
-SELECT count(*) FROM audit JOIN pg_stat_activity a USING (pid) WHERE port = client_port AND datid = (SELECT oid FROM pg_database WHERE datname = current_database())
+INSERT INTO audit VALUES (1) RETURNING pid = pg_backend_pid() AS own, port IS NOT DISTINCT FROM inet_client_port() AS same
+SELECT count(*) FROM audit JOIN pg_stat_activity a USING (pid) WHERE coalesce(port, -1) = client_port AND datid = (SELECT oid FROM pg_database WHERE datname = current_database())
 SELECT conname FROM pg_constraint WHERE conrelid = 'audit'::regclass
 -- An operator for one type leaves the others as they are.
 CREATE TYPE amount AS (value int, currency text)
