@@ -105,7 +105,7 @@ struct ChangeConflicts {
 }
 
 extension Reference {
-  /// Any change of a domain outdates the copies that columns have of it.
+  /// Any change of a domain or an enumeration outdates the copies that tables have of it.
   fileprivate func isDisturbed(by target: TableDescriptor?) -> Bool { need == .rules || !resolves(to: target) }
 }
 

@@ -17,18 +17,27 @@ extension Definer {
     guard let stateName = syntax.state else { throw SQLError("42P13", "aggregate stype must be specified") }
     guard !syntax.step.isEmpty else { throw SQLError("42P13", "aggregate sfunc must be specified") }
     let state = try context.parameter("", stateName)
-    guard state.declared == nil else { throw .unsupported("an aggregate whose state is a row or of a domain") }
+    let stateType = state.declared == nil ? state.type : try context.type(stateName)
     let parameters = try syntax.parameters.map { own throws(SQLError) in try context.parameter(own.name, own.type) }
     let isHidden = (try? FunctionCatalog.resolveAggregate(syntax.name.name, parameters.map(\.type))) != nil
     if isHidden || FunctionCatalog.hasFunction(named: syntax.name.name) {
       throw .unsupported("an aggregate that a built-in function of its name would hide", hint: "Give it another name.")
     }
-    let step = try part(named: syntax.step, taking: ([state] + parameters).map(\.type.kind))
-    let final = try syntax.final.map { name throws(SQLError) in try part(named: name, taking: [state.type.kind]) }
+    let step = try part(named: syntax.step, taking: ([state] + parameters).map(\.type.kind), first: state.declared)
+    let final = try syntax.final.map { name throws(SQLError) in
+      try part(named: name, taking: [state.type.kind], first: state.declared)
+    }
     guard step.result == state.type.kind || step.result.isPolymorphic else {
       throw SQLError(
         .datatypeMismatch,
         "return type of transition function \(syntax.step.joined(separator: ".")) is not \(state.typeName)")
+    }
+    let (ofStep, ofFinal) = (
+      catalog.tables[TableID(step.id)]?.function, final.flatMap { catalog.tables[TableID($0.id)]?.function }
+    )
+    // Dumps take the name of the state's type from the step.
+    guard state.declared == nil || ofStep?.parameters.first?.declared == state.declared else {
+      throw .unsupported("an aggregate whose state is a row or of a domain, with a polymorphic step,")
     }
     if step.isStrict, syntax.initial == nil, parameters.first?.type.kind != state.type.kind {
       throw SQLError(
@@ -37,18 +46,19 @@ extension Definer {
       )
     }
     if let text = syntax.initial, !state.type.kind.isPolymorphic {
-      _ = try TextFormat.parse(text, as: state.type, settings: context.format, now: context.now)
+      _ = try TextFormat.parse(text, as: stateType, settings: context.format, now: context.now)
     }
 
     var function = FunctionDescriptor(
       name: syntax.name.name, parameters: parameters, result: final.map { SQLType($0.result) } ?? state.type,
       returnsSet: false, columns: [], body: "SELECT NULL", isStrict: false, volatility: .immutable)
+    function.declaredResult = final == nil ? state.declared : ofFinal?.declaredResult
     let ids = Set([step, final].compactMap { $0.map { TableID($0.id) } }).filter { catalog.tables[$0] != nil }
     function.dependencies = ids.sorted().map { ViewDefinition.Dependency(relation: $0, columns: []) }
     let schema = try TableBuilder.targetSchema(syntax.name, context)
     var object = TableDescriptor(.function(function), schema: schema, name: function.objectName)
     object.traits.aggregate = AggregateDefinition(
-      step: step.id, final: final?.id, state: state.type, initial: syntax.initial)
+      step: step.id, final: final?.id, state: stateType, initial: syntax.initial)
     guard let known = catalog.relation(schema: schema, name: object.name) else {
       try await changes.change(.createObject(object))
       return
@@ -65,7 +75,8 @@ extension Definer {
   }
 
   /// The function that takes these types as they are.
-  func part(named name: [String], taking types: [TypeKind]) throws(SQLError)
+  /// - Parameter first: the row type or domain of the first one.
+  func part(named name: [String], taking types: [TypeKind], first: DeclaredType? = nil) throws(SQLError)
     -> (id: UInt32, result: TypeKind, isStrict: Bool)
   {
     typealias Candidate = (id: UInt32, types: [TypeKind], result: TypeKind, isStrict: Bool)
@@ -77,6 +88,7 @@ extension Definer {
     }
     for object in bindingContext().ownFunctions(named: name) where object.traits.aggregate == nil {
       guard let own = object.function, !own.returnsSet else { continue }
+      if let first, let taken = own.parameters.first?.declared, taken != first { continue }
       all.append((object.id.rawValue, own.parameters.map(\.type.kind), own.result.kind, own.isStrict))
     }
     let generic = all.first { own in

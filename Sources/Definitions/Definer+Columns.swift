@@ -63,6 +63,10 @@ extension Definer {
       let position = try changes.table(table.id).columns.count - 1
       try await changes.fillColumns(of: table.id, [Assignment(column: position, value: try await folded(rewritten))])
     }
+    for rule in column.domain?.rules ?? [] where rule.conditionForSession != nil {
+      let current = try await changes.hold(try changes.table(table.id))
+      try await requireAll(current, current.columns.count - 1, keep: rule, changes)
+    }
     if isNotNull, !column.isNotNull { try await setNotNull(true, column.name, of: table, changes) }
     for constraint in syntax.constraints {
       switch constraint.kind {

@@ -1,3 +1,4 @@
+import Executor
 import Expressions
 import Keys
 import Schema
@@ -140,15 +141,17 @@ extension Definer {
   ) async throws(SQLError) {
     let column = table.columns[position]
     let value = Expression.column(position, column.type)
-    let evaluation = executor.evaluation
-    let suspect = rule.isForElements ? nil : rule.violation(by: value).foldConstants(evaluation)
+    var executor = executor
+    executor.transaction = changes.transaction
+    let isTestedHere = rule.isForElements || rule.conditionForSession != nil
+    let suspect = isTestedHere ? nil : rule.violation(by: value).foldConstants(executor.evaluation)
     let rows = try await changes.read(
       TableRead(
         table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
         pipeline: RowPipeline(filter: suspect, output: .rows(projection: [value], limit: nil)), isOrdered: false))
     var isBroken = false
     while !isBroken, let batch = try await rows.next() {
-      for row in batch where try rule.isBroken(by: row[0], evaluation) { isBroken = true }
+      for row in batch where try await executor.isBroken(rule, by: row[0]) { isBroken = true }
     }
     guard isBroken else { return }
     let what = rule.check == nil ? "null values" : "values that violate the new constraint"

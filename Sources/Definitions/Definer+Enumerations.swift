@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Planner
 import Schema
@@ -49,6 +50,36 @@ extension Definer {
     if case .rename(let old, _) = change { try await protectOldViews(naming: old, changes) }
     try await changes.redefine(found.id) { type throws(SQLError) in
       type.kind = .enumeration(try Self.changed(type.labels ?? [], change))
+    }
+    try await spreadLabels(of: found.id, after: change, changes)
+  }
+
+  /// Indexes and generated columns that read or write labels as text have copies of them (`Expression.fixing`).
+  private func spreadLabels(of id: TableID, after change: EnumerationChangeSyntax, _ changes: SchemaChanges)
+    async throws(SQLError)
+  {
+    let labels = changes.catalog.tables[id]?.labels ?? []
+    func renewed(_ expression: Expression) -> Expression { expression.fixing(labels, of: id.rawValue) }
+    for table in changes.catalog.sortedObjects where table.isTable && table.fixedEnumerations.contains(id.rawValue) {
+      if case .rename = change, let index = table.indexes.first(where: { $0.fixedEnumerations.contains(id.rawValue) }) {
+        throw .unsupported(
+          "another name for a label that the index \"\(index.name)\" has as text",
+          hint: "Drop the index first, and create it again afterwards.")
+      }
+      try await changes.redefine(table.id) { table in
+        for (position, column) in table.columns.enumerated() {
+          guard case .generated(let value, let sql)? = column.defaultValue else { continue }
+          table.columns[position].defaultValue = .generated(renewed(value), sql: sql)
+        }
+        for (place, index) in table.indexes.enumerated() {
+          for key in index.keys.indices {
+            table.indexes[place].keys[key].expression = renewed(index.keys[key].expression)
+          }
+          if let predicate = index.predicate {
+            table.indexes[place].predicate?.expression = renewed(predicate.expression)
+          }
+        }
+      }
     }
   }
 

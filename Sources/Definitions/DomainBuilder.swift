@@ -77,6 +77,18 @@ struct DomainBuilder {
   func bind(_ condition: ExpressionSyntax, of domain: DomainDescriptor) throws(SQLError)
     -> (stored: Expression, sql: String)
   {
+    // Tablets evaluate what they can, as that costs a write nothing.
+    do throws(SQLError) { return try bind(condition, of: domain, storesRoutines: false) } catch {
+      guard error.state == .featureNotSupported, context.catalog.clusterVersion >= ClusterVersion.applications else {
+        throw error
+      }
+    }
+    return try bind(condition, of: domain, storesRoutines: true)
+  }
+
+  private func bind(_ condition: ExpressionSyntax, of domain: DomainDescriptor, storesRoutines: Bool) throws(SQLError)
+    -> (stored: Expression, sql: String)
+  {
     // As in PostgreSQL, `VALUE` has the collation of the base type, and not the domain's own.
     let catalog = self.context.catalog
     let base = domain.base.flatMap { catalog.tables[$0.id]?.domain }
@@ -87,9 +99,9 @@ struct DomainBuilder {
     var binder = ExpressionBinder(
       context: context, scopes: Scopes([value]), parameters: ParameterTypes(count: 0, given: []))
     binder.clause = "check constraints"
-    binder.rowsAreMany = true
+    (binder.rowsAreMany, binder.storesRoutines) = (true, storesRoutines)
     let bound = try binder.bindCondition(condition)
     let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
-    return (binder.stored(bound), sql)
+    return (binder.stored(bound.callsRoutine ? bound.leftToSession : bound), sql)
   }
 }

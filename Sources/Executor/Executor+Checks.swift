@@ -1,5 +1,6 @@
 import Expressions
 import Plan
+import Schema
 import Values
 
 extension Executor {
@@ -17,6 +18,21 @@ extension Executor {
         guard try test.isTrue(row, evaluation) else { throw check.error }
       }
     }
+  }
+
+  /// As `ColumnDomain.check`, with the rules that only a session can evaluate.
+  package func require(_ domain: ColumnDomain, of value: Datum) async throws(SQLError) {
+    for rule in domain.rules where try await isBroken(rule, by: value) {
+      throw .domainViolation(of: domain.id.rawValue, constraint: rule.check?.name)
+    }
+  }
+
+  package func isBroken(_ rule: ColumnDomain.Rule, by value: Datum) async throws(SQLError) -> Bool {
+    guard let condition = rule.conditionForSession else { return try rule.isBroken(by: value, evaluation) }
+    for subject in rule.subjects(in: value) {
+      if case .bool(false) = try await self.value(ofStored: condition, [subject]) { return true }
+    }
+    return false
   }
 
   /// The subqueries whose values are among some columns, and the places of these values behind a row.

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import MVCC
 import Mutants
 import Plan
 import Schema
@@ -13,6 +14,7 @@ package struct RowMaker {
   /// Where values of sequences come from, and where the session notes them.
   private var sequences: (source: any DataPlane, user: SequenceUser, taken: SequenceValues)?
   private let rowIDs = RowIDs()
+  private let checks: [CheckConstraint]
   /// Set where defaults call functions that the session runs.
   private var routineExecutor: Executor?
   /// Whether triggers may still change the rows. The writer checks them afterwards.
@@ -33,6 +35,7 @@ package struct RowMaker {
   package init(table: TableDescriptor, evaluation: EvaluationContext) {
     self.table = table
     self.evaluation = evaluation
+    checks = table.checks.count > 1 ? table.orderedChecks : table.checks
   }
 
   /// Rows of VALUES, without waiting.
@@ -201,39 +204,12 @@ package struct RowMaker {
     if let position = table.partitionPosition, row[position].isNull { throw table.missingPartition(for: row) }
     let columns = table.columns
     for position in row.indices { try columns[position].domain?.check(row[position], evaluation) }
-    func notNullViolation(_ column: ColumnDescriptor) -> SQLError {
-      var error = SQLError(
-        .notNullViolation,
-        "null value in column \"\(column.name)\" of relation \"\(table.name)\" violates not-null constraint",
-        detail: failing(row))
-      (error.schema, error.table, error.column) = (table.schema, table.name, column.name)
-      error.partition = table.partitionNumber(of: row)
-      return error
-    }
     for position in row.indices where row[position].isNull && columns[position].isNotNull {
-      throw notNullViolation(columns[position])
+      throw table.notNullViolation(at: position, in: row, evaluation.settings)
     }
-    for constraint in table.checks {
+    for constraint in checks {
       guard case .bool(false) = try constraint.expression.evaluate(row: row, evaluation) else { continue }
-      if let position = constraint.notNullPosition { throw notNullViolation(columns[position]) }
-      if constraint.name.isEmpty { throw SQLError(.checkViolation, constraint.sql, detail: failing(row)) }
-      throw violation(of: constraint.name, by: row)
+      throw table.checkViolation(of: constraint, in: row, evaluation.settings)
     }
-  }
-
-  func violation(of check: String, by row: Row) -> SQLError {
-    var error = SQLError(
-      .checkViolation, "new row for relation \"\(table.name)\" violates check constraint \"\(check)\"",
-      detail: failing(row))
-    (error.schema, error.table, error.constraint) = (table.schema, table.name, check)
-    error.partition = table.partitionNumber(of: row)
-    return error
-  }
-
-  private func failing(_ row: Row) -> String {
-    let values = zip(table.columns, row).filter { !$0.0.isHidden }.map { column, value in
-      value.isNull ? "null" : TextFormat.text(value, as: column.type, settings: evaluation.settings)
-    }
-    return "Failing row contains (\(values.joined(separator: ", ")))."
   }
 }

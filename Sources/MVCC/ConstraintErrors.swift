@@ -4,24 +4,31 @@ import Values
 /// PostgreSQL's messages for rows that break a rule of their table.
 extension TableDescriptor {
   /// NOT NULL, for the column at a position.
-  func notNullViolation(at position: Int, in row: Row) -> SQLError {
+  package func notNullViolation(at position: Int, in row: Row, _ settings: FormatSettings) -> SQLError {
     if position == partitionPosition { return missingPartition(for: row) }
     let column = columns[position]
     var error = violation(
       .notNullViolation,
       "null value in column \"\(column.name)\" of relation \"\(name)\" violates not-null constraint", by: row)
-    error.detail = failingRow(row)
+    error.detail = failingRow(row, settings)
     error.column = column.name
     return error
   }
 
-  func checkViolation(of check: CheckConstraint, in row: Row) -> SQLError {
-    if let position = check.notNullPosition { return notNullViolation(at: position, in: row) }
+  package func checkViolation(of check: CheckConstraint, in row: Row, _ settings: FormatSettings) -> SQLError {
+    if let position = check.notNullPosition { return notNullViolation(at: position, in: row, settings) }
+    // The check option of a view has its message in the place of SQL.
+    if check.name.isEmpty { return SQLError(.checkViolation, check.sql, detail: failingRow(row, settings)) }
     var error = violation(
       .checkViolation, "new row for relation \"\(name)\" violates check constraint \"\(check.name)\"", by: row)
-    error.detail = failingRow(row)
+    error.detail = failingRow(row, settings)
     error.constraint = check.name
     return error
+  }
+
+  /// By name, as PostgreSQL tries them, so that the same one is reported. The check options of views come last.
+  package var orderedChecks: [CheckConstraint] {
+    checks.sorted { a, b in !a.name.isEmpty && (b.name.isEmpty || a.name.utf8.lexicographicallyPrecedes(b.name.utf8)) }
   }
 
   /// A second row with the key of this one.
@@ -46,16 +53,16 @@ extension TableDescriptor {
   }
 
   /// The values in order, long ones cut at 64 bytes.
-  private func failingRow(_ row: Row) -> String {
+  private func failingRow(_ row: Row, _ settings: FormatSettings) -> String {
     let values = columns.indices.filter { !columns[$0].isHidden }.map { position in
-      let text = text(of: row, at: position)
+      let text = text(of: row, at: position, settings)
       return text.utf8.count <= 64 ? text : Self.prefix(of: text, byteCountMax: 64) + "..."
     }
     return "Failing row contains (\(values.joined(separator: ", ")))."
   }
 
-  private func text(of row: Row, at position: Int) -> String {
-    row[position].isNull ? "null" : TextFormat.text(row[position], as: columns[position].type)
+  private func text(of row: Row, at position: Int, _ settings: FormatSettings = .standard) -> String {
+    row[position].isNull ? "null" : TextFormat.text(row[position], as: columns[position].type, settings: settings)
   }
 
   /// The longest prefix of whole characters (code points).

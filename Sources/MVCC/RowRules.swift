@@ -22,10 +22,7 @@ struct RowRules: Sendable {
       table.columns[$0].isNotNull || (keyPositions.contains($0) && !table.isIndex)
     }
     domains = table.columns.enumerated().compactMap { position, column in column.domain.map { (position, $0) } }
-    // By name, as PostgreSQL tries them, so that the same one is reported.
-    checks = table.checks
-      .sorted { $0.name.utf8.lexicographicallyPrecedes($1.name.utf8) }
-      .map { ($0, CompiledExpression($0.expression)) }
+    checks = table.orderedChecks.map { ($0, CompiledExpression($0.expression)) }
   }
 
   /// - Parameter old: what the row was before. The rules of a domain are about values that it is given, so one that is
@@ -36,11 +33,11 @@ struct RowRules: Sendable {
       try domain.check(row[position], context)
     }
     for position in notNullPositions where row[position].isNull {
-      throw table.notNullViolation(at: position, in: row)
+      throw table.notNullViolation(at: position, in: row, context.settings)
     }
     for check in checks {
       if case .bool(false) = try check.condition.evaluate(row, context) {
-        throw table.checkViolation(of: check.constraint, in: row)
+        throw table.checkViolation(of: check.constraint, in: row, context.settings)
       }
     }
   }

@@ -38,7 +38,12 @@ extension FunctionDescriptor {
 }
 
 extension SubqueryPlan {
-  package var routineCall: RoutineCall? { if case .call(.routine(let call, _)) = kind { call } else { nil } }
+  package var routineCall: RoutineCall? {
+    switch kind {
+    case .call(.routine(let call, _)), .call(.fold(let call, _, _, _)): call
+    default: nil
+    }
+  }
 }
 
 extension SelectPlan {

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import Schema
 import SessionState
 import Syntax
 import Values
@@ -37,6 +38,10 @@ package enum SlotSource: Sendable {
   case resetStatements([Expression])
   /// Its value is an array where the function returns a set.
   indirect case routine(RoutineCall, [Expression])
+  /// The state of an aggregate after an array of inputs. The step's operands read the state and the fields of an input.
+  indirect case fold(RoutineCall, operands: [Expression], inputs: Expression, first: Expression)
+  /// The value, if it keeps the rules of a domain whose checks call functions.
+  case domain(TableID, Expression)
   /// A column of an outer query: NULL until that one has a row.
   case outerColumn
   /// A call in the body of a function that has its own role or search path.
@@ -50,6 +55,8 @@ package enum SlotSource: Sendable {
     case .advisory(_, let keys), .distribute(let keys): keys
     case .exportSnapshot, .seededRandom: []
     case .routine(_, let arguments): arguments
+    case .fold(_, _, let inputs, let first): [inputs, first]
+    case .domain(_, let value): [value]
     case .within(_, let call): call.arguments
     case .node(_, let arguments), .resetStatements(let arguments): arguments
     case .setConfig(let a, let b, let c), .setValue(let a, let b, let c): [a, b, c]
@@ -64,6 +71,8 @@ package enum SlotSource: Sendable {
     switch self {
     case .within(let function, let call): .within(function, call.with(arguments: arguments))
     case .routine(let call, _): .routine(call, arguments)
+    case .fold(let step, let operands, _, _): .fold(step, operands: operands, inputs: arguments[0], first: arguments[1])
+    case .domain(let id, _): .domain(id, arguments[0])
     case .nextValue: .nextValue(arguments[0])
     case .currentValue: .currentValue(arguments[0])
     case .sleep: .sleep(arguments[0])
@@ -101,13 +110,13 @@ package enum SlotSource: Sendable {
   package var isVolatile: Bool {
     switch self {
     case .within(_, let call): call.isVolatile
-    case .routine(let call, _): call.function.volatility == .volatile
+    case .routine(let call, _), .fold(let call, _, _, _): call.function.volatility == .volatile
     case .exportSnapshot, .distribute, .setSeed, .seededRandom: true
     case .nextValue, .setValue, .advisory, .sleep, .setConfig, .cancelBackend, .terminateBackend, .notify, .node,
       .resetStatements:
       true
     case .currentValue, .lastValue, .fact, .currentSetting, .blockingBackends, .isLocalTable, .size, .outerColumn,
-      .sequenceState, .cursorKey:
+      .sequenceState, .cursorKey, .domain:
       false
     }
   }
@@ -170,6 +179,7 @@ package enum SessionFact: String, Sendable {
   case transaction = "txid_current"
   case encoding = "pg_client_encoding"
   case triggerDepth = "pg_trigger_depth"
+  case channels = "apus_channels"
   case cursors = "apus_cursors"
   case preparedStatements = "apus_prepared_statements"
 
@@ -181,6 +191,7 @@ package enum SessionFact: String, Sendable {
     case .query: .text
     case .transaction: .int8
     case .encoding: .name
+    case .channels: .textArray
     case .cursors, .preparedStatements: SQLType(.json)
     }
   }

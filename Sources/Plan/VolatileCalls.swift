@@ -6,8 +6,11 @@ import Values
 extension SubqueryPlan {
   /// Whether it is a call that may see what its statement has written. Any other subquery sees the statement's snapshot.
   package var isVolatileCall: Bool {
-    guard case .call = kind else { return false }
-    return routineCall?.function.volatility ?? .volatile == .volatile
+    guard case .call(let source) = kind else { return false }
+    return switch source {
+    case .routine, .fold, .domain: source.isVolatile
+    default: true
+    }
   }
 }
 

@@ -45,15 +45,21 @@ package struct ColumnDomain: Sendable {
       self.isForElements = isForElements
     }
 
+    /// Set where only a session can evaluate the check. For all other readers it holds.
+    package var conditionForSession: Expression? { check?.expression.conditionForSession }
+
+    /// What it tests of a value: all of it, or its elements.
+    package func subjects(in value: Datum) -> [Datum] {
+      guard isForElements else { return [value] }
+      return if case .array(let array) = value { array.elements } else { [] }
+    }
+
     /// A check that is NULL holds.
     package func isBroken(by value: Datum, _ context: EvaluationContext) throws(SQLError) -> Bool {
-      func breaks(_ value: Datum) throws(SQLError) -> Bool {
-        guard let check else { return value.isNull }
-        return if case .bool(false) = try check.expression.evaluate(row: [value], context) { true } else { false }
+      for subject in subjects(in: value) {
+        guard let check else { if subject.isNull { return true } else { continue } }
+        if case .bool(false) = try check.expression.evaluate(row: [subject], context) { return true }
       }
-      guard isForElements else { return try breaks(value) }
-      guard case .array(let array) = value else { return false }
-      for element in array.elements where try breaks(element) { return true }
       return false
     }
   }
@@ -70,6 +76,9 @@ package struct ColumnDomain: Sendable {
     self.rules = rules
     self.defaultValue = defaultValue
   }
+
+  /// Whether a check calls a function that the session runs.
+  package var needsSession: Bool { rules.contains { $0.conditionForSession != nil } }
 
   /// - Throws: 23502 or 23514 for the first rule that the value breaks.
   package func check(_ value: Datum, _ context: EvaluationContext) throws(SQLError) {

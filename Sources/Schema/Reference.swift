@@ -16,7 +16,7 @@ package struct Reference: Hashable, Sendable {
     case index(TableID)
     /// The columns at these positions are the table's primary key.
     case primaryKey([Int])
-    /// A column keeps a copy of the domain's rules and default.
+    /// A table keeps a copy of the domain's rules and default, or of the enumeration's labels.
     case rules
   }
 
@@ -72,6 +72,7 @@ extension CatalogSnapshot {
     guard object.isTable else { return all }
     let functions = object.checks.flatMap(\.expression.recordedFunctions) + object.indexes.flatMap(\.recordedFunctions)
     all += functions.map { Reference($0) }
+    all += object.fixedEnumerations.sorted().map { Reference(TableID($0), .rules) }
     for key in object.foreignKeys {
       all.append(
         Reference(key.referencedTable, key.referencedIndex.map { .index($0) } ?? .primaryKey(key.referencedColumns)))
@@ -99,10 +100,24 @@ extension CatalogSnapshot {
   }
 }
 
+extension IndexDescriptor {
+  /// Those whose labels its keys and its predicate have copies of.
+  package var fixedEnumerations: Set<UInt32> {
+    keys.reduce(predicate?.expression.fixedEnumerations ?? []) { $0.union($1.expression.fixedEnumerations) }
+  }
+}
+
 extension TableDescriptor {
+  /// Those whose labels its indexes and generated columns have copies of.
+  package var fixedEnumerations: Set<UInt32> {
+    var all = Set(indexes.flatMap(\.fixedEnumerations))
+    for case .generated(let value, _)? in columns.map(\.defaultValue) { all.formUnion(value.fixedEnumerations) }
+    return all
+  }
+
   /// Whether each reference to this state of an object holds for a later state, too. That spares the search for its users.
   package func keepsReferences(in later: TableDescriptor?) -> Bool {
-    guard let later, domain == nil, keyPositions == later.keyPositions else { return false }
+    guard let later, domain == nil, labels == nil, keyPositions == later.keyPositions else { return false }
     return indexes.allSatisfy { later.index(relation: $0.relation) != nil }
       && columns.allSatisfy { column in
         column.isDropped

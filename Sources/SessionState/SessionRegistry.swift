@@ -161,6 +161,8 @@ package final class SessionRegistry: Sendable {
     ended.withLock { $0[activity.database, default: SessionCounts()] += counts }
   }
 
+  package func channels(of processID: Int32) -> TextSet { entries.withLock { $0[processID]?.channels ?? [] } }
+
   /// Changes what a session listens to.
   package func listen(_ processID: Int32, in database: String, _ change: (inout TextSet) -> Void) {
     entries.withLock { entries in

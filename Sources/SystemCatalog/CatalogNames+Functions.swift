@@ -64,6 +64,10 @@ extension CatalogNames {
     case "pg_tablespace_location": return .text("")
     case "pg_get_function_result", "pg_get_function_arguments", "pg_get_function_identity_arguments":
       return signature(oid, function)
+    case "pg_get_function_arg_default":
+      guard case .int4(let number)? = arguments.last, number > 0 else { return .null }
+      let declared = catalog.tables[TableID(oid)]?.function?.declaredParameters.dropFirst(Int(number) - 1).first
+      return declared?.parameter.defaultValue.map { .text(naming($0)) } ?? .null
     case "pg_get_functiondef":
       guard let object = catalog.tables[TableID(oid)], let function = object.function else { return .null }
       return .text(naming(function.definition(schema: object.schema, body: body(of: object))))

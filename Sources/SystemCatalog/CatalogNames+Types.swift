@@ -13,6 +13,10 @@ extension CatalogNames {
   package func requireRules(of composite: UInt32, in values: [Datum]) throws(SQLError) {
     for (column, value) in zip(catalog.tables[TableID(composite)]?.visibleColumns ?? [], values) {
       guard let domain = column.domain else { continue }
+      if domain.needsSession, !value.isNull {
+        throw .unsupported(
+          "reading a row with a field whose domain calls a function with statements", hint: "Use ROW(…).")
+      }
       do throws(SQLError) {
         try domain.check(value, EvaluationContext(statementTime: 0, transactionTime: 0))
       } catch var error {

@@ -199,7 +199,9 @@ enum ProgramCatalog {
   ) { input in
     let own = input.catalog.sortedObjects.compactMap { object -> Row? in
       guard let aggregate = object.traits.aggregate else { return nil }
-      let functions: Row = [.oid(aggregate.step), .oid(aggregate.final ?? 0), .oid(0), .oid(aggregate.state.kind.oid)]
+      let declared = input.catalog.tables[TableID(aggregate.step)]?.function?.parameters.first?.declared
+      let state = declared.map { input.catalog.oid(of: $0) } ?? aggregate.state.kind.oid
+      let functions: Row = [.oid(aggregate.step), .oid(aggregate.final ?? 0), .oid(0), .oid(state)]
       let rest: Row = [InformationSchema.text(aggregate.initial), .text("r"), .text("r")]
       return [.oid(object.id.rawValue), .text("n"), .int2(0)] + functions + rest
     }

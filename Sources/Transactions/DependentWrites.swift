@@ -421,7 +421,7 @@ package struct DependentWrites: Sendable {
     let action = TableMutation(
       table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition), returning: nil)
     let (result, changes, earlier): Written
-    if child.triggers.isEmpty, child.routineChecks.isEmpty, !catalog.hasPartitionTriggers(child) {
+    if child.triggers.isEmpty, !child.hasRoutineChecks, !catalog.hasPartitionTriggers(child) {
       (result, changes, earlier) = try await write(action, of: child)
     } else if let actionWriter {
       (result, changes, earlier) = (try await actionWriter(action), [], [])

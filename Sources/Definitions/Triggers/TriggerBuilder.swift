@@ -115,7 +115,8 @@ struct TriggerBuilder {
     let names = ["old", "new"].flatMap { row in table.columns.map { "\(row).\(SQLText.identifier($0.name))" } }
     let text =
       binder.parameters.slots.isEmpty && !condition.syntax.namesRow && !bound.callsRoutine
-      ? binder.storedText(of: condition.syntax, boundAs: bound, by: Deparser(verbatim: names)) : condition.text
+      ? binder.storedText(of: condition.syntax, boundAs: bound, by: Deparser(verbatim: names))
+      : condition.text.inOnePairOfBrackets
     let bytes = Array(text.utf8)
     let tokens = Lexer.tokens(of: bytes)
     func name(_ index: Int) -> String? {

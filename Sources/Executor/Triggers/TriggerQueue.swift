@@ -116,8 +116,8 @@ package final class TriggerQueue: Sendable {
     let whole = table.partitioning == nil ? table : runner.catalog.withPartitionTriggers(table)
     let triggers = whole.triggers(for: operation, assigned: assigned, isReplica: isReplica)
     var write = Write(table: table, operation: operation, assigned: assigned, triggers: triggers)
-    if operation != .delete, !table.checks.isEmpty {
-      write.checksReadTable = runner.catalog.mayRead(table, from: table.routineChecks.flatMap(\.condition.routines))
+    if operation != .delete, table.hasRoutineChecks {
+      write.checksReadTable = runner.catalog.mayRead(table, from: table.routineChecks.flatMap(\.routines))
     }
     write.ofMoves = whole.triggers(ofMovesBy: assigned, isReplica: isReplica)
     return write

@@ -1,5 +1,6 @@
 import Expressions
 import Keys
+import MVCC
 import Plan
 import Schema
 import Values
@@ -94,7 +95,7 @@ struct TriggeredWriter: Sendable {
 
   /// Whether writes to a table differ from those of a statement without triggers.
   func takesPart(in table: TableDescriptor) -> Bool {
-    queue.isReplica || !table.triggers.isEmpty || !table.routineChecks.isEmpty
+    queue.isReplica || !table.triggers.isEmpty || table.hasRoutineChecks
       || executor.catalog.hasPartitionTriggers(table)
   }
 
@@ -112,7 +113,7 @@ struct TriggeredWriter: Sendable {
           continue
         }
         try maker.check(row)
-        if write.checksReadTable { try await requireRoutineChecks(of: [row], in: plan.table) }
+        if write.checksReadTable { try await requireRoutineChecks(of: [RowChange(old: nil, new: row)], in: plan.table) }
         let part = try await store([row], plan, write)
         outcome.affectedCount += part.affectedCount
         outcome.returned += part.returned
@@ -217,7 +218,7 @@ struct TriggeredWriter: Sendable {
       row = arrived
     }
     try await executor.require(write.checks, .updated, of: [row])
-    if write.checksReadTable { try await requireRoutineChecks(of: [row], in: table) }
+    if write.checksReadTable { try await requireRoutineChecks(of: [RowChange(old: old, new: row)], in: table) }
     let assignments = row.indices.filter { !row[$0].isIdentical(to: old[$0]) }.map {
       Assignment(column: $0, value: .constant(row[$0], table.columns[$0].type))
     }
@@ -256,7 +257,7 @@ struct TriggeredWriter: Sendable {
   /// Executes a mutation whose `BEFORE` triggers have fired, and queues those that come after it.
   private func send(_ given: TableMutation, _ write: TriggerQueue.Write) async throws(SQLError) -> MutationResult {
     var mutation = given
-    let isChecked = write.operation != .delete && !write.checksReadTable && !write.table.routineChecks.isEmpty
+    let isChecked = write.operation != .delete && !write.checksReadTable && write.table.hasRoutineChecks
     mutation.wantsChanges =
       given.wantsChanges || !write.after.isEmpty || !write.ofMoves.isEmpty || write.keepsRows || isChecked
     mutation.skipsForeignKeys = queue.isReplica
@@ -264,17 +265,25 @@ struct TriggeredWriter: Sendable {
     if queue.postponesActions(on: given.table) { mutation.postponeAction = { queue.postpone($0, on: given.table) } }
     let mark = queue.mark
     let result = try await executor.mutateWithoutTriggers(mutation)
-    if isChecked { try await requireRoutineChecks(of: result.changes.compactMap(\.new), in: write.table) }
+    if isChecked { try await requireRoutineChecks(of: result.changes, in: write.table) }
     if !result.changes.isEmpty { try await queue.add(result.changes, of: write, at: mark) }
     return result
   }
 
-  private func requireRoutineChecks(of rows: [Row], in table: TableDescriptor) async throws(SQLError) {
-    let maker = RowMaker(table: table, evaluation: executor.evaluation)
-    for (name, condition) in table.routineChecks {
+  private func requireRoutineChecks(of changes: [RowChange], in table: TableDescriptor) async throws(SQLError) {
+    for (position, column) in table.columns.enumerated() {
+      guard let domain = column.domain, domain.needsSession else { continue }
+      for change in changes {
+        guard let value = change.new?[position], change.old?[position].isIdentical(to: value) != true else { continue }
+        try await executor.require(domain, of: value)
+      }
+    }
+    let rows = changes.compactMap(\.new)
+    for check in table.orderedChecks {
+      guard let condition = check.expression.conditionForSession else { continue }
       for row in rows {
         if case .bool(false) = try await executor.value(ofStored: condition, row) {
-          throw maker.violation(of: name, by: row)
+          throw table.checkViolation(of: check, in: row, executor.evaluation.settings)
         }
       }
     }

@@ -19,9 +19,10 @@ public final class SessionContext: Sendable {
     isFixed = false
   }
 
-  init(fixing given: FormatSettings) {
+  /// - Parameter labels: of the enumerations that the node reads or writes as text.
+  init(fixing given: FormatSettings, labels: [TypeKind: [EnumerationLabel]]) {
     var own = given
-    own.names = nil
+    own.names = labels.isEmpty ? nil : ObjectNames(EnumerationLabels(labels))
     (statementTime, transactionTime, settings, isFixed) = (0, 0, own, true)
   }
 }
@@ -102,7 +103,7 @@ extension ByteReader {
         EnumerationLabel(number: UInt32(truncatingIfNeeded: try reader.readVarint()), name: try reader.readString())
       }
     }
-    if flags & 32 != 0 { return SessionContext(fixing: settings) }
+    if flags & 32 != 0 { return SessionContext(fixing: settings, labels: labels.filter { !$0.value.isEmpty }) }
     if !labels.isEmpty || !composites.isEmpty {
       settings.names = ObjectNames(EnumerationLabels(labels, composites: composites))
     }

@@ -89,22 +89,38 @@ extension FunctionCatalog.Tables {
   }
 }
 
+/// The state of a user's aggregate.
+package struct FoldState {
+  package var value: Datum
+  private let isStrict: Bool
+  /// A strict step without a first state begins with the first input.
+  private var awaitsFirst: Bool
+
+  package init(_ first: Datum, isStrict: Bool) {
+    (value, self.isStrict, awaitsFirst) = (first, isStrict, isStrict && first.isNull)
+  }
+
+  /// - Returns: the state and the input's fields, where the step has to run for it.
+  package mutating func row(for input: Datum) -> Row? {
+    guard case .record(let input) = input else { return nil }
+    if isStrict, input.values.contains(where: \.isNull) { return nil }
+    if awaitsFirst {
+      (value, awaitsFirst) = (input.values.first ?? .null, false)
+      return nil
+    }
+    return isStrict && value.isNull ? nil : [value] + input.values
+  }
+}
+
 private func folded(_ arguments: [Datum], _ context: EvaluationContext) throws(SQLError) -> Datum {
-  var state = try arguments.argument(1)
-  guard case .array(let inputs) = try arguments.argument(0) else { return state }
+  var state = FoldState(try arguments.argument(1), isStrict: try arguments.argument(3).boolean())
+  guard case .array(let inputs) = try arguments.argument(0) else { return state.value }
   var reader = ByteReader(try arguments.argument(2).byteArray())
   guard let coded = try? reader.readExpression() else { throw Datum.mismatch("step of an aggregate") }
-  let (step, isStrict) = (CompiledExpression(coded), try arguments.argument(3).boolean())
-  // A strict step without a first state begins with the first input.
-  var awaitsFirst = isStrict && state.isNull
-  for case .record(let input) in inputs.elements {
+  let step = CompiledExpression(coded)
+  for input in inputs.elements {
     if context.isCanceled?() == true { throw SQLError(.queryCanceled, "canceling statement due to user request") }
-    if isStrict, input.values.contains(where: \.isNull) { continue }
-    if awaitsFirst {
-      (state, awaitsFirst) = (try input.values.argument(0), false)
-    } else if !isStrict || !state.isNull {
-      state = try step.evaluate([state] + input.values, context)
-    }
+    if let row = state.row(for: input) { state.value = try step.evaluate(row, context) }
   }
-  return state
+  return state.value
 }

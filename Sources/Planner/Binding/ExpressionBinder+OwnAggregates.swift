@@ -6,7 +6,8 @@ import SessionState
 import Syntax
 import Values
 
-/// An aggregate that a user defined collects its inputs in an array. The gateway then runs the step over each group's array.
+/// An aggregate that a user defined collects its inputs in an array. The gateway then runs the step over each group's array,
+/// or the session does where the step is more than an expression.
 extension ExpressionBinder {
   /// - Returns: nil where the call is of no such aggregate.
   mutating func ownAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
@@ -27,6 +28,13 @@ extension ExpressionBinder {
       guard let own = try definedAggregate(call) else { throw error }
       return own
     }
+  }
+
+  /// A user's aggregate or function that has the name of a built-in aggregate, and another number of arguments.
+  mutating func namesake(ofAggregate call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    guard call.name.count == 1, !FunctionCatalog.hasFunction(named: call.name[0]) else { return nil }
+    if let aggregate = try definedAggregate(call) { return aggregate }
+    return call.isPlain ? try ownFunction(call) : nil
   }
 
   private mutating func definedAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
@@ -64,11 +72,7 @@ extension ExpressionBinder {
       let field = Expression.column(place + 1, given.type.kind == .unknown ? .text : given.type)
       operands.append(try coerce(field, to: types[place], .explicit, at: nil))
     }
-    let step = try coerce(try part(aggregate.step, of: own, operands), to: state, .assignment, at: nil)
-    let isStrict =
-      context.catalog.tables[TableID(aggregate.step)]?.function?.isStrict
-      ?? FunctionCatalog.function(FunctionID(aggregate.step))?.isStrict ?? false
-    let last = Expression.fold(inputs, from: first, by: step, isStrict: isStrict)
+    let last = try fold(inputs, from: first, by: aggregate.step, of: own, operands)
     guard let final = aggregate.final else { return last }
     guard let object = context.catalog.tables[TableID(final)] else {
       return try part(final, of: own, [.column(0, state)]).replacing { if case .column = $0 { last } else { nil } }
@@ -76,6 +80,28 @@ extension ExpressionBinder {
     // It runs once for each group, like any function over an aggregate's value.
     let syntax = FunctionCallSyntax(name: [object.name], arguments: [.constant(.null, at: nil)])
     return try value(of: try ownCall(syntax, among: [object], [last]))
+  }
+
+  /// The state after all inputs.
+  /// - Parameter operands: of the step, over the state and the fields of an input.
+  private mutating func fold(
+    _ inputs: Expression, from first: Expression, by id: UInt32, of aggregate: OwnCall, _ operands: [Expression]
+  ) throws(SQLError) -> Expression {
+    let object = context.catalog.tables[TableID(id)]
+    let isStrict = object?.function?.isStrict ?? FunctionCatalog.function(FunctionID(id))?.isStrict ?? false
+    do throws(SQLError) {
+      let step = try coerce(try part(id, of: aggregate, operands), to: first.type, .assignment, at: nil)
+      if !step.callsRoutine { return .fold(inputs, from: first, by: step, isStrict: isStrict) }
+    } catch {
+      guard error.state == .featureNotSupported, object != nil else { throw error }
+    }
+    guard let object, subqueries != nil else { throw .unsupported("this aggregate in \(clause)") }
+    var binder = ExpressionBinder(context: aggregate.context, parameters: parameters)
+    let syntax = FunctionCallSyntax(name: [object.name], arguments: operands.map { _ in .constant(.null, at: nil) })
+    let step = try binder.ownCall(syntax, among: [object], operands)
+    parameters = binder.parameters
+    let source = SlotSource.fold(routine(of: step), operands: step.arguments, inputs: inputs, first: first)
+    return sessionCall(source, of: step.id, first.type)
   }
 
   /// A call of an aggregate's step or final function.

@@ -12,6 +12,11 @@ extension ExpressionBinder {
   mutating func ownFunction(_ given: FunctionCallSyntax) throws(SQLError) -> Expression? {
     if let range = try rangeConstructor(given) { return range }
     guard let call = try resolvedOwnFunction(given) else { return nil }
+    return try eachValue(of: call, given)
+  }
+
+  /// The function's value, or each of its set.
+  mutating func eachValue(of call: OwnCall, _ given: FunctionCallSyntax) throws(SQLError) -> Expression {
     let value = try value(of: call)
     guard call.function.returnsSet else { return value }
     let unnest = try FunctionCatalog.resolveFunction("unnest", value.operands.map(\.type))
@@ -108,7 +113,7 @@ extension ExpressionBinder {
     converted.setOutput([(function.name, value)])
     if !value.isSame(as: .column(0, value.type)) { body = converted }
     let type = function.returnsSet ? SQLType(value.type.kind.array ?? .textArray, value.type.modifier) : value.type
-    let id = Expression.constant(.oid(call.context.enteredFunctions.last?.rawValue ?? 0), .oid)
+    let id = Expression.constant(.oid(call.id.rawValue), .oid)
     let written = [id] + call.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
     subqueries?.append(
       SubqueryPlan(

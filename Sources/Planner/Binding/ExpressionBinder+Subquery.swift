@@ -26,7 +26,7 @@ extension ExpressionBinder {
     let kind: SubqueryPlan.Kind
     var type = SQLType.boolean
     switch syntax.kind {
-    case .exists: kind = .exists
+    case .exists: (kind, query, whole) = (.exists, query.withoutOutput, whole?.withoutOutput)
     case .scalar:
       guard query.visibleCount == 1 else {
         throw SQLError(.syntaxError, "subquery must return only one column", at: syntax.location)

@@ -98,10 +98,14 @@ extension BindingContext {
 
 extension ExpressionBinder {
   /// Tests a value on its way into a domain, as a column of it would. Any other type lets it pass.
-  package func checked(_ value: Expression, as declared: DeclaredType?) -> Expression {
+  package mutating func checked(_ value: Expression, as declared: DeclaredType?) -> Expression {
     guard let domain = declared.flatMap(context.catalog.columnDomain) else { return value }
     context.calledFunctions?.note(domain.id)
     if domain.rules.isEmpty { return value }
+    if domain.needsSession {
+      if subqueries != nil { return sessionCall(.domain(domain.id, value), of: domain.id, value.type) }
+      return .call(.routine, [.constant(.oid(domain.id.rawValue), .oid), value], value.type)
+    }
     func names(_ rule: ColumnDomain.Rule) -> [Expression] {
       [.constant(.oid(domain.id.rawValue), .oid), .constant(rule.check.map { .text($0.name) } ?? .null, .text)]
     }

@@ -6,77 +6,6 @@ import SessionState
 import Syntax
 import Values
 
-/// What binding may know of the session.
-package struct BindingContext: Sendable {
-  package var catalog: CatalogSnapshot
-  package var virtualTables: VirtualTables
-  package var searchPath: [String]
-  package var format: FormatSettings
-  /// Microseconds since 2000-01-01 UTC, for literals such as 'today'.
-  package var now: Int64
-  package var facts: SessionFacts
-  package var roles = BindingRoles()
-  /// The tables of `WITH` that are in reach, by name.
-  var commonTables: TextMap<CommonTable> = [:]
-  /// The tables that earlier parts of the statement change.
-  var changedTables: Set<TableID> = []
-  /// Those of which several parts of the statement update or delete rows (see `SharedWrites`).
-  var sharedTables: Set<TableID> = []
-  /// Where it is to be known what the names of the query stood for.
-  package var names: NameLog?
-  /// Whether relations may be named by their ids, as in the query of a view.
-  package var isStored = false
-  /// What such SQL has seen of its relations.
-  var storedDependencies: [ViewDefinition.Dependency] = []
-  /// Whether it binds the query that stands for a partition.
-  var isInPartition = false
-  /// For the query of `CREATE TABLE AS`: the catalog without the new table.
-  package var catalogBeforeTable: CatalogSnapshot?
-  /// Names that stand for parameters, in a function whose statements the session runs.
-  package var arguments: RoutineVariables?
-  /// `session_replication_role = replica`.
-  package var isReplica = false
-  /// Set for a statement that a definition runs as one of its steps. Those fire no triggers.
-  package var skipsTriggers = false
-  /// Notes that the session has to run functions or triggers during the statement.
-  let routineUse = SessionUse()
-  /// The functions whose bodies are being bound, the outermost first.
-  var enteredFunctions: [TableID] = []
-  /// Whether the session has called `setseed`.
-  package var isSeeded = false
-  /// Notes that the statement calls it.
-  let seedUse = SessionUse()
-  /// Set for an expression that a descriptor is to keep.
-  package var calledFunctions: CalledFunctions?
-  /// Whether the query is bound for its columns alone, and will not run.
-  package var isForDefinition = false
-  /// Whether it needs no more of the functions that it calls than their signatures.
-  var skipsBodies = false
-  /// `apus.sequence_cache`.
-  package var sequenceCache = SequenceDescriptor.cacheStandard
-  /// Whether it binds the default of a column.
-  package var isInDefault = false
-  /// In the RETURNING of an INSERT that reads `xmax`.
-  var isUpdatedByConflict: Expression?
-  package var shapes: RowShapes
-  package let sessionUse = SessionUse()
-  let depth = BindingDepth()
-  let volatileReads = VolatileReads()
-
-  package init(
-    catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: [String], format: FormatSettings, now: Int64,
-    facts: SessionFacts
-  ) {
-    self.catalog = catalog
-    shapes = RowShapes(catalog)
-    self.virtualTables = virtualTables
-    self.searchPath = searchPath
-    self.format = format
-    self.now = now
-    self.facts = facts
-  }
-}
-
 /// Turns expression syntax into typed expressions (PostgreSQL manual, chapter 10).
 package struct ExpressionBinder {
   package let context: BindingContext
@@ -450,7 +379,7 @@ package struct ExpressionBinder {
     return bound
   }
 
-  private mutating func condition(_ operand: ExpressionSyntax, of what: String) throws(SQLError) -> Expression {
+  mutating func condition(_ operand: ExpressionSyntax, of what: String) throws(SQLError) -> Expression {
     let bound = try bindUnsettled(operand)
     guard bound.type.kind == .boolean || bound.type.kind == .unknown else {
       throw SQLError(
@@ -580,89 +509,6 @@ package struct ExpressionBinder {
     else { return try compared(name, operand, withEachOf: array, isAll: isAll, at: location) }
     let test = try membership(operand, elements, at: location)
     return isAll ? .not(test) : test
-  }
-
-  // MARK: - Conditional expressions
-
-  /// Binds an expression that computes only some of its operands. So no function of the session runs ahead of it.
-  private mutating func branching(
-    _ construct: String, at location: Int?, _ bind: (inout Self) throws(SQLError) -> Expression
-  ) throws(SQLError) -> Expression {
-    let before = rowsAreMany
-    rowsAreMany = before || subqueries != nil
-    defer { rowsAreMany = before }
-    let bound = try bind(&self)
-    guard setCalls?.isEmpty == false, bound.readsSets else { return bound }
-    throw SQLError(.featureNotSupported, "set-returning functions are not allowed in \(construct)", at: location)
-  }
-
-  private mutating func coalesce(_ operands: [ExpressionSyntax], at location: Int?) throws(SQLError) -> Expression {
-    let (bound, type) = try unified(operands, "COALESCE", at: location)
-    let found = bound.map { Expression.not(.isNull($0)) }
-    for place in bound.indices { guardSubqueries(in: bound[place], skipped: found[..<place]) }
-    return .coalesce(bound, type)
-  }
-
-  private mutating func unified(
-    _ operands: [ExpressionSyntax], _ construct: String, at location: Int?
-  ) throws(SQLError) -> ([Expression], SQLType) {
-    try unified(try unsettled(operands), operands.map(\.location), construct, at: location)
-  }
-
-  mutating func unified(
-    _ bound: [Expression], _ locations: [Int?], _ construct: String, at location: Int?
-  ) throws(SQLError) -> ([Expression], SQLType) {
-    let type: SQLType
-    do {
-      type = try FunctionCatalog.commonType(of: bound.map(\.type), context: construct).shaped(like: bound)
-    } catch {
-      // PostgreSQL points at the first that does not fit.
-      let first = bound.first { $0.type.kind != .unknown }?.type
-      let culprit = bound.indices.first { index in
-        bound[index].type.kind != .unknown
-          && first.map { TypeCatalog.entry($0.kind).category != TypeCatalog.entry(bound[index].type.kind).category }
-            ?? false
-      }
-      throw error.at(culprit.flatMap { locations[$0] } ?? location)
-    }
-    var result: [Expression] = []
-    for (index, operand) in bound.enumerated() {
-      result.append(try coerce(operand, to: type, .implicit, at: locations[index]))
-    }
-    return (result, type)
-  }
-
-  private mutating func caseWhen(
-    _ operand: ExpressionSyntax?, _ clauses: [(condition: ExpressionSyntax, result: ExpressionSyntax, at: Int?)],
-    _ otherwise: ExpressionSyntax?, at location: Int?
-  ) throws(SQLError) -> Expression {
-    var conditions: [Expression] = []
-    let value = try operand.map { operand throws(SQLError) in try bindUnsettled(operand) }
-    for clause in clauses {
-      if let operand, let value {
-        let condition = try bindUnsettled(clause.condition)
-        conditions.append(
-          try operation(
-            "=", left: value, right: condition, operands: [operand, clause.condition], at: clause.condition.location))
-      } else {
-        conditions.append(try condition(clause.condition, of: "CASE/WHEN"))
-      }
-    }
-    // The type of ELSE counts first.
-    var results = try unsettled(clauses.map(\.result))
-    var locations = clauses.map { $0.result.location }
-    results.insert(
-      try otherwise.map { other throws(SQLError) in try bindUnsettled(other) } ?? .constant(.null, .unknown), at: 0)
-    locations.insert(otherwise?.location, at: 0)
-    let (unifiedResults, type) = try unified(results, locations, "CASE", at: location)
-    let whens = zip(conditions, unifiedResults.dropFirst()).map { WhenClause(condition: $0, result: $1) }
-    for (place, clause) in whens.enumerated() {
-      guardSubqueries(in: clause.condition, skipped: conditions[..<place])
-      guardSubqueries(in: clause.result, skipped: conditions[..<place], taken: clause.condition)
-    }
-    guardSubqueries(in: unifiedResults[0], skipped: conditions[...])
-    let result = Expression.when(whens, otherwise: otherwise == nil ? nil : unifiedResults[0], type)
-    return operand == nil ? result : try bounded(result, at: location)
   }
 }
 

@@ -132,7 +132,7 @@ extension Scopes {
   /// Whether an aggregate of this query is called in an expression.
   func findAggregate(in syntax: ExpressionSyntax) -> Bool {
     guard case .call(let call) = syntax else { return syntax.children.contains(where: findAggregate) }
-    if call.window == nil, FunctionCatalog.hasAggregate(named: call.name.last ?? ""), !isOuter(call) { return true }
+    if call.window == nil, call.fitsBuiltInAggregate, !isOuter(call) { return true }
     return call.arguments.contains(where: findAggregate)
       || (call.window?.order.contains { findAggregate(in: $0.expression) } ?? false)
       || (call.window?.partition.contains(where: findAggregate) ?? false)
@@ -155,6 +155,15 @@ extension Scopes {
       }
     }
     return ExpressionSyntax.call(call).parts.allSatisfy(isFree) && readsOuter
+  }
+}
+
+extension FunctionCallSyntax {
+  /// By its name and the number of its arguments. A user's `min(a, b)` is a function like any other.
+  var fitsBuiltInAggregate: Bool {
+    FunctionCatalog.functions(named: name.last ?? "").contains {
+      $0.kind == .aggregate && (isWithinGroup || $0.argumentTypes.count == arguments.count)
+    }
   }
 }
 

@@ -20,7 +20,11 @@ package struct OwnCall {
   var column = ""
 
   /// Whether the session runs its statements. Any other function's query takes the place of the call.
-  var isRoutine: Bool { isRecursive || FunctionBody.isRoutine(function) }
+  var isRoutine: Bool {
+    let results = ([function.declaredResult] + function.columns.map(\.declared)).compactMap { $0 }
+    return isRecursive || FunctionBody.isRoutine(function)
+      || results.contains { context.catalog.columnDomain($0)?.needsSession == true }
+  }
 
   /// - Throws: 42601 for a function in FROM whose columns are not known.
   func requireColumns() throws(SQLError) {

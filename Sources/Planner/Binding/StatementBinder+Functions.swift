@@ -22,7 +22,9 @@ extension StatementBinder {
       let name = syntax.columnName ?? "function"
       var (column, outputs) = (functions.count == 1 ? relation : name, [ResultColumn]())
       let value: Expression
-      if case .call(let call) = syntax, !call.isBuiltIn, var own = try binder.resolvedOwnFunction(call) {
+      if case .call(let call) = syntax,
+        var own = try call.isBuiltIn ? binder.composedCall(call) : binder.resolvedOwnFunction(call)
+      {
         try own.requireColumns()
         if own.function.columns.count == 1 { column = own.function.columns[0].name }
         own.column = column

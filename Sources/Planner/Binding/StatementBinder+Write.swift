@@ -310,6 +310,8 @@ extension StatementBinder {
     }
     for index in assignments.indices {
       let column = table.columns[assignments[index].column]
+      // The writer tests such a value.
+      if column.domain?.needsSession == true { continue }
       assignments[index].value = folded(binder.checked(assignments[index].value, as: column.domain?.type))
     }
     let all = table.completing(assignments)

@@ -25,11 +25,19 @@ extension SelectPlan {
   }
 
   /// The same rows, with NULL in other output columns. A column stays if it has side effects or decides which rows come.
-  package func computing(only read: Set<Int>) -> SelectPlan {
+  package func computing(only read: Set<Int>) -> SelectPlan { computing(only: read, keepsEffects: true) }
+
+  /// For `EXISTS`. As in PostgreSQL, a simple query there does not even call the volatile functions of its output.
+  var withoutOutput: SelectPlan {
+    guard case .plain = shape, sets.isEmpty, windows.isEmpty, offset == nil else { return self }
+    return computing(only: [], keepsEffects: false)
+  }
+
+  private func computing(only read: Set<Int>, keepsEffects: Bool) -> SelectPlan {
     guard !isDistinct, locking == nil, joinLocks.isEmpty else { return self }
     let needed = read.union(sort.map(\.column) + distinctOn)
     var output = shape.projection
-    for place in output.indices where !needed.contains(place) && !hasEffects(output[place]) {
+    for place in output.indices where !needed.contains(place) && !(keepsEffects && hasEffects(output[place])) {
       output[place] = .constant(.null, output[place].type)
     }
     var plan = self

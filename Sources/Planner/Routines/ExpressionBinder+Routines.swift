@@ -9,16 +9,22 @@ import Values
 extension ExpressionBinder {
   /// The function's value, which is an array for a set.
   mutating func routineValue(_ call: OwnCall) throws(SQLError) -> Expression {
-    guard let number = subqueries?.count else { return try storedValue(call) }
+    guard subqueries != nil else { return try storedValue(call) }
     let function = call.function
     let element =
       function.gathersInRows
       ? context.shapes.type(of: [.init(name: call.column, type: function.result)]) : function.result
     let type = function.returnsSet ? SQLType(element.kind.array ?? .textArray, element.modifier) : element
+    return sessionCall(.routine(routine(of: call), call.arguments), of: call.id, type)
+  }
+
+  /// A value that the session computes for each row, by running the functions of an object.
+  mutating func sessionCall(_ source: SlotSource, of object: TableID, _ type: SQLType) -> Expression {
     context.routineUse.note()
-    let value = callForEachRow(.routine(routine(of: call), call.arguments), call.arguments, type)
-    let id = Expression.constant(.oid(call.id.rawValue), .oid)
-    let written = [id] + call.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
+    let number = subqueries?.count ?? 0
+    let value = callForEachRow(source, source.arguments, type)
+    let id = Expression.constant(.oid(object.rawValue), .oid)
+    let written = [id] + source.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
     subqueries?[number].writing = written.fingerprint
     // With a guard of its own it gets those of AND and OR, too.
     subqueries?[number].guards = [.constant(.bool(true), .boolean)]

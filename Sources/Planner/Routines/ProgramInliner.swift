@@ -144,7 +144,7 @@ struct ProgramInliner {
     variables.values = values
     var binder = self.binder(variables)
     guard let bound = try? binder.bindUnsettled(syntax), binder.parameters.slots.isEmpty, !binder.dependsOnTime,
-      !bound.isLarger(than: 20_000)
+      !bound.isLarger(than: 20_000), !bound.callsRoutine
     else { return nil }
     if isLast, case .column = syntax { return bound }
     // A copy of a volatile value would be another value.
@@ -170,7 +170,9 @@ struct ProgramInliner {
         values[number] = value
         return true
       }
-      guard !old.type.holdsRows, let new = try? binder.assigned(value, to: old.type, declared[number]) else {
+      guard !old.type.holdsRows, let new = try? binder.assigned(value, to: old.type, declared[number]),
+        !new.callsRoutine
+      else {
         return false
       }
       values[number] = new

@@ -85,7 +85,7 @@ extension SelectSyntax {
 
 extension FunctionCallSyntax {
   /// Whether it has nothing that only aggregates and window functions take.
-  fileprivate var isPlain: Bool {
+  var isPlain: Bool {
     !isStar && !isDistinct && filter == nil && orderBy.isEmpty && window == nil && unsupportedPart == nil
   }
 

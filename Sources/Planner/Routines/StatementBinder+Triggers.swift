@@ -40,7 +40,7 @@ extension StatementBinder {
   ) -> Bool {
     context.isReplica || !table.triggers(for: operation, assigned: assigned, isReplica: false).isEmpty
       || !table.triggers(ofMovesBy: assigned, isReplica: false).isEmpty
-      || operation != .delete && !table.routineChecks.isEmpty || context.catalog.hasPartitionTriggers(table)
+      || operation != .delete && table.hasRoutineChecks || context.catalog.hasPartitionTriggers(table)
       || operation != .insert && actionsNeedSession(table, operation == .delete ? nil : assigned)
   }
 
@@ -70,7 +70,7 @@ extension StatementBinder {
     let table = plan.table
     let triggers = table.triggers(for: .update, assigned: plan.assignments.map(\.column), isReplica: false)
     guard !triggers.isEmpty, triggers.allSatisfy({ $0.timing == .before && $0.isForEachRow }), !context.isReplica,
-      !context.routineUse.isNoted, plan.subqueries.isEmpty, table.partitioning == nil, table.routineChecks.isEmpty
+      !context.routineUse.isNoted, plan.subqueries.isEmpty, table.partitioning == nil, !table.hasRoutineChecks
     else { return nil }
     let old = table.columns.enumerated().map { Expression.column($0, $1.type) }
     var row = old
@@ -129,7 +129,7 @@ extension TableDescriptor {
 extension CatalogSnapshot {
   /// Whether some write to a table runs functions.
   package func needsSession(_ table: TableDescriptor) -> Bool {
-    !table.triggers.isEmpty || !table.routineChecks.isEmpty || table.hasRoutineDefaults || hasPartitionTriggers(table)
+    !table.triggers.isEmpty || table.hasRoutineChecks || table.hasRoutineDefaults || hasPartitionTriggers(table)
   }
 }
 

@@ -145,7 +145,9 @@ extension SQLSession {
       frame.routine.conversions[key] = try binder.assigned(.parameter(0, key.from), to: type, declared)
     }
     guard let conversion = frame.routine.conversions[key] else { return value.datum }
-    return try await evaluate(conversion, evaluation(parameters: [value.datum]))
+    let context = evaluation(parameters: [value.datum])
+    guard declared != nil, conversion.callsRoutine else { return try await evaluate(conversion, context) }
+    return try await callingExecutor(context, since: frame.beginning, sink: frame.sink).value(ofStored: conversion, [])
   }
 
   func holds(_ condition: Fragment, _ frame: RoutineFrame) async throws(SQLError) -> Bool {

@@ -33,6 +33,9 @@ extension SQLSession {
     case .transaction: return (try? beginData()).map { .int8(Int64(clamping: $0.id.start.rawValue)) } ?? .null
     case .encoding: return .text(settings.clientEncoding.name)
     case .triggerDepth: return .int4(Int32(clamping: routines.triggerDepth))
+    case .channels:
+      let channels = registry.channels(of: facts.processID).sorted()
+      return .array(ArrayValue(channels.map { .text($0) }, of: .text))
     case .cursors: return openCursors()
     case .preparedStatements: return preparedStatements()
     }

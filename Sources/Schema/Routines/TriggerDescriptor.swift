@@ -116,9 +116,14 @@ extension TableDescriptor {
     comments[.trigger(name)] = nil
   }
 
-  /// The checks that only a session can evaluate, with their conditions.
-  package var routineChecks: [(name: String, condition: Expression)] {
-    checks.compactMap { check in check.expression.conditionForSession.map { (check.name, $0) } }
+  /// The conditions of its checks, and of those of its domains, that only a session can evaluate.
+  package var routineChecks: [Expression] {
+    checks.compactMap(\.expression.conditionForSession)
+      + columns.flatMap { $0.domain?.rules.compactMap(\.conditionForSession) ?? [] }
+  }
+
+  package var hasRoutineChecks: Bool {
+    checks.contains { $0.expression.conditionForSession != nil } || columns.contains { $0.domain?.needsSession == true }
   }
 
   package var hasRoutineDefaults: Bool {

@@ -35,7 +35,7 @@ package struct TextQuery: Sendable {
     }
   }
 
-  private static let itemsMax = 100_000
+  package static let itemsMax = 100_000
 
   /// One whole expression, or none.
   package private(set) var items: [Item] = []

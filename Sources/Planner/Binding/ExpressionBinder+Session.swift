@@ -1,0 +1,269 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// Functions whose values come from the session.
+extension ExpressionBinder {
+  package mutating func valueFunction(_ name: String, precision: Int?, at location: Int?) throws(SQLError) -> Expression
+  {
+    func now(as kind: TypeKind) throws(SQLError) -> Expression {
+      let modifier: TypeModifier = precision.map { .fraction(Int32(min($0, 6))) } ?? .none
+      let call: Expression
+      do {
+        let resolved = try FunctionCatalog.resolveFunction("now", [])
+        call = resolved.expression([])
+      } catch { throw error.at(location) }
+      var copy = self
+      return try copy.coerce(call, to: SQLType(kind, modifier), .explicit, at: location)
+    }
+    switch name {
+    case "CURRENT_TIMESTAMP", "CURRENT_TIMESTAMP_N": return try now(as: .timestampTZ)
+    case "LOCALTIMESTAMP", "LOCALTIMESTAMP_N": return try now(as: .timestamp)
+    case "LOCALTIME", "LOCALTIME_N": return try now(as: .time)
+    case "CURRENT_DATE": return try now(as: .date)
+    case "CURRENT_TIME", "CURRENT_TIME_N": return try now(as: .timeTZ)
+    case "CURRENT_ROLE", "CURRENT_USER", "USER", "SESSION_USER":
+      return try user(isOfSession: name == "SESSION_USER")
+    case "CURRENT_CATALOG": return .constant(.text(context.facts.database), SQLType(.name))
+    case "CURRENT_SCHEMA":
+      return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
+    default: throw .unsupported(name, at: location)
+    }
+  }
+
+  /// The first schema of the search path that exists.
+  private var currentSchema: String? { context.searchPath.first { context.schemaExists($0) } }
+
+  /// Functions whose value comes from the session; nil for any other name.
+  mutating func sessionFunction(_ name: String, _ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
+    let count = call.arguments.count
+    if let stored = try callInDefault(name, call) { return stored }
+    if let composed = try composedCall(call) { return try eachValue(of: composed, call) }
+    if let advisory = AdvisoryCall(name), count == 0 ? advisory.action == .unlockAll : count <= 2 {
+      var keys: [Expression] = []
+      for index in 0..<count { keys.append(try argument(call, index, count == 1 ? .int8 : .int4)) }
+      return try slot(.advisory(advisory, keys), advisory.type, call)
+    }
+    if let size = SizeFunction(rawValue: name), count == 1 || count == 2 && size == .relation {
+      return try self.size(size, call)
+    }
+    // Without a role these ask about the session's, which is not the one that counts in a SECURITY DEFINER function.
+    if context.roles.isOfDefiner, name == "pg_has_role" || name.hasPrefix("has_") && name.hasSuffix("_privilege"),
+      count == (name == "has_column_privilege" ? 3 : 2), call.isBuiltIn
+    {
+      var named = call
+      let role = context.facts.shownName(of: context.roles.current, in: context.catalog)
+      let type = TypeNameSyntax(names: ["name"], modifiers: [], isArray: false, location: nil)
+      named.arguments.insert(.cast(.constant(.string(role), at: nil), type, at: nil), at: 0)
+      return try function(named)
+    }
+    if let distribution = try distributionFunction(name, call) { return distribution }
+    if let monitoring = try monitoringFunction(name, call) { return monitoring }
+    if let fact = SessionFact(rawValue: name), fact != .processID, count == 0 {
+      return try slot(.fact(fact), fact.type, call)
+    }
+    switch (name, count) {
+    case ("pg_typeof", 1):
+      guard let declared = declaredType(of: call.arguments[0]) else { return nil }
+      _ = try bindUnsettled(call.arguments[0])
+      return .constant(.oid(context.catalog.oid(of: declared)), SQLType(.regtype))
+    case ("pg_collation_for", 1): return try collationName(of: call.arguments[0])
+    case ("version", 0): return .constant(.text(ServerVersion.text), .text)
+    case ("current_database", 0): return .constant(.text(context.facts.database), SQLType(.name))
+    case ("current_schema", 0): return .constant(currentSchema.map { .text($0) } ?? .null, SQLType(.name))
+    case ("pg_backend_pid", 0):
+      context.sessionUse.note()
+      return .constant(.int4(context.facts.processID), .int4)
+    case ("pg_my_temp_schema", 0):
+      let schema = context.temporarySchema.flatMap { context.catalog.schema(named: $0) }
+      return .constant(.oid(schema?.id.rawValue ?? 0), SQLType(.oid))
+    case ("pg_export_snapshot", 0): return try slot(.exportSnapshot, .text, call)
+    case ("setseed", 1):
+      context.seedUse.note()
+      return try slot(.setSeed(try argument(call, 0, .float8)), SQLType(.void), call)
+    case ("random", 0) where (context.isSeeded || context.seedUse.isNoted) && subqueries != nil:
+      let (number, value) = (subqueries?.count ?? 0, callForEachRow(.seededRandom, [], .float8))
+      // So that GROUP BY finds it in the output.
+      subqueries?[number].writing = Array(name.utf8)
+      return value
+    case ("pg_is_in_recovery", 0): return .constant(.bool(false), .boolean)
+    case ("current_user", 0), ("session_user", 0): return try user(isOfSession: name == "session_user")
+    case ("pg_sleep", 1):
+      let seconds = try argument(call, 0, .float8)
+      return try slot(.sleep(seconds), SQLType(.void), call)
+    case ("pg_notify", 2):
+      let source = SlotSource.notify(channel: try argument(call, 0, .text), payload: try argument(call, 1, .text))
+      return try slot(source, SQLType(.void), call)
+    case ("pg_cancel_backend", 1):
+      return try slot(.cancelBackend(try argument(call, 0, .int4)), .boolean, call)
+    case ("pg_terminate_backend", 1):
+      return try slot(.terminateBackend(try argument(call, 0, .int4)), .boolean, call)
+    case ("pg_blocking_pids", 1):
+      return try slot(.blockingBackends(try argument(call, 0, .int4)), SQLType(.int4Array), call)
+    case ("current_schemas", 1):
+      guard case .constant(.bool(let withImplicit), _) = try argument(call, 0, .boolean) else { return nil }
+      let implicit = (context.temporarySchema.map { [$0] } ?? []) + ["pg_catalog"]
+      let schemas = (withImplicit ? implicit : []) + context.searchPath.filter { context.schemaExists($0) }
+      return .constant(.array(ArrayValue(schemas.map { .text($0) }, of: .name)), SQLType(.nameArray))
+    case ("set_config", 3):
+      let source = SlotSource.setConfig(
+        name: try argument(call, 0, .text), value: try argument(call, 1, .text),
+        isLocal: try argument(call, 2, .boolean))
+      return try slot(source, .text, call)
+    case ("current_setting", 1):
+      return try slot(.currentSetting(name: try argument(call, 0, .text), missingIsNull: nil), .text, call)
+    case ("current_setting", 2):
+      let source = SlotSource.currentSetting(
+        name: try argument(call, 0, .text), missingIsNull: try argument(call, 1, .boolean))
+      return try slot(source, .text, call)
+    case ("nextval", 1): return try slot(.nextValue(try sequenceName(call)), .int8, call)
+    case ("currval", 1): return try slot(.currentValue(try sequenceName(call)), .int8, call)
+    case (CurrentOf.keyName, 3):
+      guard case .constant(.string(let cursor), _) = call.arguments[0],
+        case .constant(.integer(let id), _) = call.arguments[1],
+        case .constant(.integer(let place), _) = call.arguments[2],
+        let table = context.catalog.tables[TableID(UInt32(bitPattern: id))],
+        table.keyPositions.indices.contains(Int(place))
+      else { return nil }
+      let type = table.columns[table.keyPositions[Int(place)]].type
+      return try slot(.cursorKey(cursor: cursor, table.id, place: Int(place)), type, call)
+    case ("apus_sequence_state", 1):
+      return try slot(
+        .sequenceState(try argument(call, 0, .oid), lastAlone: false), SQLType(TypeKind.int8.array ?? .int8), call)
+    case ("pg_sequence_last_value", 1):
+      return try slot(.sequenceState(try argument(call, 0, SQLType(.regclass)), lastAlone: true), .int8, call)
+    case ("lastval", 0): return try slot(.lastValue, .int8, call)
+    case ("setval", 2), ("setval", 3):
+      let isCalled = count == 3 ? try argument(call, 2, .boolean) : .constant(.bool(true), .boolean)
+      let source = SlotSource.setValue(
+        name: try sequenceName(call), value: try argument(call, 1, .int8), isCalled: isCalled)
+      return try slot(source, .int8, call)
+    case ("yb_is_local_table", 1), ("apus_is_local_table", 1):
+      if case .column(let names, let at) = call.arguments[0], let source = tableSource(ofTableOID: names) {
+        return isLocal(source, at: at)
+      }
+      return try slot(.isLocalTable(try argument(call, 0, .oid)), .boolean, call)
+    case ("apus_drain_node", 1): return try slot(.node(.drain, [try argument(call, 0, .int4)]), .boolean, call)
+    case ("apus_recommission_node", 1):
+      return try slot(.node(.recommission, [try argument(call, 0, .int4)]), .boolean, call)
+    case ("apus_decommission_node", 1):
+      return try slot(.node(.decommission, [try argument(call, 0, .int4)]), .boolean, call)
+    case ("apus_split_tablet", 1):
+      return try slot(.node(.splitTablet, [try argument(call, 0, .int8)]), .int8, call)
+    case ("apus_merge_tablet", 1):
+      return try slot(.node(.mergeTablet, [try argument(call, 0, .int8)]), .int8, call)
+    case ("apus_merge_tablets", 1):
+      return try slot(.node(.mergeTablets, [try argument(call, 0, .oid)]), .int8, call)
+    case ("apus_check", 1):
+      return try slot(.node(.check, [try argument(call, 0, SQLType(.regclass))]), .textArray, call)
+    case ("apus_backup", 1): return try slot(.node(.backup, [try argument(call, 0, .bytea)]), .bytea, call)
+    case ("apus_finalize_upgrade", 1): return try slot(.node(.upgrade, [try argument(call, 0, .int4)]), .int4, call)
+    case ("apus_set_balance", 1): return try slot(.node(.balance, [try argument(call, 0, .boolean)]), .boolean, call)
+    case ("apus_join_node", 2):
+      return try slot(.node(.join, [try argument(call, 0, .text), try argument(call, 1, .int4)]), .text, call)
+    case (let name, 0): return placeFunction(name)
+    default: return nil
+    }
+  }
+
+  /// The domain or row type that a cast or a column of a table names.
+  private func declaredType(of syntax: ExpressionSyntax) -> DeclaredType? {
+    if case .cast(_, let type, _) = syntax { return (try? context.valueType(type))?.declared }
+    /// A choice among values keeps a domain only if all of them have it.
+    func common(_ values: [ExpressionSyntax]) -> DeclaredType? {
+      let types = values.map { declaredType(of: $0) }
+      return types.allSatisfy { $0 == types[0] } ? types.first ?? nil : nil
+    }
+    switch syntax {
+    case .coalesce(let values, _), .extremum(let values, _, _): return common(values)
+    case .caseWhen(_, let branches, let otherwise?, _): return common(branches.map(\.1) + [otherwise])
+    case .collate(let value, _, _): return declaredType(of: value)
+    case .array(let values, _): return common(values).flatMap { $0.isArray ? nil : DeclaredType($0.id, isArray: true) }
+    case .subscripts(let array, let subscripts, _):
+      guard let type = declaredType(of: array), type.isArray else { return nil }
+      return DeclaredType(type.id, isArray: subscripts.contains(where: \.isSlice))
+    default: break
+    }
+    guard let column = scopes.column(of: syntax), column.attributeNumber > 0 else { return nil }
+    return context.catalog.tables[TableID(column.tableOID)]?.columns.dropFirst(Int(column.attributeNumber) - 1).first?
+      .domain?.type
+  }
+
+  /// The first argument of `nextval` and its kin, which is a name or an object id, as a name.
+  private mutating func sequenceName(_ call: FunctionCallSyntax) throws(SQLError) -> Expression {
+    var bound = try bindUnsettled(call.arguments[0])
+    // Stored SQL has the sequence's id.
+    if bound.type.kind == .unknown, context.names != nil || context.isStored {
+      bound = try coerce(bound, to: SQLType(.regclass), .implicit, at: call.arguments[0].location)
+    } else if bound.type.representation != .text {
+      guard FunctionCatalog.canCoerce(bound.type.kind, to: .regclass, .implicit) else {
+        throw try undefinedFunction(call)
+      }
+      bound = try coerce(bound, to: SQLType(.regclass), .implicit, at: call.location)
+    }
+    return try coerce(bound, to: .text, .explicit, at: call.location)
+  }
+
+  mutating func argument(
+    _ call: FunctionCallSyntax, _ index: Int, _ type: SQLType
+  ) throws(SQLError) -> Expression {
+    let bound = try bindUnsettled(call.arguments[index])
+    guard bound.type.kind == .unknown || FunctionCatalog.canCoerce(bound.type.kind, to: type.kind, .implicit) else {
+      throw try undefinedFunction(call)
+    }
+    return try coerce(bound, to: type, .implicit, at: call.arguments[index].location)
+  }
+
+  mutating func slot(
+    _ source: SlotSource, _ type: SQLType, _ call: FunctionCallSyntax
+  ) throws(SQLError) -> Expression {
+    let name = call.name.last ?? ""
+    let source = context.function == FunctionContext() ? source : .within(context.function, source)
+    let arguments = source.arguments
+    let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
+    // It must not run before a call that is written before it.
+    let followsCall = source.isOrdered && subqueries?.contains(where: \.isOrderedCall) == true
+    guard readsRow || followsCall || source.isVolatile && rowsAreMany else {
+      return parameters.addSlot(source, type: type)
+    }
+    guard subqueries != nil else {
+      throw .unsupported(
+        "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
+    }
+    return callForEachRow(source, arguments, type)
+  }
+
+  /// The session computes the value for one row after the other, as if it were that of a subquery.
+  mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
+    var outer: [OuterValue] = []
+    var given: [Expression] = []
+    // A call that reads nothing of the row would run once.
+    for argument in arguments.isEmpty ? [.constant(.bool(true), .boolean)] : arguments {
+      guard case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: argument.type) else { continue }
+      outer.append(OuterValue(parameter: number, value: argument))
+      given.append(.parameter(number, argument.type))
+    }
+    let nothing = SelectPlan(
+      source: .nothing, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
+      visibleCount: 0, columns: [])
+    let number = subqueries?.count ?? 0
+    subqueries?.append(
+      SubqueryPlan(
+        kind: .call(arguments.isEmpty ? source : source.with(arguments: given)), query: nothing, outer: outer,
+        type: type,
+        isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
+    return .column(SubqueryPlan.valueBase + number, type)
+  }
+}
+
+extension BindingContext {
+  /// Whether there is such a schema that objects can be made in; not that of temporary tables.
+  package func schemaExists(_ name: String) -> Bool {
+    TemporarySchema.processID(of: name) == nil
+      && (virtualTables.hasSchema(name) || catalog.schema(named: name) != nil)
+  }
+}
