@@ -83,9 +83,12 @@ struct DefaultBuilder {
     var binder = try ExpressionBinder(over: table, clause: "column generation expressions", context)
     try SystemColumns.requireNone(in: syntax, over: table)
     let given = try binder.bindUnsettled(syntax)
-    let bound = try context.immutable(
-      try binder.assignment(given, to: column, at: syntax.start), else: "generation expression is not immutable",
-      at: syntax.location)
+    let message = "generation expression is not immutable"
+    var bound = try binder.assignment(given, to: column, at: syntax.start)
+    _ = try context.immutable(given, else: message, at: syntax.location)
+    // As in PostgreSQL, the cast to the column's type may depend on settings.
+    if bound.fixing(context.format)?.volatility != .immutable { bound = bound.promisedImmutable }
+    bound = try context.immutable(bound, else: message, at: syntax.location)
     for position in bound.columnsUsed.sorted() {
       if table.columns[position].isGenerated || table.columns[position].name == column.name {
         throw SQLError(

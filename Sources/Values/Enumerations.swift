@@ -72,10 +72,10 @@ package final class EnumerationLabels: ObjectNames.Source {
   package func name(of oid: UInt32, as type: TypeKind) -> String? { labels[type]?.first { $0.number == oid }?.name }
 
   package func objectID(of name: String, as type: TypeKind) throws(SQLError) -> UInt32 {
-    guard let label = labels[type]?.first(where: { $0.name == name }) else {
-      throw SQLError(.featureNotSupported, "names of type \(TypeCatalog.format(SQLType(type))) are not known here")
-    }
-    return label.number
+    if let label = labels[type]?.first(where: { $0.name == name }) { return label.number }
+    let shown = TypeCatalog.format(SQLType(type))
+    guard labels[type] != nil else { throw SQLError(.featureNotSupported, "names of type \(shown) are not known here") }
+    throw SQLError(.invalidTextRepresentation, "invalid input value for enum \(shown): \"\(name)\"")
   }
 
   package func labels(of type: TypeKind) -> [EnumerationLabel] { labels[type] ?? [] }

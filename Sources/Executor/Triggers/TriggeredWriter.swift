@@ -127,6 +127,10 @@ struct TriggeredWriter: Sendable {
   {
     try await executor.require(plan.checks, .proposed, of: rows)
     guard case .fail = plan.onConflict, plan.updateMark == nil else {
+      // A row that meets a conflict is never written, and has to keep the rules all the same.
+      if plan.table.hasRoutineChecks, !write.checksReadTable {
+        try await requireRoutineChecks(of: rows.map { RowChange(old: nil, new: $0) }, in: plan.table)
+      }
       return try await executor.insert(rows, plan, plan.onConflict.mapped { $0.foldConstants(executor.evaluation) })
     }
     let returning = plan.returning?.map { $0.foldConstants(executor.evaluation) }

@@ -9,6 +9,13 @@ import Values
 extension ExpressionBinder {
   package mutating func function(_ written: FunctionCallSyntax) throws(SQLError) -> Expression {
     let call = try withoutVoidParameters(written)
+    if let special = try specialCall(call) { return special }
+    return try builtInOrOwnFunction(call.name.last ?? "", call)
+  }
+
+  /// - Returns: nil for a plain call of a built-in function. Those nest deepest, so this large frame is gone before their arguments are bound.
+  @inline(never)
+  private mutating func specialCall(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     if let part = call.unsupportedPart { throw .unsupported(part, at: call.location) }
     let name = call.name.last ?? ""
     if let aggregate = try ownAggregate(call) { return aggregate }
@@ -56,7 +63,7 @@ extension ExpressionBinder {
         throw try undefinedFunction(call)
       }
     }
-    return try builtInOrOwnFunction(name, call)
+    return nil
   }
 
   /// JDBC passes a parameter of type `void` in the place of each `OUT` parameter, and PostgreSQL leaves these out.

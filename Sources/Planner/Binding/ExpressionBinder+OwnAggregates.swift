@@ -25,7 +25,8 @@ extension ExpressionBinder {
     } catch  where error.state == .undefinedFunction && call.name.count == 1 {
       guard error.position == call.location.map({ $0 + 1 }) else { throw error }
       (parameters, subqueries, setCalls, windowCalls, grouping) = before
-      guard let own = try definedAggregate(call) else { throw error }
+      if let own = try definedAggregate(call) { return own }
+      guard call.isPlain, let own = try ownFunction(call) else { throw error }
       return own
     }
   }

@@ -165,27 +165,7 @@ package struct ExpressionBinder {
   private mutating func bindNode(_ syntax: ExpressionSyntax) throws(SQLError) -> Expression {
     switch syntax {
     case .constant(let constant, let at): return try self.constant(constant, at: at)
-    case .column(let names, let at):
-      if let source = tableSource(ofTableOID: names) { return tableOID(of: source, at: at) }
-      if let version = rowVersion(names, at: at) { return version }
-      if let system = systemColumn(names, at: at) { return system }
-      if let variable = try variable(names, at: at) { return variable }
-      if names.count == 1, let row = try wholeRow(syntax) { return row }
-      // `argument.field` in the body of a function.
-      if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
-        return try field(names[1], of: .column([names[0]], at: at), at: at)
-      }
-      if let call = callOnRow(names, at: at) { return try function(call) }
-      switch try scopes.resolve(names, at: at) {
-      case .own(let value, let column):
-        context.authorize(reading: column)
-        context.names?.note(column: names, in: scopes, at: at)
-        return seen(value, named: grouping == nil ? "" : displayName(of: names, column), at: at)
-      case .outer(let column):
-        context.authorize(reading: column)
-        context.names?.note(column: names, in: scopes, at: at)
-        return parameters.outerColumn(names, column.type, at: at)
-      }
+    case .column(let names, let at): return try column(names, at: at)
     case .starColumn(let scope, let position, let name, let at):
       context.authorize(reading: scopes.list[scope].columns[position])
       return seen(scopes.list[scope].value(at: position), named: "\(scopes.list[scope].name).\(name)", at: at)
@@ -203,19 +183,7 @@ package struct ExpressionBinder {
     case .and(let operands, _): return .and(try conditions(operands, of: "AND"))
     case .or(let operands, _): return .or(try conditions(operands, of: "OR"))
     case .not(let operand, _): return .not(try condition(operand, of: "NOT"))
-    case .isNull(let operand, let isNegated, let at):
-      if let elements = rowElements(of: operand) { return try rowNullTest(elements, isNegated: isNegated, at: at) }
-      var bound = try bindUnsettled(operand)
-      if case .parameter = bound, bound.type.kind == .unknown {
-        bound = try coerce(bound, to: .text, .implicit, at: at)
-      }
-      if let fields = fields(of: bound), !bound.isVolatile,
-        let all = Expression.conjunction(fields.map { isNegated ? .not(.isNull($0.value)) : .isNull($0.value) })
-      {
-        return all
-      }
-      let test = Expression.isNull(bound)
-      return isNegated ? .not(test) : test
+    case .isNull(let operand, let isNegated, let at): return try nullTest(operand, isNegated: isNegated, at: at)
     case .isBool(let operand, let test, _): return try booleanTest(operand, test)
     case .isDistinct(let left, let right, let isNegated, let at):
       if let test = try rowDistinction(left, right, at: at) { return isNegated ? .not(test) : test }
@@ -259,6 +227,48 @@ package struct ExpressionBinder {
     case .unsupported(let what, let at):
       throw .unsupported(what, hint: "Run it as a statement of its own, and use its result.", at: at)
     }
+  }
+
+  // These stay out of `bindNode`, whose frame each level of an expression has on the stack.
+  @inline(never)
+  private mutating func column(_ names: [String], at: Int?) throws(SQLError) -> Expression {
+    if let source = tableSource(ofTableOID: names) { return tableOID(of: source, at: at) }
+    if let version = rowVersion(names, at: at) { return version }
+    if let system = systemColumn(names, at: at) { return system }
+    if let variable = try variable(names, at: at) { return variable }
+    if names.count == 1, let row = try wholeRow(.column(names, at: at)) { return row }
+    // `argument.field` in the body of a function.
+    if names.count == 2, (try? scopes.resolve(names, at: at)) == nil, scopes.isArgument(names[0]) {
+      return try field(names[1], of: .column([names[0]], at: at), at: at)
+    }
+    if let call = callOnRow(names, at: at) { return try function(call) }
+    switch try scopes.resolve(names, at: at) {
+    case .own(let value, let column):
+      context.authorize(reading: column)
+      context.names?.note(column: names, in: scopes, at: at)
+      return seen(value, named: grouping == nil ? "" : displayName(of: names, column), at: at)
+    case .outer(let column):
+      context.authorize(reading: column)
+      context.names?.note(column: names, in: scopes, at: at)
+      return parameters.outerColumn(names, column.type, at: at)
+    }
+  }
+
+  @inline(never)
+  private mutating func nullTest(_ operand: ExpressionSyntax, isNegated: Bool, at: Int?) throws(SQLError) -> Expression
+  {
+    if let elements = rowElements(of: operand) { return try rowNullTest(elements, isNegated: isNegated, at: at) }
+    var bound = try bindUnsettled(operand)
+    if case .parameter = bound, bound.type.kind == .unknown {
+      bound = try coerce(bound, to: .text, .implicit, at: at)
+    }
+    if let fields = fields(of: bound), !bound.isVolatile,
+      let all = Expression.conjunction(fields.map { isNegated ? .not(.isNull($0.value)) : .isNull($0.value) })
+    {
+      return all
+    }
+    let test = Expression.isNull(bound)
+    return isNegated ? .not(test) : test
   }
 
   private mutating func cast(

@@ -408,10 +408,11 @@ extension RowSource {
 }
 
 extension BindingContext {
-  /// The columns of `NULL::table`; nil for anything else.
+  /// The columns of `NULL::table`; nil for anything else, and where domains have to test the values.
   fileprivate func columns(of row: ExpressionSyntax) throws(SQLError) -> [JSONRecords.Column]? {
     guard case .cast(.constant(.null, _), let type, _) = row, !type.isArray, let name = type.names.last,
-      let table = object(RelationSyntax(schema: type.names.count > 1 ? type.names[0] : nil, name: name)), table.isTable
+      let table = object(RelationSyntax(schema: type.names.count > 1 ? type.names[0] : nil, name: name)), table.isTable,
+      table.columns.allSatisfy({ $0.domain == nil })
     else { return nil }
     names?.note(object: table.id, at: type.location)
     return table.columns.filter { !$0.isHidden }.map { JSONRecords.Column($0.name, $0.type) }

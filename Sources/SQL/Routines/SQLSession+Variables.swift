@@ -27,7 +27,7 @@ extension SQLSession {
     switch frame.program.variables[number].type {
     case .given, .result: return (frame.types[number], frame.declared[number])
     case .like(let target):
-      guard target.fields.isEmpty else { return (try type(of: target, frame), nil) }
+      guard target.fields.isEmpty else { return try type(of: target, frame) }
       return (frame.types[target.variable], frame.declared[target.variable])
     case .named(let name):
       if let known = frame.routine.types[number] { return known }
@@ -42,16 +42,27 @@ extension SQLSession {
     }
   }
 
-  private func type(of target: Program.Target, _ frame: RoutineFrame) throws(SQLError) -> SQLType {
+  private func type(of target: Program.Target, _ frame: RoutineFrame) throws(SQLError)
+    -> (type: SQLType, declared: DeclaredType?)
+  {
     var (type, name) = (frame.types[target.variable], frame.program.variables[target.variable].name)
+    var declared: DeclaredType?
     for next in target.fields {
       let fields = frame.routine.shapes.fields(of: type)
-      guard let field = fields?.first(where: { $0.name == next }) else {
+      guard let fields, let place = fields.firstIndex(where: { $0.name == next }) else {
         throw .missingField(next, of: name, isAssigned: fields != nil)
       }
-      (type, name) = (field.type, next)
+      (type, declared, name) = (fields[place].type, domains(in: type)[place], next)
     }
-    return type
+    return (type, declared)
+  }
+
+  /// By the places of a composite type's fields.
+  private func domains(in type: SQLType) -> [Int: DeclaredType] {
+    guard let object = type.composite.flatMap({ catalog.tables[TableID($0)] }),
+      object.columns.contains(where: { $0.domain != nil })
+    else { return [:] }
+    return object.visibleColumns.enumerated().reduce(into: [:]) { $0[$1.offset] = $1.element.domain?.type }
   }
 
   private func context(of frame: RoutineFrame) -> BindingContext {
@@ -66,7 +77,8 @@ extension SQLSession {
   func assign(_ value: TypedValue, to target: Program.Target, _ frame: RoutineFrame) async throws(SQLError) {
     let number = target.variable
     guard target.fields.isEmpty else {
-      let new = try await converted(value, to: try type(of: target, frame), nil, frame)
+      let field = try type(of: target, frame)
+      let new = try await converted(value, to: field.type, field.declared, frame)
       frame.values[number] = replacing(
         target.fields[...], of: frame.values[number], frame.types[number], by: new, frame)
       return
@@ -125,9 +137,11 @@ extension SQLSession {
     if case .record(let row) = value.datum, type.kind == .record {
       guard let fields = frame.routine.shapes.fields(of: type) else { return value.datum }
       var values = Row(repeating: .null, count: fields.count)
+      let domains = domains(in: type)
       for place in zip(fields.indices, row.values).map(\.0) {
         let given = frame.routine.type(of: row.values[place], row.fields[place].type)
-        values[place] = try await converted(TypedValue(row.values[place], given), to: fields[place].type, nil, frame)
+        values[place] = try await converted(
+          TypedValue(row.values[place], given), to: fields[place].type, domains[place], frame)
       }
       return .record(RecordValue(values, fields: fields))
     }

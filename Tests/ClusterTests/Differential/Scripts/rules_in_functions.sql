@@ -10,23 +10,28 @@ SELECT name::zone FROM (VALUES ('UTC'), ('CET'), ('Mars')) v (name) WHERE name <
 SELECT name::zone FROM (VALUES ('UTC'), ('Mars')) v (name) -- fails
 SELECT CASE WHEN is_zone(name) THEN name::zone END FROM (VALUES ('UTC'), ('Mars')) v (name)
 SELECT name::zone, count(*) FROM (VALUES ('UTC'), ('UTC')) v (name) GROUP BY name::zone
-SELECT ARRAY['UTC', 'CET']::zone[]
+SELECT ARRAY['UTC', 'CET']::zone[]::text[]
 SELECT ARRAY['UTC', 'Mars']::zone[] -- fails
 CREATE TABLE places (id int PRIMARY KEY, own zone, others zone[], note text)
-INSERT INTO places (id) VALUES (1) RETURNING *
-INSERT INTO places VALUES (2, 'CET', '{UTC}'), (3, NULL, NULL), (4, 'UTC'::zone, NULL) RETURNING *
+INSERT INTO places (id) VALUES (1) RETURNING id, own
+INSERT INTO places VALUES (2, 'CET', '{UTC}'), (3, NULL, NULL), (4, 'UTC'::zone, NULL) RETURNING id, own, others::text[]
 INSERT INTO places VALUES (5, 'CET'), (6, 'Mars') -- fails
 INSERT INTO places VALUES (5, 'CET', '{UTC,Mars}') -- fails
 INSERT INTO places SELECT 7, 'Mars' -- fails
 UPDATE places SET own = 'Mars' WHERE id = 1 -- fails
 UPDATE places SET own = own || 'x' -- fails
-UPDATE places SET own = 'Asia/Tokyo', note = 'moved' WHERE own = 'CET'::zone RETURNING *
+UPDATE places SET own = 'Asia/Tokyo', note = 'moved' WHERE own = 'CET'::zone RETURNING id, own, note
 UPDATE places SET own = v.name FROM (VALUES (1, 'Mars')) v (id, name) WHERE v.id = places.id -- fails
 INSERT INTO places VALUES (1, 'UTC') ON CONFLICT (id) DO UPDATE SET own = 'Mars' -- fails
 MERGE INTO places USING (VALUES (9, 'Mars')) v (id, name) ON places.id = v.id WHEN NOT MATCHED THEN INSERT VALUES (v.id, v.name) -- fails
 CREATE VIEW zones AS SELECT id, own FROM places
 UPDATE zones SET own = 'Mars' -- fails
-SELECT * FROM places
+INSERT INTO places VALUES (1, 'Mars') ON CONFLICT DO NOTHING -- fails
+INSERT INTO places VALUES (1, 'Mars') ON CONFLICT (id) DO UPDATE SET own = 'CET' -- fails
+DO $$ DECLARE p places; BEGIN p.own := 'CET'; SELECT 1, 'UTC' INTO p; END $$
+DO $$ DECLARE p places; BEGIN p.own := 'Mars'; END $$ -- fails
+DO $$ DECLARE p places; BEGIN SELECT 1, 'Mars' INTO p; END $$ -- fails
+SELECT id, own, others::text[], note FROM places
 ALTER TABLE places ADD second zone DEFAULT 'Mars' -- fails
 ALTER TABLE places ADD second zone DEFAULT 'CET'
 ALTER TABLE places ALTER note TYPE zone -- fails
@@ -103,6 +108,10 @@ DROP INDEX runs_label
 ALTER TYPE stage RENAME VALUE 'new' TO 'fresh'
 UPDATE runs SET body = '{"stage": "fresh"}' RETURNING *
 UPDATE runs SET body = '{"stage": "new"}' -- fails
+SELECT id FROM runs WHERE (body ->> 'stage' || 'x')::stage = now -- fails
+CREATE TABLE times (at timestamptz, own stage, local timestamp GENERATED ALWAYS AS (at) STORED, label text GENERATED ALWAYS AS (own) STORED)
+INSERT INTO times VALUES ('2020-01-01 10:00+02', 'late') RETURNING *
+ALTER TABLE times ADD written timestamp GENERATED ALWAYS AS (at::timestamp) STORED -- fails
 -- A function can have the name of a built-in aggregate.
 CREATE FUNCTION min(a anyelement, b anyelement) RETURNS anyelement LANGUAGE sql AS $$ SELECT CASE WHEN a < b THEN a ELSE b END $$
 SELECT min(id, 2), min(1, 2) FROM readings WHERE min(id, weight) = 1
@@ -113,3 +122,12 @@ SELECT max(id, id) FROM readings -- fails
 -- Checks are tried by their names, so one can guard the next.
 CREATE TABLE guarded (a int, CONSTRAINT second CHECK (10 / a > 0), CONSTRAINT first CHECK (a <> 0))
 INSERT INTO guarded VALUES (0) -- fails
+CREATE FUNCTION sum(text) RETURNS text LANGUAGE sql AS $$ SELECT $1 || '+' $$
+SELECT sum(id::text) FROM readings
+-- The fields of a row keep the rules of their domains.
+CREATE DOMAIN digit AS int CHECK (VALUE < 10)
+CREATE TABLE digits (id int, own digit)
+SELECT * FROM jsonb_populate_recordset(NULL::digits, '[{"own": 9}, {"id": 1}]')
+SELECT * FROM jsonb_populate_recordset(NULL::digits, '[{"own": 10}]') -- fails
+DO $$ DECLARE d digits; BEGIN d.own := 10; END $$ -- fails
+DO $$ DECLARE d digits%ROWTYPE; BEGIN d := ROW(1, 10); END $$ -- fails
