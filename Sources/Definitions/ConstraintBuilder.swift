@@ -374,7 +374,7 @@ struct ConstraintBuilder {
     }
     let name = constraint.name ?? freeName(middle.map { [$0] } ?? [], "check", isTaken: isTaken)
     let sql = binder.storedText(of: condition, boundAs: bound, by: deparser)
-    if bound.storedNeedsCatalog { try context.catalog.requireUpgrade(for: "checks that read the catalog or settings") }
+    if bound.needsSession { try context.catalog.requireUpgrade(for: "checks that read the catalog or settings") }
     return CheckConstraint(name: name, expression: binder.stored(bound.leftToSession), sql: "CHECK (\(sql))")
   }
 }

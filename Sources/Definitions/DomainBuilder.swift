@@ -102,6 +102,6 @@ struct DomainBuilder {
     (binder.rowsAreMany, binder.storesRoutines) = (true, storesRoutines)
     let bound = try binder.bindCondition(condition)
     let sql = binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: ["VALUE"]))
-    return (binder.stored(bound.callsRoutine ? bound.leftToSession : bound), sql)
+    return (binder.stored(catalog.clusterVersion < ClusterVersion.applications ? bound : bound.leftToSession), sql)
   }
 }

@@ -189,7 +189,8 @@ extension Executor {
     var query = subquery.query
     if case .exists = subquery.kind {
       query = query.computing(only: [])
-      query.limit = query.limit ?? .constant(.int8(1), .int8)
+      // Tablets test the rows of a locking read with a limit, and they cannot run subqueries.
+      if query.locking == nil || query.subqueries.isEmpty { query.limit = query.limit ?? .constant(.int8(1), .int8) }
     }
     let cursor = try await copy.open(query)
     switch subquery.kind {

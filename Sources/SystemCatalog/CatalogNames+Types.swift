@@ -83,7 +83,7 @@ extension CatalogNames {
     return FunctionCatalog.extensionFunctions(named: name).first.map { qualifier(ofBuiltIn: $0.id.rawValue) + name }
   }
 
-  /// SQL without the comments that mark the operators of extensions. One that the search path does not lead to gets its schema.
+  /// SQL without the comments that mark the operators and functions of extensions. One that the search path does not lead to gets its schema.
   func namingOperators(in bytes: [UInt8]) -> [UInt8] {
     guard bytes.firstRange(of: "/*#".utf8) != nil else { return bytes }
     var (result, copied): ([UInt8], Int) = ([], 0)
@@ -91,7 +91,7 @@ extension CatalogNames {
       let gap = bytes[copied..<token.start]
       let text = bytes[token.start..<token.end]
       copied = token.end
-      guard token.kind == .operation, let mark = gap.firstRange(of: "/*#".utf8),
+      guard token.kind == .operation || token.kind == .word, let mark = gap.firstRange(of: "/*#".utf8),
         let oid = UInt32(String(decoding: gap[mark.upperBound...].dropLast(2), as: UTF8.self))
       else {
         result += gap + text
@@ -99,8 +99,8 @@ extension CatalogNames {
       }
       let qualifier = qualifier(ofBuiltIn: oid)
       result += gap[..<mark.lowerBound]
-      result +=
-        qualifier.isEmpty ? Array(text) : Array("OPERATOR(\(qualifier)\(String(decoding: text, as: UTF8.self)))".utf8)
+      let name = qualifier + String(decoding: text, as: UTF8.self)
+      result += (qualifier.isEmpty || token.kind == .word ? name : "OPERATOR(\(name))").utf8
     }
     return result + bytes[copied...]
   }

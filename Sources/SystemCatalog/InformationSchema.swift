@@ -189,7 +189,10 @@ enum InformationSchema {
         .text(names.storedSQL(of: object)), .text(object.traits.checkOption?.rawValue.uppercased() ?? "NONE"),
       ]
       let isWritable = names.writableColumns(of: object)?.contains(true) ?? false
-      return own + (0..<5).map { yes($0 < 2 && isWritable) }
+      let instead = [TriggerDescriptor.Operation.update, .delete, .insert].map { operation in
+        yes(object.triggers.contains { $0.isForEachRow && $0.operations.contains(operation) })
+      }
+      return own + [yes(isWritable), yes(isWritable)] + instead
     }
   }
 

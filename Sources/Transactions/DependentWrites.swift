@@ -79,19 +79,18 @@ package struct DependentWrites: Sendable {
     var writes = self
     (writes.skipsForeignKeys, writes.actionWriter) = (mutation.skipsForeignKeys, mutation.actionWriter)
     let written = try await writes.write(mutation, of: table)
-    var due: [ReferenceAction] = []
-    for action in try await written.actions + writes.actions(following: written.changes, of: table) {
-      if let postpone = mutation.postponeAction, action.child.id == table.id, action.kind != .noAction,
-        action.kind != .restrict
-      {
-        postpone(
-          PostponedAction(of: action.key.name) { [writes] () throws(SQLError) in try await writes.execute(all: [action])
-          })
-      } else {
-        due.append(action)
-      }
+    let actions = try await written.actions + writes.actions(following: written.changes, of: table)
+    guard let postpone = mutation.postponeAction,
+      actions.contains(where: { $0.kind != .noAction && $0.kind != .restrict })
+    else {
+      try await writes.execute(all: actions)
+      return written.result
     }
-    try await writes.execute(all: due)
+    for action in actions.filter({ $0.kind != .noAction }) + actions.filter({ $0.kind == .noAction }) {
+      postpone(
+        PostponedAction(of: action.key.name) { [writes] () throws(SQLError) in try await writes.execute(all: [action]) }
+      )
+    }
     return written.result
   }
 
@@ -417,39 +416,38 @@ package struct DependentWrites: Sendable {
   ) async throws(SQLError) -> [ReferenceAction] {
     let found = if let keys { KeySelection?.some(.points(keys)) } else { try await selection(of: rows) }
     guard let selection = found else { return [] }
-    let meant = try await newestCount(child, rows, selection)
+    let referring = TableRead(
+      table: child.id, schemaVersion: child.version, selection: selection,
+      pipeline: RowPipeline(filter: rows.condition, output: .rows(projection: [], limit: nil)), isOrdered: false)
+    // Above READ COMMITTED the transaction's snapshot may be older than some of the rows.
+    let meant =
+      carrier.options.isolation > .readCommitted
+      ? try await self.rows(of: referring, locking: RowLocking(strength: .update, policy: .wait)).count : 0
+    var seen = 0
     let action = TableMutation(
       table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition), returning: nil)
     let (result, changes, earlier): Written
     if child.triggers.isEmpty, !child.hasRoutineChecks, !catalog.hasPartitionTriggers(child) {
       (result, changes, earlier) = try await write(action, of: child)
     } else if let actionWriter {
+      // A trigger may skip rows, which the result then does not count.
+      if meant > 0 {
+        let batches = try await carrier.read(referring, locking: nil, deadline: deadline)
+        while let batch = try await batches.next() { seen += batch.count }
+      }
       (result, changes, earlier) = (try await actionWriter(action), [], [])
     } else {
       throw SQLError(
         .featureNotSupported, "this statement cannot fire the triggers of table \"\(child.name)\"",
         hint: "Delete or update the rows that refer to the changed ones first.")
     }
-    guard result.affectedCount >= meant else {
+    guard max(seen, result.affectedCount) >= meant else {
       throw SQLError(
         .serializationFailure, "could not serialize access due to concurrent update",
         detail: "Rows that refer to a key which goes away are newer than the transaction's snapshot.",
         hint: "Run the transaction again.")
     }
     return try await earlier + actions(following: changes, of: child)
-  }
-
-  /// How many rows refer to the keys now, where the transaction's own snapshot may be older than some of them.
-  private func newestCount(
-    _ child: TableDescriptor, _ rows: ReferencingRows, _ selection: KeySelection
-  ) async throws(SQLError) -> Int {
-    guard carrier.options.isolation > .readCommitted else { return 0 }
-    return try await self.rows(
-      of: TableRead(
-        table: child.id, schemaVersion: child.version, selection: selection,
-        pipeline: RowPipeline(filter: rows.condition, output: .rows(projection: [], limit: nil)), isOrdered: false),
-      locking: RowLocking(strength: .update, policy: .wait)
-    ).count
   }
 
   private func defaults(of positions: [Int], in child: TableDescriptor) throws(SQLError) -> [Assignment] {

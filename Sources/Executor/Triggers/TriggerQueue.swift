@@ -93,7 +93,7 @@ package final class TriggerQueue: Sendable {
     var writes: [(write: Write, rows: [RowChange])] = []
     var events: [TriggerEvent] = []
     var deferring: Set<TableID> = []
-    /// By table whose rows are being changed one by one: the actions of its keys to itself.
+    /// The actions of foreign keys that wait for the statement's last write, by the table that they refer to.
     var postponed: [TableID: [PostponedAction]] = [:]
     var bytes = 0
     let memory: MemoryShare

@@ -293,28 +293,18 @@ struct TriggeredWriter: Sendable {
     }
   }
 
-  /// As in PostgreSQL, the actions of a table's keys to itself follow the last row: until then its triggers see the rows as they were.
+  /// As in PostgreSQL, the actions of foreign keys follow the last row: until then its triggers see the rows as they were.
   private func changingRows(of table: TableDescriptor, _ body: () async throws(SQLError) -> Void) async throws(SQLError)
   {
     try await deferringOwnKeys(of: table) { () throws(SQLError) in
-      guard let transaction = executor.transaction,
-        table.foreignKeys.contains(where: { $0.referencedTable == table.id }),
-        queue.beginPostponingActions(on: table.id)
-      else { return try await body() }
+      guard executor.transaction != nil, queue.beginPostponingActions(on: table.id) else { return try await body() }
       do throws(SQLError) { try await body() } catch {
         _ = queue.endPostponingActions(on: table.id)
         throw error
       }
-      let actions = queue.endPostponingActions(on: table.id)
-      if actions.isEmpty { return }
-      // A row that a trigger has led to a key which was gone is an error. The action must not take it along.
-      let keys = table.foreignKeys.filter { key in !key.deferral.isDeferrable && actions.contains { $0.key == key.name }
-      }
-      .map { DeferrableConstraint(table: table.id, name: $0.name) }
-      transaction.setConstraints(keys, isDeferred: false)
-      try await transaction.checkConstraints(deadline: executor.deadline)
-      transaction.setConstraints(keys, isDeferred: true)
-      for action in actions { try await action.run() }
+      let keys = table.foreignKeys.filter { $0.referencedTable == table.id && !$0.deferral.isDeferrable }
+      try await executor.runPostponedActions(
+        on: [table.id], deferred: keys.map { DeferrableConstraint(table: table.id, name: $0.name) })
     }
   }
 

@@ -95,6 +95,9 @@ extension ExpressionBinder {
       resolved = try FunctionCatalog.resolveFunction(
         name, arguments.map(\.type), hasArrayOfRest: call.isVariadic && !takesElements, casts: context.implicitCasts)
     } catch { throw error.at(call.location) }
+    if let names = context.names, let id = resolved.function, Extension.owning(id.rawValue) != nil {
+      names.note(operator: id, at: call.location)
+    }
     let bound = try self.call(resolved, arguments, syntax: call.arguments)
     guard takesElements, let id = resolved.function, FunctionCatalog.function(id)?.variadicType == .any else {
       return (resolved, bound)

@@ -25,8 +25,7 @@ extension ExpressionBinder {
     } catch  where error.state == .undefinedFunction && call.name.count == 1 {
       guard error.position == call.location.map({ $0 + 1 }) else { throw error }
       (parameters, subqueries, setCalls, windowCalls, grouping) = before
-      if let own = try definedAggregate(call) { return own }
-      guard call.isPlain, let own = try ownFunction(call) else { throw error }
+      guard let own = try definedAggregate(call) else { throw error }
       return own
     }
   }
@@ -41,7 +40,7 @@ extension ExpressionBinder {
   private mutating func definedAggregate(_ call: FunctionCallSyntax) throws(SQLError) -> Expression? {
     guard context.ownFunctions(named: call.name).contains(where: { $0.traits.aggregate != nil }) else { return nil }
     var probe = self
-    probe.isInsideAggregate = true
+    probe.isInsideAggregate = call.window == nil
     guard let own = try probe.resolvedOwnFunction(call),
       let aggregate = own.context.enteredFunctions.last.flatMap({ context.catalog.tables[$0] })?.traits.aggregate
     else { return nil }
@@ -50,7 +49,14 @@ extension ExpressionBinder {
     }
     var collecting = call
     (collecting.name, collecting.isStar) = (["pg_catalog", "array_agg"], false)
-    collecting.arguments = [.row(call.arguments, at: nil)]
+    let types = own.function.parameters.map(\.type)
+    // The first input may become the state, so the inputs have the declared types.
+    var arguments = call.arguments
+    for (place, given) in try probe.unsettled(call.arguments).enumerated()
+    where given.type.kind != types[place].kind && !types[place].holdsRows {
+      arguments[place] = .cast(arguments[place], TypeNameSyntax(types[place]), at: nil)
+    }
+    collecting.arguments = [.row(arguments, at: nil)]
     // With DISTINCT the order has to be by the argument.
     if call.isDistinct, call.arguments.count == 1, call.orderBy.count == 1 {
       let (argument, key) = (try probe.bind(call.arguments[0]), try probe.bind(call.orderBy[0].expression))
@@ -59,17 +65,17 @@ extension ExpressionBinder {
     let inputs = try function(collecting)
 
     let declared = own.context.enteredFunctions.last.flatMap { context.catalog.tables[$0]?.function }?.parameters ?? []
-    let types = own.function.parameters.map(\.type)
     var state = aggregate.state
     if state.kind.isPolymorphic {
       state = SQLType(try Polymorphism(declared.map(\.type.kind), types.map(\.kind)).actual(state.kind, for: .unknown))
+        .shaped(like: own.arguments)
     }
     var first = Expression.constant(.null, state)
     if let text = aggregate.initial {
       first = try coerce(.constant(.text(text), .unknown), to: state, .explicit, at: nil)
     }
     var operands = [Expression.column(0, state)]
-    for (place, given) in try probe.unsettled(call.arguments).enumerated() {
+    for (place, given) in try probe.unsettled(arguments).enumerated() {
       let field = Expression.column(place + 1, given.type.kind == .unknown ? .text : given.type)
       operands.append(try coerce(field, to: types[place], .explicit, at: nil))
     }

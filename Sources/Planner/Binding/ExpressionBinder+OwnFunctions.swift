@@ -33,9 +33,9 @@ extension ExpressionBinder {
     } catch {
       // A restore has no search path, and creates some objects later. The session finds them when it runs the function.
       let missing: [SQLState] = [.undefinedTable, .undefinedFunction, .undefinedObject]
-      guard storesRoutines, missing.contains(error.state) else { throw error }
+      guard storesRoutines && missing.contains(error.state) || isQueryOfDefinition else { throw error }
     }
-    if plain == nil, !isRoutine, needsExpression(for: call) {
+    if plain == nil, !isRoutine, !isQueryOfDefinition, needsExpression(for: call) {
       plain = try inlined(call, withCondition: true)
       if plain == nil { plain = try valueQuery(for: call) }
     }
@@ -47,6 +47,8 @@ extension ExpressionBinder {
     guard call.function.returnsSet else { return call.needsPromise(value) ? value.promisedImmutable : value }
     return try self.call(try FunctionCatalog.resolveFunction("unnest", [value.type]), [value], syntax: [])
   }
+
+  private var isQueryOfDefinition: Bool { context.isForDefinition && subqueries != nil }
 
   /// The body's expression over the arguments; nil where it is more than that, or would compute a volatile argument twice.
   /// - Parameter withCondition: whether it may have a WHERE.
@@ -97,7 +99,7 @@ extension ExpressionBinder {
         at: call.location)
     }
     let function = call.function
-    var (body, _, outer) = try query(of: call)
+    var (body, _, outer) = try query(of: context.isForDefinition ? call.withoutBody : call)
     if clause != "FROM" || call.arguments.contains(where: { $0.contains(where: parameters.isOuterColumn) }) {
       try context.noteReads(of: function, body, at: call.location)
     }

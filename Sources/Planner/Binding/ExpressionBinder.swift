@@ -482,6 +482,10 @@ package struct ExpressionBinder {
     try FunctionCatalog.requireCollation(of: type.kind)
     if type.holdsRows { try context.shapes.requireComparable([bound.type] + values.map(\.type)) }
     let plain = type.unmodified
+    // Stored SQL notes the operator.
+    if context.names != nil, plain.kind.isOfExtension {
+      _ = try? context.resolveOperator("=", left: plain, right: plain, at: location)
+    }
     for index in values.indices {
       values[index] = try coerce(values[index], to: plain, .implicit, at: elements[index].location)
     }

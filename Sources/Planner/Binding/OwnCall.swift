@@ -26,6 +26,17 @@ package struct OwnCall {
       || results.contains { context.catalog.columnDomain($0)?.needsSession == true }
   }
 
+  /// With a query that only has the result's types. A definition must not depend on a body: a restore has no search path, and
+  /// creates later what the body reads.
+  var withoutBody: OwnCall {
+    guard function.traits.language == .sql else { return self }
+    let types = context.shapes.fields(of: function.result)?.map(\.type) ?? [function.result]
+    let nulls = types.map { $0.kind == .void ? "NULL" : "NULL::" + Deparser.name(ofConstant: $0) }
+    var call = self
+    (call.function.body, call.context.isStored) = ("SELECT \(nulls.joined(separator: ", ")) WHERE true", true)
+    return call
+  }
+
   /// - Throws: 42601 for a function in FROM whose columns are not known.
   func requireColumns() throws(SQLError) {
     guard function.result == .record else { return }
@@ -136,11 +147,6 @@ extension ExpressionBinder {
     }
     function = context.shaped(function)
     if !call.columnDefinitions.isEmpty { function.result = try definedRow(of: call, for: function) }
-    if context.skipsBodies, function.traits.language == .sql {
-      let types = context.shapes.fields(of: function.result)?.map(\.type) ?? [function.result]
-      let nulls = types.map { "NULL::" + Deparser.name(ofConstant: $0) }
-      function.body = "SELECT \(nulls.joined(separator: ", ")) WHERE true"
-    }
     // A body that is a string is the user's text, which must not name objects by their ids.
     var body = inner
     body.isStored = function.dependencies != nil
@@ -148,7 +154,7 @@ extension ExpressionBinder {
     (own.id, own.column) = (chosen.object.id, function.columns.first?.name ?? function.name)
     let entered = context.enteredFunctions
     own.isRecursive = entered.contains(own.id) || entered.count >= BindingContext.functionDepthMax
-    return own
+    return context.skipsBodies ? own.withoutBody : own
   }
 
   /// The row that a column definition list describes.

@@ -47,15 +47,26 @@ extension StatementBinder {
 }
 
 extension StatementPlan {
-  /// The foreign keys between the tables that its parts change. They have to hold at the end of the statement only.
+  private var parts: [Body] { changes.compactMap(\.change?.body) + [body] }
+
+  /// The foreign keys between the tables that its parts change, and those to a table that several parts change. They have to hold at
+  /// the end of the statement only.
   package func keysBetweenChanges(in catalog: CatalogSnapshot) -> [DeferrableConstraint] {
-    let parts = (changes.compactMap(\.change?.body) + [body]).filter { $0.changedTable != nil }
-    guard parts.count > 1 else { return [] }
+    let named = parts.compactMap(\.changedTable?.id)
+    guard named.count > 1 else { return [] }
     let tables = parts.flatMap { $0.changedTables(in: catalog) }
-    return tables.flatMap { table in
-      table.foreignKeys.filter { key in !key.deferral.isDeferrable && tables.contains { $0.id == key.referencedTable } }
+    let ids = Set(tables.map(\.id))
+    let repeated = ids.filter { id in named.count { $0 == id } > 1 }
+    return (tables + repeated.sorted().flatMap { catalog.referencing($0) }.filter { !ids.contains($0.id) }).flatMap {
+      table in
+      let targets = ids.contains(table.id) ? ids : repeated
+      return table.foreignKeys.filter { !$0.deferral.isDeferrable && targets.contains($0.referencedTable) }
         .map { DeferrableConstraint(table: table.id, name: $0.name) }
     }
+  }
+
+  package func tablesWithLateActions(in catalog: CatalogSnapshot) -> [TableID] {
+    Body.tablesWithLateActions(among: parts, in: catalog)
   }
 }
 
@@ -137,6 +148,19 @@ extension StatementPlan.Body {
     case .delete(let plan): catalog.tablesChanged(with: plan.table, isDelete: true)
     case .joinedWrite(let plan): catalog.tablesChanged(with: plan.table, isDelete: plan.assigned == nil)
     case .select, .explain, .utility, .routine: []
+    }
+  }
+
+  /// The tables of those parts whose foreign keys act on a table that a later part writes. As in PostgreSQL, that part comes first.
+  static func tablesWithLateActions(among parts: [Self], in catalog: CatalogSnapshot) -> [TableID] {
+    parts.indices.compactMap { place in
+      guard let table = parts[place].changedTable, !parts[place].onlyAddsRows else { return nil }
+      let actsOnItself = table.foreignKeys.contains {
+        $0.referencedTable == table.id && ($0.onDelete.changesRows || $0.onUpdate.changesRows)
+      }
+      let reached = parts[place].changedTables(in: catalog).dropFirst(actsOnItself ? 0 : 1)
+      let later = parts[(place + 1)...].compactMap(\.changedTable?.id)
+      return reached.contains { later.contains($0.id) } ? table.id : nil
     }
   }
 

@@ -72,7 +72,7 @@ extension ExpressionBinder {
     var given = SelectPlan(allOf: .nothing, [])
     given.setOutput(call.arguments.enumerated().map { ("$\($0 + 1)", $1) })
     given.subqueries = subqueries ?? []
-    var inner = call
+    var inner = context.isForDefinition ? call.withoutBody : call
     inner.arguments = call.arguments.enumerated().map { .column($0, $1.type) }
     let (body, _, lateral) = try query(of: inner)
     // Without a column among its arguments it runs once, before the statement has changed a row.

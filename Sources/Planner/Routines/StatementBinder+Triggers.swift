@@ -13,7 +13,8 @@ extension StatementBinder {
     if context.skipsTriggers { return body }
     if case .update(let plan) = body, changes.isEmpty, let inlined = inliningTriggers(plan) { return .update(inlined) }
     let parts = changes.compactMap { if case .change(let part, _) = $0.rows { part } else { nil } } + [body]
-    if parts.contains(where: needsSession) { context.routineUse.note() }
+    let postpones = !StatementPlan.Body.tablesWithLateActions(among: parts, in: context.catalog).isEmpty
+    if postpones || parts.contains(where: needsSession) { context.routineUse.note() }
     return body
   }
 
@@ -134,7 +135,7 @@ extension CatalogSnapshot {
 }
 
 extension ReferentialAction {
-  fileprivate var changesRows: Bool { self != .noAction && self != .restrict }
+  var changesRows: Bool { self != .noAction && self != .restrict }
 }
 
 extension FunctionContext {

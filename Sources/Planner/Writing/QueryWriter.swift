@@ -252,9 +252,20 @@ struct QueryWriter {
     case .isBool(let operand, let test, _): return "(\(text(operand)) IS \(test.words))"
     case .isDistinct(let a, let b, let isNegated, _):
       return "(\(text(a)) IS \(isNegated ? "NOT " : "")DISTINCT FROM \(text(b)))"
-    case .inList(let operand, let elements, let isNegated, _):
+    case .inList(let operand, let elements, let isNegated, let at):
+      if spelling.showsOperatorOfExtension(at: at) {
+        let test = ExpressionSyntax.or(elements.map { .operation("=", [operand, $0], at: at) }, at: at)
+        return text(isNegated ? .not(test, at: at) : test)
+      }
       return "(\(text(operand)) \(isNegated ? "NOT " : "")IN (\(list(elements))))"
-    case .between(let operand, let low, let high, let isNegated, let isSymmetric, _):
+    case .between(let operand, let low, let high, let isNegated, let isSymmetric, let at):
+      if spelling.showsOperatorOfExtension(at: at) {
+        let ranges = ([(low, high)] + (isSymmetric ? [(high, low)] : [])).map {
+          ExpressionSyntax.and(
+            [.operation(">=", [operand, $0], at: at), .operation("<=", [operand, $1], at: at)], at: at)
+        }
+        return text(isNegated ? .not(.or(ranges, at: at), at: at) : .or(ranges, at: at))
+      }
       let words = "\(isNegated ? "NOT " : "")BETWEEN\(isSymmetric ? " SYMMETRIC" : "")"
       return "(\(text(operand)) \(words) \(text(low)) AND \(text(high)))"
     case .quantified(let name, let operand, let array, let isAll, let at):
@@ -346,7 +357,7 @@ struct QueryWriter {
     }
     if call.isVariadic, let last = arguments.popLast() { arguments.append("VARIADIC \(last)") }
     var text =
-      "\(spelling.object(at: call.location) ?? name.joined(separator: "."))(\(call.isDistinct ? "DISTINCT " : "")"
+      "\(spelling.function(name.joined(separator: "."), at: call.location))(\(call.isDistinct ? "DISTINCT " : "")"
     text += call.isStar ? "*" : arguments.joined(separator: ", ")
     if !call.orderBy.isEmpty, !call.isWithinGroup { text += " ORDER BY \(order(call.orderBy))" }
     text += ")"
@@ -386,7 +397,10 @@ struct QueryWriter {
     case .exists: return "(EXISTS (\(query)))"
     case .scalar: return "(\(query))"
     case .array: return "ARRAY(\(query))"
-    case .quantified(let name, let test, let isAll):
+    case .quantified(let written, let test, let isAll):
+      // The fields of a row may have operators of several schemas.
+      let name =
+        if case .row = test { written.withoutSchema } else { spelling.operator(written, at: subquery.location) }
       return "(\(text(test)) \(name) \(isAll ? "ALL" : "ANY") (\(query)))"
     }
   }

@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Schema
 import Syntax
@@ -190,6 +191,18 @@ struct Spelling {
       return names.map(SQLText.identifier).joined(separator: ".")
     }
     return SQLText.identifier(StoredQuery.name(of: id))
+  }
+
+  /// An extension may add a function to the built-in ones of a name, as `citext` does for `replace`.
+  func function(_ name: String, at location: Int?) -> String {
+    if let own = object(at: location) { return own }
+    guard reader != nil, !FunctionCatalog.functions(named: name).isEmpty else { return name }
+    return Deparser.marked(name, of: location.flatMap { findings.operators[$0] })
+  }
+
+  /// `IN` and `BETWEEN` cannot name the schema of their operator, and a restore has no search path.
+  func showsOperatorOfExtension(at location: Int?) -> Bool {
+    reader != nil && location.flatMap { findings.operators[$0] } != nil
   }
 
   func `operator`(_ name: String, at location: Int?) -> String {

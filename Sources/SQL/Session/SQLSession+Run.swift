@@ -233,8 +233,14 @@ extension SQLSession {
     let keys = plan.keysBetweenChanges(in: executor.catalog)
     let deferring = keys.isEmpty ? nil : executor.transaction
     deferring?.setConstraints(keys, isDeferred: true)
+    let waiting = executor.postponeActions(on: plan.tablesWithLateActions(in: executor.catalog))
     try await makeChanges(before: plan, executor)
     let result = try await carryOutBody(execution)
+    if !waiting.isEmpty {
+      try await queryLoop.compute { () throws(SQLError) in
+        try await executor.runPostponedActions(on: waiting, deferred: keys)
+      }
+    }
     deferring?.setConstraints(keys, isDeferred: false)
     try await deferring?.checkConstraints(deadline: executor.deadline)
     return result

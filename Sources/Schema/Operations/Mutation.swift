@@ -53,8 +53,8 @@ package struct TableMutation: Sendable {
   package var hasFoundKeys = false
   /// Whether foreign keys are neither checked nor acted on (`session_replication_role`). It stays at the gateway.
   package var skipsForeignKeys = false
-  /// Set where a statement changes the table row by row: it takes the actions of the table's keys to itself, and runs them behind the
-  /// last row. It stays at the gateway.
+  /// Set where a statement writes row by row or in several parts: it takes the actions of foreign keys, and runs them behind the
+  /// last write. It stays at the gateway.
   package var postponeAction: (@Sendable (PostponedAction) -> Void)?
   /// Executes the actions of foreign keys on tables whose writes need their session, as for triggers. It stays at the gateway.
   package var actionWriter: (@Sendable (TableMutation) async throws(SQLError) -> MutationResult)?

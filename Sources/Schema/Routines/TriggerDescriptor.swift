@@ -136,7 +136,14 @@ extension Expression {
   package var callsRoutine: Bool { contains { if case .call(.routine, _, _) = $0 { true } else { false } } }
 
   /// Whether only a session can evaluate the condition of a check.
-  package var needsSession: Bool { callsRoutine || storedNeedsCatalog }
+  package var needsSession: Bool {
+    // Tablets do not know the labels of enumerations.
+    callsRoutine || storedNeedsCatalog
+      || contains { node in
+        ([node] + node.operands).contains { ($0.type.kind.element ?? $0.type.kind).enumeration != nil }
+          && node.volatility != .immutable
+      }
+  }
 
   /// The condition of a check as it is stored. Where it needs a session, it is true for all other readers.
   package var leftToSession: Expression {

@@ -20,7 +20,7 @@ extension ClusterTests {
       "go from PostgreSQL to Apus, to Apus again and back, with equal definitions and rows",
       arguments: [
         ("partitions", "inserts"), ("partitions", "parallel"), ("partitions", "sections"), ("tables", "clean"),
-        ("auxiliaries", "clean"),
+        ("auxiliaries", "clean"), ("bodies", "plain"),
       ])
     func roundTrip(schema: String, form: String) throws {
       let (postgres, apus) = try servers()

@@ -24,7 +24,8 @@ extension ClusterTests {
         "partition_writes", "catalog_in_rows", "replaced_functions", "call_forms",
         "sequences", "constraints", "roles", "lookups",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
-        "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "composed_functions",
+        "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
+        "composed_functions",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")

@@ -122,8 +122,6 @@ SELECT max(id, id) FROM readings -- fails
 -- Checks are tried by their names, so one can guard the next.
 CREATE TABLE guarded (a int, CONSTRAINT second CHECK (10 / a > 0), CONSTRAINT first CHECK (a <> 0))
 INSERT INTO guarded VALUES (0) -- fails
-CREATE FUNCTION sum(text) RETURNS text LANGUAGE sql AS $$ SELECT $1 || '+' $$
-SELECT sum(id::text) FROM readings
 -- The fields of a row keep the rules of their domains.
 CREATE DOMAIN digit AS int CHECK (VALUE < 10)
 CREATE TABLE digits (id int, own digit)
@@ -131,3 +129,37 @@ SELECT * FROM jsonb_populate_recordset(NULL::digits, '[{"own": 9}, {"id": 1}]')
 SELECT * FROM jsonb_populate_recordset(NULL::digits, '[{"own": 10}]') -- fails
 DO $$ DECLARE d digits; BEGIN d.own := 10; END $$ -- fails
 DO $$ DECLARE d digits%ROWTYPE; BEGIN d := ROW(1, 10); END $$ -- fails
+-- Checks know the labels of enums.
+CREATE TYPE size AS ENUM ('s', 'm', 'l')
+CREATE DOMAIN small AS size CHECK (VALUE::text <> 'l')
+CREATE TABLE shirts (id int PRIMARY KEY, own size CHECK (own <> enum_last(NULL::size)), other size CHECK (other::text <> 'm'), label text CHECK (label = ANY (enum_range(NULL::size)::text[])), least small)
+INSERT INTO shirts VALUES (1, 's', 's', 's', 's')
+UPDATE shirts SET own = 'l' -- fails
+UPDATE shirts SET other = 'm' -- fails
+UPDATE shirts SET label = 'xl' -- fails
+UPDATE shirts SET least = 'l' -- fails
+ALTER TYPE size ADD VALUE 'xl'
+UPDATE shirts SET own = 'l', label = 'xl' RETURNING own::text, label
+-- The inputs of an aggregate have its declared types.
+CREATE AGGREGATE product (numeric) (SFUNC = numeric_mul, STYPE = numeric)
+SELECT product(n), product(n) FILTER (WHERE n = 2) / 4, product(DISTINCT n ORDER BY n) FROM (VALUES (2), (3), (3)) v (n)
+SELECT n, product(sum(n)) OVER (ORDER BY n) FROM (VALUES (2), (3), (3)) v (n) GROUP BY n
+CREATE FUNCTION keep_first(anyelement, anyelement) RETURNS anyelement LANGUAGE sql IMMUTABLE STRICT AS $$ SELECT $1 $$
+CREATE AGGREGATE earliest (anyelement) (SFUNC = keep_first, STYPE = anyelement)
+SELECT (earliest(shirts ORDER BY id)).label FROM shirts
+-- A definition does not depend on the bodies of the functions that it calls.
+SET check_function_bodies = off
+CREATE FUNCTION is_member(int) RETURNS boolean LANGUAGE sql STABLE AS $$ SELECT EXISTS (SELECT FROM members WHERE id = $1) $$
+CREATE FUNCTION member_size(int) RETURNS size LANGUAGE sql STABLE AS $$ SELECT own FROM members WHERE id = $1 $$
+CREATE FUNCTION all_members() RETURNS TABLE (id int, own size) LANGUAGE sql STABLE AS $$ SELECT id, own FROM members $$
+CREATE FUNCTION doubled(int) RETURNS int LANGUAGE sql IMMUTABLE AS $$ SELECT times_two($1) $$
+RESET check_function_bodies
+CREATE POLICY members_only ON shirts AS RESTRICTIVE USING (is_member(id))
+CREATE VIEW worn AS SELECT doubled(s.id), member_size(s.id)::text, m.own::text, count(*) FROM shirts s, all_members() m WHERE is_member(s.id) GROUP BY 1, 2, 3
+CREATE MATERIALIZED VIEW counted AS SELECT count(*) FROM all_members() WITH NO DATA
+CREATE FUNCTION is_first_member() RETURNS boolean LANGUAGE sql RETURN is_member(1)
+SELECT * FROM worn -- fails
+CREATE TABLE members AS SELECT id, own FROM shirts
+CREATE FUNCTION times_two(int) RETURNS int LANGUAGE sql IMMUTABLE AS $$ SELECT 2 * $1 $$
+REFRESH MATERIALIZED VIEW counted
+SELECT *, is_first_member() FROM worn, counted
