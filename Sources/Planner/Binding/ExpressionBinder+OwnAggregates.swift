@@ -41,6 +41,7 @@ extension ExpressionBinder {
     guard context.ownFunctions(named: call.name).contains(where: { $0.traits.aggregate != nil }) else { return nil }
     var probe = self
     probe.isInsideAggregate = call.window == nil
+    var untyped = probe
     guard let own = try probe.resolvedOwnFunction(call),
       let aggregate = own.context.enteredFunctions.last.flatMap({ context.catalog.tables[$0] })?.traits.aggregate
     else { return nil }
@@ -52,7 +53,7 @@ extension ExpressionBinder {
     let types = own.function.parameters.map(\.type)
     // The first input may become the state, so the inputs have the declared types.
     var arguments = call.arguments
-    for (place, given) in try probe.unsettled(call.arguments).enumerated()
+    for (place, given) in try untyped.unsettled(call.arguments).enumerated()
     where given.type.kind != types[place].kind && !types[place].holdsRows {
       arguments[place] = .cast(arguments[place], TypeNameSyntax(types[place]), at: nil)
     }

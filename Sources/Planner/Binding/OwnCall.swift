@@ -30,7 +30,8 @@ package struct OwnCall {
   /// creates later what the body reads.
   var withoutBody: OwnCall {
     guard function.traits.language == .sql else { return self }
-    let types = context.shapes.fields(of: function.result)?.map(\.type) ?? [function.result]
+    let fields = function.result.composite == nil ? context.shapes.fields(of: function.result) : nil
+    let types = fields?.map(\.type) ?? [function.result]
     let nulls = types.map { $0.kind == .void ? "NULL" : "NULL::" + Deparser.name(ofConstant: $0) }
     var call = self
     (call.function.body, call.context.isStored) = ("SELECT \(nulls.joined(separator: ", ")) WHERE true", true)

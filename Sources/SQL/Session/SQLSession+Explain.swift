@@ -63,7 +63,11 @@ extension SQLSession {
   }
 
   private func count(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> Int {
-    if !plan.changes.isEmpty { try await makeChanges(before: plan, executor) }
+    if plan.changes.isEmpty { return try await countBody(plan, executor) }
+    return try await withChanges(of: plan, executor) { () throws(SQLError) in try await countBody(plan, executor) }
+  }
+
+  private func countBody(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> Int {
     switch plan.body {
     case .select(let select):
       let cursor = QueryThreadCursor(select, executor, on: queryLoop)

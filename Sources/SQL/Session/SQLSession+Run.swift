@@ -228,14 +228,22 @@ extension SQLSession {
   }
 
   private func carryOutParts(_ execution: Execution) async throws(SQLError) -> StatementResult {
-    let (executor, plan) = (execution.executor, execution.plan)
-    if plan.changes.isEmpty { return try await carryOutBody(execution) }
+    if execution.plan.changes.isEmpty { return try await carryOutBody(execution) }
+    return try await withChanges(of: execution.plan, execution.executor) { () throws(SQLError) in
+      try await carryOutBody(execution)
+    }
+  }
+
+  /// Makes the changes of WITH, runs the statement behind it, and then does what their foreign keys ask for.
+  func withChanges<Result>(
+    of plan: StatementPlan, _ executor: Executor, _ body: () async throws(SQLError) -> Result
+  ) async throws(SQLError) -> Result {
     let keys = plan.keysBetweenChanges(in: executor.catalog)
     let deferring = keys.isEmpty ? nil : executor.transaction
     deferring?.setConstraints(keys, isDeferred: true)
     let waiting = executor.postponeActions(on: plan.tablesWithLateActions(in: executor.catalog))
     try await makeChanges(before: plan, executor)
-    let result = try await carryOutBody(execution)
+    let result = try await body()
     if !waiting.isEmpty {
       try await queryLoop.compute { () throws(SQLError) in
         try await executor.runPostponedActions(on: waiting, deferred: keys)
@@ -313,7 +321,7 @@ extension SQLSession {
   }
 
   /// Runs the tables of WITH that change data.
-  func makeChanges(before plan: StatementPlan, _ executor: Executor) async throws(SQLError) {
+  private func makeChanges(before plan: StatementPlan, _ executor: Executor) async throws(SQLError) {
     try requireWritable("WITH")
     try await queryLoop.compute { [random] () throws(SQLError) in
       try await executor.run(plan.changes, before: plan.body, random: { random.next() })

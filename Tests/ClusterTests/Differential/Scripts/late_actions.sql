@@ -48,3 +48,7 @@ DELETE FROM folders
 COMMIT
 SELECT * FROM files
 SELECT EXISTS (SELECT FROM pets WHERE id = 1 AND EXISTS (SELECT FROM owners WHERE owners.id = pets.owner) FOR UPDATE)
+-- EXPLAIN ANALYZE keeps the same order.
+INSERT INTO pets VALUES (11, 9)
+DO $$ BEGIN EXECUTE 'EXPLAIN ANALYZE WITH gone AS (DELETE FROM owners WHERE id = 9 RETURNING id) UPDATE pets SET owner = 2 WHERE owner IN (SELECT id FROM gone)'; END $$
+SELECT * FROM pets

@@ -163,3 +163,10 @@ CREATE TABLE members AS SELECT id, own FROM shirts
 CREATE FUNCTION times_two(int) RETURNS int LANGUAGE sql IMMUTABLE AS $$ SELECT 2 * $1 $$
 REFRESH MATERIALIZED VIEW counted
 SELECT *, is_first_member() FROM worn, counted
+CREATE TABLE boxes (shirt digits)
+INSERT INTO boxes VALUES (ROW(1, 2))
+CREATE FUNCTION all_boxes() RETURNS SETOF boxes LANGUAGE sql AS $$ SELECT ROW(shirt)::boxes FROM boxes $$
+CREATE VIEW boxed AS SELECT (shirt).own FROM all_boxes()
+SELECT own::int FROM boxed
+PREPARE of_one AS SELECT product($1)
+EXECUTE of_one (2)
