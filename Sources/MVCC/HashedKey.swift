@@ -1,26 +1,21 @@
 import CXXHash
+import Keys
 
-/// A document key in a set or a dictionary that may grow large.
+/// A key of bytes in a set or a dictionary that may grow large.
 ///
 /// An array is hashed byte by byte, and again whenever the table grows or an entry leaves it. With 400,000 keys that held an event
 /// loop for half a second. This one is hashed once.
-package struct HashedKey: Hashable, Sendable {
-  private let hash: UInt64
+package struct HashedKey: NumberHashed, Sendable {
+  package let hashedNumber: UInt64
   package let bytes: [UInt8]
 
   /// Differs between processes, so that a client cannot choose keys that collide.
   private static let seed = UInt64(truncatingIfNeeded: Hasher().finalize())
 
   package init(_ bytes: [UInt8]) {
-    hash = bytes.withUnsafeBytes { XXH3_64bits_withSeed($0.baseAddress, $0.count, Self.seed) }
+    hashedNumber = bytes.withUnsafeBytes { XXH3_64bits_withSeed($0.baseAddress, $0.count, Self.seed) }
     self.bytes = bytes
   }
 
-  package func hash(into hasher: inout Hasher) { hasher.combine(hash) }
-
-  /// What sets and dictionaries call. It spares them a round of SipHash.
-  package func _rawHashValue(seed: Int) -> Int {
-    let product = (hash ^ UInt64(truncatingIfNeeded: seed)).multipliedFullWidth(by: 0x9e37_79b9_7f4a_7c15)
-    return Int(truncatingIfNeeded: product.high ^ product.low)
-  }
+  package func hash(into hasher: inout Hasher) { hasher.combine(hashedNumber) }
 }

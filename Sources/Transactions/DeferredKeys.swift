@@ -1,5 +1,6 @@
 import Coding
 import Keys
+import MVCC
 import Schema
 import Tablet
 import Values
@@ -38,11 +39,11 @@ package struct DeferredKeys: Sendable {
   }
   private struct Judged {
     var statement: UInt32
-    var values: [DeferrableConstraint: [[UInt8]: Value]] = [:]
+    var values: [DeferrableConstraint: [HashedKey: Value]] = [:]
     var entries: [TableID: Entries] = [:]
   }
 
-  private var waiting: [DeferrableConstraint: [[UInt8]: Value]] = [:]
+  private var waiting: [DeferrableConstraint: [HashedKey: Value]] = [:]
   private var entries: [TableID: Entries] = [:]
   /// What was found in order, by the statements that judged it: once one of them is taken back, what it relied on may be gone.
   private var judged: [Judged] = []
@@ -100,7 +101,7 @@ package struct DeferredKeys: Sendable {
       var encoded = ByteWriter()
       for datum in value { encoded.write(datum) }
       let added = Value(values: value, isReferencedGone: isReferencedGone, number: nextNumber)
-      if waiting[name, default: [:]].updateValue(added, forKey: encoded.bytes) == nil { count += 1 }
+      if waiting[name, default: [:]].updateValue(added, forKey: HashedKey(encoded.bytes)) == nil { count += 1 }
       nextNumber += 1
     }
     return true
@@ -152,7 +153,9 @@ package struct DeferredKeys: Sendable {
     return taken
   }
 
-  private static func inOrder(_ values: [[UInt8]: Value]) -> [Value] { values.values.sorted { $0.number < $1.number } }
+  private static func inOrder(_ values: [HashedKey: Value]) -> [Value] {
+    values.values.sorted { $0.number < $1.number }
+  }
 
   /// The statements after the mark are taken back. What they left to be judged stays, as it is in order without them.
   package mutating func rollBack(to mark: SavepointMark) {
@@ -181,13 +184,11 @@ extension DependentWrites {
       guard let child = catalog.tables[name.table], let key = child.foreignKeys.first(where: { $0.name == name.name }),
         let table = catalog.tables[key.referencedTable]
       else { continue }
-      for start in stride(from: 0, to: values.count, by: Self.valuesPerCheck) {
-        try await check(values[start...].prefix(Self.valuesPerCheck), of: key, in: child, referring: table)
+      for start in stride(from: 0, to: values.count, by: Self.rowsPerPart) {
+        try await check(values[start...].prefix(Self.rowsPerPart), of: key, in: child, referring: table)
       }
     }
   }
-
-  private static let valuesPerCheck = 50_000
 
   private func check(
     _ values: ArraySlice<DeferredKeys.Value>, of key: ForeignKey, in child: TableDescriptor,

@@ -144,7 +144,7 @@ package struct DependentWrites: Sendable {
   }
 
   /// The gateway works on so many changed rows at a time. Its loop also drives consensus.
-  private static let rowsPerPart = 20_000
+  static let rowsPerPart = 20_000
 
   /// After how many rows the indexes follow a mutation that is still running; nil for one that cannot be so large. A unique key may
   /// pass from one row to another only within a part, so the parts are large where that can happen.

@@ -1,3 +1,4 @@
+import MVCC
 import Plan
 import Planner
 import Schema
@@ -10,12 +11,12 @@ struct LiftedStatements {
   final class Shape {
     let mask: [Bool]?
     /// By the literals that are not lifted.
-    var statements: [[UInt8]: CachedStatement] = [:]
+    var statements: [HashedKey: CachedStatement] = [:]
 
     init(mask: [Bool]?) { self.mask = mask }
   }
 
-  var shapes: RecentValues<[UInt8], Shape>
+  var shapes: RecentValues<HashedKey, Shape>
   var scope: SharedPlans.Scope?
   var settingsGeneration = 0
   /// Of the unnamed prepared statement, if that is a lifted one.
@@ -88,7 +89,7 @@ extension SQLSession {
     }
     let shape = try shape(of: text, in: scope, parsed)
     guard let mask = shape.mask else { return nil }
-    let fixed = text.fixedLiterals(besides: mask)
+    let fixed = HashedKey(text.fixedLiterals(besides: mask))
     var found = shape.statements[fixed]
     if found == nil,
       let lifted = try plan(of: text, mask, as: .init(scope: scope, shape: text.key, fixed: fixed), parsed)
@@ -117,7 +118,7 @@ extension SQLSession {
       statement.text.utf8.count <= StatementCache.textBytesMax, case let scope = currentScope(),
       scope.catalogVersion == context.catalog.version
     else { return try CachedStatement.bind(written, given: given, context: context) }
-    let key = SharedPlans.Key(scope: scope, shape: Array(statement.text.utf8), types: given)
+    let key = SharedPlans.Key(scope: scope, shape: HashedKey(Array(statement.text.utf8)), types: given)
     if case .prepared(let plan)? = sharedPlans.entry(of: key) { return plan }
     let plan = try CachedStatement.bind(written, given: given, context: context)
     if plan.isShareable, !context.sessionUse.isNoted { sharedPlans.keep(.prepared(plan), as: key) }
@@ -140,7 +141,7 @@ extension SQLSession {
     }
     let names =
       [facts.database, facts.user, temporarySchema ?? "", seededRandom == nil ? "" : "seeded"] + settings.planningValues
-    let scope = SharedPlans.Scope(catalogVersion: version, session: names.flatMap { Array($0.utf8) + [0] })
+    let scope = SharedPlans.Scope(catalogVersion: version, session: HashedKey(names.flatMap { Array($0.utf8) + [0] }))
     liftedStatements.shapes.removeAll()
     (liftedStatements.scope, liftedStatements.settingsGeneration) = (scope, planGeneration)
     return scope

@@ -1,3 +1,4 @@
+import MVCC
 import Plan
 import Synchronization
 import Values
@@ -8,7 +9,7 @@ final class SharedPlans: Sendable {
   struct Scope: Hashable {
     var catalogVersion: UInt64
     /// The database, the login, and every setting that is not only shown, as bytes.
-    var session: [UInt8]
+    var session: HashedKey
   }
 
   enum Entry: Sendable {
@@ -22,11 +23,12 @@ final class SharedPlans: Sendable {
     case prepared(StatementPlan)
   }
 
+  /// Its bytes are hashed once: a growing table hashes all keys again, on an event loop.
   struct Key: Hashable {
     var scope: Scope
-    var shape: [UInt8]
+    var shape: HashedKey
     /// Nil for the entry of the shape itself.
-    var fixed: [UInt8]?
+    var fixed: HashedKey?
     /// Set for a text with parameters, which stands in `shape`: the types that the client has given them.
     var types: [SQLType]?
   }
@@ -38,9 +40,9 @@ final class SharedPlans: Sendable {
   func entry(of key: Key) -> Entry? { entries.withLock { $0.value(of: key) } }
 
   func keep(_ entry: Entry, as key: Key) {
-    var weight = 200 + key.scope.session.count + key.shape.count + (key.fixed?.count ?? 0)
+    var weight = 200 + key.scope.session.bytes.count + key.shape.bytes.count + (key.fixed?.bytes.count ?? 0)
     if case .lifted(let lifted) = entry { weight += 2_000 + 32 * lifted.statement.text.utf8.count }
-    if case .prepared = entry { weight += 2_000 + 32 * key.shape.count }
+    if case .prepared = entry { weight += 2_000 + 32 * key.shape.bytes.count }
     entries.withLock { [weight] in $0.set(entry, of: key, weight: weight) }
   }
 }

@@ -1,10 +1,11 @@
+import MVCC
 import Syntax
 import Values
 
 /// A statement's text with its numbers and plain strings taken out. Texts of one shape have the same tokens but for these.
 struct TextShape {
   /// The text, with a zero byte and a letter for the kind in the place of each literal.
-  private(set) var key: [UInt8] = []
+  private(set) var key = HashedKey([])
   /// Where the literals stand in the text; those of strings with their quotes.
   private(set) var literals: [Range<Int>] = []
   private let bytes: [UInt8]
@@ -17,6 +18,7 @@ struct TextShape {
     guard text.utf8.count <= Self.textBytesMax else { return nil }
     bytes = Array(text.utf8)
     guard !bytes.contains(0) else { return nil }
+    var key: [UInt8] = []
     key.reserveCapacity(bytes.count + 16)
     literals.reserveCapacity(8)
     var (lexer, copied) = (Lexer(bytes), 0)
@@ -37,6 +39,7 @@ struct TextShape {
       copied = token.end
     }
     key += bytes[copied...]
+    self.key = HashedKey(key)
   }
 
   /// The literals that are not lifted: with `key`, they tell one plan from another.
