@@ -65,8 +65,16 @@ struct ClientStatements {
       }
       for statement in part {
         number += 1
-        let said = try ClientAnswer(of: ours, to: statement, mask)
-        let expected = try ClientAnswer(of: reference, to: statement, mask)
+        var said = try ClientAnswer(of: ours, to: statement, mask)
+        var expected = try ClientAnswer(of: reference, to: statement, mask)
+        // Autovacuum workers and the sessions of earlier tests show there until they end.
+        if said != expected, statement.contains("pg_stat_activity"), try !Self.known().contains("\(client) \(number)") {
+          try? Wait.until("both servers show the same sessions") {
+            said = try ClientAnswer(of: ours, to: statement, mask)
+            expected = try ClientAnswer(of: reference, to: statement, mask)
+            return said == expected
+          }
+        }
         if said == expected { continue }
         found.append(
           Difference(
