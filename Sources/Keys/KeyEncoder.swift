@@ -124,7 +124,7 @@ package enum KeyEncoder {
   /// The bytes with each 0x00 as 0x00 0xFF, then 0x00 0x00: the end sorts before any continuation.
   static func appendEscaped(_ bytes: some Collection<UInt8>, into key: inout [UInt8]) {
     key.reserveCapacity(key.count + bytes.count + 2)
-    if bytes.contains(0) {
+    if bytes.withContiguousStorageIfAvailable({ $0.contains(0) }) ?? bytes.contains(0) {
       for byte in bytes {
         key.append(byte)
         if byte == 0 { key.append(0xff) }

@@ -137,6 +137,15 @@ extension [UInt8] {
     self = unsafe span.withUnsafeBufferPointer { unsafe Array($0) }
   }
 
+  /// Takes the bytes of a span in the place of its own. Neighbouring keys mostly have one length.
+  package mutating func assign(span: Span<UInt8>) {
+    guard span.count == count else {
+      removeAll(keepingCapacity: true)
+      return append(span: span)
+    }
+    unsafe span.withUnsafeBytes { source in unsafe withUnsafeMutableBytes { unsafe $0.copyMemory(from: source) } }
+  }
+
   package mutating func append(span: Span<UInt8>) {
     unsafe span.withUnsafeBufferPointer { unsafe append(contentsOf: $0) }
   }

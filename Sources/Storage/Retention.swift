@@ -64,8 +64,7 @@ struct RetentionPass {
     guard family == .regular, let time = VersionedKey.time(of: key), time <= retention.cutoff else { return true }
     if hasCovered && document.isEqual(to: coveredDocument.span) { return false }
     hasCovered = true
-    coveredDocument.removeAll(keepingCapacity: true)
-    coveredDocument.append(span: document)
+    coveredDocument.assign(span: document)
     return !(isFull && tag == VersionTag.tombstone)
   }
 }

@@ -96,8 +96,7 @@ extension Store {
         let time = VersionedKey.time(of: cursor.keySpan)
       else { return nil }
       if !VersionedKey.isVersion(cursor.keySpan, of: document) {
-        document.removeAll(keepingCapacity: true)
-        document.append(span: cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount))
+        document.assign(span: cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount))
         newest = max(newest, time)
         if cursor.valueSpan[0] != VersionTag.tombstone {
           guard listed.count + cursor.keySpan.count + cursor.valueSpan.count + 6 <= bytesMax else { return nil }

@@ -15,7 +15,8 @@ package struct KeyEndings: Sendable {
       length >>= 7
     }
     packed.append(UInt8(length))
-    packed.append(span: ending)
+    // Endings are short, and an append of a span has a fixed cost.
+    for index in ending.indices { packed.append(ending[index]) }
     count += 1
   }
 
@@ -80,8 +81,7 @@ extension Store {
         throw .corrupt("a version's key is too short, or it has no tag")
       }
       if !VersionedKey.isVersion(cursor.keySpan, of: document) {
-        document.removeAll(keepingCapacity: true)
-        document.append(span: cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount))
+        document.assign(span: cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount))
         if cursor.valueSpan[0] == VersionTag.tombstone, let written = VersionedKey.time(of: cursor.keySpan),
           written <= time
         {
