@@ -1,3 +1,4 @@
+import Expressions
 import Keys
 import Logging
 import Raft
@@ -37,6 +38,7 @@ package final class TabletEnvironment: Sendable {
   package let counters = TabletCounters()
   let history = NeededHistoryBox()
   let offers = ReadOffers()
+  let evaluation: EvaluationContext
 
   package init(
     node: NodeID, runtime: Runtime, loop: any Loop, clock: HybridClock, log: WriteAheadLog, reachedTime: ReachedTime,
@@ -64,6 +66,7 @@ package final class TabletEnvironment: Sendable {
     self.fatal = fatal
     self.post = post
     self.call = call
+    evaluation = EvaluationContext(folded: runtime)
   }
 }
 

@@ -136,7 +136,7 @@ package final class TabletReplica {
   }
 
   /// What expressions see that are evaluated here.
-  var evaluationContext: EvaluationContext { EvaluationContext(folded: environment.runtime) }
+  var evaluationContext: EvaluationContext { environment.evaluation.asOfNow }
 
   /// Says that something rare happened, for tests that want to be sure that it does.
   func probe(_ name: StaticString) { environment.runtime.faults.probe(name) }
@@ -266,5 +266,11 @@ extension EvaluationContext {
     self.init(
       statementTime: time, transactionTime: time, random: { random.next() },
       clock: { SQLTime.microseconds(ofWall: clock.wallMicroseconds()) })
+  }
+
+  /// Of a folded context: the same for a request that begins now.
+  fileprivate var asOfNow: EvaluationContext {
+    let time = clock()
+    return EvaluationContext(statementTime: time, transactionTime: time, random: random, clock: clock)
   }
 }

@@ -36,7 +36,8 @@ package struct MutateRequest: Sendable {
     }
   }
 
-  package enum Payload: Sendable {
+  /// Boxed, as a request is copied many times on its way.
+  package indirect enum Payload: Sendable {
     case rows(TableMutation)
     /// Locks rows and reads them: the rows are the answer's `returned`. Within a transaction only.
     case lock(TableRead, RowLocking)

@@ -2,9 +2,10 @@ import Keys
 import Raft
 
 /// Names a request to a replica until it is answered. The host keeps the task that waits.
-package struct RequestToken: Hashable, Sendable {
+package struct RequestToken: NumberHashed, Sendable {
   package var number: UInt64
   package init(_ number: UInt64) { self.number = number }
+  package var hashedNumber: UInt64 { number }
 }
 
 /// What a replica answers, by the kind of the request.

@@ -1,38 +1,44 @@
 /// A text that equals another only if their bytes do.
-private struct TextKey: Hashable {
-  let text: String
+@usableFromInline struct TextKey: Hashable, Sendable {
+  @usableFromInline let text: String
 
-  static func == (a: Self, b: Self) -> Bool { a.text == b.text }
+  @inlinable init(text: String) { self.text = text }
+  @inlinable static func == (a: Self, b: Self) -> Bool { a.text == b.text }
 }
 
-/// A dictionary by users' names, which are compared by their bytes.
-package struct TextMap<Value>: ExpressibleByDictionaryLiteral {
-  private var entries: [TextKey: Value] = [:]
+/// A dictionary by users' names, which are compared by their bytes. It is public so that other modules specialize it.
+public struct TextMap<Value>: ExpressibleByDictionaryLiteral {
+  @usableFromInline var entries: [TextKey: Value]
 
-  package init(dictionaryLiteral elements: (String, Value)...) {
+  @inlinable public init(dictionaryLiteral elements: (String, Value)...) {
+    entries = [:]
     for (key, value) in elements { self[key] = value }
   }
 
-  package subscript(key: String) -> Value? {
+  @inlinable public subscript(key: String) -> Value? {
     get { entries[TextKey(text: key)] }
     set { entries[TextKey(text: key)] = newValue }
   }
 
-  package subscript(key: String, default missing: @autoclosure () -> Value) -> Value {
+  @inlinable public subscript(key: String, default missing: @autoclosure () -> Value) -> Value {
     get { self[key] ?? missing() }
     _modify { yield &entries[TextKey(text: key), default: missing()] }
   }
 
-  package var count: Int { entries.count }
-  package var isEmpty: Bool { entries.isEmpty }
-  package var values: some Collection<Value> { entries.values }
+  @inlinable public var count: Int { entries.count }
+  @inlinable public var isEmpty: Bool { entries.isEmpty }
+  @inlinable public var values: some Collection<Value> { entries.values }
 
   @discardableResult
-  package mutating func removeValue(forKey key: String) -> Value? { entries.removeValue(forKey: TextKey(text: key)) }
+  @inlinable public mutating func removeValue(forKey key: String) -> Value? {
+    entries.removeValue(forKey: TextKey(text: key))
+  }
 
-  package mutating func removeAll(keepingCapacity: Bool = false) { entries.removeAll(keepingCapacity: keepingCapacity) }
+  @inlinable public mutating func removeAll(keepingCapacity: Bool = false) {
+    entries.removeAll(keepingCapacity: keepingCapacity)
+  }
 
-  package func filter(_ isKept: ((key: String, value: Value)) -> Bool) -> TextMap {
+  @inlinable public func filter(_ isKept: ((key: String, value: Value)) -> Bool) -> TextMap {
     var kept = self
     kept.entries = entries.filter { isKept(($0.key.text, $0.value)) }
     return kept
@@ -40,7 +46,7 @@ package struct TextMap<Value>: ExpressibleByDictionaryLiteral {
 }
 
 extension TextMap: Sequence {
-  package func makeIterator() -> IndexingIterator<[(key: String, value: Value)]> {
+  @inlinable public func makeIterator() -> IndexingIterator<[(key: String, value: Value)]> {
     entries.map { (key: $0.key.text, value: $0.value) }.makeIterator()
   }
 }

@@ -15,8 +15,8 @@ struct UnappliedWritesTests {
   func lastCounts() {
     var writes = UnappliedWrites()
     #expect(writes.isEmpty && writes.lastIndex(of: [[1]]) == 0)
-    writes.handOn([[1], [2]], writing: [write(1, 10), write(2, 20)], at: time(5), index: 7)
-    writes.handOn([[1]], writing: [write(1, nil)], at: time(6), index: 9)
+    writes.handOn([HashedKey([1]), HashedKey([2])], writing: [write(1, 10), write(2, 20)], at: time(5), index: 7)
+    writes.handOn([HashedKey([1])], writing: [write(1, nil)], at: time(6), index: 9)
     #expect(writes.lastIndex(of: [[1], [2], [3]]) == 9 && writes.lastIndex(of: [[2]]) == 7)
     #expect(writes.time(of: [1]) == time(6) && writes.time(of: [2]) == time(5) && writes.time(of: [3]) == nil)
     #expect(writes.documents(among: [[1], [2], [3]]) == [[1]: write(1, nil), [2]: write(2, 20)])
@@ -32,8 +32,8 @@ struct UnappliedWritesTests {
   @Test("Of two writes of a row in one entry, the later one counts")
   func sameEntry() {
     var writes = UnappliedWrites()
-    writes.handOn([[1]], writing: [write(1, 10)], at: time(5), index: 7)
-    writes.handOn([[1]], writing: [write(1, 11)], at: time(6), index: 7)
+    writes.handOn([HashedKey([1])], writing: [write(1, 10)], at: time(5), index: 7)
+    writes.handOn([HashedKey([1])], writing: [write(1, 11)], at: time(6), index: 7)
     #expect(writes.documents(among: [[1]]) == [[1]: write(1, 11)])
     writes.applied(through: 7)
     #expect(writes.isEmpty)
@@ -42,10 +42,10 @@ struct UnappliedWritesTests {
   @Test("A row that was locked and not written has no write, but an entry to wait for")
   func onlyLocked() {
     var writes = UnappliedWrites()
-    writes.handOn([[1], [2]], writing: [write(2, 20)], at: time(5), index: 7)
+    writes.handOn([HashedKey([1]), HashedKey([2])], writing: [write(2, 20)], at: time(5), index: 7)
     #expect(writes.lastIndex(of: [[1]]) == 7 && writes.time(of: [1]) == nil && writes.documents(among: [[1]]) == [:])
     // What was written before it was locked counts still.
-    writes.handOn([[2]], writing: [], at: .zero, index: 9)
+    writes.handOn([HashedKey([2])], writing: [], at: .zero, index: 9)
     writes.applied(through: 7)
     #expect(writes.lastIndex(of: [[1]]) == 0 && writes.lastIndex(of: [[2]]) == 9)
     #expect(writes.documents(among: [[2]]) == [[2]: write(2, 20)] && writes.time(of: [2]) == time(5))

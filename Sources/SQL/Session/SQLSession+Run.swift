@@ -24,11 +24,17 @@ enum StatementResult {
 }
 
 /// What `formatSettings` gave last, and what that hangs on.
-struct KnownFormat {
-  var catalog: CatalogSnapshot
-  var changeCount: Int
-  var temporarySchema: String?
-  var format: FormatSettings
+final class KnownFormat {
+  let catalog: CatalogSnapshot
+  let changeCount: Int
+  let temporarySchema: String?
+  let format: FormatSettings
+
+  init(catalog: CatalogSnapshot, changeCount: Int, temporarySchema: String?, format: FormatSettings) {
+    (self.catalog, self.changeCount, self.temporarySchema, self.format) = (
+      catalog, changeCount, temporarySchema, format
+    )
+  }
 }
 
 extension SQLSession {

@@ -105,7 +105,7 @@ package struct LockTable: Sendable {
   package var memoryEstimate: Int { locks.count * 300 }
   package func heldCount(of owner: Owner) -> Int { held[owner]?.count ?? 0 }
   /// The keys that the owner holds.
-  package func keys(of owner: Owner) -> Set<[UInt8]> { Set(held[owner]?.map(\.bytes) ?? []) }
+  package func keys(of owner: Owner) -> Set<HashedKey> { held[owner] ?? [] }
 
   /// The keys in a range that are held, or that a waiting request will ask for.
   package func keys(in range: KeyRange) -> [[UInt8]] {
@@ -469,7 +469,7 @@ package struct LockTable: Sendable {
   /// The grants that give an owner the same locks in another table, and the same way back.
   package func grants(of owner: Owner) -> [Grant] {
     var strengths: [[UInt8]: RowLockStrength] = [:]
-    for key in keys(of: owner) { strengths[key] = strength(of: owner, on: key) }
+    for key in keys(of: owner).map(\.bytes) { strengths[key] = strength(of: owner, on: key) }
     var grants: [Grant] = []
     for step in (taken[owner] ?? []).reversed() {
       for (key, before) in step.locks.reversed() {

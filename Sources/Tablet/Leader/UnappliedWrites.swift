@@ -12,9 +12,9 @@ package struct UnappliedWrites {
     var written: (document: DocumentWrite, time: HybridTime)?
   }
 
-  private var rows: [[UInt8]: Row] = [:]
+  private var rows: [HashedKey: Row] = [:]
   /// By index, ascending.
-  private var handedOn: Deque<(index: UInt64, keys: [[UInt8]])> = []
+  private var handedOn: Deque<(index: UInt64, keys: [HashedKey])> = []
 
   package init() {}
 
@@ -25,11 +25,12 @@ package struct UnappliedWrites {
   ///   - documents: what their holder wrote, at `time`.
   ///   - index: of the entry that commits it; never less than that of a call before.
   package mutating func handOn(
-    _ keys: Set<[UInt8]>, writing documents: [DocumentWrite], at time: HybridTime, index: UInt64
+    _ keys: Set<HashedKey>, writing documents: [DocumentWrite], at time: HybridTime, index: UInt64
   ) {
     for key in keys { rows[key] = Row(index: index, written: rows[key]?.written) }
-    for document in documents { rows[document.documentKey] = Row(index: index, written: (document, time)) }
-    handedOn.append((index, keys.union(documents.map(\.documentKey)).sorted(by: KeyRange.isLess)))
+    let written = documents.map { HashedKey($0.documentKey) }
+    for (key, document) in zip(written, documents) { rows[key] = Row(index: index, written: (document, time)) }
+    handedOn.append((index, written + keys))
   }
 
   /// The store has everything through `index`.
@@ -42,17 +43,18 @@ package struct UnappliedWrites {
 
   /// The last entry with which the lock of one of these rows was handed on; 0 where there is none.
   package func lastIndex(of keys: [[UInt8]]) -> UInt64 {
-    rows.isEmpty ? 0 : keys.reduce(0) { max($0, rows[$1]?.index ?? 0) }
+    rows.isEmpty ? 0 : keys.reduce(0) { max($0, rows[HashedKey($1)]?.index ?? 0) }
   }
 
-  package func keys(in range: KeyRange) -> [[UInt8]] { rows.keys.filter(range.contains) }
+  package func keys(in range: KeyRange) -> [[UInt8]] { rows.keys.map(\.bytes).filter(range.contains) }
 
   /// The commit time of the last write of a row.
-  package func time(of key: [UInt8]) -> HybridTime? { rows[key]?.written?.time }
+  package func time(of key: [UInt8]) -> HybridTime? { rows[HashedKey(key)]?.written?.time }
 
   /// The last writes of these rows.
   package func documents(among keys: [[UInt8]]) -> [[UInt8]: DocumentWrite] {
     Dictionary(
-      keys.compactMap { key in rows[key]?.written.map { (key, $0.document) } }, uniquingKeysWith: { first, _ in first })
+      keys.compactMap { key in rows[HashedKey(key)]?.written.map { (key, $0.document) } },
+      uniquingKeysWith: { first, _ in first })
   }
 }
