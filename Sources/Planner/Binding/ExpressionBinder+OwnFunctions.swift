@@ -125,6 +125,24 @@ extension ExpressionBinder {
     return .column(SubqueryPlan.valueBase + number, type)
   }
 
+  /// A volatile value as a subquery for each row, so that all its readers get the same.
+  mutating func computedOnce(_ value: Expression) -> Expression {
+    guard let number = subqueries?.count else { return value }
+    var outer: [OuterValue] = []
+    func passed(_ input: Expression) -> Expression {
+      let slot = parameters.addSlot(.outerColumn, type: input.type)
+      if case .parameter(let parameter, _) = slot { outer.append(OuterValue(parameter: parameter, value: input)) }
+      return slot
+    }
+    let inner = value.replacing { node -> Expression? in if case .column = node { passed(node) } else { nil } }
+    // A subquery that reads nothing of the row runs once.
+    if outer.isEmpty { _ = passed(.constant(.bool(true), .boolean)) }
+    var query = SelectPlan(allOf: .nothing, [])
+    query.setOutput([("", inner)])
+    subqueries?.append(SubqueryPlan(kind: .scalar, query: query, outer: outer, type: value.type, isOverGroups: false))
+    return .column(SubqueryPlan.valueBase + number, value.type)
+  }
+
   /// The function's result, made of the columns that its last statement yields.
   /// - Throws: 42P13 where these do not fit the declared type.
   package mutating func result(of function: FunctionDescriptor, from columns: [Expression]) throws(SQLError)

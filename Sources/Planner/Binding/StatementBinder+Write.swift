@@ -310,6 +310,10 @@ extension StatementBinder {
     }
     for index in assignments.indices {
       let column = table.columns[assignments[index].column]
+      // Each generated column that reads the value gets a copy of its expression.
+      if assignments[index].value.isVolatile, table.completing([assignments[index]]).count > 1 {
+        assignments[index].value = binder.computedOnce(assignments[index].value)
+      }
       // The writer tests such a value.
       if column.domain?.needsSession == true { continue }
       assignments[index].value = folded(binder.checked(assignments[index].value, as: column.domain?.type))

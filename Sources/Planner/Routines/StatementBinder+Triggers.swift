@@ -83,6 +83,8 @@ extension StatementBinder {
     let changed = row.indices.filter { !table.columns[$0].isGenerated && !row[$0].isSame(as: old[$0]) }
     var inlined = plan
     inlined.assignments = table.completing(changed.map { Assignment(column: $0, value: row[$0]) })
+    // A generated column would compute a volatile value again.
+    if inlined.assignments.dropFirst(changed.count).contains(where: \.value.isVolatile) { return nil }
     return actionsNeedSession(table, inlined.assignments.map(\.column)) ? nil : inlined
   }
 }

@@ -1,0 +1,21 @@
+CREATE TABLE log (entry text)
+CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO log VALUES (concat_ws(' ', TG_NAME, TG_OP, OLD::text, NEW::text)); RETURN coalesce(NEW, OLD); END $$
+CREATE FUNCTION noted(n int) RETURNS int LANGUAGE sql AS $$ INSERT INTO log VALUES (n) RETURNING n $$
+-- Generated columns and partitions follow the volatile value that is stored.
+CREATE TABLE tokens (id int PRIMARY KEY, token text DEFAULT gen_random_uuid(), hash text GENERATED ALWAYS AS (md5(token)) STORED)
+INSERT INTO tokens VALUES (1), (2)
+UPDATE tokens SET token = DEFAULT RETURNING hash = md5(token)
+SELECT count(DISTINCT token) FROM tokens
+UPDATE tokens SET token = concat(id, n, (SELECT 7), random()) FROM (SELECT 5 AS n) s RETURNING left(token, 3), hash = md5(token)
+INSERT INTO tokens VALUES (1, 'a'), (2, 'b') ON CONFLICT (id) DO UPDATE SET token = excluded.token || random() RETURNING left(token, 1), hash = md5(token)
+MERGE INTO tokens USING (SELECT 1) s ON true WHEN MATCHED THEN UPDATE SET token = gen_random_uuid()
+SELECT count(DISTINCT token), bool_and(hash = md5(token)) FROM tokens
+CREATE FUNCTION rotate() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.token := gen_random_uuid(); RETURN NEW; END $$
+CREATE TRIGGER rotate BEFORE UPDATE ON tokens FOR EACH ROW EXECUTE FUNCTION rotate()
+UPDATE tokens SET token = '' RETURNING hash = md5(token)
+CREATE TABLE lots (id int, side int) PARTITION BY LIST (side)
+CREATE TABLE lots_0 PARTITION OF lots FOR VALUES IN (0)
+CREATE TABLE lots_other PARTITION OF lots DEFAULT
+INSERT INTO lots SELECT generate_series(1, 40), 0
+UPDATE lots SET side = random()::int
+SELECT (SELECT count(*) FROM lots WHERE side = 0) + (SELECT count(*) FROM lots WHERE side = 1)
