@@ -1,4 +1,5 @@
 import Batches
+import Coding
 import Expressions
 import Plan
 import Planner
@@ -15,7 +16,8 @@ final class AppliedSubquery {
   private let parameters: [CompiledExpression]
   private let premises: [CompiledExpression]
   private let isVolatile: Bool
-  private var known: [GroupKey: SubqueryResult] = [:]
+  /// By the bytes of the values: a month equals 30 days, and may give another result.
+  private var known: [[UInt8]: SubqueryResult] = [:]
   private var knownSize = 0
   private let memory: MemoryShare
 
@@ -72,7 +74,9 @@ final class AppliedSubquery {
     var values: Row = []
     for parameter in parameters { values.append(try parameter.evaluate(row, executor.evaluation)) }
     if isVolatile { return try await executor.run(plan, with: values).value(for: row, executor.evaluation) }
-    let key = GroupKey(values)
+    var writer = ByteWriter()
+    for value in values { writer.write(value) }
+    let key = writer.bytes
     let result: SubqueryResult
     if let found = known[key] {
       result = found

@@ -19,3 +19,8 @@ CREATE TABLE lots_other PARTITION OF lots DEFAULT
 INSERT INTO lots SELECT generate_series(1, 40), 0
 UPDATE lots SET side = random()::int
 SELECT (SELECT count(*) FROM lots WHERE side = 0) + (SELECT count(*) FROM lots WHERE side = 1)
+-- Equal arguments may give different results.
+CREATE TABLE terms (id int PRIMARY KEY, span interval, price numeric)
+INSERT INTO terms VALUES (1, '1 month', 1.0), (2, '30 days', 1.00)
+CREATE FUNCTION due(span interval) RETURNS date STABLE LANGUAGE plpgsql AS $$ BEGIN PERFORM 1; RETURN date '2020-01-01' + span; END $$
+SELECT id, due(span), (SELECT price::text FROM generate_series(1, 1)) FROM terms
