@@ -169,12 +169,13 @@ extension SQLSession {
         if isWritten, prepared.statement.plan?.writes == true { frame.setFound(frame.rowCount > 0) }
       case .rows(let cursor, let columns, let tag, let count):
         var (rows, seen): ([Row], Int) = ([], 0)
-        // INTO needs the first row, and STRICT has to know of a second one.
-        while targets.isEmpty || rows.count < (isStrict ? 2 : 1), let batch = try await cursor.next() {
+        // INTO needs the first row, and STRICT has to know of a second one. EXECUTE runs to its end.
+        let readsAll = targets.isEmpty || !isWritten
+        while readsAll || rows.count < (isStrict ? 2 : 1), let batch = try await cursor.next() {
           rows += batch.prefix(2 - min(2, rows.count))
           seen += batch.count
         }
-        frame.rowCount = count ?? (targets.isEmpty ? seen : min(seen, 1))
+        frame.rowCount = count ?? (readsAll ? seen : min(seen, 1))
         last = (rows, (columns ?? []).map(\.field), count != nil)
         if tag == .call, isWritten, let row = rows.first, let fields = last?.fields {
           return try await assignOutputs(row, fields, of: prepared.statement, frame)

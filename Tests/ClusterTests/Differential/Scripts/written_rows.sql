@@ -24,3 +24,6 @@ CREATE TABLE terms (id int PRIMARY KEY, span interval, price numeric)
 INSERT INTO terms VALUES (1, '1 month', 1.0), (2, '30 days', 1.00)
 CREATE FUNCTION due(span interval) RETURNS date STABLE LANGUAGE plpgsql AS $$ BEGIN PERFORM 1; RETURN date '2020-01-01' + span; END $$
 SELECT id, due(span), (SELECT price::text FROM generate_series(1, 1)) FROM terms
+-- EXECUTE INTO runs to its end.
+DO $$ DECLARE n int; BEGIN EXECUTE 'SELECT CASE WHEN g % 500 = 0 THEN noted(g) END FROM generate_series(1, 2100) g' INTO n; GET DIAGNOSTICS n = ROW_COUNT; PERFORM noted(n); END $$
+DELETE FROM log RETURNING entry
