@@ -79,10 +79,23 @@ extension Executor {
         let met = try rows.map { row throws(SQLError) in try resolution.row(metBy: row) }
         try await require(plan.checks, .stored, of: met.compactMap { $0 })
       }
+      // The subqueries of SET run only for the rows that WHERE leaves. That computes the condition twice.
+      var condition: CompiledExpression?
+      var early: [Int] = []
+      if !subqueries.isEmpty, case .update(_, let filter?) = onConflict, !filter.isVolatile {
+        condition = CompiledExpression(filter.mapColumns { places[$0] ?? $0 })
+        early = plan.subqueries.asked(by: filter.columnsUsed).compactMap { places[SubqueryPlan.valueBase + $0] }
+      }
       for (position, row) in rows.enumerated() {
         var values: Row = []
         if !subqueries.isEmpty, let met = try resolution.row(metBy: row) {
-          for subquery in subqueries { values.append(try await subquery.value(for: met + row + values)) }
+          var input = met + row + Row(repeating: .null, count: subqueries.count)
+          for own in subqueries where early.contains(own.place) { input[own.place] = try await own.value(for: input) }
+          let isUpdated = try condition?.isTrue(input, evaluation) ?? true
+          for own in subqueries where isUpdated && !early.contains(own.place) {
+            input[own.place] = try await own.value(for: input)
+          }
+          values = Array(input.suffix(subqueries.count))
         }
         try resolution.propose(row, at: position, with: values)
       }

@@ -27,3 +27,9 @@ SELECT id, due(span), (SELECT price::text FROM generate_series(1, 1)) FROM terms
 -- EXECUTE INTO runs to its end.
 DO $$ DECLARE n int; BEGIN EXECUTE 'SELECT CASE WHEN g % 500 = 0 THEN noted(g) END FROM generate_series(1, 2100) g' INTO n; GET DIAGNOSTICS n = ROW_COUNT; PERFORM noted(n); END $$
 DELETE FROM log RETURNING entry
+-- DO UPDATE computes nothing for a row that it leaves alone.
+CREATE TABLE stock (id int PRIMARY KEY, a int, b int)
+INSERT INTO stock VALUES (1, 1, 1), (2, 2, 2)
+INSERT INTO stock VALUES (1, 5), (2, 6) ON CONFLICT (id) DO UPDATE SET a = noted(excluded.a) WHERE stock.id = 2
+INSERT INTO stock VALUES (1, 7), (2, 8) ON CONFLICT (id) DO UPDATE SET a = noted(excluded.a) WHERE noted(stock.id) = 1
+DELETE FROM log RETURNING entry
