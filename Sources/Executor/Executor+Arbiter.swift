@@ -140,8 +140,9 @@ extension Executor {
     var parts: [(positions: [Int], mutation: Mutation, isUpdate: Bool)] = []
     var staying: [(position: Int, row: Row)] = []
     for (position, row) in resolution.updated {
-      let key = try table.documentKey(for: resolution.replaced[position] ?? row)
-      if try key == table.documentKey(for: row) {
+      let old = resolution.replaced[position] ?? row
+      let key = try table.documentKey(for: old)
+      if table.keyPositions.allSatisfy({ row[$0].isIdentical(to: old[$0]) }) {
         staying.append((position, row))
         continue
       }

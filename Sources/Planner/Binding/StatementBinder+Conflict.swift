@@ -29,6 +29,11 @@ extension StatementBinder {
       guard table.keyPositions.contains(assignment.column), case .column(let place, _) = assignment.value else {
         return true
       }
+      // An equal key may be spelled in another way, and `UPDATE OF` fires for any value.
+      let column = table.columns[assignment.column]
+      let mayDiffer = column.type.kind.equatesOtherBytes || column.type == .numeric || column.type.kind == .interval
+      let isWatched = table.triggers.contains { $0.columns.contains(column.id) }
+      if table.partitioning == nil, mayDiffer || isWatched { return true }
       // Libraries set all columns. Rows that meet by this key have it in common already.
       let isProposed = arbiter.hasPrimaryKey && place == table.columns.count + assignment.column
       return place != assignment.column && !isProposed

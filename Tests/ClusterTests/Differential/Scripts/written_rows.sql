@@ -33,3 +33,11 @@ INSERT INTO stock VALUES (1, 1, 1), (2, 2, 2)
 INSERT INTO stock VALUES (1, 5), (2, 6) ON CONFLICT (id) DO UPDATE SET a = noted(excluded.a) WHERE stock.id = 2
 INSERT INTO stock VALUES (1, 7), (2, 8) ON CONFLICT (id) DO UPDATE SET a = noted(excluded.a) WHERE noted(stock.id) = 1
 DELETE FROM log RETURNING entry
+-- DO UPDATE sets a key to an equal one.
+CREATE TABLE sizes (size numeric PRIMARY KEY)
+INSERT INTO sizes VALUES (1.0)
+INSERT INTO sizes VALUES (1.00) ON CONFLICT (size) DO UPDATE SET size = excluded.size
+SELECT size::text FROM sizes
+CREATE TRIGGER of_id AFTER UPDATE OF id ON stock FOR EACH ROW EXECUTE FUNCTION note()
+INSERT INTO stock VALUES (1) ON CONFLICT (id) DO UPDATE SET id = excluded.id
+DELETE FROM log RETURNING entry
