@@ -143,7 +143,7 @@ extension StatementPlan.Body {
   /// The tables whose rows it changes.
   func changedTables(in catalog: CatalogSnapshot) -> [TableDescriptor] {
     switch self {
-    case .insert(let plan): [plan.table]
+    case .insert(let plan): catalog.tablesChanged(byInsertInto: plan.table, plan.onConflict)
     case .update(let plan): catalog.tablesChanged(with: plan.table, isDelete: false)
     case .delete(let plan): catalog.tablesChanged(with: plan.table, isDelete: true)
     case .joinedWrite(let plan): catalog.tablesChanged(with: plan.table, isDelete: plan.assigned == nil)
@@ -196,6 +196,17 @@ extension StatementPlan.Body {
       case .explain, .utility, .routine: []
       }
     return own + (returned.map { [$0.query] } ?? [])
+  }
+}
+
+extension CatalogSnapshot {
+  /// The table, and those whose foreign keys follow what `DO UPDATE` sets.
+  func tablesChanged(byInsertInto table: TableDescriptor, _ onConflict: ConflictAction) -> [TableDescriptor] {
+    guard case .update(let assignments, _) = onConflict else { return [table] }
+    let keys = referencing(table.id).flatMap(\.foreignKeys).filter { $0.referencedTable == table.id }
+    let referenced = keys.flatMap(\.referencedColumns)
+    guard assignments.contains(where: { referenced.contains($0.column) }) else { return [table] }
+    return tablesChanged(with: table, isDelete: false)
   }
 }
 

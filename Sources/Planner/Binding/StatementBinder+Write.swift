@@ -36,7 +36,8 @@ extension StatementBinder {
     let updateMark = markUpdates(for: syntax.returning, onConflict)
     defer { context.isUpdatedByConflict = nil }
     let returning = try bindReturning(
-      syntax.returning, Scopes([scope]), over: table.columns.map(\.type), changing: [table])
+      syntax.returning, Scopes([scope]), over: table.columns.map(\.type),
+      changing: context.catalog.tablesChanged(byInsertInto: table, onConflict))
     if updateMark != nil, returned != nil { throw .unsupported("xmax in a RETURNING with subqueries") }
     try context.requireNoCurrentValue(among: parameters.slots.dropFirst(slotCount), of: source)
     var plan = InsertPlan(

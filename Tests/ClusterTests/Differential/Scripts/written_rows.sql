@@ -41,3 +41,11 @@ SELECT size::text FROM sizes
 CREATE TRIGGER of_id AFTER UPDATE OF id ON stock FOR EACH ROW EXECUTE FUNCTION note()
 INSERT INTO stock VALUES (1) ON CONFLICT (id) DO UPDATE SET id = excluded.id
 DELETE FROM log RETURNING entry
+-- The cascade of DO UPDATE follows the whole statement.
+CREATE TABLE brands (id int PRIMARY KEY, code text UNIQUE)
+CREATE TABLE goods (id int PRIMARY KEY, code text REFERENCES brands (code) ON UPDATE CASCADE, n int)
+INSERT INTO brands VALUES (1, 'a')
+INSERT INTO goods VALUES (1, 'a', 0)
+WITH u AS (INSERT INTO brands VALUES (1, 'b') ON CONFLICT (id) DO UPDATE SET code = excluded.code RETURNING id) SELECT code FROM goods, u
+WITH u AS (INSERT INTO brands VALUES (1, 'c') ON CONFLICT (id) DO UPDATE SET code = excluded.code) UPDATE goods SET n = 1 WHERE code = 'b'
+SELECT * FROM goods
