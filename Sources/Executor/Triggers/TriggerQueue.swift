@@ -151,12 +151,19 @@ package final class TriggerQueue: Sendable {
     let write = self.write(operation, on: table, assigned: assigned)
     // The plan of a statement that names a partition has the table without its statement triggers. That plan comes first.
     if write.triggers.isEmpty, table.partitioning == nil { return }
-    let isFirst = state.withLock { state in
-      guard state.place(of: table.id, operation) == nil else { return false }
-      state.writes.append((write, []))
-      return true
+    let added = state.withLock { state -> [TriggerDescriptor] in
+      guard let place = state.place(of: table.id, operation) else {
+        state.writes.append((write, []))
+        return write.triggers
+      }
+      // A later clause of MERGE may set other columns, which have other triggers.
+      let known = state.writes[place].write
+      if assigned.allSatisfy({ known.assigned.contains($0) }) { return [] }
+      let wider = self.write(operation, on: known.table, assigned: known.assigned + assigned)
+      state.writes[place].write = wider
+      return wider.triggers.filter { own in !known.triggers.contains { $0.name == own.name } }
     }
-    for trigger in write.triggers where isFirst && trigger.timing == .before && !trigger.isForEachRow {
+    for trigger in added where trigger.timing == .before && !trigger.isForEachRow {
       if try await runner.holds(write.event(trigger)) { _ = try await runner.fire(write.event(trigger)) }
     }
   }

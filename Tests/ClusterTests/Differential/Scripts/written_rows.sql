@@ -49,3 +49,9 @@ INSERT INTO goods VALUES (1, 'a', 0)
 WITH u AS (INSERT INTO brands VALUES (1, 'b') ON CONFLICT (id) DO UPDATE SET code = excluded.code RETURNING id) SELECT code FROM goods, u
 WITH u AS (INSERT INTO brands VALUES (1, 'c') ON CONFLICT (id) DO UPDATE SET code = excluded.code) UPDATE goods SET n = 1 WHERE code = 'b'
 SELECT * FROM goods
+-- UPDATE OF counts the columns of all clauses.
+CREATE TRIGGER of_any AFTER UPDATE ON stock EXECUTE FUNCTION note()
+CREATE TRIGGER before_b BEFORE UPDATE OF b ON stock EXECUTE FUNCTION note()
+CREATE TRIGGER after_b AFTER UPDATE OF b ON stock EXECUTE FUNCTION note()
+MERGE INTO stock USING (VALUES (1), (2)) s (n) ON id = n WHEN MATCHED AND n = 1 THEN UPDATE SET a = 0 WHEN MATCHED THEN UPDATE SET b = 0
+DELETE FROM log RETURNING entry
