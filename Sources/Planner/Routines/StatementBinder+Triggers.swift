@@ -76,6 +76,8 @@ extension StatementBinder {
     let old = table.columns.enumerated().map { Expression.column($0, $1.type) }
     var row = old
     for assignment in plan.assignments { row[assignment.column] = assignment.value }
+    // Generated columns are computed behind the triggers.
+    for place in row.indices where table.columns[place].isGenerated { row[place] = .constant(.null, old[place].type) }
     for trigger in triggers {
       guard let next = ProgramInliner.row(row, after: trigger, of: table, in: context) else { return nil }
       row = next

@@ -55,3 +55,9 @@ CREATE TRIGGER before_b BEFORE UPDATE OF b ON stock EXECUTE FUNCTION note()
 CREATE TRIGGER after_b AFTER UPDATE OF b ON stock EXECUTE FUNCTION note()
 MERGE INTO stock USING (VALUES (1), (2)) s (n) ON id = n WHEN MATCHED AND n = 1 THEN UPDATE SET a = 0 WHEN MATCHED THEN UPDATE SET b = 0
 DELETE FROM log RETURNING entry
+-- NEW has no generated values before the row is written.
+CREATE TABLE pages (id int PRIMARY KEY, body text, version int, twice int GENERATED ALWAYS AS (version * 2) STORED)
+INSERT INTO pages VALUES (1, 'a', 1)
+CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF NEW IS DISTINCT FROM OLD THEN NEW.version := OLD.version + 1; END IF; RETURN NEW; END $$
+CREATE TRIGGER bump BEFORE UPDATE ON pages FOR EACH ROW EXECUTE FUNCTION bump()
+UPDATE pages SET body = 'a' RETURNING *
