@@ -96,8 +96,14 @@ extension TableDescriptor {
       trigger.operations.contains(operation)
         && (trigger.enabling == .always || trigger.enabling == (isReplica ? .replica : .origin))
         && (operation != .update || trigger.columns.isEmpty
-          || assigned.contains { trigger.columns.contains(columns[$0].id) })
+          || assigned.contains { trigger.columns.contains(columns[$0].id) } || watchesRegeneratedColumn(trigger))
     }
+  }
+
+  /// Behind a `BEFORE` row trigger, an update sets all generated columns.
+  private func watchesRegeneratedColumn(_ trigger: TriggerDescriptor) -> Bool {
+    columns.contains { $0.isGenerated && trigger.columns.contains($0.id) }
+      && triggers.contains { $0.timing == .before && $0.isForEachRow && $0.operations.contains(.update) }
   }
 
   package func trigger(named name: String) -> TriggerDescriptor? {
