@@ -23,13 +23,16 @@ extension CatalogSnapshot {
   /// A table whose rows are changed, and those that follow it by their foreign keys.
   package func tablesChanged(with table: TableDescriptor, isDelete: Bool) -> [TableDescriptor] {
     var found = [table]
+    // One key may update the rows of a table, and another one delete them.
+    var followed: [Bool: Set<TableID>] = [:]
     func follow(_ table: TableDescriptor, isDelete: Bool) {
-      for other in referencing(table.id) where !found.contains(where: { $0.id == other.id }) {
+      guard followed[isDelete, default: []].insert(table.id).inserted else { return }
+      for other in referencing(table.id) {
         let actions = other.foreignKeys.filter { $0.referencedTable == table.id }.map {
           isDelete ? $0.onDelete : $0.onUpdate
         }
         guard actions.contains(where: { $0 != .noAction && $0 != .restrict }) else { continue }
-        found.append(other)
+        if !found.contains(where: { $0.id == other.id }) { found.append(other) }
         follow(other, isDelete: isDelete && actions.contains(.cascade))
       }
     }

@@ -64,3 +64,14 @@ UPDATE pages SET body = 'a' RETURNING *
 CREATE TRIGGER of_twice AFTER UPDATE OF twice ON pages FOR EACH ROW EXECUTE FUNCTION note()
 UPDATE pages SET body = 'b'
 DELETE FROM log RETURNING entry
+-- Two ways lead from a project to its tasks.
+CREATE TABLE projects (id int PRIMARY KEY)
+CREATE TABLE stages (id int PRIMARY KEY, project int REFERENCES projects ON DELETE CASCADE)
+CREATE TABLE tasks (id int PRIMARY KEY, project int REFERENCES projects ON DELETE CASCADE, stage int REFERENCES stages ON DELETE SET NULL)
+CREATE TABLE remarks (task int REFERENCES tasks ON DELETE CASCADE)
+INSERT INTO projects SELECT generate_series(1, 7)
+INSERT INTO stages SELECT id, id FROM projects
+INSERT INTO tasks SELECT id, id, id FROM projects
+INSERT INTO remarks SELECT id FROM projects
+WITH d AS (DELETE FROM projects WHERE id = 1 RETURNING id) INSERT INTO log SELECT task FROM remarks JOIN d ON id = task
+DELETE FROM log RETURNING entry
