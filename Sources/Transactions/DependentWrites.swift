@@ -194,20 +194,22 @@ package struct DependentWrites: Sendable {
     return (result, changes, [])
   }
 
-  /// Actions lead to further ones, depth first. They wait on a stack, so a chain of rows may have any length.
+  /// Actions lead to further ones. As in PostgreSQL, these wait for all actions of the level before.
   private func execute(all actions: [ReferenceAction]) async throws(SQLError) {
     var stack = Array(actions.reversed())
+    var nextLevel: [ReferenceAction] = []
     // NO ACTION looks at the end of the statement: another action may take the referring rows away, too.
     var leftToEnd: [ReferenceAction] = []
     var lookup = ReferenceLookup()
     while true {
+      if stack.isEmpty { (stack, nextLevel) = (Array(nextLevel.reversed()), []) }
       guard let action = stack.popLast() else {
         guard let served = lookup.takeServed() else { break }
         stack = try await execute(served).reversed()
         continue
       }
       if action.kind != .noAction {
-        stack += try await execute(action, at: try await lookup.keys(for: action, self)).reversed()
+        nextLevel += try await execute(action, at: try await lookup.keys(for: action, self))
       } else if try !carrier.defer(action.keys.map(\.old), of: action.key, in: action.child.id, isReferencedGone: true)
       {
         leftToEnd.merge(action)

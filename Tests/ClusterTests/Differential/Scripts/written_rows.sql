@@ -75,3 +75,11 @@ INSERT INTO tasks SELECT id, id, id FROM projects
 INSERT INTO remarks SELECT id FROM projects
 WITH d AS (DELETE FROM projects WHERE id = 1 RETURNING id) INSERT INTO log SELECT task FROM remarks JOIN d ON id = task
 DELETE FROM log RETURNING entry
+-- Actions run level by level.
+CREATE TABLE bills (project int REFERENCES projects ON DELETE RESTRICT, stage int REFERENCES stages ON DELETE CASCADE)
+INSERT INTO bills VALUES (2, 2)
+DELETE FROM projects WHERE id = 2 -- fails
+SELECT * FROM bills
+CREATE TABLE cards (project int REFERENCES projects ON DELETE CASCADE, stage int REFERENCES stages ON DELETE RESTRICT)
+INSERT INTO cards SELECT id, id FROM projects
+DELETE FROM projects WHERE id = 3
