@@ -81,15 +81,16 @@ package struct DependentWrites: Sendable {
     let written = try await writes.write(mutation, of: table)
     let actions = try await written.actions + writes.actions(following: written.changes, of: table)
     guard let postpone = mutation.postponeAction,
-      actions.contains(where: { $0.kind != .noAction && $0.kind != .restrict })
+      mutation.isAction || actions.contains(where: { $0.kind != .noAction && $0.kind != .restrict })
     else {
       try await writes.execute(all: actions)
       return written.result
     }
     for action in actions.filter({ $0.kind != .noAction }) + actions.filter({ $0.kind == .noAction }) {
       postpone(
-        PostponedAction(of: action.key.name) { [writes] () throws(SQLError) in try await writes.execute(all: [action]) }
-      )
+        PostponedAction(of: action.key.name, action) { [writes] all throws(SQLError) in
+          try await writes.execute(all: all.compactMap { $0.work as? ReferenceAction })
+        })
     }
     return written.result
   }
@@ -426,7 +427,7 @@ package struct DependentWrites: Sendable {
       carrier.options.isolation > .readCommitted
       ? try await self.rows(of: referring, locking: RowLocking(strength: .update, policy: .wait)).count : 0
     var seen = 0
-    let action = TableMutation(
+    var action = TableMutation(
       table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition), returning: nil)
     let (result, changes, earlier): Written
     if child.triggers.isEmpty, !child.hasRoutineChecks, !catalog.hasPartitionTriggers(child) {
@@ -437,7 +438,11 @@ package struct DependentWrites: Sendable {
         let batches = try await carrier.read(referring, locking: nil, deadline: deadline)
         while let batch = try await batches.next() { seen += batch.count }
       }
-      (result, changes, earlier) = (try await actionWriter(action), [], [])
+      let following = Mutex<[PostponedAction]>([])
+      action.postponeAction = { next in following.withLock { $0.append(next) } }
+      let own = try await actionWriter(action)
+      let postponed = following.withLock { $0 }
+      (result, changes, earlier) = (own, [], postponed.compactMap { $0.work as? ReferenceAction })
     } else {
       throw SQLError(
         .featureNotSupported, "this statement cannot fire the triggers of table \"\(child.name)\"",

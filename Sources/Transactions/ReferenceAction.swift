@@ -52,6 +52,8 @@ struct ReferenceLookup {
 
   /// - Returns: the document keys of the rows that an action concerns; nil where it has to search for them.
   mutating func keys(for action: ReferenceAction, _ writes: DependentWrites) async throws(SQLError) -> [[UInt8]]? {
+    // A trigger that keeps its row would fire again in the last scan.
+    guard action.child.triggers.isEmpty, !writes.catalog.hasPartitionTriggers(action.child) else { return nil }
     guard action.keys[0].new == nil, action.kind == .cascade || action.kind == .setNull,
       case .ranges([action.child.wholeRange]) = try action.rows.path(in: writes.catalog)
     else { return nil }

@@ -19,6 +19,6 @@ extension Executor {
       try await transaction.checkConstraints(deadline: deadline)
       transaction.setConstraints(keys, isDeferred: true)
     }
-    for action in actions { try await action.run() }
+    if let last = actions.last { try await last.run(actions) }
   }
 }

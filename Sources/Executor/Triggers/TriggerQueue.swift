@@ -46,6 +46,8 @@ package final class TriggerQueue: Sendable {
     var ofMoves: [TriggerDescriptor] = []
     /// Whether a check calls a function that can read the table. It must see the rows before its own, and not that one.
     var checksReadTable = false
+    /// Of the action of a foreign key: takes the actions that follow from it.
+    var postponeAction: (@Sendable (PostponedAction) -> Void)?
 
     /// Those that can change or skip a row.
     var before: [TriggerDescriptor] { triggers.filter { $0.isForEachRow && $0.timing != .after } }

@@ -46,8 +46,10 @@ struct TriggeredWriter: Sendable {
       let outcome = try await insert(rows, plan)
       return MutationResult(affectedCount: outcome.affectedCount, returned: outcome.returned)
     }
-    let write = queue.write(
+    var prepared = queue.write(
       assignments == nil ? .delete : .update, on: table, assigned: assignments?.map(\.column) ?? [])
+    prepared.postponeAction = mutation.postponeAction
+    let write = prepared
     try await queue.begin(write.operation, on: table, assigned: write.assigned)
     guard write.isRowByRow else { return try await send(mutation, write) }
     let keepsKeys = assignments.map { !table.hasKeyColumn(among: $0) } ?? false
@@ -267,6 +269,7 @@ struct TriggeredWriter: Sendable {
     mutation.skipsForeignKeys = queue.isReplica
     mutation.actionWriter = { action async throws(SQLError) in try await self.mutate(action) }
     if queue.postponesActions(on: given.table) { mutation.postponeAction = { queue.postpone($0, on: given.table) } }
+    if let postpone = write.postponeAction { (mutation.postponeAction, mutation.isAction) = (postpone, true) }
     let mark = queue.mark
     let result = try await executor.mutateWithoutTriggers(mutation)
     if isChecked { try await requireRoutineChecks(of: result.changes, in: write.table) }

@@ -56,6 +56,8 @@ package struct TableMutation: Sendable {
   /// Set where a statement writes row by row or in several parts: it takes the actions of foreign keys, and runs them behind the
   /// last write. It stays at the gateway.
   package var postponeAction: (@Sendable (PostponedAction) -> Void)?
+  /// Whether it is the action of a foreign key. Then `postponeAction` also takes those that only check.
+  package var isAction = false
   /// Executes the actions of foreign keys on tables whose writes need their session, as for triggers. It stays at the gateway.
   package var actionWriter: (@Sendable (TableMutation) async throws(SQLError) -> MutationResult)?
   package init(
@@ -138,9 +140,14 @@ extension TableMutation {
 /// The action of a foreign key. It looks for the referring rows when it runs.
 package struct PostponedAction: Sendable {
   package let key: String
-  package let run: @Sendable () async throws(SQLError) -> Void
+  /// Only its maker reads it.
+  package let work: any Sendable
+  /// Runs actions of its statement together, and then those that follow from them.
+  package let run: @Sendable ([PostponedAction]) async throws(SQLError) -> Void
 
-  package init(of key: String, run: @escaping @Sendable () async throws(SQLError) -> Void) {
-    (self.key, self.run) = (key, run)
+  package init(
+    of key: String, _ work: any Sendable, run: @escaping @Sendable ([PostponedAction]) async throws(SQLError) -> Void
+  ) {
+    (self.key, self.work, self.run) = (key, work, run)
   }
 }
