@@ -99,7 +99,7 @@ package struct CreateTriggerSyntax: Sendable {
   package var trigger: TriggerDescriptor
   package var function: [String]
   package var columns: [String]
-  /// `WHEN`, and its text.
-  package var condition: (syntax: ExpressionSyntax, text: String)?
+  /// `WHEN`.
+  package var condition: ExpressionSyntax?
   package var replaces: Bool
 }

@@ -98,25 +98,23 @@ struct TriggerBuilder {
 
   // MARK: - WHEN
 
-  private func add(_ condition: (syntax: ExpressionSyntax, text: String), to trigger: inout TriggerDescriptor)
-    throws(SQLError)
-  {
+  private func add(_ condition: ExpressionSyntax, to trigger: inout TriggerDescriptor) throws(SQLError) {
     let count = table.columns.count
     var (context, new) = (context, try Scope(table: table, alias: "new", at: nil))
     (context.calledFunctions, new.offset) = (CalledFunctions(), count)
     let scopes = Scopes([try Scope(table: table, alias: "old", at: nil), new])
     var binder = ExpressionBinder(context: context, scopes: scopes, parameters: ParameterTypes(count: 0, given: []))
     (binder.clause, binder.storesRoutines) = ("trigger WHEN conditions", true)
-    try SystemColumns.requireNone(in: condition.syntax, over: table)
-    let bound = try binder.bindCondition(condition.syntax)
+    try SystemColumns.requireNone(in: condition, over: table)
+    let bound = try binder.bindCondition(condition)
     let used = bound.columnsUsed
     try requireReadable(used, by: trigger)
     trigger.conditionFunctions = context.calledFunctions?.all ?? []
     let names = ["old", "new"].flatMap { row in table.columns.map { "\(row).\(SQLText.identifier($0.name))" } }
     let text =
-      binder.parameters.slots.isEmpty && !condition.syntax.namesRow && !bound.callsRoutine
-      ? binder.storedText(of: condition.syntax, boundAs: bound, by: Deparser(verbatim: names))
-      : condition.text.inOnePairOfBrackets
+      binder.parameters.slots.isEmpty && !condition.namesRow && !bound.callsRoutine
+      ? binder.storedText(of: condition, boundAs: bound, by: Deparser(verbatim: names))
+      : binder.resolvedText(of: condition)
     let bytes = Array(text.utf8)
     let tokens = Lexer.tokens(of: bytes)
     func name(_ index: Int) -> String? {

@@ -43,7 +43,18 @@ extension ExpressionBinder {
     {
       return text
     }
-    return QueryWriter(spelling: Spelling(storingExpression: findings, namesRows: scopes.list.count > 1)).text(syntax)
+    return resolvedText(of: syntax, findings)
+  }
+
+  /// What the user wrote, with its names resolved.
+  package func resolvedText(of syntax: ExpressionSyntax) -> String {
+    let names = NameLog()
+    _ = rebound(syntax, noting: names)
+    return resolvedText(of: syntax, names.findings)
+  }
+
+  private func resolvedText(of syntax: ExpressionSyntax, _ findings: NameLog.Findings) -> String {
+    QueryWriter(spelling: Spelling(storingExpression: findings, namesRows: scopes.list.count > 1)).text(syntax)
   }
 
   private func rebound(_ syntax: ExpressionSyntax, noting names: NameLog?) -> Expression? {

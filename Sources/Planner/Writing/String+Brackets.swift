@@ -10,13 +10,6 @@ extension String {
     return bytes.replacingTokens(tokens) { $0 == 0 || $0 == tokens.count - 1 ? "" : nil }
   }
 
-  /// A dump puts another pair around an expression, which must not add up.
-  package var inOnePairOfBrackets: String {
-    var text = self
-    while case let inner = text.withoutOuterBrackets, inner.utf8.count < text.utf8.count { text = inner }
-    return "(\(text))"
-  }
-
   /// Also without those around a name, a number or a call that is cast.
   package var pretty: String {
     let bytes = Array(withoutOuterBrackets.utf8)

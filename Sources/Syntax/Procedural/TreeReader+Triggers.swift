@@ -69,23 +69,7 @@ extension TreeReader {
     }
     let create = CreateTriggerSyntax(
       trigger: trigger, function: body.names("funcname"), columns: body.names("columns"),
-      condition: try optional(body["whenClause"]).map { ($0, conditionText()) }, replaces: body.bool("replace"))
+      condition: try optional(body["whenClause"]), replaces: body.bool("replace"))
     return .trigger(relation(body["relation"]), name: trigger.name, .create(create))
-  }
-
-  /// From the bracket behind the first `WHEN` to the one before the last `EXECUTE`.
-  private func conditionText() -> String {
-    var lexer = Lexer(Array(source[..<statementEnd]), from: statementStart)
-    var (start, depth): (Int?, Int) = (nil, 0)
-    while let token = lexer.next() {
-      guard let first = start else {
-        if source.isWord(token, "when") { start = token.end }
-        continue
-      }
-      if token.kind == .mark(UInt8(ascii: "(")) { depth += 1 }
-      if token.kind == .mark(UInt8(ascii: ")")) { depth -= 1 }
-      if depth == 0 { return String(decoding: source[first..<token.end].drop { $0 <= 32 }, as: UTF8.self) }
-    }
-    return ""
   }
 }

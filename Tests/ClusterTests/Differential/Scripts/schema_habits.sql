@@ -1,0 +1,15 @@
+-- A trigger's condition keeps what its names stood for.
+CREATE TYPE mood AS ENUM ('calm', 'glad')
+CREATE TABLE birds (id int PRIMARY KEY, mood mood, marks text DEFAULT '')
+CREATE FUNCTION is_odd(n int) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN n % 2 = 1; END'
+CREATE FUNCTION is_last(b birds) RETURNS bool LANGUAGE plpgsql AS 'BEGIN RETURN b.id = 3; END'
+CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.marks = NEW.marks || TG_NAME; RETURN NEW; END'
+CREATE TRIGGER a BEFORE UPDATE ON birds FOR EACH ROW WHEN (is_odd(NEW.id)) EXECUTE FUNCTION mark()
+CREATE TRIGGER b BEFORE UPDATE ON birds FOR EACH ROW WHEN (NEW.mood='glad'::mood and pg_trigger_depth()=0) EXECUTE FUNCTION mark()
+CREATE TRIGGER c BEFORE UPDATE ON birds FOR EACH ROW WHEN (OLD.* is distinct from NEW.*) EXECUTE FUNCTION mark()
+CREATE TRIGGER d BEFORE UPDATE ON birds FOR EACH ROW WHEN (is_last(NEW.*)) EXECUTE FUNCTION mark()
+INSERT INTO birds VALUES (0, 'calm'), (1, 'calm'), (2, 'glad'), (3, 'glad')
+ALTER FUNCTION is_odd RENAME TO is_uneven
+ALTER TYPE mood RENAME TO temper
+UPDATE birds SET marks = '' RETURNING id, marks
+SELECT tgname, split_part(pg_get_triggerdef(oid), ' WHEN ', 2) FROM pg_trigger WHERE tgrelid = 'birds'::regclass
