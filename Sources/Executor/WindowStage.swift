@@ -58,20 +58,30 @@ final class WindowStage: RowCursor {
         SpilledWindow(rows, call.element, width: width + call.offset, context, in: space, limits.memoryBytesMax)
       }
     }
-    for call in calls {
-      let values = try await values(of: call, over: rows)
-      for (index, value) in values.enumerated() { rows[index].append(value) }
+    // Applications count on the order in which PostgreSQL's sort for the window leaves the rows.
+    let leading = calls.firstIndex { !$0.order.isEmpty } ?? calls.firstIndex { !$0.partition.isEmpty }
+    var places: [Int] = []
+    for (number, call) in calls.enumerated() {
+      let result = try await values(of: call, over: rows, sortsPartitions: number == leading)
+      for (index, value) in result.values.enumerated() { rows[index].append(value) }
+      if number == leading { places = result.places }
     }
+    if leading != nil { rows = places.map { rows[$0] } }
     return ListCursor(rows)
   }
 
-  /// Over rows in memory, which stay in their order.
-  private func values(of call: WindowCall, over rows: [Row]) async throws(SQLError) -> [Datum] {
+  /// Over rows in memory.
+  /// - Returns: the value for each row, and the places of the rows in the window's order.
+  private func values(
+    of call: WindowCall, over rows: [Row], sortsPartitions: Bool
+  ) async throws(SQLError) -> (values: [Datum], places: [Int]) {
     let (partition, order) = (
       call.partition.map { CompiledExpression($0) }, call.order.map { CompiledExpression($0.value) }
     )
     var partitions: [GroupKey: Int] = [:]
     var members: [[Int]] = []
+    // The values of PARTITION BY for each partition, if these are to be sorted.
+    var heads: [Row] = []
     var orders: [Row] = []
     orders.reserveCapacity(rows.count)
     for (index, row) in rows.enumerated() {
@@ -83,10 +93,22 @@ final class WindowStage: RowCursor {
       if number == members.count {
         partitions[GroupKey(key)] = number
         members.append([])
+        if sortsPartitions {
+          var head: Row = []
+          for part in partition { head.append(try part.evaluate(row, context)) }
+          heads.append(head)
+        }
       }
       members[number].append(index)
     }
+    if sortsPartitions {
+      let keys = call.partition.indices.map { SortKey(column: $0, descending: false, nullsFirst: false) }
+      let headSorter = RowSorter(keys: keys, types: call.partition.map(\.type))
+      let numbers = heads.indices.sorted { headSorter.compare(heads[$0], heads[$1]) < 0 }
+      members = numbers.map { members[$0] }
+    }
     let sorter = call.sorter
+    var places: [Int] = []
     var result = [Datum](repeating: .null, count: rows.count)
     for partition in members {
       try await Pace.breathe()
@@ -96,8 +118,9 @@ final class WindowStage: RowCursor {
       }
       var run = WindowRun(call, .memory(rows, orders, sorted), context)
       for index in sorted { result[index] = try await run.next() }
+      places += sorted
     }
-    return result
+    return (result, places)
   }
 }
 

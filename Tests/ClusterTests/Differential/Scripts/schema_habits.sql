@@ -13,3 +13,8 @@ ALTER FUNCTION is_odd RENAME TO is_uneven
 ALTER TYPE mood RENAME TO temper
 UPDATE birds SET marks = '' RETURNING id, marks
 SELECT tgname, split_part(pg_get_triggerdef(oid), ' WHEN ', 2) FROM pg_trigger WHERE tgrelid = 'birds'::regclass
+-- Rows come in the order of their window.
+SELECT x, count(*) OVER (), sum(x) OVER (ORDER BY x) FROM (VALUES (3), (1), (2)) v (x) -- ordered
+SELECT id, rank() OVER (ORDER BY id DESC) FROM birds LIMIT 2 -- ordered
+SELECT id, rank() OVER (ORDER BY id DESC) FROM birds ORDER BY id LIMIT 2 -- ordered
+SELECT k, x, row_number() OVER (PARTITION BY k ORDER BY x) FROM (VALUES (NULL, 1), ('b', 2), ('a', 3), ('b', 1)) v (k, x) -- ordered
