@@ -38,7 +38,8 @@ struct Dependencies {
     if object.isTable || object.partition != nil {
       addParts(of: object)
     } else if object.view == nil, object.sequence == nil {
-      for target in Set(catalog.references(of: object).map(\.target)).sorted() { add(whole, on: target) }
+      let targets = object.functionsOfDefaults.union(catalog.references(of: object).map(\.target))
+      for target in targets.sorted() { add(whole, on: target) }
     }
     for (place, column) in catalog.columns(of: object).columns.enumerated() where !column.isHidden {
       guard let type = column.domain?.id ?? column.type.ownObject.map({ TableID($0) }) else { continue }
@@ -49,9 +50,6 @@ struct Dependencies {
       let own: Object = (.constraint, object.partIDs[.constraint(check.name)] ?? 0)
       add(own, on: whole, "a")
       for function in check.expression.recordedFunctions { add(own, on: function) }
-    }
-    if case .expression(let value, _)? = object.domain?.defaultValue {
-      for function in value.recordedFunctions { add(whole, on: function) }
     }
   }
 

@@ -247,7 +247,7 @@ package struct Dependents {
 
 extension TableDescriptor {
   /// What the default of a domain, or those of a function's parameters, may call.
-  fileprivate var functionsOfDefaults: Set<TableID> {
+  package var functionsOfDefaults: Set<TableID> {
     if case .expression(let value, _)? = domain?.defaultValue { return Set(value.recordedFunctions) }
     let texts = function?.parameters.compactMap(\.defaultValue) ?? []
     return Set(texts.flatMap(Renumbering.ids(in:))).subtracting([id])

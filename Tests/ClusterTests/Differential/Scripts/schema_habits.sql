@@ -18,3 +18,7 @@ SELECT x, count(*) OVER (), sum(x) OVER (ORDER BY x) FROM (VALUES (3), (1), (2))
 SELECT id, rank() OVER (ORDER BY id DESC) FROM birds LIMIT 2 -- ordered
 SELECT id, rank() OVER (ORDER BY id DESC) FROM birds ORDER BY id LIMIT 2 -- ordered
 SELECT k, x, row_number() OVER (PARTITION BY k ORDER BY x) FROM (VALUES (NULL, 1), ('b', 2), ('a', 3), ('b', 1)) v (k, x) -- ordered
+-- A dump has a function behind those that its defaults call.
+CREATE FUNCTION viewer() RETURNS int LANGUAGE sql AS 'SELECT 1'
+CREATE FUNCTION allowed(who int DEFAULT viewer()) RETURNS bool LANGUAGE sql AS 'SELECT who = 1'
+SELECT deptype FROM pg_depend WHERE objid = 'allowed'::regproc AND refobjid = 'viewer'::regproc
