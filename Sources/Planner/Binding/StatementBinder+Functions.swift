@@ -26,6 +26,8 @@ extension StatementBinder {
         var own = try call.isBuiltIn ? binder.composedCall(call) : binder.resolvedOwnFunction(call)
       {
         try own.requireColumns()
+        // Stored SQL calls the function by its id.
+        if functions.count > 1 { column = own.function.name }
         if own.function.columns.count == 1 { column = own.function.columns[0].name }
         own.column = column
         if functions.count == 1, own.function.returnsSet, !own.isRoutine {

@@ -22,3 +22,7 @@ SELECT k, x, row_number() OVER (PARTITION BY k ORDER BY x) FROM (VALUES (NULL, 1
 CREATE FUNCTION viewer() RETURNS int LANGUAGE sql AS 'SELECT 1'
 CREATE FUNCTION allowed(who int DEFAULT viewer()) RETURNS bool LANGUAGE sql AS 'SELECT who = 1'
 SELECT deptype FROM pg_depend WHERE objid = 'allowed'::regproc AND refobjid = 'viewer'::regproc
+-- Functions of users in the FROM of a view.
+CREATE FUNCTION up_to(n int) RETURNS SETOF int LANGUAGE sql AS 'SELECT generate_series(1, n)'
+CREATE VIEW side_by_side AS SELECT * FROM ROWS FROM (up_to(2), generate_series(1, 3), is_uneven(1))
+SELECT * FROM side_by_side
