@@ -164,7 +164,6 @@ extension ExpressionBinder {
       throw SQLError(
         .syntaxError, "a column definition list is only allowed for functions returning \"record\"", at: call.location)
     }
-    guard context.names == nil else { throw .unsupported("a column definition list in stored SQL", at: call.location) }
     let fields = try call.columnDefinitions.map { column throws(SQLError) in
       RowShapes.Field(name: column.name, type: try context.type(column.type))
     }

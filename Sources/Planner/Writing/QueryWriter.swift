@@ -163,11 +163,18 @@ struct QueryWriter {
     func alias(_ name: String?, _ columns: [String]) -> String {
       name.map { " " + Spelling.alias($0, columns) } ?? ""
     }
+    func defining(_ function: FunctionCallSyntax, _ name: String?, _ columns: [JSONRecords.Column]) -> String {
+      let definitions = columns.map { "\(Deparser.quoted($0.name)) \(type($0.type))" }
+      return call(function) + alias(name, []) + "(\(definitions.joined(separator: ", ")))"
+    }
     switch item {
     case .relation(let relation):
       let (name, alias) = spelling.relation(relation, commonTables: commonTables)
       return name + (alias.map { " " + $0 } ?? "")
     case .functions(let functions, let hasOrdinality, let name, let columns):
+      if case .call(let function)? = functions.first, !function.columnDefinitions.isEmpty {
+        return defining(function, name ?? function.name.last, function.columnDefinitions)
+      }
       let all = functions.map { function in
         guard case .cast(let operand, let type, _) = function else { return text(function) }
         return "CAST(\(text(operand)) AS \(self.type(type)))"
@@ -176,10 +183,7 @@ struct QueryWriter {
       // The relation keeps its name when a user's function or type gets another.
       return calls + (hasOrdinality ? " WITH ORDINALITY" : "") + alias(name ?? functions.first?.columnName, columns)
     case .subquery(let query, let name, let columns, let isLateral):
-      if let records = query.records {
-        let definitions = records.columns.map { "\(Deparser.quoted($0.name)) \(type($0.type))" }
-        return call(records.call) + alias(name, []) + "(\(definitions.joined(separator: ", ")))"
-      }
+      if let records = query.records { return defining(records.call, name, records.columns) }
       let inner = text(query, indent: margin.utf8.count + 11)
       return (isLateral ? "LATERAL " : "") + "(\(Substring(inner.utf8.dropFirst(margin.utf8.count + 11))))"
         + alias(name, columns)

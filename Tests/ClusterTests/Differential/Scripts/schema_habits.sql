@@ -26,3 +26,6 @@ SELECT deptype FROM pg_depend WHERE objid = 'allowed'::regproc AND refobjid = 'v
 CREATE FUNCTION up_to(n int) RETURNS SETOF int LANGUAGE sql AS 'SELECT generate_series(1, n)'
 CREATE VIEW side_by_side AS SELECT * FROM ROWS FROM (up_to(2), generate_series(1, 3), is_uneven(1))
 SELECT * FROM side_by_side
+CREATE FUNCTION pairs() RETURNS SETOF record LANGUAGE sql AS $$SELECT 1, 'glad'::temper$$
+CREATE VIEW defined AS SELECT * FROM pairs() AS (n int, "how so" temper)
+SELECT * FROM defined
