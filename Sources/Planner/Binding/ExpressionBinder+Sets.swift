@@ -31,8 +31,10 @@ extension ExpressionBinder {
       for output in outputs { fields.append(try setValue(expression, resolved, column: output.name, call)) }
       return try record(fields, names: outputs.map(\.name))
     }
-    let written = grouping?.overInput(expression) ?? expression
-    if let known = outer.firstIndex(where: { $0.isInKey && $0.column == place && $0.call.isSame(as: written) }) {
+    // A function in SQL is another subquery at each call.
+    let written = withFirstSubqueries(grouping?.overInput(expression) ?? expression)
+    let key = outer.firstIndex { $0.isInKey && $0.column == place && withFirstSubqueries($0.call).isSame(as: written) }
+    if let known = key {
       // Outside of its key the value is not there any more.
       return seen(.column(SetCall.valueBase + known, type), named: call.name.last ?? "", at: call.location)
     }

@@ -29,3 +29,7 @@ SELECT * FROM side_by_side
 CREATE FUNCTION pairs() RETURNS SETOF record LANGUAGE sql AS $$SELECT 1, 'glad'::temper$$
 CREATE VIEW defined AS SELECT * FROM pairs() AS (n int, "how so" temper)
 SELECT * FROM defined
+-- A set as a grouping key.
+SELECT up_to(id), count(*) FROM birds GROUP BY up_to(id)
+SELECT up_to(id) + 1, count(*) FROM birds GROUP BY up_to(id) ORDER BY up_to(id) -- ordered
+SELECT up_to(id + 1) FROM birds GROUP BY up_to(id) -- fails
