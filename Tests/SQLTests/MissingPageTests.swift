@@ -7,6 +7,8 @@ import Values
 @Suite struct MissingPageTests {
   static let page = URL(filePath: #filePath).deletingLastPathComponent()
     .appending(path: "../../Sources/SQL/SQL.docc/Missing.md").standardized
+  /// They work, but need a cluster or rows of the catalog.
+  static let unasked = ["pg_export_snapshot", "_pg_truetypid", "_pg_truetypmod"]
 
   @Test("The page of what is missing is up to date")
   func page() async throws {
@@ -31,6 +33,7 @@ import Values
     let missing = Set(types)
     var functions: [String: (refused: Bool, known: Bool)] = [:]
     for function in PostgreSQLFunction.all where !function.types.contains(where: missing.contains) {
+      if Self.unasked.contains(function.name) { continue }
       var isMissing = await isRefused(function.call)
       if isMissing, await works(function.otherSpellings) { isMissing = false }
       let isKnown = if isMissing { await works(function.shorterCalls) } else { true }
