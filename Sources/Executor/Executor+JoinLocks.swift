@@ -7,8 +7,6 @@ import Values
 extension Executor {
   /// How often a statement looks again because rows had changed before it could lock them.
   private static let attemptsMax = 100
-  /// How many rows one statement gives other keys that come from other relations.
-  private static let movedMax = 1_000
 
   /// The rows of a query, with those of some of its relations locked.
   ///
@@ -208,25 +206,11 @@ extension Executor {
 
   /// An update by which rows get other keys: each finds its new values by its old key.
   private func moving(_ found: FoundWrites, _ assigned: [Int]) throws(SQLError) -> Mutation {
-    guard found.rows.count <= Self.movedMax else {
-      throw .unsupported(
-        "changing the primary keys of more than \(Self.movedMax) rows from other relations",
-        hint: "Change them in several statements.")
-    }
     let table = found.plan.table
-    let conditions = found.rows.map { row -> Expression in
-      let parts = table.keyPositions.map { position -> Expression in
-        let type = table.columns[position].type
-        return .inList(.column(position, type), [.constant(row[position], type)])
-      }
-      return parts.count == 1 ? parts[0] : .and(parts)
-    }
+    let values = try KeyedValues(found.rows, of: table, by: table.keyPositions[...])
     let assignments = assigned.enumerated().map { offset, column in
-      let type = table.columns[column].type
-      let clauses = zip(conditions, found.rows).map { condition, row in
-        WhenClause(condition: condition, result: .constant(row[found.plan.width + offset], type))
-      }
-      return Assignment(column: column, value: .when(clauses, otherwise: nil, type))
+      Assignment(
+        column: column, value: values.expression(at: found.plan.width + offset, as: table.columns[column].type))
     }
     return .update(.points(found.keys.sorted(by: KeyRange.isLess)), filter: nil, assignments)
   }

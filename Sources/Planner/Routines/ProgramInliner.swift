@@ -30,6 +30,9 @@ struct ProgramInliner {
   private var declared: [DeclaredType?]
   /// Each branch runs the rest of the program again.
   private var stepsLeft = 200
+  /// The variables that get a value which may fail, and those that are read. The expression would lack an unread one's error.
+  private var fallible: Set<Int> = []
+  private var read: Set<Int> = []
 
   private init?(_ function: FunctionDescriptor, in context: BindingContext) {
     guard function.traits.settings.isEmpty, !function.returnsSet, function.columns.isEmpty,
@@ -44,7 +47,8 @@ struct ProgramInliner {
   }
 
   private mutating func outcome(_ values: [Expression]) -> Outcome? {
-    run([Program.Action.block(program.block)], values)
+    let outcome = run([Program.Action.block(program.block)], values)
+    return fallible.isSubset(of: read) ? outcome : nil
   }
 
   static func value(of call: OwnCall) -> Expression? {
@@ -137,11 +141,12 @@ struct ProgramInliner {
   }
 
   /// - Parameter isLast: whether nothing reads the variables afterwards.
-  private func bind(_ fragment: Fragment, _ values: [Expression], isLast: Bool = false) -> Expression? {
+  private mutating func bind(_ fragment: Fragment, _ values: [Expression], isLast: Bool = false) -> Expression? {
     guard case .select(let query) = fragment.statement.syntax, let syntax = FunctionBody(query: query).expression
     else { return nil }
     var variables = RoutineVariables(fragment.names, conflict: .useVariable)
     variables.values = values
+    read.formUnion(fragment.mentioned)
     var binder = self.binder(variables)
     guard let bound = try? binder.bindUnsettled(syntax), binder.parameters.slots.isEmpty, !binder.dependsOnTime,
       !bound.isLarger(than: 20_000), !bound.callsRoutine
@@ -161,7 +166,7 @@ struct ProgramInliner {
     return initial.map { assign($0, to: Program.Target(variable: number), in: &values) } ?? false
   }
 
-  private func assign(_ value: Expression, to target: Program.Target, in values: inout [Expression]) -> Bool {
+  private mutating func assign(_ value: Expression, to target: Program.Target, in values: inout [Expression]) -> Bool {
     let (number, old) = (target.variable, values[target.variable])
     var binder = self.binder()
     if program.variables[number].isNotNull { return false }
@@ -175,6 +180,7 @@ struct ProgramInliner {
       else {
         return false
       }
+      if !new.operands.isEmpty { fallible.insert(number) }
       values[number] = new
       return true
     }

@@ -63,7 +63,9 @@ extension SQLSession {
       let due = pending.events.filter { all || !pending.defers($0.event) }
       if due.isEmpty { return }
       transaction.triggers.events.removeAll { all || !pending.defers($0.event) }
-      for (event, sink) in due where catalog.tables[event.table.id]?.trigger(named: event.trigger.name) != nil {
+      for (var event, sink) in due {
+        guard let name = event.nameOfTrigger(in: catalog) else { continue }
+        event.trigger.name = name
         _ = try await fire(event, sink: sink)
       }
     }
@@ -154,6 +156,16 @@ private struct SessionTriggers: TriggerRunner {
 }
 
 extension TriggerEvent {
+  /// Nil where the trigger was dropped. Triggers have no ids, so one with the same call and a new name counts as renamed.
+  fileprivate func nameOfTrigger(in catalog: CatalogSnapshot) -> String? {
+    guard let current = catalog.tables[table.id] else { return nil }
+    if current.trigger(named: trigger.name) != nil { return trigger.name }
+    return current.triggers.first {
+      $0.function == trigger.function && $0.arguments == trigger.arguments && $0.deferral == trigger.deferral
+        && table.trigger(named: $0.name) == nil
+    }?.name
+  }
+
   fileprivate var sizeEstimate: Int {
     MemoryLayout<TriggerEvent>.stride + (change.old?.sizeEstimate ?? 0) + (change.new?.sizeEstimate ?? 0)
   }

@@ -25,7 +25,7 @@ extension ClusterTests {
         "sequences", "constraints", "roles", "lookups",
         "search_objects", "own_operators", "own_ranges", "drivers", "key_definitions", "bytes",
         "unasked_subqueries", "function_habits", "own_statement", "rules_in_functions", "late_actions",
-        "composed_functions", "written_rows",
+        "composed_functions", "written_rows", "schema_habits",
       ])
     func script(_ name: String) throws {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")

@@ -94,3 +94,23 @@ CREATE TRIGGER before_project BEFORE DELETE ON projects FOR EACH ROW EXECUTE FUN
 DELETE FROM projects WHERE id > 5
 DELETE FROM projects WHERE id = 2 -- fails
 DELETE FROM log RETURNING entry
+-- Any number of rows can take new keys from another relation.
+CREATE TABLE seats (hall text, number int, guest int, PRIMARY KEY (hall, number))
+INSERT INTO seats SELECT 'hall ' || n % 70, n / 70, n FROM generate_series(1, 4000) n
+UPDATE seats SET number = 100 + n * 7 % 4001, guest = -n FROM generate_series(2, 3900) n WHERE guest = n
+SELECT md5(string_agg(seats::text, '' ORDER BY guest)) FROM seats
+-- A trigger may assign a value only to test it.
+CREATE TABLE codes (id int PRIMARY KEY, code text)
+INSERT INTO codes VALUES (1, '1')
+CREATE FUNCTION require_number() RETURNS trigger LANGUAGE plpgsql AS $$ DECLARE z int; BEGIN z := NEW.code::int; RETURN NEW; END $$
+CREATE TRIGGER require_number BEFORE UPDATE ON codes FOR EACH ROW EXECUTE FUNCTION require_number()
+UPDATE codes SET code = code || 'x' -- fails
+UPDATE codes SET code = 'x' -- fails
+UPDATE codes SET code = '2' RETURNING *
+-- A deferred trigger fires under its new name.
+CREATE CONSTRAINT TRIGGER late AFTER INSERT ON codes INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION require_number()
+BEGIN
+INSERT INTO codes VALUES (2, 'x')
+ALTER TRIGGER late ON codes RENAME TO later
+COMMIT -- fails
+SELECT * FROM codes
