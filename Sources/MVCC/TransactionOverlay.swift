@@ -46,8 +46,8 @@ package struct TransactionOverlay: Sendable {
   package var isEmpty: Bool { entries.isEmpty }
   package var count: Int { latest.count }
 
-  /// Those of the keys that it writes.
-  package func keys(among keys: Set<[UInt8]>) -> Set<[UInt8]> { keys.filter { latest[HashedKey($0)] != nil } }
+  /// Whether it writes a document.
+  package func contains(_ key: [UInt8]) -> Bool { latest[HashedKey(key)] != nil }
 
   /// Adds what a call wrote. Calls of one SQL statement may overtake each other: they are undone together.
   package mutating func put(_ writes: [DocumentWrite], statement: UInt32) {

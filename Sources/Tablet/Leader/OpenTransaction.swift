@@ -34,7 +34,7 @@ final class OpenTransaction {
   /// Grows when a statement writes, or is taken back.
   var changeCount = 0
   /// Keys that a statement locked and did not write. A later one may have.
-  private var onlyLocked: Set<[UInt8]> = []
+  private var onlyLocked = LockedKeys()
   /// What is still to be staged, first piece first; nil before `prepare`.
   var pieces: [StagedPiece]?
   /// Monotonic nanoseconds.
@@ -122,17 +122,18 @@ final class OpenTransaction {
   var locksRows: Bool { !onlyLocked.isEmpty }
 
   /// Bytes of the keys of these rows.
-  var lockedKeyBytes: Int { onlyLocked.reduce(0) { $0 + $1.count } }
+  var lockedKeyBytes: Int { onlyLocked.byteCount }
 
   /// Notes which of the rows that a statement has locked it did not write.
   func note(locked keys: [[UInt8]], written documents: [DocumentWrite]) {
     // Nearly always all of them.
     if keys.count == documents.count { return }
-    onlyLocked.formUnion(Set(keys).subtracting(documents.map(\.documentKey)))
+    let written = Set(documents.map { HashedKey($0.documentKey) })
+    onlyLocked.add(keys.filter { !written.contains(HashedKey($0)) })
   }
 
   /// A statement has locked rows that it does not write.
-  func note(locked keys: [[UInt8]]) { onlyLocked.formUnion(keys) }
+  func note(locked keys: [[UInt8]]) { onlyLocked.add(keys) }
 
   /// Some locks were given back.
   func forgetLocks(notIn locks: LockTable) {
@@ -141,8 +142,8 @@ final class OpenTransaction {
 
   /// The locks that protect rows which the transaction did not write, in key order.
   func locksToStage(_ locks: LockTable) -> [StagedLock] {
-    onlyLocked.subtracting(overlay.keys(among: onlyLocked)).sorted(by: KeyRange.isLess).compactMap { key in
-      locks.strength(of: owner, on: key).map { StagedLock(key: key, strength: $0) }
+    onlyLocked.sorted.compactMap { key in
+      overlay.contains(key) ? nil : locks.strength(of: owner, on: key).map { StagedLock(key: key, strength: $0) }
     }
   }
 
@@ -209,7 +210,7 @@ extension OpenTransaction {
     }
     guard isOpen else { return }
     overlay.write(to: &writer)
-    writer.writeArray(onlyLocked.sorted(by: KeyRange.isLess)) { $0.write($1) }
+    writer.writeArray(onlyLocked.sorted) { $0.write($1) }
     for number in [refusedThrough, newestStatement, spilledThrough] { writer.writeVarint(UInt64(number)) }
     writer.write(hasSpilled)
     writer.writeCount(spilledBytes)
@@ -234,7 +235,7 @@ extension OpenTransaction {
     }
     guard isOpen else { return }
     overlay = try TransactionOverlay(from: &reader)
-    onlyLocked = Set(try reader.readArray { reader throws(CodingError) in try reader.readBytes() })
+    onlyLocked = LockedKeys(try reader.readArray { reader throws(CodingError) in try reader.readBytes() })
     refusedThrough = try reader.readNarrow()
     newestStatement = try reader.readNarrow()
     spilledThrough = try reader.readNarrow()

@@ -398,7 +398,7 @@ extension TabletLeader {
       if newest > snapshot { changed.append(key) }
     }
     // What it has written itself was compared with the snapshot then, and is locked since.
-    if let own = operation.transaction?.overlay.keys(among: Set(changed)) { changed.removeAll { own.contains($0) } }
+    if let transaction = operation.transaction { changed.removeAll { transaction.overlay.contains($0) } }
     if changed.isEmpty { return }
     if operation.isInsert, context.isolation != .serializable, !isOfIndex(operation) {
       // A row that is gone is in the way of none that takes its key.
