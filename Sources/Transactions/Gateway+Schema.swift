@@ -171,9 +171,9 @@ extension Gateway {
   func blocker(ofWritesTo table: TableID, by transaction: GatewayTransaction?) -> TransactionID? {
     let catalog = catalog
     if let holder = catalog.holder(of: table, besides: transaction?.id) { return holder }
-    let claimant = claims.claimant(of: table, in: catalog, now: router.now)
+    let claimant = claims.claimant(of: table, before: transaction?.id, in: catalog, now: router.now)
     // The claimant waits for those who have something there already.
-    guard let claimant, claimant != transaction?.id, !(transaction?.uses(table) ?? false) else { return nil }
+    guard let claimant, !(transaction?.uses(table) ?? false) else { return nil }
     return claimant
   }
 

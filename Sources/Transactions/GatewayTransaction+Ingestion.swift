@@ -73,7 +73,7 @@ extension GatewayTransaction: Ingester {
       try await gateway.awaitWritable(table, for: self, deadline: deadline)
       state.withLock { _ = $0.loading.insert(table) }
       // A claim may have come in between, and its claimant has not seen this transaction.
-      if gateway.claims.claimant(of: table, in: gateway.catalog, now: router.now) ?? id != id {
+      if gateway.claims.claimant(of: table, before: id, in: gateway.catalog, now: router.now) != nil {
         state.withLock { _ = $0.loading.remove(table) }
       }
     }

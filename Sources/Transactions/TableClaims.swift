@@ -24,10 +24,13 @@ final class TableClaims: Sendable {
     }
   }
 
-  /// Who came before others that want to write to the table now.
-  func claimant(of table: TableID, in catalog: CatalogSnapshot, now: @autoclosure () -> UInt64) -> TransactionID? {
+  /// The claimant that a writer has to wait for. A writer that has locked the table waits for none: the claimant waits for it.
+  func claimant(
+    of table: TableID, before writer: TransactionID?, in catalog: CatalogSnapshot, now: @autoclosure () -> UInt64
+  ) -> TransactionID? {
     claims.withLock { claims in
       guard !claims.isEmpty, let claim = claims[table] else { return nil }
+      if let writer, writer == claim.claimant || writer == catalog.holder(of: table) { return nil }
       if claim.until > now(), catalog.tables[table]?.version == claim.version { return claim.claimant }
       claims[table] = nil
       return nil

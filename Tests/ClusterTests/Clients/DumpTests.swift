@@ -28,6 +28,24 @@ extension ClusterTests {
       #expect(done.status == 0, "\(done.text)")
     }
 
+    /// The workers of `pg_restore -j` do this. Those that wait for one writer race for the table when it ends.
+    @Test("fill the partitions of one table from several sessions, without a deadlock")
+    func partitionsSideBySide() throws {
+      let session = try PostgresConnection(try SharedCluster.running().targets[0])
+      defer { _ = try? session.execute("DROP TABLE refilled") }
+      try session.execute("CREATE TABLE refilled (part int) PARTITION BY LIST (part)")
+      for part in 0...4 {
+        try session.execute("CREATE TABLE refilled_\(part) PARTITION OF refilled FOR VALUES IN (\(part))")
+      }
+      let script = """
+        pgbench -n -c 4 -t 60 --random-seed=rand --failures-detailed "$1" \
+          -f <(echo 'BEGIN; TRUNCATE ONLY refilled_:client_id; INSERT INTO refilled VALUES (:client_id); COMMIT;') \
+          -f <(echo 'BEGIN; INSERT INTO refilled VALUES (4); SELECT pg_sleep(0.03); COMMIT;')
+        """
+      let done = try Program.run("/bin/bash", ["-c", script, "refill", try servers().apus])
+      #expect(done.status == 0 && done.text.contains("\nnumber of deadlock failures: 0 "), "\(done.text)")
+    }
+
     @Test("keep hash keys and split points, also on the way through PostgreSQL")
     func sharding() throws {
       let (postgres, apus) = try servers()
