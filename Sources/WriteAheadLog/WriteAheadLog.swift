@@ -47,6 +47,8 @@ package final class WriteAheadLog: Sendable {
     var nextSequence: UInt64
     /// Up to here the file has its place on the disk.
     var reservedThrough = 0
+    /// The next segment may be on the disk, and says where this one ends. So this one takes no more frames.
+    var isEnded = false
   }
 
   private let queue = Mutex(Queue())
@@ -158,7 +160,8 @@ package final class WriteAheadLog: Sendable {
       var written: Int? = 0
       if !records.isEmpty {
         let isAllowed = takeOfLimit(appends.reduce(0) { $0 + $1.byteCount })
-        let hasRoom = try isAllowed && (writer.byteCount < settings.segmentBytes || startSegment(&writer))
+        let fits = writer.byteCount < settings.segmentBytes && !writer.isEnded
+        let hasRoom = try isAllowed && (fits || startSegment(&writer))
         written = hasRoom ? try write(records, &writer) : nil
       }
       return (written, writer.nextSequence - 1)
@@ -318,7 +321,10 @@ package final class WriteAheadLog: Sendable {
         directory: directory, files: runtime.files)
     } catch {
       // Each file gets its name when it is complete and synced, so there is none, or it is replaced the next time.
-      if error.isOutOfSpace { return false }
+      if error.isOutOfSpace {
+        writer.isEnded = runtime.files.exists("\(directory)/\(SegmentHeader.fileName(writer.segment + 1))")
+        return false
+      }
       stop()
       throw error
     }
@@ -328,7 +334,7 @@ package final class WriteAheadLog: Sendable {
     return true
   }
 
-  /// Has the worker begin a new segment, unless the current one is later than `number`. Without room for it, nothing happens.
+  /// Has the worker begin a new segment, unless the current one is later than `number`.
   func endSegment(through number: UInt64) {
     worker.submit(on: loop) { [self] in
       try writer.withLock { writer in
@@ -476,7 +482,7 @@ package final class WriteAheadLog: Sendable {
     queue.withLock { if $0.state == .open { $0.state = .closed } }
     worker.submit(on: loop) { [self] in
       try writer.withLock { writer in
-        if queue.withLock({ $0.state != .failed }), try write([], &writer) != nil {
+        if queue.withLock({ $0.state != .failed }), !writer.isEnded, try write([], &writer) != nil {
           // Where there is no room for it, the end is as that of a log that was not closed.
           try? LogEnd(segment: writer.segment, closedBefore: writer.nextSequence).write(in: directory, runtime.files)
         }

@@ -256,6 +256,23 @@ struct WriteAheadLogTests {
     #expect(found.groups[1]?.entries == entries(1...3, size: 100) + entries(4...4))
   }
 
+  @Test("A segment that was begun in part on a full disk damages nothing", arguments: [false, true])
+  func diskFullWithinNewSegment(closes: Bool) async throws {
+    for room in stride(from: 0, to: 300, by: 5) {
+      let bench = Bench()
+      let log = try await bench.open().log
+      #expect(log.appendNow(.entries(group: 1, entries(1...3))))
+      bench.disk.withState { $0.capacity = $0.files.values.reduce(room) { $0 + $1.bytes.count } }
+      log.beginErasing()
+      _ = log.goOnErasing()
+      bench.disk.withState { $0.capacity = .max }
+      if closes { log.close() } else { #expect(log.appendNow(.entries(group: 1, entries(4...4)))) }
+      let found = try await Bench(bench.disk.crashed()).open().recovered
+      #expect(found.damage.isEmpty, "with room for \(room) bytes")
+      #expect(found.groups[1]?.lastIndex == (closes ? 3 : 4))
+    }
+  }
+
   @Test("Closing writes what is queued, and takes nothing more")
   func closing() async throws {
     let bench = Bench()
