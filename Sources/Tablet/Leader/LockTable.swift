@@ -30,25 +30,20 @@ package struct LockTable: Sendable {
       self.keys = keys
       self.strength = strength
     }
-
-    /// Whether the span from its first key to its last overlaps another one.
-    fileprivate func meets(_ first: [UInt8], through last: [UInt8]) -> Bool {
-      !keys.isEmpty && !KeyRange.isLess(last, keys[0]) && !KeyRange.isLess(keys[keys.count - 1], first)
-    }
   }
 
-  private struct Holder: Sendable {
+  struct Holder: Sendable {
     var owner: Owner
     var strength: RowLockStrength
   }
 
-  private struct Waiter: Sendable {
+  struct Waiter: Sendable {
     var request: RequestNumber
     var owner: Owner
     var strength: RowLockStrength
   }
 
-  private struct Lock: Sendable {
+  struct Lock: Sendable {
     var holders = MostlyOne<Holder>()
     var waiters: Deque<Waiter> = []
 
@@ -64,7 +59,7 @@ package struct LockTable: Sendable {
     }
   }
 
-  private struct Request: Sendable {
+  struct Request: Sendable {
     var owner: Owner
     var wish: Wish
     /// Nil where its locks stay until the owner lets go of all.
@@ -77,24 +72,17 @@ package struct LockTable: Sendable {
     var isWaiting = false
   }
 
-  /// The locks that a statement took, or made stronger, in this order.
-  private struct Taken: Sendable {
-    var statement: UInt32
-    /// With how strongly the owner held the key before; nil if it did not.
-    var locks: [(key: [UInt8], before: RowLockStrength?)]
-  }
-
-  private var locks: [HashedKey: Lock] = [:]
-  private var requests: [RequestNumber: Request] = [:]
+  var locks: [HashedKey: Lock] = [:]
+  var requests: [RequestNumber: Request] = [:]
   /// By owner: the keys that it holds, and the requests of it that wait.
-  private var held: [Owner: Set<HashedKey>] = [:]
+  var held: [Owner: Set<HashedKey>] = [:]
   /// By owner, in the order of the statements: the way back.
-  private var taken: [Owner: [Taken]] = [:]
-  private var waiting: [Owner: [RequestNumber]] = [:]
+  var taken: [Owner: [Taken]] = [:]
+  var waiting: [Owner: [RequestNumber]] = [:]
   /// The keys of all requests that wait, and how many want each.
-  private var wished: [[UInt8]: Int] = [:]
+  var wished: [[UInt8]: Int] = [:]
   /// By owner: many keys under one lock, from the first of them to the last (`acquireRange`).
-  private var ranges: [Owner: Wish] = [:]
+  var ranges: [Owner: Wish] = [:]
 
   package init() {}
 
@@ -141,29 +129,6 @@ package struct LockTable: Sendable {
     return isDone
   }
 
-  /// Takes one lock for many keys, if no key between the first and the last is held or wished for. That is so in a load.
-  /// The owner has no other locks, and `dissolveRanges` was called for the wish.
-  /// - Returns: whether it has the lock. If not, nothing has changed.
-  package mutating func acquireRange(_ wish: Wish, owner: Owner) -> Bool {
-    guard wish.keys.count >= max(Self.rangeKeysMin, locks.count + wished.count),
-      !locks.keys.contains(where: { wish.meets($0.bytes, through: $0.bytes) }),
-      !wished.keys.contains(where: { wish.meets($0, through: $0) })
-    else { return false }
-    ranges[owner] = wish
-    return true
-  }
-
-  private static let rangeKeysMin = 8
-
-  /// Turns the range locks that a wish meets into locks of their keys. It comes before every other question about the wish.
-  package mutating func dissolveRanges(meeting wish: Wish) {
-    guard !ranges.isEmpty, let first = wish.keys.first, let last = wish.keys.last else { return }
-    for (owner, range) in ranges where range.meets(first, through: last) {
-      ranges[owner] = nil
-      for key in range.keys { take(key, range.strength, owner, nil) }
-    }
-  }
-
   /// The keys among the wished ones that the owner holds, or could have at once: what `SKIP LOCKED` leaves over.
   package func free(_ wish: Wish, for owner: Owner) -> [[UInt8]] {
     wish.keys.filter { isFree($0, wish.strength, for: owner) }
@@ -179,7 +144,7 @@ package struct LockTable: Sendable {
     for key in wish.keys { take(key, wish.strength, owner, statement) }
   }
 
-  private func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner) -> Bool {
+  func isFree(_ key: [UInt8], _ strength: RowLockStrength, for owner: Owner) -> Bool {
     guard let lock = locks[HashedKey(key)] else { return true }
     if let own = lock.holders.first(where: { $0.owner == owner }), own.strength >= strength { return true }
     let conflicts = lock.holders.contains { $0.owner != owner && $0.strength.conflicts(with: strength) }
@@ -245,29 +210,12 @@ package struct LockTable: Sendable {
     }
   }
 
-  private mutating func take(_ key: [UInt8], _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?) {
+  mutating func take(_ key: [UInt8], _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?) {
     let hashed = HashedKey(key)
     let before = locks[hashed, default: Lock()].hold(strength, by: owner)
     if before == nil { held[owner, default: []].insert(hashed) }
     if let statement, before.map({ $0 < strength }) ?? true {
       note(key, before: before, takenBy: statement, of: owner)
-    }
-  }
-
-  private mutating func note(_ key: [UInt8], before: RowLockStrength?, takenBy statement: UInt32, of owner: Owner) {
-    // Taken out of the dictionary, so that it changes in place.
-    var all = taken.removeValue(forKey: owner) ?? []
-    defer { taken[owner] = all }
-    // Parts of a load overlap, but hardly ever more than a few.
-    var place = all.endIndex
-    while place > 0, all[place - 1].statement > statement { place -= 1 }
-    if place < all.endIndex, before != nil {
-      // A later statement may have the key, so there is no telling what going back would leave: everything stays.
-      all = []
-    } else if place > 0, all[place - 1].statement == statement {
-      all[place - 1].locks.append((key, before))
-    } else {
-      all.insert(Taken(statement: statement, locks: [(key, before)]), at: place)
     }
   }
 
@@ -296,67 +244,6 @@ package struct LockTable: Sendable {
     letGo(of: owner, granted: &granted)
     // One of its requests may have stood in the way of another.
     return own.count < 2 ? granted.sorted() : granted.filter { !own.contains($0) }.sorted()
-  }
-
-  /// The owner goes back to where it was after a statement, as far as its requests named theirs. None of later statements
-  /// may wait any more. Returns the requests that have all their locks now, in order.
-  package mutating func release(_ owner: Owner, takenAfter statement: UInt32) -> [RequestNumber] {
-    release(owner, takenAfter: statement) { _ in true }
-  }
-
-  /// Gives back those of the keys that the owner holds by this statement alone, its last one.
-  package mutating func release(
-    _ owner: Owner, _ keys: Set<[UInt8]>, takenBy statement: UInt32
-  ) -> [RequestNumber] {
-    statement == 0 ? [] : release(owner, takenAfter: statement - 1) { keys.contains($0) }
-  }
-
-  private mutating func release(
-    _ owner: Owner, takenAfter statement: UInt32, where isMeant: ([UInt8]) -> Bool
-  ) -> [RequestNumber] {
-    guard hasTaken(owner, after: statement), var all = taken.removeValue(forKey: owner) else { return [] }
-    var kept: [Taken] = []
-    var freed: [[UInt8]] = []
-    while let last = all.last, last.statement > statement {
-      all.removeLast()
-      for lock in last.locks.reversed() where isMeant(lock.key) {
-        restore(lock.key, to: lock.before, of: owner)
-        freed.append(lock.key)
-      }
-      let left = last.locks.filter { !isMeant($0.key) }
-      if !left.isEmpty { kept.append(Taken(statement: last.statement, locks: left)) }
-    }
-    taken[owner] = all + kept.reversed()
-    var granted: [RequestNumber] = []
-    freed.sort(by: KeyRange.isLess)
-    for key in freed { serve(key, granted: &granted) }
-    return granted.sorted()
-  }
-
-  /// The key is held as it was before it was taken.
-  private mutating func restore(_ key: [UInt8], to before: RowLockStrength?, of owner: Owner) {
-    guard var lock = locks.removeValue(forKey: HashedKey(key)) else { return }
-    if let index = lock.holders.firstIndex(where: { $0.owner == owner }) {
-      if let before {
-        lock.holders[index].strength = before
-      } else {
-        lock.holders.remove(at: index)
-        held[owner]?.remove(HashedKey(key))
-        if held[owner]?.isEmpty == true { held[owner] = nil }
-      }
-    }
-    put(lock, at: key)
-  }
-
-  /// From now on the owner's locks stay until it lets go of all of them.
-  package mutating func keepForGood(_ owner: Owner) {
-    taken[owner] = nil
-    for request in waiting[owner] ?? [] { requests[request]?.statement = nil }
-  }
-
-  /// Whether a statement after this one has taken locks that can be given back.
-  package func hasTaken(_ owner: Owner, after statement: UInt32) -> Bool {
-    taken[owner]?.last.map { $0.statement > statement } ?? false
   }
 
   /// Stops waiting. What the owner holds it keeps.
@@ -400,12 +287,12 @@ package struct LockTable: Sendable {
     for key in wanted { serve(key, granted: &granted) }
   }
 
-  private mutating func put(_ lock: Lock, at key: [UInt8]) {
+  mutating func put(_ lock: Lock, at key: [UInt8]) {
     if !lock.holders.isEmpty || !lock.waiters.isEmpty { locks[HashedKey(key)] = lock }
   }
 
   /// Gives a key to those who wait for it, as far as they go together.
-  private mutating func serve(_ key: [UInt8], granted: inout [RequestNumber]) {
+  mutating func serve(_ key: [UInt8], granted: inout [RequestNumber]) {
     while let first = locks[HashedKey(key)]?.waiters.first {
       let conflicts = locks[HashedKey(key)]!.holders.contains {
         $0.owner != first.owner && $0.strength.conflicts(with: first.strength)
@@ -454,150 +341,5 @@ package struct LockTable: Sendable {
     }
     if held[owner]?.isEmpty == true { held[owner] = nil }
     return granted.sorted()
-  }
-
-  // MARK: Handing over
-
-  /// One step by which an owner came to its locks.
-  package struct Grant: Hashable, Sendable {
-    package var key: [UInt8]
-    package var strength: RowLockStrength
-    /// Nil where the owner cannot go back to before it.
-    package var statement: UInt32?
-  }
-
-  /// The grants that give an owner the same locks in another table, and the same way back.
-  package func grants(of owner: Owner) -> [Grant] {
-    var strengths: [[UInt8]: RowLockStrength] = [:]
-    for key in keys(of: owner).map(\.bytes) { strengths[key] = strength(of: owner, on: key) }
-    var grants: [Grant] = []
-    for step in (taken[owner] ?? []).reversed() {
-      for (key, before) in step.locks.reversed() {
-        if let strength = strengths[key] {
-          grants.append(Grant(key: key, strength: strength, statement: step.statement))
-        }
-        strengths[key] = before
-      }
-    }
-    let lasting = strengths.map { Grant(key: $0.key, strength: $0.value) }
-    return lasting.sorted { KeyRange.isLess($0.key, $1.key) } + grants.reversed()
-  }
-
-  /// Takes what `grants(of:)` has listed. No other owner holds a lock against these.
-  package mutating func restore(_ grants: [Grant], of owner: Owner) {
-    for grant in grants { take(grant.key, grant.strength, owner, grant.statement) }
-  }
-
-  // MARK: Looking
-
-  /// The keys that the owner holds and somebody waits for, in order.
-  package func awaitedKeys(of owner: Owner) -> [[UInt8]] {
-    var keys: Set<[UInt8]> = []
-    for request in waiting.values.joined().compactMap({ requests[$0] }) {
-      let key = request.wish.keys[request.taken]
-      if strength(of: owner, on: key) != nil { keys.insert(key) }
-    }
-    return keys.sorted(by: KeyRange.isLess)
-  }
-
-  /// Who stands in a request's way: the key that it waits for, and who waits right before it, or else the conflicting
-  /// holders. Further ones stand in the way of those, so that chains of waiting have one edge for each. Waiting requests
-  /// that hold nothing are looked through: nobody reports for whom they wait.
-  package func blockers(of number: RequestNumber) -> (key: [UInt8], owners: [Owner])? {
-    guard let request = requests[number], request.taken < request.wish.keys.count else { return nil }
-    let key = request.wish.keys[request.taken]
-    guard let lock = locks[HashedKey(key)] else { return nil }
-    var strengths = [request.wish.strength]
-    let place = lock.waiters.firstIndex { $0.request == number } ?? lock.waiters.startIndex
-    for waiter in lock.waiters[..<place].reversed() where waiter.owner != request.owner {
-      if requests[waiter.request]?.holdsWhileWaiting == true { return (key, [waiter.owner]) }
-      strengths.append(waiter.strength)
-    }
-    let holders = lock.holders.filter { holder in
-      holder.owner != request.owner && strengths.contains { holder.strength.conflicts(with: $0) }
-    }
-    return (key, holders.map(\.owner))
-  }
-
-  /// The holders that have to release the key before a waiting request gets it: they conflict with the request, or with one
-  /// that is served before it.
-  package func holders(blocking number: RequestNumber) -> [Owner] {
-    guard let request = requests[number], request.taken < request.wish.keys.count,
-      let lock = locks[HashedKey(request.wish.keys[request.taken])]
-    else { return [] }
-    var strength = request.wish.strength
-    for waiter in lock.waiters {
-      if waiter.request == number { break }
-      strength = max(strength, waiter.strength)
-    }
-    return lock.holders.filter { $0.owner != request.owner && $0.strength.conflicts(with: strength) }.map(\.owner)
-  }
-
-  /// Conflicting holders of the first wished key that is not free, for an error that names them.
-  package func holders(against wish: Wish, for owner: Owner) -> (key: [UInt8], owners: [Owner])? {
-    guard let key = wish.keys.first(where: { !isFree($0, wish.strength, for: owner) }), let lock = locks[HashedKey(key)]
-    else {
-      return nil
-    }
-    let owners = lock.holders.filter { $0.owner != owner && $0.strength.conflicts(with: wish.strength) }.map(\.owner)
-    return (key, owners.isEmpty ? lock.waiters.map(\.owner) : owners)
-  }
-
-  /// The most requests that wait for one of the keys.
-  package func waiterCount(on keys: [[UInt8]]) -> Int {
-    // Where nobody waits, as nearly always, no key has to be looked at.
-    waiting.isEmpty ? 0 : keys.reduce(0) { max($0, locks[HashedKey($1)]?.waiters.count ?? 0) }
-  }
-
-  /// Whether somebody waits for a key that the owner holds.
-  package func isAwaited(_ owner: Owner) -> Bool {
-    if waiting.isEmpty { return false }
-    return held[owner]?.contains { locks[$0]?.waiters.isEmpty == false } ?? false
-  }
-
-  /// How strongly an owner holds a key; nil if it does not.
-  package func strength(of owner: Owner, on key: [UInt8]) -> RowLockStrength? {
-    locks[HashedKey(key)]?.holders.first { $0.owner == owner }?.strength
-  }
-
-  /// Costly; tests call it after each step.
-  package func checkInvariants() {
-    for (key, lock) in locks {
-      precondition(!lock.holders.isEmpty, "nobody holds key \(key), and somebody waits for it")
-      for (index, holder) in lock.holders.enumerated() {
-        precondition(held[holder.owner]?.contains(key) == true, "owner \(holder.owner) does not know of its lock")
-        for other in lock.holders[(index + 1)...] {
-          precondition(holder.owner != other.owner, "owner \(holder.owner) holds a key twice")
-          precondition(!holder.strength.conflicts(with: other.strength), "two hold key \(key) against each other")
-        }
-      }
-      if let first = lock.waiters.first {
-        let conflicts = lock.holders.contains {
-          $0.owner != first.owner && $0.strength.conflicts(with: first.strength)
-        }
-        precondition(conflicts, "request \(first.request) waits for nobody")
-      }
-      for waiter in lock.waiters {
-        precondition(requests[waiter.request] != nil, "request \(waiter.request) is gone and still waits")
-      }
-    }
-    for (owner, taken) in taken {
-      precondition(
-        zip(taken, taken.dropFirst()).allSatisfy { $0.statement < $1.statement },
-        "the way back of owner \(owner) is out of order")
-      for lock in taken.flatMap(\.locks) {
-        precondition(
-          held[owner]?.contains(HashedKey(lock.key)) == true, "owner \(owner) could give back what it does not hold")
-      }
-    }
-    var wanted: [[UInt8]: Int] = [:]
-    for request in requests.values { for key in request.wish.keys { wanted[key, default: 0] += 1 } }
-    precondition(wanted == wished, "what is wished is not what requests wish")
-    for (number, request) in requests {
-      let key = request.wish.keys[request.taken]
-      precondition(
-        locks[HashedKey(key)]?.waiters.count { $0.request == number } == 1,
-        "request \(number) does not wait where it should")
-    }
   }
 }
