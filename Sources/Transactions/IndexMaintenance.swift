@@ -89,7 +89,7 @@ private struct EntryChanges {
     func removal(_ removed: [[UInt8]], filter: Expression?) -> TableMutation? {
       if removed.isEmpty { return nil }
       var keys: [[UInt8]] = []
-      for key in removed.sorted(by: KeyRange.isLess) where key != keys.last { keys.append(key) }
+      for place in removed.placesInKeyOrder where removed[place] != keys.last { keys.append(removed[place]) }
       return mutation(.delete(.points(keys), filter: filter))
     }
     // The build may have read the row and not written its entry yet. An entry that is inserted and then deleted leaves a tombstone,
@@ -117,7 +117,7 @@ private struct EntryChanges {
 
   var addition: TableMutation? {
     if added.isEmpty { return nil }
-    let entries = added.sorted { KeyRange.isLess($0.key, $1.key) }.map(\.entry)
+    let entries = added.map(\.key).placesInKeyOrder.map { added[$0].entry }
     return mutation(.insert(rows: entries, onConflict: onConflict))
   }
 
@@ -134,6 +134,23 @@ private struct EntryChanges {
 
   private func mutation(_ mutation: Mutation) -> TableMutation {
     TableMutation(table: relation.id, schemaVersion: relation.version, mutation: mutation, returning: nil)
+  }
+}
+
+extension [[UInt8]] {
+  /// Sorts by the first eight bytes in which keys differ, so that most comparisons touch no key's memory.
+  fileprivate var placesInKeyOrder: [Int] {
+    guard count > 1 else { return [Int](indices) }
+    let first = self[0]
+    let shared = reduce(first.count) { shared, key in
+      let end = Swift.min(shared, key.count)
+      return (0..<end).first { key[$0] != first[$0] } ?? end
+    }
+    var heads = enumerated().map { place, key in
+      (bytes: (shared..<shared + 8).reduce(UInt64(0)) { $0 << 8 | UInt64($1 < key.count ? key[$1] : 0) }, place: place)
+    }
+    heads.sort { $0.bytes == $1.bytes ? KeyRange.isLess(self[$0.place], self[$1.place]) : $0.bytes < $1.bytes }
+    return heads.map(\.place)
   }
 }
 
