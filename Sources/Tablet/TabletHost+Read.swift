@@ -131,7 +131,7 @@ extension TabletHost {
       }
       guard request.read.pipeline.isCheap else { return nil }
       let executor = ReadExecutor(
-        reader: reader, bounds: bounds, context: EvaluationContext(folded: environment.runtime))
+        reader: reader, bounds: bounds, context: environment.evaluation.asOfNow)
       let batch = try ReadSlice(executor: executor, request: request, time: time).run(
         versionsMax: Self.inlineVersionsMax
       ).get()
