@@ -1,7 +1,8 @@
 // RocksDB recovers by itself from ENOSPC, and takes every other failed write for the end of the database. Its C interface cannot
-// change that, so this file puts a file system in between.
+// change that, so this file puts a file system in between. It also leaves out the syncs of drafts.
 
 #include "CRocksDBFiles.h"
+#include "drafts.h"
 
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
@@ -29,9 +30,11 @@ IOStatus translated(IOStatus status) {
 
 class File final : public FSWritableFileOwnerWrapper {
  public:
-  using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
+  File(std::unique_ptr<FSWritableFile> file, std::string path)
+      : FSWritableFileOwnerWrapper(std::move(file)), path(std::move(path)) {}
 
   IOStatus Append(const Slice &data, const IOOptions &options, IODebugContext *debug) override {
+    if (GetIOPriority() == Env::IO_LOW) apus::yieldToDrafts();
     return translated(target()->Append(data, options, debug));
   }
   IOStatus Append(const Slice &data, const IOOptions &options, const DataVerificationInfo &,
@@ -40,11 +43,30 @@ class File final : public FSWritableFileOwnerWrapper {
   }
   // Network file systems report the quota late.
   IOStatus Sync(const IOOptions &options, IODebugContext *debug) override {
-    return translated(target()->Sync(options, debug));
+    return apus::isInDraft(path) ? IOStatus::OK() : translated(target()->Sync(options, debug));
+  }
+  IOStatus Fsync(const IOOptions &options, IODebugContext *debug) override {
+    return apus::isInDraft(path) ? IOStatus::OK() : translated(target()->Fsync(options, debug));
   }
   IOStatus Close(const IOOptions &options, IODebugContext *debug) override {
     return translated(target()->Close(options, debug));
   }
+
+ private:
+  const std::string path;
+};
+
+class Folder final : public FSDirectoryWrapper {
+ public:
+  Folder(std::unique_ptr<FSDirectory> directory, std::string path)
+      : FSDirectoryWrapper(std::move(directory)), path(std::move(path)) {}
+
+  IOStatus FsyncWithDirOptions(const IOOptions &options, IODebugContext *debug, const DirFsyncOptions &reason) override {
+    return apus::isInDraft(path) ? IOStatus::OK() : FSDirectoryWrapper::FsyncWithDirOptions(options, debug, reason);
+  }
+
+ private:
+  const std::string path;
 };
 
 class Files final : public FileSystemWrapper {
@@ -55,7 +77,13 @@ class Files final : public FileSystemWrapper {
   IOStatus NewWritableFile(const std::string &path, const FileOptions &options, std::unique_ptr<FSWritableFile> *file,
                            IODebugContext *debug) override {
     IOStatus status = target()->NewWritableFile(path, options, file, debug);
-    if (status.ok()) *file = std::make_unique<File>(std::move(*file));
+    if (status.ok()) *file = std::make_unique<File>(std::move(*file), path);
+    return translated(status);
+  }
+  IOStatus NewDirectory(const std::string &path, const IOOptions &options, std::unique_ptr<FSDirectory> *directory,
+                        IODebugContext *debug) override {
+    IOStatus status = target()->NewDirectory(path, options, directory, debug);
+    if (status.ok()) *directory = std::make_unique<Folder>(std::move(*directory), path);
     return translated(status);
   }
   // A flush opens the file that it has written.

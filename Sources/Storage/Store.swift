@@ -9,6 +9,9 @@ package protocol StorageEngine: AnyObject, Sendable {
 
   /// Opens the store in a directory; creates both if there is none (the directory's parent must exist).
   func openStore(at directory: String, options: StoreOptions) throws(StorageError) -> any Store
+  /// Makes a closed copy of a store by hard links, with the writes of `change`. The copy is durable when this returns. After a crash
+  /// or an error before that, the caller must not open it. It replaces what is in the directory.
+  func fork(_ store: any Store, to directory: String, change: (any Store) throws -> Void) throws
   /// Removes a store that is not open, with its directory. Does nothing where there is none.
   func destroyStore(at directory: String) throws(StorageError)
 
@@ -21,6 +24,17 @@ package protocol StorageEngine: AnyObject, Sendable {
   func appendFile(_ name: String, at directory: String, bytes: [UInt8]) throws(StorageError)
   /// Makes a received checkpoint durable; then it opens as a store.
   func finishReceiving(at directory: String) throws(StorageError)
+}
+
+extension StorageEngine {
+  /// The steps of `fork` that all engines share.
+  func copy(_ store: any Store, to directory: String, change: (any Store) throws -> Void) throws {
+    try store.checkpoint(to: directory)
+    let copy = try openStore(at: directory, options: .frozen)
+    defer { copy.close() }
+    try change(copy)
+    try copy.flush()
+  }
 }
 
 /// A file of a checkpoint.

@@ -188,7 +188,7 @@ package struct TabletSettings: Sendable {
   /// Ticks between two looks for such tablets, and for stores that still have rows of other tablets.
   package var splitTicks = 50
   /// A tablet that is to be cut is flushed before if so much of it is in memory.
-  package var splitMemtableBytesMax = 1 << 20
+  package var splitMemtableBytesMax = 4 << 20
   /// How long a tablet that was too busy to be cut is left alone, in nanoseconds.
   package var splitPauseNanoseconds: UInt64 = 5_000_000_000
   /// Neighbours are merged by themselves if they have no more than this together, in bytes; 0 for none.

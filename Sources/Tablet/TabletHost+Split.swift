@@ -15,7 +15,11 @@ extension TabletHost {
   func tendSplits() {
     let catalog = environment.catalog.current
     for id in replicas.keys.sorted() {
-      guard let replica = replicas[id], replica.leads, let tablet = catalog.tablets[id] else { continue }
+      guard let replica = replicas[id], let tablet = catalog.tablets[id] else { continue }
+      guard replica.leads else {
+        flushAhead(replica, ofSplit: tablet)
+        continue
+      }
       tendMerge(of: replica, tablet, catalog)
       guard let split = tablet.split, !split.key.isEmpty, tablet.successor == nil else { continue }
       if replica.cuts.contains(where: { $0.child == split.child }) {
@@ -39,6 +43,8 @@ extension TabletHost {
     // accepts a larger one with each second.
     let seconds = Int((replica.now - (leader.wantedCut?.since ?? replica.now)) / 1_000_000_000)
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax * (1 + seconds) { return flush(replica) }
+    // The fork would wait for the same thread.
+    if seconds < 2, replicas.values.contains(where: \.isFlushing) { return }
     leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)
     leader.proposePostponed()
     let id = replica.id
@@ -104,6 +110,15 @@ extension TabletHost {
 
   // MARK: At every replica
 
+  /// A follower flushes once when it learns of a planned split, so that its fork has little left to write.
+  private func flushAhead(_ replica: TabletReplica, ofSplit tablet: TabletDescriptor) {
+    guard let child = tablet.split?.child, replica.flushedForSplit != child else { return }
+    replica.flushedForSplit = child
+    if replica.dueFork == nil, replica.store?.memtableBytes ?? 0 > environment.settings.splitMemtableBytesMax {
+      flush(replica)
+    }
+  }
+
   /// Makes this node's replica of a new tablet out of that of the old one, as it is before the cut: the same files, under
   /// another name.
   func fork(_ replica: TabletReplica) {
@@ -126,21 +141,16 @@ extension TabletHost {
       if !isMember || files.exists("\(directory)/\(Self.currentFile)") { return }
       try files.createDirectory(directory)
       try files.syncDirectory(parent)
-      let path = "\(directory)/\(Self.firstStoreName)"
-      try engine.destroyStore(at: path)
-      try store.checkpoint(to: path)
-      let new = try engine.openStore(at: path, options: StoreOptions())
-      defer { new.close() }
-      // Nothing was ever written to it.
-      let frontier =
-        new.appliedFrontier
-        ?? Frontier(
-          index: meta.position.index.raw, term: meta.position.term.raw, hybridTime: meta.time)
-      var batch = WriteBatch()
-      batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
-      if let orphaned { try batch.deleteIntents(in: orphaned, of: new) }
-      try new.write(batch, frontier: frontier)
-      try new.flush()
+      try engine.fork(store, to: "\(directory)/\(Self.firstStoreName)") { new in
+        // Nothing was ever written to it.
+        let frontier =
+          new.appliedFrontier
+          ?? Frontier(index: meta.position.index.raw, term: meta.position.term.raw, hybridTime: meta.time)
+        var batch = WriteBatch()
+        batch.put(.regular, key: TabletMeta.key, value: meta.encoded())
+        if let orphaned { try batch.deleteIntents(in: orphaned, of: new) }
+        try new.write(batch, frontier: frontier)
+      }
       try reachedTime.save(meta.time)
       try files.replace("\(directory)/\(Self.currentFile)", with: Array(Self.firstStoreName.utf8))
     } completion: { [weak self, id = replica.id, number = replica.replica] result in

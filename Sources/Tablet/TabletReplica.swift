@@ -58,6 +58,8 @@ package final class TabletReplica {
   var unflushedRunBytes = 0
   /// When it tried last to cut the tablet, in monotonic nanoseconds.
   var splitTried: UInt64 = 0
+  /// The new tablet of the last planned split for which it has flushed as a follower.
+  var flushedForSplit: TabletID?
   /// The commit index that Raft announced last.
   var announced: LogIndex
 

@@ -69,7 +69,8 @@ package final class Router: Sendable {
     waitsForLock: () -> Bool = { false }, mayHaveRun: inout Bool, _ attempt: (NodeID, UInt64) async -> Attempt<Value>
   ) async throws(SQLError) -> TabletAnswer<Value> {
     let patience = isLong ? settings.longAttemptNanoseconds : settings.attemptNanoseconds
-    var giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds)
+    let began = now
+    var giveUp = min(deadline?.nanoseconds ?? .max, began + settings.retryNanoseconds)
     var target = leaders.withLock { $0[tablet] } ?? members.first
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
@@ -126,7 +127,8 @@ package final class Router: Sendable {
         // Between half and the whole of it, so that many waiting requests do not come back together.
         let pause = backoff / 2 + runtime.random.next() % (backoff / 2 + 1)
         await loop.sleep(nanoseconds: pause)
-        backoff = min(backoff * 2, settings.backoffMaxNanoseconds)
+        // A split or a planned change of leaders is over within a second, and a long pause would add much to it.
+        backoff = min(backoff * 2, settings.backoffMaxNanoseconds / (now - began < 1_000_000_000 ? 4 : 1))
       }
     }
   }

@@ -209,6 +209,22 @@ struct StoreTests {
     try bench.engine.destroyStore(at: copyPath)
   }
 
+  @Test("A fork has its own writes, and replaces what a failed one has left", arguments: EngineKind.allCases)
+  func fork(kind: EngineKind) throws {
+    let bench = try Bench(kind)
+    try bench.store.put([(version("a", 1), row("1"))], at: 1)
+    let path = bench.scratch.path + "/copy"
+    #expect(throws: StorageError.self) {
+      try bench.engine.fork(bench.store, to: path) { _ in throw StorageError.closed }
+    }
+    try bench.engine.fork(bench.store, to: path) { try $0.put([(version("b", 2), row("2"))], at: 2) }
+    let copy = try bench.engine.openStore(at: path, options: StoreOptions())
+    defer { copy.close() }
+    #expect(try copy.contents(.regular).map(\.value) == [row("1"), row("2")])
+    #expect(try bench.store.contents(.regular).map(\.value) == [row("1")])
+    #expect(throws: StorageError.self) { try bench.engine.fork(bench.store, to: path) { _ in } }
+  }
+
   @Test("A checkpoint travels to another node in pieces", arguments: EngineKind.allCases)
   func transfer(kind: EngineKind) throws {
     let source = try Bench(kind)

@@ -18,6 +18,13 @@ void apus_rocksdb_readoptions_skip_files_through(struct rocksdb_readoptions_t *o
 /// file of its own.
 void apus_rocksdb_options_survive_shortages(struct rocksdb_options_t *options);
 
+/// Between these two calls, databases with those options sync nothing in the directory. Their compactions pause for a moment.
+void apus_rocksdb_begin_draft(const char *directory);
+void apus_rocksdb_end_draft(const char *directory);
+
+/// Syncs the directory and what is in it, all at the same time. Returns 0, or the error number.
+int apus_rocksdb_sync_draft(const char *directory);
+
 /// Has compactions give large relations files of their own.
 void apus_rocksdb_options_cut_at_relations(struct rocksdb_options_t *options);
 

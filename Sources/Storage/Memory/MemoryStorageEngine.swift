@@ -150,6 +150,11 @@ package final class MemoryStorageEngine: StorageEngine {
     state.withLock { $0.incoming[directory, default: [:]][name, default: []] += bytes }
   }
 
+  package func fork(_ store: any Store, to directory: String, change: (any Store) throws -> Void) throws {
+    try destroyStore(at: directory)
+    try copy(store, to: directory, change: change)
+  }
+
   package func finishReceiving(at directory: String) throws(StorageError) {
     try state.withLock { (state) throws(StorageError) in
       guard let bytes = state.incoming[directory]?[Self.imageName] else {

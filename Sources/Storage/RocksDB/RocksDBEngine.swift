@@ -62,6 +62,15 @@ import CRocksDB
     return try LinkedStore.around(store, at: directory, in: self)
   }
 
+  package func fork(_ store: any Store, to directory: String, change: (any Store) throws -> Void) throws {
+    // This fails for a store that is open, whose syncs must go on.
+    try destroyStore(at: directory)
+    unsafe apus_rocksdb_begin_draft(directory)
+    defer { unsafe apus_rocksdb_end_draft(directory) }
+    try copy(store, to: directory, change: change)
+    try StoreDirectory(directory).syncDraft()
+  }
+
   package func destroyStore(at directory: String) throws(StorageError) {
     guard StoreDirectory(directory).exists else { return }
     // RocksDB makes a checkpoint under the second name, which a crash may leave.

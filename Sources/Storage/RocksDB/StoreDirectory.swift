@@ -1,3 +1,4 @@
+import CRocksDB
 import Glibc
 
 /// The directory of a store or a checkpoint: what RocksDB does not do for it, and its files as they are sent to a new
@@ -84,6 +85,12 @@ struct StoreDirectory {
     try syncName()
   }
 
+  /// Makes up for the syncs that RocksDB has left out here.
+  func syncDraft() throws(StorageError) {
+    let code = unsafe apus_rocksdb_sync_draft(directory)
+    if code != 0 { throw failure("fsync", "", code: code) }
+  }
+
   /// Removes the directory and what RocksDB left in it.
   func remove() throws(StorageError) {
     guard let stream = unsafe opendir(directory) else { return }
@@ -113,8 +120,7 @@ struct StoreDirectory {
     return "\(directory)/\(name)"
   }
 
-  private func failure(_ operation: String, _ name: String) -> StorageError {
-    let code = errno
+  private func failure(_ operation: String, _ name: String, code: CInt = errno) -> StorageError {
     let detail = unsafe "\(operation) \(directory) \(name): \(String(cString: strerror(code)))"
     return switch code {
     case ENOENT: .missing(detail)
