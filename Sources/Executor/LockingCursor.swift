@@ -38,6 +38,8 @@ extension Executor {
     ) { keys, limit throws(SQLError) in
       // In READ COMMITTED the newest versions are locked, and tested again: they may be newer than the snapshot that
       // found them, which a queue's workers would otherwise fail on whenever another one took a row.
+      let resume = self.transaction?.suspendStatement()
+      defer { resume?() }
       self.transaction?.beginStatement()
       var (pipeline, locking) = (pipeline, locking)
       if locksInOrder {
