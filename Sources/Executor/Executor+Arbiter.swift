@@ -16,6 +16,9 @@ extension Executor {
     executor.transaction = transaction
     let isOwner = self.transaction == nil
     if isOwner { transaction.beginStatement() }
+    // The query that yields the rows goes on with its own snapshot.
+    let resume = transaction.suspendStatement()
+    defer { if !isOwner { resume() } }
     do throws(SQLError) {
       let outcome = try await executor.insert(skippingExcluded: rows[...], plan, onConflict, in: transaction)
       if isOwner { try await transaction.commit(deadline: deadline) }
