@@ -98,6 +98,13 @@ struct LiftedLiteral: Sendable {
   var isNegated: Bool
 }
 
+extension String {
+  /// Whether an interval is the same whatever fields its place has. For `interval minute`, '5' is five minutes.
+  fileprivate var namesAllUnits: Bool {
+    last?.isLetter == true && !utf8.contains(UInt8(ascii: ":")) && !lowercased().hasSuffix("ago")
+  }
+}
+
 extension ConstantSyntax {
   /// The type that the binder gives to a number or a string before its place asks for another.
   var ownType: SQLType {
@@ -113,6 +120,7 @@ extension ConstantSyntax {
     switch self {
     case .integer(let value): type.kind == .int4 ? .int4(value) : nil
     case .number where ownType.kind != type.kind: nil
+    case .string(let text) where type.kind == .interval && !text.namesAllUnits: nil
     case .number(let text), .string(let text): try? TextFormat.parse(text, as: type, settings: format, now: now)
     case .bitString, .boolean, .null: nil
     }
