@@ -56,8 +56,13 @@ package struct IndexTranslation {
     for (position, key) in index.keys.enumerated() { if let column = key.column { positions[column] = position } }
   }
 
-  /// The same over the index's entry; nil where it reads what the entry does not have.
+  /// The same over the index's entry; nil where it reads what the entry does not have. Also nil where it is volatile: a
+  /// condition is tested for the entry and again for its row.
   package func callAsFunction(_ expression: Expression) -> Expression? {
+    expression.isVolatile ? nil : overEntry(expression)
+  }
+
+  private func overEntry(_ expression: Expression) -> Expression? {
     var isComplete = true
     let translated = expression.replacing { node in
       if case .column(let column, let type) = node {
@@ -78,7 +83,7 @@ package struct IndexTranslation {
   package func callAsFunction(all expressions: [Expression]) -> [Expression]? {
     var translated: [Expression] = []
     for expression in expressions {
-      guard let expression = self(expression) else { return nil }
+      guard let expression = overEntry(expression) else { return nil }
       translated.append(expression)
     }
     return translated
