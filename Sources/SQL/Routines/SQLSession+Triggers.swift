@@ -156,14 +156,11 @@ private struct SessionTriggers: TriggerRunner {
 }
 
 extension TriggerEvent {
-  /// Nil where the trigger was dropped. Triggers have no ids, so one with the same call and a new name counts as renamed.
+  /// Nil where the trigger was dropped.
   fileprivate func nameOfTrigger(in catalog: CatalogSnapshot) -> String? {
     guard let current = catalog.tables[table.id] else { return nil }
-    if current.trigger(named: trigger.name) != nil { return trigger.name }
-    return current.triggers.first {
-      $0.function == trigger.function && $0.arguments == trigger.arguments && $0.deferral == trigger.deferral
-        && table.trigger(named: $0.name) == nil
-    }?.name
+    guard let id = table.partIDs[.trigger(trigger.name)] else { return current.trigger(named: trigger.name)?.name }
+    return current.triggers.first { current.partIDs[.trigger($0.name)] == id }?.name
   }
 
   fileprivate var sizeEstimate: Int {

@@ -12,3 +12,19 @@ CREATE TABLE draws (id int PRIMARY KEY, lot int, n int)
 CREATE INDEX ON draws (lot)
 INSERT INTO draws SELECT i, i % 7, i FROM generate_series(1, 7000) i
 SELECT count(n) BETWEEN 380 AND 620 FROM draws WHERE lot = 1 AND random() < 0.5
+-- Deferred events go with their trigger: they end with a drop, and outlast a new name.
+CREATE TABLE orders (id int)
+CREATE TABLE fired (name text, id int)
+CREATE FUNCTION note_name() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO fired VALUES (TG_NAME, NEW.id); RETURN NULL; END $$
+CREATE CONSTRAINT TRIGGER one AFTER INSERT ON orders INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note_name()
+BEGIN
+INSERT INTO orders VALUES (1)
+DROP TRIGGER one ON orders
+CREATE CONSTRAINT TRIGGER two AFTER INSERT ON orders INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note_name()
+INSERT INTO orders VALUES (2)
+DROP TRIGGER two ON orders
+CREATE CONSTRAINT TRIGGER two AFTER INSERT ON orders INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note_name()
+INSERT INTO orders VALUES (3)
+ALTER TRIGGER two ON orders RENAME TO three
+COMMIT
+SELECT * FROM fired ORDER BY id
