@@ -15,6 +15,8 @@ package final class CommonRows: Sendable {
   private weak let owner: CommonRows?
   let sharedWrites = Mutex(SharedWrites())
   let earlierWrites = Mutex(EarlierWrites())
+  /// Whether several parts of the statement look for rows. One may copy those that another deletes, so none changes a newer row.
+  let sharesSnapshot = Mutex(false)
 
   package init(around: CommonRows? = nil) {
     outer = around

@@ -12,7 +12,10 @@ extension Executor {
   ///
   /// A tablet alone cannot test the condition of a join again. So where a row is not what the query saw when its lock is
   /// there, the whole query runs again on a newer snapshot, and keeps the locks that it has.
-  func openLocked(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
+  /// - Parameter target: the table whose columns come first, if later runs must not add rows of it.
+  func openLocked(_ bound: SelectPlan, keepingRowsOf target: TableDescriptor? = nil) async throws(SQLError)
+    -> any RowCursor
+  {
     guard let transaction else { throw SQLError(.internalError, "row locks without a transaction") }
     let clause = RowLimit(of: bound.subqueries.contains(where: \.runsFirst) ? try await resolved(bound) : bound)
     let slice = try Slice(clause, evaluation)
@@ -26,8 +29,13 @@ extension Executor {
     if skips { (plan.limit, plan.offset) = (nil, nil) }
     // The query runs its functions again with each attempt.
     let mark = plan.subqueries.contains { $0.routineCall != nil } ? transaction.mark() : nil
+    var earlier: [Row]?
     for _ in 0..<Self.attemptsMax {
-      let rows = try await all(of: try await open(plan), "A query that locks rows")
+      var rows = try await all(of: try await open(plan), "A query that locks rows")
+      if let target {
+        if let earlier { rows = try target.rows(rows, withKeysOf: earlier) }
+        earlier = rows
+      }
       let wanted =
         skips ? limit.map { $0.addingReportingOverflow(offset) }.map { $0.overflow ? .max : $0.partialValue } : nil
       if let locked = try await lock(rows, bound.joinLocks, wanted: wanted) {
@@ -121,11 +129,12 @@ extension Executor {
   }
 
   /// The rows that a write is about, locked, with their new values.
-  private func find(_ plan: JoinedWritePlan) async throws(SQLError) -> FoundWrites {
+  func find(_ plan: JoinedWritePlan) async throws(SQLError) -> FoundWrites {
     var found = FoundWrites(plan: plan)
     let count = plan.table.columns.count
     var known: Set<[UInt8]> = []
-    let cursor = try await open(plan.query)
+    let keepsRows = sharesSnapshot && plan.query.joinLocks.first?.isOfMerge == false
+    let cursor = try await keepsRows ? openLocked(plan.query, keepingRowsOf: plan.table) : open(plan.query)
     while let batch = try await cursor.next() {
       for row in batch {
         // The rows of a view have no keys.
@@ -154,7 +163,7 @@ extension Executor {
   }
 
   /// What RETURNING says of the rows.
-  private func outcome(of found: FoundWrites) throws(SQLError) -> WriteOutcome {
+  func outcome(of found: FoundWrites) throws(SQLError) -> WriteOutcome {
     var returned: [Row] = []
     if let returning = found.plan.returning {
       let expressions = returning.map { CompiledExpression($0.foldConstants(evaluation)) }
@@ -200,7 +209,7 @@ extension Executor {
   }
 
   /// Makes the changes that several parts of the statement have found rows for.
-  private func makeSharedWrites() async throws(SQLError) {
+  func makeSharedWrites() async throws(SQLError) {
     for write in commonRows.outermost.sharedWrites.withLock({ $0.end() }) { try await make(write) }
   }
 
@@ -214,66 +223,15 @@ extension Executor {
     }
     return .update(.points(found.keys.sorted(by: KeyRange.isLess)), filter: nil, assignments)
   }
-
-  // MARK: - WITH that changes data
-
-  /// Makes the changes of WITH, each once, and keeps what they return for the rest of the statement, and what others of its
-  /// tables have to read before.
-  package func run(
-    _ changes: [CommonTable], before main: StatementPlan.Body, random: () -> UInt64
-  ) async throws(SQLError) {
-    // One part may copy the rows that another one deletes, so all look at one snapshot.
-    let searchCount = changes.reduce(main.looksForRows ? 1 : 0) { $0 + $1.searchCount }
-    if searchCount > 1 { try await transaction?.takeSnapshot() }
-    for (place, table) in changes.enumerated() {
-      guard case .change(let body, let returned) = table.rows else {
-        try await complete(table)
-        continue
-      }
-      if case .joinedWrite(let plan) = body, plan.isShared {
-        let found = try await find(plan)
-        let isRead = table.references > 0
-        let own = commonRows.outermost.sharedWrites.withLock { $0.add(found, isRead: isRead) }
-        commonRows[table] = .memory(try await rows(try self.outcome(of: own).returned, through: returned))
-        continue
-      }
-      let later = changes[(place + 1)...].compactMap { if case .change(let body, _) = $0.rows { body } else { nil } }
-      // A change takes a newer snapshot where it has to look again.
-      let resume = transaction?.suspendStatement()
-      let outcome = try await change(body, of: table, before: later + [main], random: random)
-      resume?()
-      commonRows[table] = .memory(try await rows(outcome.returned, through: returned))
-    }
-    if !main.isShared { try await makeSharedWrites() }
-  }
-
-  /// What RETURNING gives for the rows that a change yielded.
-  package func rows(_ rows: [Row], through returned: ReturnedQuery?) async throws(SQLError) -> [Row] {
-    guard let returned, !rows.isEmpty else { return rows }
-    commonRows[returned.rows] = .memory(rows)
-    return try await all(of: try await open(returned.query), "RETURNING")
-  }
 }
 
-extension CommonTable {
-  /// How many of its statements and queries look for rows of tables.
-  fileprivate var searchCount: Int {
-    guard case .change(let body, let returned) = rows else { return queries.filter(\.readsTable).count }
-    let own: Int = body.looksForRows ? 1 : 0
-    return returned?.query.readsTable == true ? own + 1 : own
-  }
-}
-
-extension StatementPlan.Body {
-  fileprivate var looksForRows: Bool {
-    switch self {
-    case .select(let query): return query.readsTable
-    case .insert(let plan):
-      if case .query(let query, _) = plan.source, query.readsTable { return true }
-      return plan.subqueries.readTables
-    case .update, .delete, .joinedWrite: return true
-    case .explain, .routine, .utility: return false
-    }
+extension TableDescriptor {
+  /// Each row begins with the table's columns.
+  fileprivate func rows(_ rows: [Row], withKeysOf others: [Row]) throws(SQLError) -> [Row] {
+    var (keys, kept): (Set<[UInt8]>, [Row]) = ([], [])
+    for row in others { keys.insert(try documentKey(for: Array(row.prefix(columns.count)))) }
+    for row in rows where keys.contains(try documentKey(for: Array(row.prefix(columns.count)))) { kept.append(row) }
+    return kept
   }
 }
 

@@ -67,7 +67,7 @@ extension Executor {
   private func change(_ plan: WritePlan) async throws(SQLError) -> WriteOutcome {
     if let index = plan.index { try requireReadable(index.index) } else { try requirePartitions(of: plan.table) }
     switch try plan.step(over: nil, evaluation) {
-    case .send(let write): return try await send(write, of: plan)
+    case .send(let write): return try await send(sharesSnapshot ? write.searching : write, of: plan)
     case .waits: return try await changeFoundRows(plan)
     case .nothing: return WriteOutcome(.none)
     }
@@ -137,6 +137,21 @@ extension Executor {
     if asksSubquery || mayMeetOwnRows { return try await insert(rows, plan, onConflict) }
     let write = WritePlan(plan)
     return try await send(write.insert(rows, evaluation), of: write)
+  }
+}
+
+extension LeaderWrite {
+  /// A change by keys meets the newest rows. The same by ranges meets those of the statement's snapshot.
+  fileprivate var searching: LeaderWrite {
+    guard lookup == nil, case .change(var change) = action else { return self }
+    func ranges(_ keys: [[UInt8]]) -> KeySelection { .ranges(keys.compactMap { KeyRange(prefix: $0) }) }
+    switch change.mutation {
+    case .update(.points(let keys), let filter, let assignments):
+      change.mutation = .update(ranges(keys), filter: filter, assignments)
+    case .delete(.points(let keys), let filter): change.mutation = .delete(ranges(keys), filter: filter)
+    case .insert, .update, .delete: break
+    }
+    return LeaderWrite(.change(change))
   }
 }
 
