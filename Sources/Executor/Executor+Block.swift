@@ -83,6 +83,8 @@ extension Executor {
       let first = applied.filter { needed.contains($0.place) }.antiJoinsFirst(among: late, over: relations)
       let second = applied.filter { !needed.contains($0.place) && !joined.contains($0.place) }
       let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
+      // `WHERE pg_try_advisory_lock(id) LIMIT 1` must take no lock behind its row.
+      if mayEnd, first.contains(where: \.hasEffects) { stages = RowByRowStage(stages) }
       // Each is computed for the rows only that those before it leave.
       var (known, untested) = (Set(0..<relations), late)
       for subquery in first {

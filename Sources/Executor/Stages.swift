@@ -233,3 +233,21 @@ final class RelationStage: BatchCursor {
     return builder.finish()
   }
 }
+
+/// Yields one row at a time, so that later stages compute nothing for rows that a limit leaves out.
+final class RowByRowStage: BatchCursor {
+  private let input: any BatchCursor
+  private var batch: Batch?
+  private var place = 0
+
+  init(_ input: any BatchCursor) { self.input = input }
+
+  func next() async throws(SQLError) -> Batch? {
+    while place >= batch?.count ?? 0 {
+      guard let next = try await input.next() else { return nil }
+      (batch, place) = (next, 0)
+    }
+    defer { place += 1 }
+    return batch?.taking([Int32(place)])
+  }
+}

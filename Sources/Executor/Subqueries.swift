@@ -42,6 +42,7 @@ final class AppliedSubquery {
   }
 
   var type: TypeKind { plan.type.kind }
+  var hasEffects: Bool { plan.hasEffects }
   var isExistenceTest: Bool { if case .exists = plan.kind { !isVolatile } else { false } }
 
   /// The query that answers for many rows at a time, if there is one.

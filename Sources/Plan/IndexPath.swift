@@ -56,10 +56,10 @@ package struct IndexTranslation {
     for (position, key) in index.keys.enumerated() { if let column = key.column { positions[column] = position } }
   }
 
-  /// The same over the index's entry; nil where it reads what the entry does not have. Also nil where it is volatile: a
+  /// The same over the index's entry; nil where it reads what the entry does not have. Also nil where it `mustBeTestedOnce`: a
   /// condition is tested for the entry and again for its row.
   package func callAsFunction(_ expression: Expression) -> Expression? {
-    expression.isVolatile ? nil : overEntry(expression)
+    expression.mustBeTestedOnce ? nil : overEntry(expression)
   }
 
   private func overEntry(_ expression: Expression) -> Expression? {

@@ -34,6 +34,7 @@ extension StatementBinder {
     if !syntax.groupBy.isEmpty { throw refuse("GROUP BY clause") }
     if syntax.having != nil { throw refuse("HAVING clause") }
     if case .grouped = plan.shape { throw refuse("aggregate functions") }
+    if !plan.sets.isEmpty { throw refuse("set-returning functions in the target list") }
     guard case .subquery(let inner, _, _, _)? = syntax.from.first, inner.values.isEmpty,
       case .subquery(let innerPlan) = plan.source
     else { return }
@@ -101,8 +102,9 @@ extension StatementBinder {
       try lock(&plan, locking)
     case .table, .index:
       if let table = plan.source.table.flatMap({ context.catalog.tables[$0] }) { try requireLockable(table) }
-      // A tablet cannot test a correlated subquery for the rows that it locks up to a limit.
-      if let table = plan.soleTable, plan.limit != nil, plan.subqueries.contains(where: \.isCorrelated),
+      // A tablet cannot test a correlated subquery for the rows that it locks up to a limit. And it tests each row twice.
+      if let table = plan.soleTable,
+        plan.limit != nil && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true,
         case .plain(let output) = plan.shape
       {
         plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))

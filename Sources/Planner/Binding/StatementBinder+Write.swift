@@ -211,7 +211,7 @@ extension StatementBinder {
     let assigned = subqueries.asked(by: Set(assignments.flatMap(\.value.columnsUsed)))
     // A subquery with effects runs only if there is a row.
     if subqueries.contains(where: \.isCorrelated) || assigned.contains(where: { subqueries[$0].hasEffects })
-      || !checks.isEmpty
+      || !checks.isEmpty || condition?.mustBeTestedOnce == true
     {
       self = before
       return try bindJoinedUpdate(syntax)
@@ -355,7 +355,7 @@ extension StatementBinder {
     absorb(binder)
     let condition = try restricted(given, of: table)
     let subqueries = takeSubqueries()
-    if subqueries.contains(where: \.isCorrelated) {
+    if subqueries.contains(where: \.isCorrelated) || condition?.mustBeTestedOnce == true {
       self = before
       return try bindJoinedDelete(syntax)
     }

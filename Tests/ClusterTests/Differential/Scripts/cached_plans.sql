@@ -28,3 +28,15 @@ INSERT INTO orders VALUES (3)
 ALTER TRIGGER two ON orders RENAME TO three
 COMMIT
 SELECT * FROM fired ORDER BY id
+-- A random condition is tested once for each row. The bounds lie over twelve standard deviations from the mean.
+CREATE TABLE tossed (id int PRIMARY KEY, n int)
+INSERT INTO tossed SELECT g, 0 FROM generate_series(1, 4000) g
+SELECT count(*) BETWEEN 1600 AND 2400 FROM (SELECT FROM tossed WHERE random() < 0.5 FOR UPDATE) s
+SELECT count(*) BETWEEN 1600 AND 2400 FROM (SELECT FROM tossed WHERE random() < 0.5 LIMIT 4000 FOR UPDATE SKIP LOCKED) s
+WITH u AS (UPDATE tossed SET n = 1 WHERE random() < 0.5 RETURNING 1) SELECT count(*) BETWEEN 1600 AND 2400 FROM u
+-- A limit ends the calls of a condition.
+WITH due AS MATERIALIZED (SELECT id FROM tossed ORDER BY id LIMIT 50) SELECT id FROM due WHERE pg_try_advisory_lock(id) LIMIT 2
+SELECT pg_advisory_unlock(1), pg_advisory_unlock(2)
+SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
+SELECT id, generate_series(1, 3) FROM tossed LIMIT 4 FOR UPDATE
+WITH d AS (DELETE FROM tossed WHERE random() < 0.5 RETURNING 1) SELECT count(*) BETWEEN 1600 AND 2400 FROM d
