@@ -82,7 +82,8 @@ struct ProgramInliner {
       let (value, type) = variable.value(in: trigger, of: table, .update)
       values[first + place] = variable == .new ? new : variable == .old ? old : .constant(value, type)
     }
-    guard var outcome = inliner.outcome(values) else { return nil }
+    // The expression computes a variable only in the branches that read it, and would lack its error in the others.
+    guard var outcome = inliner.outcome(values), inliner.fallible.isEmpty else { return nil }
     if let test = trigger.conditionFunction(on: table) {
       guard var own = ProgramInliner(test, in: caller), case .value(let condition)? = own.outcome([new, old]),
         !condition.isVolatile
