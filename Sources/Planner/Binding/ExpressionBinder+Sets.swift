@@ -38,6 +38,11 @@ extension ExpressionBinder {
       // Outside of its key the value is not there any more.
       return seen(.column(SetCall.valueBase + known, type), named: call.name.last ?? "", at: call.location)
     }
+    if clause == "ORDER BY" || clause == "SELECT DISTINCT ON" {
+      let sought = withFirstSubqueries(expression)
+      let listed = outer.firstIndex { $0.column == place && withFirstSubqueries($0.call).isSame(as: sought) }
+      if let listed { return .column(SetCall.valueBase + listed, type) }
+    }
     if !expression.isVolatile,
       let known = outer.firstIndex(where: { $0.column == place && [$0.call].fingerprint == [expression].fingerprint })
     {
