@@ -6,8 +6,8 @@ import Values
 /// Decides how the relations of a query come together: which conditions go to which relation, in what order they are
 /// joined, and which columns each has to yield.
 ///
-/// The order of inner joins is the cheapest one by the tables' statistics (`JoinOrder`). Outer joins stay where they are
-/// written, and what lies on each side of them is ordered by itself.
+/// The order of inner joins is the cheapest one by the tables' statistics (`JoinOrder`). Left joins follow the inner joins
+/// that do not need them. What lies on each side of an outer join is ordered by itself.
 package struct JoinPlanner {
   let estimator: RowEstimator
   /// What the values of subqueries depend on: for the column of each, those that the subquery reads.
@@ -28,6 +28,7 @@ package struct JoinPlanner {
   /// - Returns: the tree, and the conditions that have to be tested behind it.
   package func plan(_ tree: JoinTree, _ conditions: [Expression], read: Set<Int>) -> (JoinTree, rest: [Expression]) {
     var (tree, rest) = push(conditions, into: tree)
+    if tree.leaves.count <= JoinOrder.unitsMax { tree = tree.withLeftJoinsLast(leaving: &rest) }
     tree = ordered(tree)
     var wanted = read
     for condition in rest { wanted.formUnion(condition.columnsUsed) }

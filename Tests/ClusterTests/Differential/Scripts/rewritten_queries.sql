@@ -11,3 +11,20 @@ SELECT DISTINCT upto(x) FROM generate_series(1, 3) x ORDER BY upto(x) DESC -- or
 SELECT DISTINCT upto(3) ORDER BY upto(3) DESC -- ordered
 SELECT DISTINCT ON (upto(x)) upto(x), x FROM generate_series(1, 3) x ORDER BY upto(x), x -- ordered
 SELECT DISTINCT upto(x) FROM generate_series(1, 3) x ORDER BY upto(x + 1)
+-- Left joins among inner joins.
+CREATE TABLE users (id int PRIMARY KEY, name text, active bool)
+CREATE TABLE posts (id int PRIMARY KEY, author int, kind int)
+CREATE TABLE likes (id int PRIMARY KEY, post int, fan int)
+INSERT INTO users SELECT g, 'n' || g, CASE g % 3 WHEN 0 THEN true WHEN 1 THEN false END FROM generate_series(1, 2400, 2) g
+INSERT INTO posts SELECT g, nullif(g % 600, 7), g % 2 FROM generate_series(1, 1200) g
+INSERT INTO likes SELECT g, nullif(g / 2, 9), g / 7 FROM generate_series(1, 1200) g
+CREATE INDEX ON posts (kind, author)
+CREATE INDEX ON likes (post)
+CREATE INDEX ON likes (fan)
+ANALYZE users, posts, likes
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id WHERE fan = 2
+SELECT p.id FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id AND u.id IS NULL WHERE fan < 4
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = coalesce(u.id, 4) WHERE p.id < 9
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author LEFT JOIN users v ON v.id = u.id + 2, likes LEFT JOIN users f ON f.id = fan WHERE post = p.id AND fan < 4 AND (u.active OR v.id IS NULL)
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id AND u.id IS NULL RIGHT JOIN users f ON f.id = fan WHERE f.id < 6
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id, generate_series(u.id, 4) WHERE fan < 2

@@ -1,0 +1,45 @@
+import Testing
+
+@Suite struct RowsReadTests {
+  private static let schema = [
+    "CREATE TABLE users (id int PRIMARY KEY, name text, active bool)",
+    "CREATE TABLE posts (id int PRIMARY KEY, author int, kind int)",
+    "CREATE TABLE likes (id int PRIMARY KEY, post int, fan int)",
+    "CREATE TABLE events (id int PRIMARY KEY, at int, note text) PARTITION BY RANGE (id)",
+    "CREATE TABLE events_old PARTITION OF events FOR VALUES FROM (0) TO (600)",
+    "CREATE TABLE events_new PARTITION OF events DEFAULT",
+    "INSERT INTO users SELECT g, 'n' || g, g % 100 > 0 FROM generate_series(1, 1200) g",
+    "INSERT INTO posts SELECT g, 1201 - g, g % 2 FROM generate_series(1, 1200) g",
+    "INSERT INTO likes SELECT g, g / 2, g / 3 FROM generate_series(1, 1200) g",
+    "INSERT INTO events SELECT g, g % 400 FROM generate_series(1, 1200) g",
+    "CREATE INDEX ON users (name) WHERE active = false",
+    "CREATE INDEX ON posts (author)",
+    "CREATE INDEX ON posts (kind, author)",
+    "CREATE INDEX ON likes (post)",
+    "CREATE INDEX ON likes (fan)",
+    "CREATE INDEX ON events (at)",
+    "ANALYZE",
+  ]
+
+  private static let queries = [
+    "SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id WHERE fan = 5",
+    "SELECT * FROM posts p LEFT JOIN users u ON u.id = author LEFT JOIN likes ON post = p.id WHERE fan = 5 AND u.id IS NULL",
+  ]
+
+  @Test("A query of few rows scans no table", arguments: [false, true])
+  func fewRows(hasLeaders: Bool) async throws {
+    let session = try await TestSession()
+    session.plane.state.withLock { $0.hasLeaders = hasLeaders }
+    for statement in Self.schema {
+      let said = await session.transcript(statement)
+      try #require(!said.contains("ERROR"), "\(said)")
+    }
+    for query in Self.queries {
+      let plan = await session.transcript("EXPLAIN ANALYZE \(query)")
+      let lines = plan.split(separator: "\n").filter { $0.contains("Storage Rows Read: ") }
+      let counts: [Int] = lines.compactMap { Int($0.drop(while: { !$0.isNumber })) }
+      let most = counts.max() ?? Int.max
+      #expect(most < 300, "\(query)\n\(plan)")
+    }
+  }
+}
