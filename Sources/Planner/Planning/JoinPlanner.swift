@@ -156,6 +156,8 @@ extension Expression {
     case .not(.isNull(let operand)): operand.isNull(with: columns)
     case .isBool(let operand, _): operand.isNull(with: columns)
     case .inList(let operand, _): operand.isNull(with: columns)
+    case .quantified(let function, let operand, _, isAll: false):
+      Comparison(function) != nil && operand.isNull(with: columns)
     case .column, .call, .not, .cast: isNull(with: columns)
     default: false
     }

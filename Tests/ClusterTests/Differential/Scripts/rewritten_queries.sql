@@ -28,3 +28,5 @@ SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = co
 SELECT * FROM posts p LEFT JOIN users u ON u.id = author LEFT JOIN users v ON v.id = u.id + 2, likes LEFT JOIN users f ON f.id = fan WHERE post = p.id AND fan < 4 AND (u.active OR v.id IS NULL)
 SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id AND u.id IS NULL RIGHT JOIN users f ON f.id = fan WHERE f.id < 6
 SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id, generate_series(u.id, 4) WHERE fan < 2
+SELECT * FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ANY (ARRAY[1, 2, NULL])
+SELECT count(*) FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ALL ('{}') AND NOT u.id = ANY ('{}')
