@@ -25,6 +25,7 @@ import Testing
     "SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id WHERE fan = 5",
     "SELECT * FROM posts p LEFT JOIN users u ON u.id = author LEFT JOIN likes ON post = p.id WHERE fan = 5 AND u.id IS NULL",
     "SELECT * FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ANY (ARRAY[1, 2])",
+    "SELECT * FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.id WHERE p.id = 9",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

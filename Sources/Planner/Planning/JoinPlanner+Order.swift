@@ -11,7 +11,8 @@ extension JoinPlanner {
       leaf.rowCount = estimator.rows(of: leaf.query)
       return .leaf(leaf)
     case .join(var join) where join.kind != .inner:
-      (join.left, join.right) = (ordered(join.left), ordered(join.right))
+      join.left = ordered(join.left)
+      join.right = ordered(join.rightAsRelation ?? join.right)
       if isCanceled() { return tree }
       let chain = JoinChain([join.left, join.right], join.conditions, self)
       join.rowCount = max(chain.rows, join.left.rowCount, join.kind == .full ? join.right.rowCount : 0)

@@ -44,3 +44,38 @@ extension JoinTree {
     return (tree, joins)
   }
 }
+
+extension JoinNode {
+  /// The right side of `a LEFT JOIN (b JOIN c)` as a query in FROM, which gets the keys of `a` as a condition. Nil unless `a` has few
+  /// rows, and that side joins tables by their own columns.
+  var rightAsRelation: JoinTree? {
+    guard kind == .left, case .join = right, left.rowCount <= RowEstimator.unknownRows else { return nil }
+    let leaves = right.leaves.sorted { $0.offset < $1.offset }
+    let (offset, types, places) = (leaves[0].offset, right.types, right.places)
+    guard leaves.count <= JoinOrder.exhaustiveMax, places == Set(offset..<offset + types.count),
+      leaves.allSatisfy({ $0.query.source.isTable && $0.lateral.isEmpty }),
+      right.conditions.allSatisfy({ !$0.isVolatile && $0.columnsUsed.isSubset(of: places) })
+    else { return nil }
+    let names: [String] = leaves.flatMap(\.columnNames)
+    let columns: [ResultColumn] = zip(names, types).map { ResultColumn(name: $0, type: $1) }
+    var joined = SelectPlan(allOf: .joined(right.shifted(by: -offset)), columns)
+    joined.isUnplanned = true
+    let query = SelectPlan(allOf: .subquery(joined), [])
+    return .leaf(JoinLeaf(offset: offset, types: types, name: "", columnNames: names, query: query))
+  }
+}
+
+extension JoinTree {
+  /// The same tree at another place of the wide row. It must read no other columns than its own, and have no LATERAL.
+  fileprivate func shifted(by distance: Int) -> JoinTree {
+    switch self {
+    case .leaf(var leaf):
+      leaf.offset += distance
+      return .leaf(leaf)
+    case .join(var join):
+      (join.left, join.right) = (join.left.shifted(by: distance), join.right.shifted(by: distance))
+      join.conditions = join.conditions.map { condition in condition.mapColumns { $0 + distance } }
+      return .join(join)
+    }
+  }
+}

@@ -30,3 +30,8 @@ SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.
 SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id, generate_series(u.id, 4) WHERE fan < 2
 SELECT * FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ANY (ARRAY[1, 2, NULL])
 SELECT count(*) FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ALL ('{}') AND NOT u.id = ANY ('{}')
+-- A join on the optional side.
+SELECT * FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.id WHERE p.id < 15
+SELECT p.id, name FROM posts p LEFT JOIN (likes LEFT JOIN users u ON u.id = fan) ON post = p.id AND active IS NOT TRUE WHERE p.id < 15
+SELECT count(*) FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan AND fan = 1) ON kind = 1 WHERE p.id < 4
+SELECT p.id, name FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.id WHERE p.id < 6 FOR UPDATE OF p
