@@ -160,8 +160,7 @@ extension SelectPlan {
   /// Takes over conditions on its output where that changes no other row: those that it can test before it groups.
   /// - Returns: the others.
   mutating func taking(_ conditions: [Expression]) -> [Expression] {
-    guard limit == nil, offset == nil, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty, locking == nil,
-      joinLocks.isEmpty, groupingSets == nil
+    guard limit == nil, offset == nil, sets.isEmpty, locking == nil, joinLocks.isEmpty, groupingSets == nil
     else { return conditions }
     if case .indexOnly = source { return conditions }
     let output: [Expression?]
@@ -181,7 +180,9 @@ extension SelectPlan {
       let isTaken =
         !used.isEmpty && !condition.isVolatile && (!hasHaving || condition.isLeakproof)
         && used.allSatisfy { place in
-          guard output.indices.contains(place), let value = output[place] else { return false }
+          guard output.indices.contains(place), let value = output[place], separatesRows(by: place) else {
+            return false
+          }
           return !value.isVolatile && value.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
         }
       guard isTaken else {
@@ -195,6 +196,13 @@ extension SelectPlan {
     }
     if !own.isEmpty { filter = Expression.conjunction((filter?.conjuncts ?? []) + own) }
     return rest
+  }
+
+  /// Whether neither a window nor DISTINCT ON brings rows together that differ in an output column.
+  private func separatesRows(by place: Int) -> Bool {
+    let value = shape.projection[place]
+    return (distinctOn.isEmpty || distinctOn.contains(place))
+      && windows.allSatisfy { window in window.partition.contains { $0.isSame(as: value) } }
   }
 
   /// A condition of the query around it as it may join this one's; nil where it could see a row that a barrier hides.

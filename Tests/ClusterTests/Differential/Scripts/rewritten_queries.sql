@@ -35,3 +35,8 @@ SELECT * FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.i
 SELECT p.id, name FROM posts p LEFT JOIN (likes LEFT JOIN users u ON u.id = fan) ON post = p.id AND active IS NOT TRUE WHERE p.id < 15
 SELECT count(*) FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan AND fan = 1) ON kind = 1 WHERE p.id < 4
 SELECT p.id, name FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.id WHERE p.id < 6 FOR UPDATE OF p
+-- Conditions on a query with windows or DISTINCT ON.
+SELECT * FROM (SELECT *, rank() OVER (PARTITION BY fan ORDER BY id) FROM likes) s WHERE fan = 5 AND id > 36 AND rank < 6
+SELECT * FROM (SELECT *, rank() OVER (PARTITION BY fan ORDER BY id), count(*) OVER () FROM likes) s WHERE fan = 5
+SELECT * FROM (SELECT fan, post, sum(count(*)) OVER (PARTITION BY fan) FROM likes GROUP BY post, fan) s WHERE fan = 5 AND post = 18
+SELECT * FROM (SELECT DISTINCT ON (fan) * FROM likes ORDER BY fan, id DESC) s WHERE fan < 7 AND id % 2 = 0
