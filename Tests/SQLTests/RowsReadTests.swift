@@ -28,6 +28,7 @@ import Testing
     "SELECT * FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.id WHERE p.id = 9",
     "SELECT * FROM (SELECT *, rank() OVER (PARTITION BY post ORDER BY id) FROM likes) s WHERE post = 5 AND rank = 1",
     "SELECT * FROM (SELECT DISTINCT ON (fan) * FROM likes ORDER BY fan, id DESC) s WHERE fan = 7",
+    "SELECT * FROM posts WHERE kind = 1 ORDER BY kind, author LIMIT 3",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

@@ -120,12 +120,18 @@ package enum SelectPlanner {
     while next < keys.candidates.count, keys.candidates[next].isOneValue { next += 1 }
     // Hashed columns order rows by hash, unless each has one value.
     guard next >= relation.primaryKey.hashColumnCount else { return nil }
+    let keyColumns = relation.primaryKey.columns
+    let fixed = keyColumns.prefix(next).map(\.column)
+    let repeated = plan.repeatedKeys(in: relation)
     var direction: ScanDirection?
     for key in plan.sort {
       let output = projection[key.column]
       let expression = if let translation { translation(output) } else { Optional(output) }
-      guard next < relation.primaryKey.columns.count, case .column(let column, _)? = expression else { return nil }
-      let keyColumn = relation.primaryKey.columns[next]
+      guard case .column(let column, _)? = expression else { return nil }
+      if fixed.contains(column) { continue }
+      while next < keyColumns.count, repeated.contains(keyColumns[next].column) { next += 1 }
+      guard next < keyColumns.count else { return nil }
+      let keyColumn = keyColumns[next]
       let needed: ScanDirection = keyColumn.descending == key.descending ? .forward : .backward
       guard keyColumn.column == column, key.nullsFirst == key.descending || plan.excludesNulls(in: output),
         direction ?? needed == needed
@@ -139,6 +145,15 @@ package enum SelectPlanner {
 }
 
 extension SelectPlan {
+  /// The columns of its table's primary key that the entries of an index have a second time. They add nothing to the order.
+  fileprivate func repeatedKeys(in relation: TableDescriptor) -> [Int] {
+    guard case .table(let table, _) = source, let index = table.index(relation: relation.id) else { return [] }
+    let indexed: [Int] = index.keys.compactMap(\.column)
+    return zip(index.layout(of: table).primaryKeyPositions, table.keyPositions).filter { indexed.contains($0.1) }.map {
+      $0.0
+    }
+  }
+
   /// Reads a table of WITH as a query in FROM, where no other place reads it. That is known once the statement is bound.
   fileprivate mutating func inlineCommonTable(isLate: Bool) {
     guard case .common(let table) = source, case .query(let query) = table.rows, locking == nil,

@@ -40,3 +40,11 @@ SELECT * FROM (SELECT *, rank() OVER (PARTITION BY fan ORDER BY id) FROM likes) 
 SELECT * FROM (SELECT *, rank() OVER (PARTITION BY fan ORDER BY id), count(*) OVER () FROM likes) s WHERE fan = 5
 SELECT * FROM (SELECT fan, post, sum(count(*)) OVER (PARTITION BY fan) FROM likes GROUP BY post, fan) s WHERE fan = 5 AND post = 18
 SELECT * FROM (SELECT DISTINCT ON (fan) * FROM likes ORDER BY fan, id DESC) s WHERE fan < 7 AND id % 2 = 0
+-- Columns of an order or of an index that have one value.
+SELECT * FROM posts WHERE kind = 1 ORDER BY kind, author DESC, id DESC LIMIT 5 -- ordered
+SELECT * FROM posts WHERE kind IN (0, 1) ORDER BY kind DESC, author, id LIMIT 5 -- ordered
+CREATE TABLE seats (hall int, id int, price int, PRIMARY KEY (hall, id))
+CREATE INDEX ON seats (hall, price)
+INSERT INTO seats SELECT g % 2, g, g % 3 FROM generate_series(1, 40) g
+SELECT * FROM seats WHERE hall = 1 ORDER BY price DESC, id DESC LIMIT 9 -- ordered
+SELECT * FROM seats ORDER BY hall, price, id LIMIT 25 -- ordered
