@@ -29,6 +29,9 @@ import Testing
     "SELECT * FROM (SELECT *, rank() OVER (PARTITION BY post ORDER BY id) FROM likes) s WHERE post = 5 AND rank = 1",
     "SELECT * FROM (SELECT DISTINCT ON (fan) * FROM likes ORDER BY fan, id DESC) s WHERE fan = 7",
     "SELECT * FROM posts WHERE kind = 1 ORDER BY kind, author LIMIT 3",
+    "SELECT * FROM events ORDER BY at DESC, id DESC LIMIT 3",
+    "SELECT * FROM events WHERE id < 500 ORDER BY id LIMIT 3",
+    "SELECT min(at), max(id) FROM events",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

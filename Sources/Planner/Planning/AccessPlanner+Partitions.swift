@@ -12,28 +12,34 @@ extension AccessPlanner {
 
   /// The same condition with a branch for each partition, so that each can go by an index of its own. Nil where none has one.
   func byPartition(_ condition: Expression?) -> Expression? {
-    guard let position = table.partitionPosition, table.indexes.contains(where: { table.scope(of: $0) != nil }),
-      var conjuncts = condition?.conjuncts,
-      let place = conjuncts.firstIndex(where: { table.partitions(leftBy: $0) != nil }),
-      case .inList(_, let wanted) = conjuncts[place], let numbers = table.partitions(leftBy: conjuncts[place]),
-      numbers.count > 1
+    guard table.indexes.contains(where: { table.scope(of: $0) != nil }), var conjuncts = condition?.conjuncts,
+      let place = conjuncts.firstIndex(where: { table.partitions(leftBy: $0) != nil })
     else { return nil }
-    let type = Partitioning.columnType
-    conjuncts[place] = .or(
-      numbers.sorted().map { number in
-        let own = Expression.constant(.int2(number), type)
-        let choices = wanted.filter { $0.partitionNumbers?.contains(number) ?? true }
-        // A partition that the parameters rule out is not read.
-        let value: Expression =
-          choices.contains { $0.isSame(as: own) }
-          ? own : .when([WhenClause(condition: .inList(own, choices), result: own)], otherwise: nil, type)
-        return .inList(.column(position, type), [value])
-      })
+    let branches = table.eachPartition(leftBy: conjuncts[place])
+    guard branches.count > 1 else { return nil }
+    conjuncts[place] = .or(branches)
     return Expression.conjunction(conjuncts)
   }
 }
 
 extension TableDescriptor {
+  /// A condition for each partition that a part of a condition lists.
+  func eachPartition(leftBy conjunct: Expression) -> [Expression] {
+    guard let position = partitionPosition, case .inList(_, let wanted) = conjunct,
+      let numbers = partitions(leftBy: conjunct)
+    else { return [] }
+    let type = Partitioning.columnType
+    return numbers.sorted().map { number -> Expression in
+      let own = Expression.constant(.int2(number), type)
+      let choices = wanted.filter { $0.partitionNumbers?.contains(number) ?? true }
+      // A partition that the parameters rule out is not read.
+      let value: Expression =
+        choices.contains { $0.isSame(as: own) }
+        ? own : .when([WhenClause(condition: .inList(own, choices), result: own)], otherwise: nil, type)
+      return .inList(.column(position, type), [value])
+    }
+  }
+
   /// The partitions that a part of a condition may leave; nil where it lists none.
   func partitions(leftBy conjunct: Expression) -> Set<Int16>? {
     switch conjunct {

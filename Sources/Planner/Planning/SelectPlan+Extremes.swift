@@ -28,8 +28,12 @@ extension SelectPlan {
         isDistinct: false, limit: .constant(.int8(1), .int8), offset: nil, visibleCount: row.count,
         columns: table.columns.map { ResultColumn(name: $0.name, type: $0.type) })
       SelectPlanner.improve(&first, in: catalog, isLate: true)
-      if case .index(let path) = first.source, !path.isWholeCondition { return nil }
-      guard first.isSortedBySource else { return nil }
+      // A partitioned table has a read for each partition.
+      let reads: [SelectPlan] = first.source.isTable ? [first] : first.inner
+      for part in reads {
+        if case .index(let path) = part.source, !path.isWholeCondition { return nil }
+        guard part.isSortedBySource else { return nil }
+      }
       branches.append(first)
     }
     if branches.count == 1 { return .subquery(branches[0]) }

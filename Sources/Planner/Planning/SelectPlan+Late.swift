@@ -73,6 +73,32 @@ extension SelectPlan {
 
   private static let tiesMax = 100.0
 
+  /// For the first rows of a partitioned table: the first rows of each partition, sorted together. Nil unless a key or an index yields
+  /// these in order, and the query has enough rows to pay for a read of each partition.
+  func readingPartitionsApart(of table: TableDescriptor, in catalog: CatalogSnapshot) -> SelectPlan? {
+    guard let position = table.partitionPosition, !sort.isEmpty, let output = outputOfFirstRows,
+      filter?.columnsUsed.contains(position) != true, catalog.statistics(of: table) != nil,
+      let listed = PartitionPruning(table: table, catalog: catalog)(filter)?.conjuncts.last,
+      let count = table.partitions(leftBy: listed)?.count, count > 0, count <= Self.partitionsMax
+    else { return nil }
+    // This runs on the session's loop. A call that may take long fails, and the estimator guesses.
+    let context = EvaluationContext(statementTime: 0, transactionTime: 0, isCanceled: { true })
+    let rows = RowEstimator(catalog: catalog, context: context).inputRows(of: self)
+    guard rows * Cost.scanned > Double(count - 1) * Cost.roundTrip else { return nil }
+    var branches: [SelectPlan] = []
+    for partition in table.eachPartition(leftBy: listed) {
+      let first = firstRows(of: table, by: sort, where: [partition], in: catalog)
+      guard first.isSortedBySource else { return nil }
+      branches.append(first)
+    }
+    if branches.count == 1 { return sorting(.subquery(branches[0])) }
+    return sorting(
+      .setOperation(SetOperationPlan(kind: .union, isAll: true, branches: branches, types: output.map(\.type))))
+  }
+
+  /// Each is planned at each execution.
+  private static let partitionsMax = 100
+
   /// The output of a plain query with a LIMIT, whose rows may come from other queries with the same limit; nil for any other.
   private var outputOfFirstRows: [Expression]? {
     guard let limit, case .plain(let output) = shape, !keepsSkippedRows, !isDistinct, distinctOn.isEmpty, !hasTies,

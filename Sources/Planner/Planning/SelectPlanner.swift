@@ -74,6 +74,7 @@ package enum SelectPlanner {
       plan.isPlannedLate = true
     } else if plan.direction == nil, !access.isPoints,
       let parts = query.readingNullsApart(of: table, in: catalog) ?? query.readingTies(of: table, in: catalog)
+        ?? query.readingPartitionsApart(of: table, in: catalog)
     {
       // A locking clause may still be added, and needs the table as its source.
       plan = isLate ? parts : query

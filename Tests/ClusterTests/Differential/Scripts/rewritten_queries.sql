@@ -48,3 +48,17 @@ CREATE INDEX ON seats (hall, price)
 INSERT INTO seats SELECT g % 2, g, g % 3 FROM generate_series(1, 40) g
 SELECT * FROM seats WHERE hall = 1 ORDER BY price DESC, id DESC LIMIT 9 -- ordered
 SELECT * FROM seats ORDER BY hall, price, id LIMIT 25 -- ordered
+-- The first rows of several partitions.
+CREATE TABLE events (id int, kind int, at int, PRIMARY KEY (id, kind)) PARTITION BY LIST (kind)
+CREATE TABLE events_low PARTITION OF events FOR VALUES IN (0, 1)
+CREATE TABLE events_none PARTITION OF events FOR VALUES IN (9)
+CREATE TABLE events_other PARTITION OF events DEFAULT
+CREATE INDEX ON events (at)
+INSERT INTO events SELECT g, g % 3, nullif(g % 1000, 5) FROM generate_series(1, 3000) g
+ANALYZE events
+SELECT id FROM events ORDER BY at DESC, id DESC LIMIT 7 OFFSET 2 -- ordered
+SELECT * FROM events WHERE kind IN (0, 1) ORDER BY id LIMIT 5 -- ordered
+SELECT * FROM events WHERE kind IN (0, 1, 2) AND id > 10 ORDER BY id LIMIT 5 -- ordered
+SELECT * FROM events ORDER BY id LIMIT 3 FOR UPDATE -- ordered
+SELECT min(id), max(id), max(at) FROM events
+SELECT n, (SELECT max(id) FROM events WHERE kind IN (n, 1)) FROM generate_series(0, 3) n
