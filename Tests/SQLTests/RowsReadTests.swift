@@ -32,6 +32,7 @@ import Testing
     "SELECT * FROM events ORDER BY at DESC, id DESC LIMIT 3",
     "SELECT * FROM events WHERE id < 500 ORDER BY id LIMIT 3",
     "SELECT min(at), max(id) FROM events",
+    "SELECT * FROM posts p JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 5)",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

@@ -41,20 +41,17 @@ extension StatementBinder {
 
 extension StatementBinder {
   /// The opposite: turns `WHERE EXISTS (SELECT … AND y = x)` into `WHERE x IN (SELECT y …)` where the subquery's own conditions
-  /// lead to far fewer rows than the table around it has. Its rows then choose those of that table.
+  /// lead to far fewer rows than the tables around it have. Its rows then choose those of these tables.
   func listFewMatches(of plan: inout SelectPlan) {
-    guard outer.isEmpty, !plan.subqueries.isEmpty, case .table = plan.source,
+    guard outer.isEmpty, plan.hasSubqueryAsCondition,
       plan.subqueries.allSatisfy(\.guards.isEmpty)
     else { return }
     let evaluation = EvaluationContext(
       statementTime: context.now, transactionTime: context.now, settings: context.format, isCanceled: { true })
     let estimator = RowEstimator(catalog: context.catalog, context: evaluation)
     let conditions = plan.filter?.conjuncts ?? []
-    var around = plan
-    around.filter = .conjunction(conditions.filter { $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } })
-    let outerRows = estimator.inputRows(of: around)
     // A few rows are tested one by one. So are those of a table without statistics.
-    guard outerRows > RowEstimator.unknownRows else { return }
+    guard let outerRows = estimator.rowsBeforeSubqueries(of: plan), outerRows > RowEstimator.unknownRows else { return }
     // The first rows of a LIMIT may be found before a long list is read.
     let rowsMax = min(outerRows / 4, plan.limit == nil ? .infinity : RowEstimator.unknownRows)
     for case .column(let place, _) in conditions where plan.subqueries.indices.contains(place - SubqueryPlan.valueBase)
@@ -86,6 +83,27 @@ extension StatementBinder {
       isReachable = isReachable || !leaf.query.hasNoWay || estimator.rowCount(of: table) <= scannedMax
     }
     return isReachable && largest * estimator.share(of: tree) < rowsMax
+  }
+}
+
+extension SelectPlan {
+  fileprivate var hasSubqueryAsCondition: Bool {
+    !subqueries.isEmpty && (filter?.columnsUsed ?? []).contains { $0 >= SubqueryPlan.valueBase }
+  }
+}
+
+extension RowEstimator {
+  /// The rows that a query's joins and its conditions without subqueries leave; nil unless it reads a few analyzed tables.
+  fileprivate func rowsBeforeSubqueries(of query: SelectPlan) -> Double? {
+    let tree = query.joinTree
+    guard tree.leaves.count <= JoinOrder.exhaustiveMax else { return nil }
+    for leaf in tree.leaves {
+      guard case .table(let table, _) = leaf.query.source, catalog.statistics(of: table) != nil else { return nil }
+    }
+    let conditions = (query.filter?.conjuncts ?? []).filter {
+      $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
+    }
+    return JoinPlanner(catalog: catalog, context).plan(tree, conditions, read: []).0.rowCount
   }
 }
 

@@ -62,3 +62,6 @@ SELECT * FROM events WHERE kind IN (0, 1, 2) AND id > 10 ORDER BY id LIMIT 5 -- 
 SELECT * FROM events ORDER BY id LIMIT 3 FOR UPDATE -- ordered
 SELECT min(id), max(id), max(at) FROM events
 SELECT n, (SELECT max(id) FROM events WHERE kind IN (n, 1)) FROM generate_series(0, 3) n
+-- EXISTS and IN begin with the side that has few rows.
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 2)
+SELECT * FROM posts p LEFT JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = u.id AND fan = 2)
