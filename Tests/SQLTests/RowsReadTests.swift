@@ -33,6 +33,8 @@ import Testing
     "SELECT * FROM events WHERE id < 500 ORDER BY id LIMIT 3",
     "SELECT min(at), max(id) FROM events",
     "SELECT * FROM posts p JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 5)",
+    "SELECT * FROM posts WHERE id = 9 AND id IN (SELECT post FROM likes)",
+    "SELECT * FROM posts WHERE author = 900 AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

@@ -6,27 +6,38 @@ import Values
 
 extension StatementBinder {
   /// Turns `WHERE x IN (SELECT y …)` into `WHERE EXISTS (SELECT … AND y = x)` where the subquery is the costly side: it has more
-  /// rows than the relations around it, and subqueries for each. It then runs for the values of `x` only (`SubqueryBatch`).
+  /// rows than the relations around it, and subqueries for each; or it has many rows, and a key leads to those of the few values of `x`.
+  /// It then runs for the values of `x` only (`SubqueryBatch`).
   ///
   /// The two differ in NULL and FALSE alone, which a condition of WHERE treats alike.
   mutating func correlateCostlyLists(of plan: inout SelectPlan) {
     guard outer.isEmpty, !plan.subqueries.isEmpty else { return }
     let evaluation = EvaluationContext(
-      statementTime: context.now, transactionTime: context.now, settings: context.format)
+      statementTime: context.now, transactionTime: context.now, settings: context.format, isCanceled: { true })
     let estimator = RowEstimator(catalog: context.catalog, context: evaluation)
     let sources = if case .joined(let tree) = plan.source { tree.leaves.map(\.query.source) } else { [plan.source] }
+    let (around, isLocking) = (plan, locksRows)
+    func isCostly(_ list: SelectPlan) -> Bool {
+      guard list.subqueries.contains(where: \.isCorrelated) else {
+        // A tablet can test a list for the rows that it locks, but no correlated subquery.
+        return !isLocking && estimator.prefersLookups(in: list, for: around)
+      }
+      return sources.reduce(0, { $0 + estimator.rows(of: $1) }) < estimator.rows(of: list)
+    }
     for case .column(let place, _) in plan.filter?.conjuncts ?? [] where place >= SubqueryPlan.valueBase {
       var subquery = plan.subqueries[place - SubqueryPlan.valueBase]
       var query = subquery.query
-      guard !subquery.isCorrelated, query.subqueries.contains(where: \.isCorrelated), query.limit == nil,
-        !query.isSingleRow,
+      if case .indexOnly(_, let instead) = query.source { query = instead }
+      query = query.withoutAccess
+      guard !subquery.isCorrelated, query.limit == nil,
+        !subquery.query.isSingleRow,
         case .quantified(.call(let function, let operands, _), isAll: false) = subquery.kind, operands.count == 2,
         case .column(SubqueryPlan.resultBase, _) = operands[1], case .plain(let output) = query.shape,
         !operands[0].isVolatile, !query.isVolatile, sources.allSatisfy(\.isTable),
         // A guard or a grouping key that reads its value would see the difference.
         plan.subqueries.allSatisfy(\.guards.isEmpty),
         plan.subqueries.count(where: { $0.writing == subquery.writing }) == 1,
-        sources.reduce(0, { $0 + estimator.rows(of: $1) }) < estimator.rows(of: query),
+        isCostly(query),
         case .parameter(let number, let type) = parameters.addSlot(.outerColumn, type: operands[0].type)
       else { continue }
       let tie = Expression.call(function, [.parameter(number, type), output[0]], .boolean)
@@ -34,6 +45,7 @@ extension StatementBinder {
       (subquery.kind, subquery.query, subquery.whole) = (.exists, query, query)
       subquery.outer = [OuterValue(parameter: number, value: operands[0])]
       guard SubqueryBatch(subquery, behind: plan.source.types.count, evaluation) != nil else { continue }
+      if query.subqueries.isEmpty { SelectPlanner.improve(&subquery.query, in: context.catalog) }
       plan.subqueries[place - SubqueryPlan.valueBase] = subquery
     }
   }
@@ -104,6 +116,16 @@ extension RowEstimator {
       $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
     }
     return JoinPlanner(catalog: catalog, context).plan(tree, conditions, read: []).0.rowCount
+  }
+
+  /// Whether looking up the value of each of a query's few rows in a list costs less than reading the list.
+  fileprivate func prefersLookups(in list: SelectPlan, for query: SelectPlan) -> Bool {
+    guard list.hasNoWay, list.sort.isEmpty, list.subqueries.isEmpty, let value = list.shape.projection.first,
+      let listed = rowsBeforeSubqueries(of: list), listed > Self.unknownRows,
+      let count = rowsBeforeSubqueries(of: query), count <= Self.unknownRows,
+      let way = list.joinTree.leaves.compactMap({ $0.lookup(by: value, self) }).first
+    else { return false }
+    return way.cost(ofKeys: count) < listed * Cost.row
   }
 }
 

@@ -324,7 +324,7 @@ extension SelectPlan {
   }
 
   /// The query as it was before an index was chosen for it. Conditions may have been added since.
-  fileprivate var withoutAccess: SelectPlan {
+  var withoutAccess: SelectPlan {
     guard case .index(let path) = source else { return self }
     var plan = self
     (plan.source, plan.direction) = (.table(path.table, .whole), nil)

@@ -65,3 +65,7 @@ SELECT n, (SELECT max(id) FROM events WHERE kind IN (n, 1)) FROM generate_series
 -- EXISTS and IN begin with the side that has few rows.
 SELECT * FROM posts p LEFT JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 2)
 SELECT * FROM posts p LEFT JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = u.id AND fan = 2)
+SELECT * FROM posts WHERE id IN (8, 9, 700) AND id IN (SELECT post FROM likes)
+SELECT * FROM posts WHERE id IN (1, 7, 8) AND author IN (SELECT DISTINCT post FROM likes WHERE post > 1) FOR UPDATE
+SELECT * FROM posts WHERE id IN (8, 9, 700) AND id NOT IN (SELECT post FROM likes)
+SELECT * FROM posts WHERE id IN (4, 8, 9) AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)
