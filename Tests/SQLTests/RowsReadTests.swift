@@ -35,6 +35,7 @@ import Testing
     "SELECT * FROM posts p JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 5)",
     "SELECT * FROM posts WHERE id = 9 AND id IN (SELECT post FROM likes)",
     "SELECT * FROM posts WHERE author = 900 AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)",
+    "SELECT * FROM users WHERE NOT active AND name = 'n100'",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

@@ -71,6 +71,12 @@ extension Expression {
   }
 
   private var comparisonWithConstant: (operand: Expression, Comparison, value: Expression)? {
+    switch self {
+    case .column: return (self, .equal, .constant(.bool(true), .boolean))
+    case .not(let operand): return (operand, .equal, .constant(.bool(false), .boolean))
+    case .isBool(let operand, let expected): return (operand, .equal, .constant(.bool(expected), .boolean))
+    default: break
+    }
     guard case .call(let function, let operands, _) = self, operands.count == 2, let comparison = Comparison(function)
     else { return nil }
     if case .constant = operands[1] { return (operands[0], comparison, operands[1]) }

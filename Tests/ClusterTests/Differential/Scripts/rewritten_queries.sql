@@ -69,3 +69,8 @@ SELECT * FROM posts WHERE id IN (8, 9, 700) AND id IN (SELECT post FROM likes)
 SELECT * FROM posts WHERE id IN (1, 7, 8) AND author IN (SELECT DISTINCT post FROM likes WHERE post > 1) FOR UPDATE
 SELECT * FROM posts WHERE id IN (8, 9, 700) AND id NOT IN (SELECT post FROM likes)
 SELECT * FROM posts WHERE id IN (4, 8, 9) AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)
+-- A boolean predicate in other words.
+CREATE INDEX ON users (name) WHERE active = false
+SELECT * FROM users WHERE NOT active AND name IN ('n1', 'n3', 'n5')
+SELECT * FROM users WHERE active IS NOT TRUE AND name IN ('n1', 'n3', 'n5')
+SELECT * FROM users WHERE active AND name IN ('n1', 'n3', 'n5')
