@@ -24,7 +24,7 @@ import Testing
   private static let queries = [
     "SELECT * FROM posts p LEFT JOIN users u ON u.id = author JOIN likes ON post = p.id WHERE fan = 5",
     "SELECT * FROM posts p LEFT JOIN users u ON u.id = author LEFT JOIN likes ON post = p.id WHERE fan = 5 AND u.id IS NULL",
-    "SELECT * FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ANY (ARRAY[1, 2])",
+    "SELECT * FROM posts LEFT JOIN users u ON u.id = author WHERE u.id = ANY (ARRAY[1, 2]::bigint[])",
     "SELECT * FROM posts p LEFT JOIN (likes JOIN users u ON u.id = fan) ON post = p.id WHERE p.id = 9",
     "SELECT * FROM (SELECT *, rank() OVER (PARTITION BY post ORDER BY id) FROM likes) s WHERE post = 5 AND rank = 1",
     "SELECT * FROM (SELECT DISTINCT ON (fan) * FROM likes ORDER BY fan, id DESC) s WHERE fan = 7",
