@@ -102,9 +102,11 @@ extension StatementBinder {
       try lock(&plan, locking)
     case .table, .index:
       if let table = plan.source.table.flatMap({ context.catalog.tables[$0] }) { try requireLockable(table) }
-      // A tablet cannot test a correlated subquery for the rows that it locks up to a limit. And it tests each row twice.
+      // A tablet cannot test a correlated subquery for the rows that it locks. And it tests each row twice.
+      let tested = plan.subqueries.asked(by: plan.filter?.columnsUsed ?? [])
+      let dropsRows = plan.limit != nil || tested.contains { plan.subqueries[$0].isCorrelated }
       if let table = plan.soleTable,
-        plan.limit != nil && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true,
+        dropsRows && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true,
         case .plain(let output) = plan.shape
       {
         plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
