@@ -271,7 +271,7 @@ extension EvaluationContext {
   }
 
   /// Of a folded context: the same for a request that begins now.
-  fileprivate var asOfNow: EvaluationContext {
+  var asOfNow: EvaluationContext {
     let time = clock()
     return EvaluationContext(statementTime: time, transactionTime: time, random: random, clock: clock)
   }
