@@ -110,8 +110,12 @@ final class WindowStage: RowCursor {
     let sorter = call.sorter
     var places: [Int] = []
     var result = [Datum](repeating: .null, count: rows.count)
+    var nextBreath = 0
     for partition in members {
-      try await Pace.breathe()
+      if places.count >= nextBreath {
+        try await Pace.breathe()
+        nextBreath = places.count + 1_000
+      }
       let sorted = partition.sorted { a, b in
         let order = sorter.compare(orders[a], orders[b])
         return order != 0 ? order < 0 : a < b
