@@ -135,6 +135,10 @@ package struct KeyPlanner {
       return column.map { ($0, Condition(comparison: .equal, values: values, conjunct: index, isExact: isExact)) }
     case .column(let column, let type) where type.kind == .boolean && isKey(column):
       return condition(column, .equal, [.constant(.bool(true), .boolean)], index)
+    case .not(.column(let column, let type)) where type.kind == .boolean && isKey(column):
+      return condition(column, .equal, [.constant(.bool(false), .boolean)], index)
+    case .isBool(.column(let column, let type), let expected) where type.kind == .boolean && isKey(column):
+      return condition(column, .equal, [.constant(.bool(expected), .boolean)], index)
     default: return nil
     }
   }

@@ -18,6 +18,9 @@ import Testing
     "CREATE INDEX ON likes (post)",
     "CREATE INDEX ON likes (fan)",
     "CREATE INDEX ON events (at)",
+    "CREATE TABLE tasks (id int PRIMARY KEY, done bool)",
+    "INSERT INTO tasks SELECT id, active FROM users",
+    "CREATE INDEX ON tasks (done)",
     "ANALYZE",
   ]
 
@@ -36,6 +39,11 @@ import Testing
     "SELECT * FROM posts WHERE id = 9 AND id IN (SELECT post FROM likes)",
     "SELECT * FROM posts WHERE author = 900 AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)",
     "SELECT * FROM users WHERE NOT active AND name = 'n100'",
+    "SELECT * FROM posts WHERE id = coalesce(7, id)",
+    "SELECT * FROM posts WHERE CASE WHEN now() IS NULL THEN true ELSE author = 7 END",
+    "SELECT * FROM tasks WHERE NOT done",
+    "SELECT * FROM tasks WHERE done IS FALSE",
+    "SELECT * FROM tasks t JOIN users u USING (id) ORDER BY t.id LIMIT 1 FOR UPDATE OF t SKIP LOCKED",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])

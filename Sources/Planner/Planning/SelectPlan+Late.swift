@@ -29,12 +29,18 @@ extension SelectPlan {
     return filter.map(matches) ?? false
   }
 
-  /// Whether a value can turn a condition off, as in `$1 IS NULL OR id = $1`.
+  /// Whether a value can turn a condition off, as in `$1 IS NULL OR id = $1` and `id = coalesce($1, id)`.
   var hasOptionalCondition: Bool {
-    (filter?.conjuncts ?? []).contains { condition in
-      guard case .or(let branches) = condition, condition.readsColumns else { return false }
-      return branches.contains { !$0.readsColumns && !$0.isVolatile }
+    func isSwitch(_ value: Expression) -> Bool { !value.readsColumns && !value.isVolatile }
+    func isChosen(_ value: Expression) -> Bool {
+      switch value {
+      case .or(let branches): value.readsColumns && branches.contains(where: isSwitch)
+      case .coalesce(let values, _): value.readsColumns && isSwitch(values[0])
+      case .when(let clauses, _, _): value.readsColumns && clauses.allSatisfy { isSwitch($0.condition) }
+      default: false
+      }
     }
+    return (filter?.conjuncts ?? []).contains { isChosen($0) || $0.operands.contains(where: isChosen) }
   }
 
   /// Whether an output column is NULL in no row, so that the place of NULLs in its order does not matter.
