@@ -7,6 +7,7 @@ import Values
 extension Executor {
   /// How often a statement looks again because rows had changed before it could lock them.
   private static let attemptsMax = 100
+  private static let spareCandidates = 32
 
   /// The rows of a query, with those of some of its relations locked.
   ///
@@ -24,21 +25,26 @@ extension Executor {
     var plan = bound
     plan.joinLocks = []
     plan.visibleCount = output.count
-    // Rows that are skipped make room for others, so all are candidates then.
+    // Rows that are skipped make room for others, so it reads further candidates, and many more if these are too few.
     let skips = bound.joinLocks.contains { $0.locking.policy == .skipLocked }
-    if skips { (plan.limit, plan.offset) = (nil, nil) }
+    let wanted =
+      skips ? limit.map { $0.addingReportingOverflow(offset) }.map { $0.overflow ? .max : $0.partialValue } : nil
+    var candidatesMax = wanted.flatMap { $0 > Int32.max || bound.isVolatile ? nil : $0 + Self.spareCandidates }
     // The query runs its functions again with each attempt.
     let mark = plan.subqueries.contains { $0.routineCall != nil } ? transaction.mark() : nil
     var earlier: [Row]?
     for _ in 0..<Self.attemptsMax {
+      if skips { (plan.limit, plan.offset) = (candidatesMax.map { .constant(.int8(Int64($0)), .int8) }, nil) }
       var rows = try await all(of: try await open(plan), "A query that locks rows")
       if let target {
         if let earlier { rows = try target.rows(rows, withKeysOf: earlier) }
         earlier = rows
       }
-      let wanted =
-        skips ? limit.map { $0.addingReportingOverflow(offset) }.map { $0.overflow ? .max : $0.partialValue } : nil
       if let locked = try await lock(rows, bound.joinLocks, wanted: wanted) {
+        if rows.count == candidatesMax, locked.count != wanted {
+          candidatesMax = 16 * rows.count
+          continue
+        }
         let cursor = ListCursor(locked)
         return slicing(
           cursor, offset: skips ? offset : 0, limit: skips ? limit : nil, visibleCount: bound.visibleCount)

@@ -178,6 +178,15 @@ package struct Executor: Sendable {
     if !bound.joinLocks.isEmpty { return try await openLocked(bound) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
     let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation)
+    // A list that is too long for the tablets may still reject rows.
+    if let locking = plan.locking, plan.filter?.columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase }) == true,
+      let table = bound.soleTable
+    {
+      var late = bound
+      late.locking = nil
+      late.lockAtGateway(table, locking)
+      return try await openLocked(late)
+    }
     if plan.locking != nil, plan.limit != nil, let cursor = try await openLockingFirst(plan) { return cursor }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
     return try run(plan)

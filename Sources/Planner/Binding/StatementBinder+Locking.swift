@@ -106,12 +106,9 @@ extension StatementBinder {
       let tested = plan.subqueries.asked(by: plan.filter?.columnsUsed ?? [])
       let dropsRows = plan.limit != nil || tested.contains { plan.subqueries[$0].isCorrelated }
       if let table = plan.soleTable,
-        dropsRows && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true,
-        case .plain(let output) = plan.shape
+        dropsRows && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true
       {
-        plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
-        plan.shape = .plain(output + table.types.enumerated().map { Expression.column($0.offset, $0.element) })
-        return
+        return plan.lockAtGateway(table, locking)
       }
       guard let before = plan.locking else {
         plan.locking = locking
@@ -124,11 +121,9 @@ extension StatementBinder {
         policy: policies.first { $0 == before.policy || $0 == locking.policy } ?? locking.policy)
     case .subquery(var inner):
       // Only the rows that pass the conditions of this query, too, are locked.
-      if let table = inner.securedTable, case .plain(let output) = plan.shape {
+      if let table = inner.securedTable, case .plain = plan.shape {
         try requireLockable(table)
-        plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
-        plan.shape = .plain(output + table.types.enumerated().map { Expression.column($0.offset, $0.element) })
-        return
+        return plan.lockAtGateway(table, locking)
       }
       try lock(&inner, locking)
       plan.source = .subquery(inner)
@@ -165,7 +160,7 @@ extension RowSource {
 
 extension SelectPlan {
   /// The table of which each of its rows is one.
-  fileprivate var soleTable: TableDescriptor? {
+  package var soleTable: TableDescriptor? {
     guard case .plain = shape, !isDistinct, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty else { return nil }
     return switch source {
     case .table(let table, _): table
