@@ -47,6 +47,8 @@ package final class WriteAheadLog: Sendable {
     var nextSequence: UInt64
     /// Up to here the file has its place on the disk.
     var reservedThrough = 0
+    /// The first frame for which it reserves room again.
+    var reservesFrom: UInt64 = 0
     /// The next segment may be on the disk, and says where this one ends. So this one takes no more frames.
     var isEnded = false
   }
@@ -302,8 +304,9 @@ package final class WriteAheadLog: Sendable {
   /// Makes room in the file for a frame and more to come. Where there is none, the frame is written all the same, or not.
   private func reserve(_ byteCount: Int, _ writer: inout Writer) {
     let end = writer.byteCount + byteCount
-    // The zeros for a large frame take longer than the sync saves.
-    guard byteCount < 32 << 10, settings.reserveBytes > 0, end > writer.reservedThrough,
+    // The zeros for a large frame take longer than the sync saves. During a load they would be a third of what the log writes.
+    if byteCount >= 32 << 10 { writer.reservesFrom = writer.nextSequence + min(64, UInt64(byteCount >> 13)) }
+    guard writer.nextSequence >= writer.reservesFrom, settings.reserveBytes > 0, end > writer.reservedThrough,
       queue.withLock({ $0.limit == nil })
     else { return }
     writer.reservedThrough = end + settings.reserveBytes
