@@ -23,7 +23,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 /// Clients wait for a draft, and then until its store is open.
-constexpr auto compactionPause = std::chrono::milliseconds(750);
+constexpr auto compactionPause = std::chrono::milliseconds(500);
 std::atomic<Clock::time_point> pauseEnd{Clock::time_point()};
 
 std::mutex guard;
@@ -67,6 +67,7 @@ void apus_rocksdb_begin_draft(const char *directory) {
 }
 
 void apus_rocksdb_end_draft(const char *directory) {
+  pauseEnd = Clock::now() + compactionPause;
   const std::lock_guard lock(guard);
   drafts.erase(directory);
 }

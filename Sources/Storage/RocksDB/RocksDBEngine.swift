@@ -9,7 +9,7 @@ import CRocksDB
     /// Memory for newest versions of rows, see `RowCache`; 0 for none.
     package var rowCacheBytes = 64 << 20
     /// Threads for compactions, of all stores together: one may rewrite a whole store while another takes the flushed
-    /// files of the others together. Flushes have one of their own beside them.
+    /// files of the others together. Flushes have threads of their own.
     package var compactionThreads = 2
     /// How many files a store keeps open.
     package var openFilesMax = 256
@@ -39,7 +39,8 @@ import CRocksDB
     unsafe cache = rocksdb_cache_create_lru_opts(cacheOptions)
     unsafe environment = rocksdb_create_default_env()
     unsafe rocksdb_env_set_low_priority_background_threads(environment, CInt(settings.compactionThreads))
-    unsafe rocksdb_env_set_high_priority_background_threads(environment, 1)
+    // These also delete obsolete files, which may take longer than a flush.
+    unsafe rocksdb_env_set_high_priority_background_threads(environment, 2)
   }
 
   deinit {
@@ -131,7 +132,7 @@ import CRocksDB
     unsafe rocksdb_options_set_compression(base, CInt(rocksdb_lz4_compression))
 
     // Files go to the disk while they are written. A sync of a whole file would hold up the syncs of the log.
-    unsafe rocksdb_options_set_bytes_per_sync(base, 1 << 20)
+    unsafe rocksdb_options_set_bytes_per_sync(base, 256 << 10)
 
     // Idle stores: about 100 KiB less for each with small buffers and an unsharded table of open files.
     unsafe rocksdb_options_set_writable_file_max_buffer_size(base, 16 << 10)
@@ -165,15 +166,15 @@ import CRocksDB
 
     // The C interface has no functions for these. Closing must not flush, since the caller decides what is durable.
     // Neighbours come one after the other (a batch is in key order), so a memtable starts looking for a key's place where
-    // it put the last one of the relation. A store's manifest is small, and gets no 4 MiB ahead of its content: a node with many
-    // stores has to start on a disk that is nearly full.
+    // it put the last one of the relation. Files get no room ahead of their content: a node with many stores has to start on a
+    // disk that is nearly full. A writer waits for its last piece before it sends the next, so the disk's queue stays short.
     let native = unsafe rocksdb_options_create()!
     do {
       try StorageError.check {
         unsafe rocksdb_get_options_from_string(
           base,
           "avoid_flush_during_shutdown=true;memtable_insert_with_hint_prefix_extractor=capped:9;"
-            + "manifest_preallocation_size=65536", native, $0)
+            + "allow_fallocate=false;strict_bytes_per_sync=true", native, $0)
       }
     } catch {
       unsafe rocksdb_options_destroy(native)

@@ -76,6 +76,8 @@ struct StoreDirectory {
       guard written >= 0 else { throw failure("write", name) }
       done += written
     }
+    // One sync of a whole checkpoint would hold up the syncs of the log.
+    guard fdatasync(descriptor) == 0 else { throw failure("fdatasync", name) }
   }
 
   /// Makes the files, the directory and its name durable.
