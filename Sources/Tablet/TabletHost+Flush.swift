@@ -7,6 +7,8 @@ import WriteAheadLog
 extension TabletHost {
   /// Flushes what has grown too large, or what keeps old log segments alive.
   func flushWhatIsDue() {
+    // Clients wait for the steps of a split, which need the same thread.
+    let isSplitting = replicas.values.contains(where: \.isInSplit)
     var total = 0
     var largest: TabletReplica?
     for id in replicas.keys.sorted() {
@@ -16,13 +18,15 @@ extension TabletHost {
       total += bytes
       let isDisturbed = bytes > 0 && environment.runtime.faults.perturb("flush a tablet early")
       let hasNewCut = replica.durableCutCount < replica.cuts.count
-      if bytes > environment.settings.tabletMemtableBytesMax || isDisturbed || hasNewCut { flush(replica) }
+      if bytes > environment.settings.tabletMemtableBytesMax * (isSplitting ? 2 : 1) || isDisturbed || hasNewCut {
+        flush(replica)
+      }
       if bytes > largest?.store?.memtableBytes ?? 0 { largest = replica }
     }
     if total > environment.settings.memtableBytesMax, let largest { flush(largest) }
     // Old log segments live as long as a store has not flushed what they hold.
     let pinned = environment.log.pinned
-    if pinned.segments > environment.settings.logSegmentsMax {
+    if pinned.segments > environment.settings.logSegmentsMax + (isSplitting ? 1 : 0) {
       for group in pinned.groups {
         if let replica = replicas[TabletID(group)] { flush(replica) }
       }

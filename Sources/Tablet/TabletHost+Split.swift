@@ -38,13 +38,16 @@ extension TabletHost {
     guard leader.splitting == nil, replica.now >= replica.splitTried + settings.splitPauseNanoseconds,
       replica.refusal(Void.self) == nil, replica.mayBeCut,
       cut.leavesNothing ? !leader.hasLongTransaction : leader.drainsSoon
-    else { return }
+    else { return leader.cutPossibleSince = nil }
+    let since = leader.cutPossibleSince ?? replica.now
+    leader.cutPossibleSince = since
     // Clients wait while the replicas flush for the split, so the leader flushes first. Writers keep filling the memtable, so it
     // accepts a larger one with each second.
-    let seconds = Int((replica.now - (leader.wantedCut?.since ?? replica.now)) / 1_000_000_000)
+    let seconds = Int((replica.now - since) / 1_000_000_000)
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax * (1 + seconds) { return flush(replica) }
     // The fork would wait for the same thread.
-    if seconds < 2, replicas.values.contains(where: \.isFlushing) { return }
+    if seconds < 5, replicas.values.contains(where: \.isFlushing) { return }
+    leader.cutPossibleSince = nil
     leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)
     leader.proposePostponed()
     let id = replica.id

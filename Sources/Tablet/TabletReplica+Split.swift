@@ -30,6 +30,12 @@ extension TabletReplica {
   /// The leader serves nothing from the moment at which it proposes a cut until it is made.
   var isBeingCut: Bool { leader?.splitting?.isProposed == true || dueFork != nil }
 
+  /// Whether a split is about to hold up clients, or does so.
+  var isInSplit: Bool {
+    guard let child = environment.catalog.current.tablets[id]?.split?.child else { return false }
+    return leader?.cutPossibleSince != nil || leader?.splitting != nil || dueFork != nil || cuts.last?.child == child
+  }
+
   /// The new tablet has the members that this one has at the cut, so they must be certain.
   var mayBeCut: Bool {
     raft.membershipIsSettled && isFollowedByReadersOnly && leader?.handOver == nil && !refusesWrites && !storeIsFull

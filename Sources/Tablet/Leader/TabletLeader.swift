@@ -68,6 +68,8 @@ final class TabletLeader {
 
   /// A cut that this leader is about to make.
   var splitting: Splitting?
+  /// Since when only flushes have kept it from the wanted cut, in monotonic nanoseconds.
+  var cutPossibleSince: UInt64?
   /// The cut that it was last asked for, and since when, in monotonic nanoseconds.
   var wantedCut: (cut: TabletCut, since: UInt64)?
   var handOver: HandOver?
