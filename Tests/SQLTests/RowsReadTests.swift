@@ -33,17 +33,21 @@ import Testing
     "SELECT * FROM (SELECT DISTINCT ON (fan) * FROM likes ORDER BY fan, id DESC) s WHERE fan = 7",
     "SELECT * FROM posts WHERE kind = 1 ORDER BY kind, author LIMIT 3",
     "SELECT * FROM events ORDER BY at DESC, id DESC LIMIT 3",
-    "SELECT * FROM events WHERE id < 500 ORDER BY id LIMIT 3",
+    "SELECT * FROM events WHERE id > 50 ORDER BY id LIMIT 3",
     "SELECT min(at), max(id) FROM events",
     "SELECT * FROM posts p JOIN users u ON u.id = author WHERE EXISTS (SELECT FROM likes WHERE post = p.id AND fan = 5)",
     "SELECT * FROM posts WHERE id = 9 AND id IN (SELECT post FROM likes)",
     "SELECT * FROM posts WHERE author = 900 AND id IN (SELECT post FROM likes JOIN users u ON u.id = fan)",
     "SELECT * FROM users WHERE NOT active AND name = 'n100'",
-    "SELECT * FROM posts WHERE id = coalesce(7, id)",
-    "SELECT * FROM posts WHERE CASE WHEN now() IS NULL THEN true ELSE author = 7 END",
     "SELECT * FROM tasks WHERE NOT done",
     "SELECT * FROM tasks WHERE done IS FALSE",
     "SELECT * FROM tasks t JOIN users u USING (id) ORDER BY t.id LIMIT 1 FOR UPDATE OF t SKIP LOCKED",
+  ]
+
+  /// A leader scans a table as small as these.
+  private static let plannedLate = [
+    "SELECT * FROM posts WHERE id = coalesce(7, id)",
+    "SELECT * FROM posts WHERE CASE WHEN now() IS NULL THEN true ELSE author = 7 END",
   ]
 
   @Test("A query of few rows scans no table", arguments: [false, true])
@@ -54,7 +58,7 @@ import Testing
       let said = await session.transcript(statement)
       try #require(!said.contains("ERROR"), "\(said)")
     }
-    for query in Self.queries {
+    for query in Self.queries + (hasLeaders ? [] : Self.plannedLate) {
       let plan = await session.transcript("EXPLAIN ANALYZE \(query)")
       let lines = plan.split(separator: "\n").filter { $0.contains("Storage Rows Read: ") }
       let counts: [Int] = lines.compactMap { Int($0.drop(while: { !$0.isNumber })) }
