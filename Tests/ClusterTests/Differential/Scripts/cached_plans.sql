@@ -38,5 +38,5 @@ WITH u AS (UPDATE tossed SET n = 1 WHERE random() < 0.5 RETURNING 1) SELECT coun
 WITH due AS MATERIALIZED (SELECT id FROM tossed ORDER BY id LIMIT 50) SELECT id FROM due WHERE pg_try_advisory_lock(id) LIMIT 2
 SELECT pg_advisory_unlock(1), pg_advisory_unlock(2)
 SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()
-SELECT id, generate_series(1, 3) FROM tossed LIMIT 4 FOR UPDATE
+SELECT id, generate_series(1, 3) FROM tossed LIMIT 4 FOR UPDATE -- fails
 WITH d AS (DELETE FROM tossed WHERE random() < 0.5 RETURNING 1) SELECT count(*) BETWEEN 1600 AND 2400 FROM d
