@@ -127,8 +127,8 @@ package final class Router: Sendable {
         // Between half and the whole of it, so that many waiting requests do not come back together.
         let pause = backoff / 2 + runtime.random.next() % (backoff / 2 + 1)
         await loop.sleep(nanoseconds: pause)
-        // A split or a planned change of leaders is over within a second, and a long pause would add much to it.
-        backoff = min(backoff * 2, settings.backoffMaxNanoseconds / (now - began < 1_000_000_000 ? 4 : 1))
+        // A split or an election is over within two seconds, and a long pause would add much to it.
+        backoff = min(backoff * 2, settings.backoffMaxNanoseconds / (now - began < 2_000_000_000 ? 4 : 1))
       }
     }
   }
