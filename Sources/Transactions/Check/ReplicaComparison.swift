@@ -51,7 +51,7 @@ struct ReplicaComparison {
   mutating func compareRest() async throws(SQLError) { try await compare([], upTo: relation.wholeRange.upper) }
 
   private mutating func compare(_ rows: [Row], upTo end: [UInt8]) async throws(SQLError) {
-    let expected = try keyed(rows)
+    let expected = try encoded(rows)
     var giveUp = router.now + Self.patienceNanoseconds
     // Each round looks the tablet up again: it may be split, merged or moved meanwhile.
     while let (tablet, selection) = firstShare(upTo: end), let range = selection.hull {
@@ -63,8 +63,10 @@ struct ReplicaComparison {
         continue
       }
       silent.formUnion(nodes.filter { answers[$0] == nil })
-      let share = expected.filter { range.contains($0.key) }
-      for (node, rows) in answers { note(share, try keyed(rows), in: Replica(tablet: tablet.id, node: node)) }
+      for (node, found) in answers where try encoded(found) != expected {
+        let share = try keyed(rows).filter { range.contains($0.key) }
+        note(share, try keyed(found), in: Replica(tablet: tablet.id, node: node))
+      }
       (position, giveUp) = (range.upper, router.now + Self.patienceNanoseconds)
     }
     position = end
@@ -75,15 +77,19 @@ struct ReplicaComparison {
       .first
   }
 
+  private func encoded(_ rows: [Row]) throws(SQLError) -> [[UInt8]] {
+    try rows.map { row throws(SQLError) in
+      var bytes: [UInt8] = []
+      try codec.encode(row, into: &bytes)
+      return bytes
+    }
+  }
+
   private typealias KeyedRows = [[UInt8]: (row: Row, bytes: [UInt8])]
 
   private func keyed(_ rows: [Row]) throws(SQLError) -> KeyedRows {
     var keyed = KeyedRows(minimumCapacity: rows.count)
-    for row in rows {
-      var bytes: [UInt8] = []
-      try codec.encode(row, into: &bytes)
-      keyed[try relation.documentKey(for: row)] = (row, bytes)
-    }
+    for (row, bytes) in zip(rows, try encoded(rows)) { keyed[try relation.documentKey(for: row)] = (row, bytes) }
     return keyed
   }
 
