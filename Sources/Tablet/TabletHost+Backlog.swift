@@ -101,7 +101,8 @@ extension TabletHost {
         await loop.sleep(nanoseconds: isBehindLog ? tick / 20 : tick)
         continue
       }
-      let appends = try await work(on: flusher) { try Backlog.read(due, at: backlog.path, in: files) }
+      // Behind the flushes of a load, the follower would never catch up.
+      let appends = try await workOnReader { try Backlog.read(due, at: backlog.path, in: files) }
       for append in appends { replica.raft.sendCompacted(append, to: key.follower, effects: &replica.effects) }
       replica.probe("a follower gets the entries behind its checkpoint from a file")
       turns.mark(replica)
