@@ -5,7 +5,7 @@ import Schema
 
 /// Who holds what, and who waits for whom.
 extension LockTable {
-  /// The keys that the owner holds and somebody waits for, in order.
+  /// The keys that the owner holds and a request waits for, in order.
   package func awaitedKeys(of owner: Owner) -> [[UInt8]] {
     var keys: Set<[UInt8]> = []
     for request in waiting.values.joined().compactMap({ requests[$0] }) {
@@ -17,7 +17,7 @@ extension LockTable {
 
   /// Who stands in a request's way: the key that it waits for, and who waits right before it, or else the conflicting
   /// holders. Further ones stand in the way of those, so that chains of waiting have one edge for each. Waiting requests
-  /// that hold nothing are looked through: nobody reports for whom they wait.
+  /// that hold nothing are looked through: the leader reports only the waits of transactions.
   package func blockers(of number: RequestNumber) -> (key: [UInt8], owners: [Owner])? {
     guard let request = requests[number], request.taken < request.wish.keys.count else { return nil }
     let key = request.wish.keys[request.taken]
@@ -60,11 +60,11 @@ extension LockTable {
 
   /// The most requests that wait for one of the keys.
   package func waiterCount(on keys: [[UInt8]]) -> Int {
-    // Where nobody waits, as nearly always, no key has to be looked at.
+    // Nearly always no request waits, and the table looks at no key.
     waiting.isEmpty ? 0 : keys.reduce(0) { max($0, locks[HashedKey($1)]?.waiters.count ?? 0) }
   }
 
-  /// Whether somebody waits for a key that the owner holds.
+  /// Whether a request waits for a key that the owner holds.
   package func isAwaited(_ owner: Owner) -> Bool {
     if waiting.isEmpty { return false }
     return held[owner]?.contains { locks[$0]?.waiters.isEmpty == false } ?? false
