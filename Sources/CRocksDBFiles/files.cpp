@@ -8,6 +8,8 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/options.h>
 
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstring>
 
@@ -28,13 +30,23 @@ IOStatus translated(IOStatus status) {
   return status;
 }
 
+/// Lets the event loops and the log go before a thread that compacts. It keeps a quarter of a busy core: with the priority that
+/// RocksDB offers it would get next to none, and files would pile up.
+void lowerPriority() {
+  // On Linux this concerns the calling thread alone.
+  [[maybe_unused]] thread_local const int once = nice(5);
+}
+
 class File final : public FSWritableFileOwnerWrapper {
  public:
   File(std::unique_ptr<FSWritableFile> file, std::string path)
       : FSWritableFileOwnerWrapper(std::move(file)), path(std::move(path)) {}
 
   IOStatus Append(const Slice &data, const IOOptions &options, IODebugContext *debug) override {
-    if (GetIOPriority() == Env::IO_LOW) apus::yieldToDrafts();
+    if (GetIOPriority() == Env::IO_LOW) {
+      lowerPriority();
+      apus::yieldToDrafts();
+    }
     return translated(target()->Append(data, options, debug));
   }
   IOStatus Append(const Slice &data, const IOOptions &options, const DataVerificationInfo &,

@@ -152,6 +152,8 @@ package protocol Store: AnyObject, Sendable {
   func detach() throws(StorageError)
   /// Deletes files that have only documents outside of a range, or intents. What it shows there afterwards is undefined. Blocks.
   func dropFiles(outside range: Keys.KeyRange) throws(StorageError)
+  /// The same for its bounds, and all intents stay. A compaction would read these files, and keep nothing. Blocks.
+  func dropForeignFiles() throws(StorageError)
 
   /// Refuses further calls and lets go of the files, without a flush. If cursors are alive, the last of them takes the
   /// files with it; they throw `closed` at their next move.
@@ -167,6 +169,7 @@ extension Store {
   package var linkedKey: [UInt8]? { nil }
   package var isLinked: Bool { linkedKey != nil }
   package func detach() throws(StorageError) {}
+  package func dropForeignFiles() throws(StorageError) {}
   package func dropFiles(outside range: Keys.KeyRange) throws(StorageError) {}
 
   /// Reads everything once. Blocks, for long.

@@ -31,9 +31,15 @@ extension Store {
       .filter { (try? firstDocument(in: $0)) != nil || (try? hasIntents(in: $0)) == true }
   }
 
-  /// Removes the rows outside of a tablet's keys. Blocks.
-  func trim(to bounds: KeyRange) throws(StorageError) {
+  /// Removes most rows outside of a tablet's keys, and rewrites nothing. Blocks.
+  func trimFiles(to bounds: KeyRange) throws(StorageError) {
     setBounds(lower: bounds.lower, upper: bounds.upper)
+    try dropForeignFiles()
+  }
+
+  /// Removes all of them. Blocks.
+  func trim(to bounds: KeyRange) throws(StorageError) {
+    try trimFiles(to: bounds)
     for range in foreignRanges(beside: bounds) { try compact(lower: range.lower, upper: range.upper) }
   }
 }

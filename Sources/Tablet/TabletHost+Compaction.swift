@@ -94,23 +94,33 @@ extension TabletHost {
   }
 
   /// Has stores let go of what another tablet has since one was cut in two.
+  ///
+  /// All stores drop whole files before the first is rewritten. Under a load the rewrites fall behind the splits, and each new tablet
+  /// would inherit the foreign rows of all tablets before it.
   func trimStores() {
     if isDiskFull { return }
+    var due: [(replica: TabletReplica, bounds: KeyRange)] = []
     for id in replicas.keys.sorted() where id != .catalog {
       guard let replica = replicas[id], !replica.isInstalling, replica.dueFork == nil,
         // After a crash the replica would make the new tablet again, out of this store.
         replica.durableCutCount == replica.cuts.count, let bounds = replica.boundsToTrimTo
       else { continue }
-      let isBegun = compact(replica) { try $0.trim(to: bounds) }
-      if isBegun {
-        replica.trimCount += 1
-        return
-      }
+      due.append((replica, bounds))
+    }
+    if let (replica, bounds) = due.first(where: { $0.replica.filesTrimmedTo != $0.bounds }) {
+      guard compact(replica, isFirstStep: true, { try $0.trimFiles(to: bounds) }) else { return }
+      replica.filesTrimmedTo = bounds
+      replica.trimCount += 1
+    } else if let (replica, bounds) = due.first, compact(replica, { try $0.trim(to: bounds) }) {
+      replica.trimCount += 1
     }
   }
 
   /// Runs a rewrite of a replica's store on the compactor's thread, unless the node has another one under way.
-  func compact(_ replica: TabletReplica, _ rewrite: @escaping @Sendable (any Store) throws -> Void) -> Bool {
+  /// - Parameter isFirstStep: whether it is meant to leave foreign rows to a trim that follows.
+  func compact(
+    _ replica: TabletReplica, isFirstStep: Bool = false, _ rewrite: @escaping @Sendable (any Store) throws -> Void
+  ) -> Bool {
     let compactor = environment.compactor
     guard let store = replica.store, !replica.isCompacting, compactor.begin() else { return false }
     environment.offers.beginRewrite()
@@ -124,13 +134,13 @@ extension TabletHost {
       return (before: before, after: store.approximateSize)
     } completion: { [self] result in
       let milliseconds = (clock.monotonicNanoseconds() - began) / 1_000_000
-      assumeIsolated { $0.compactionEnded(result, milliseconds: milliseconds) }
+      assumeIsolated { $0.compactionEnded(result, milliseconds: milliseconds, isFirstStep: isFirstStep) }
     }
     return true
   }
 
   private func compactionEnded(
-    _ result: Result<(before: Int, after: Int), any Error>, milliseconds: UInt64
+    _ result: Result<(before: Int, after: Int), any Error>, milliseconds: UInt64, isFirstStep: Bool
   ) {
     guard let replica = compacting else { return }
     compacting = nil
@@ -145,7 +155,7 @@ extension TabletHost {
         counters.freedBytes += max(0, size.before - size.after)
       }
       // Several splits in a row leave several stores to trim.
-      if !isStopped, replica.boundsToTrimTo == nil { trimStores() }
+      if !isStopped, isFirstStep || replica.boundsToTrimTo == nil { trimStores() }
       if size.before == size.after { return }
       environment.logger.info(
         "compacted a store",

@@ -46,7 +46,7 @@ extension TabletHost {
     let seconds = Int((replica.now - since) / 1_000_000_000)
     if replica.store?.memtableBytes ?? 0 > settings.splitMemtableBytesMax * (1 + seconds) { return flush(replica) }
     // The fork would wait for the same thread.
-    if seconds < 5, replicas.values.contains(where: \.isFlushing) { return }
+    if !cut.leavesNothing, seconds < 5, replicas.values.contains(where: \.isFlushing) { return }
     leader.cutPossibleSince = nil
     leader.splitting = Splitting(cut: cut, end: replica.now + leader.cutPatience)
     leader.proposePostponed()

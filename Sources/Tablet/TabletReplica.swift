@@ -49,6 +49,8 @@ package final class TabletReplica {
   var durableCutCount: Int
   /// How often the store has begun to let go of rows that another tablet has now.
   var trimCount = 0
+  /// The bounds outside of which its store has dropped whole files.
+  var filesTrimmedTo: KeyRange?
   /// New tablets that were never used, and whose files can go.
   var forksGivenUp: [TabletID] = []
   /// A cut that comes next in the log, and waits for this replica to make one of the new tablet.

@@ -41,6 +41,21 @@ struct DiskTests {
     }
   }
 
+  @Test("A store can be deleted while no file can grow")
+  func deletionWithoutRoom() async {
+    // The limit holds for the whole process.
+    await #expect(processExitsWith: .success) {
+      let scratch = ScratchDirectory()
+      let path = scratch.path + "/store"
+      for _ in 0..<3 { _ = try DiskTests().makeStore(at: path, rows: 10) }
+      signal(SIGXFSZ, SIG_IGN)
+      var limit = rlimit(rlim_cur: 0, rlim_max: 0)
+      try #require(setrlimit(CInt(RLIMIT_FSIZE.rawValue), &limit) == 0)
+      try RocksDBEngine().destroyStore(at: path)
+      #expect(!ScratchDirectory.names(in: scratch.path).contains("store"))
+    }
+  }
+
   @Test("A flipped byte in a table file is an error, never an early end or another value")
   func corruption() throws {
     let scratch = ScratchDirectory()

@@ -48,6 +48,26 @@ struct RetentionTests {
     }
   }
 
+  @Test("Whole files outside of the bounds go without a compaction, and those at the edges stay")
+  func foreignFiles() throws {
+    let bench = try Bench(.rocksDB)
+    let reserved: [UInt8] = [0, 0, 0, 0, 7]
+    let files = [[reserved]] + [["a"], ["b", "c"], ["m"], ["w", "x"], ["z"]].map { $0.map { version($0, 1) } }
+    for keys in files {
+      var batch = WriteBatch()
+      for key in keys { batch.put(.regular, key: key, value: row("1")) }
+      try bench.store.ingest(batch)
+    }
+    var intents = WriteBatch()
+    intents.put(.intents, key: version("m", 2), value: row("2"))
+    try bench.store.ingest(intents)
+    bench.store.setBounds(lower: document("c"), upper: document("x"))
+    try bench.store.dropForeignFiles()
+    #expect(
+      try bench.store.contents(.regular).map(\.key) == [reserved] + ["b", "c", "m", "w", "x"].map { version($0, 1) })
+    #expect(try bench.store.contents(.intents).map(\.key) == [version("m", 2)])
+  }
+
   @Test(
     "Documents of relations that are not kept go, those of others and of later ones stay",
     arguments: EngineKind.allCases)

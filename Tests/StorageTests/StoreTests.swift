@@ -27,6 +27,21 @@ struct StoreTests {
     #expect(bench.store.memtableBytes > 0)
   }
 
+  @Test("Keys of any length are in byte order, and the last write of each counts", arguments: EngineKind.allCases)
+  func order(kind: EngineKind) throws {
+    let bench = try Bench(kind)
+    let keys = (Array(1...26) + Array(115...130)).flatMap { count in
+      [0, 1, 0x7f, 0x80, 0xff].map { [UInt8](repeating: 1, count: count) + [$0] }
+    }
+    try bench.store.put(keys.map { ($0, row("old")) }, at: 1)
+    try bench.store.put(keys.reversed().map { ($0, row("new")) }, at: 2)
+    for _ in ["memtable", "file"] {
+      #expect(try bench.store.contents(.regular).map(\.key) == keys.sorted { $0.lexicographicallyPrecedes($1) })
+      #expect(try keys.allSatisfy { try bench.store.get(.regular, $0) == row("new") })
+      try bench.store.flush()
+    }
+  }
+
   @Test("An ingested batch survives a crash ahead of the frontier, and may come again", arguments: EngineKind.allCases)
   func ingestion(kind: EngineKind) throws {
     let bench = try Bench(kind)

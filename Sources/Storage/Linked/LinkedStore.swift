@@ -194,6 +194,7 @@ final class LinkedStore: Store {
   func flush() throws(StorageError) { try own.flush() }
   func dropSpareCursors() { own.dropSpareCursors() }
   func dropFiles(outside range: Keys.KeyRange) throws(StorageError) { try own.dropFiles(outside: range) }
+  func dropForeignFiles() throws(StorageError) { try own.dropForeignFiles() }
   func setHistoryCutoff(_ time: HybridTime) { own.setHistoryCutoff(time) }
   func setRelations(_ kept: KeptRelations) { own.setRelations(kept) }
   func compactIntents() throws(StorageError) { try own.compactIntents() }

@@ -78,7 +78,7 @@ import CRocksDB
     for suffix in ["", ".tmp"] { try destroyStore(at: LinkedStore.sourceDirectory(in: directory) + suffix) }
     let native = unsafe rocksdb_options_create()
     defer { unsafe rocksdb_options_destroy(native) }
-    unsafe rocksdb_options_set_env(native, environment)
+    unsafe apus_rocksdb_options_survive_shortages(native)
     try StorageError.check { unsafe rocksdb_destroy_db(native, directory, $0) }
     try StoreDirectory(directory).remove()
   }
@@ -183,6 +183,7 @@ import CRocksDB
     unsafe apus_rocksdb_options_survive_shortages(native)
     unsafe apus_rocksdb_options_record_times(native)
     unsafe apus_rocksdb_options_cut_at_relations(native)
+    unsafe apus_rocksdb_options_compare_directly(native)
     return unsafe native
   }
 }

@@ -202,16 +202,31 @@ final class RocksDBStore: PlainStore {
 
   func keepTombstones(_ keeps: Bool) { retention.update { $0.keepsTombstones = keeps } }
 
+  /// The reserved keys lie before it.
+  private static let firstDocument: [UInt8] = [0, 0, 0, 1]
+
   func dropFiles(outside range: Keys.KeyRange) throws(StorageError) {
-    let (database, regular) = (try openDatabase(), ColumnFamily.regular)
+    let regular = ColumnFamily.regular
+    try dropFiles(from: regular.stored(Self.firstDocument), to: regular.stored(range.lower))
+    try dropFiles(from: regular.stored(range.upper), to: [ColumnFamily.intents.rawValue + 1])
+  }
+
+  func dropForeignFiles() throws(StorageError) {
+    let (bounds, regular) = (retention.current, ColumnFamily.regular)
+    let documents = Keys.KeyRange(lower: Self.firstDocument, upper: Keys.KeyRange.everything.upper)
+    for (lower, upper) in [(documents.lower, bounds.lower), (bounds.upper ?? documents.upper, documents.upper)] {
+      let foreign = documents.intersection(Keys.KeyRange(lower: lower, upper: upper))
+      if !foreign.isEmpty { try dropFiles(from: regular.stored(foreign.lower), to: regular.stored(foreign.upper)) }
+    }
+  }
+
+  /// No version's key is an end of the range, so it does no harm that RocksDB includes both ends.
+  private func dropFiles(from lower: [UInt8], to upper: [UInt8]) throws(StorageError) {
+    let database = try openDatabase()
     defer { spares.drop() }
-    // The reserved keys stay. No version's key is an end of the range, so it does no harm that RocksDB includes both ends.
-    let before = (regular.stored([0, 0, 0, 1]), regular.stored(range.lower))
-    for (lower, upper) in [before, (regular.stored(range.upper), [ColumnFamily.intents.rawValue + 1])] {
-      try StorageError.check { message in
-        unsafe withStoredKeys(lower, upper) {
-          unsafe rocksdb_delete_file_in_range(database.pointer, $0, $1, $2, $3, message)
-        }
+    try StorageError.check { message in
+      unsafe withStoredKeys(lower, upper) {
+        unsafe rocksdb_delete_file_in_range(database.pointer, $0, $1, $2, $3, message)
       }
     }
   }

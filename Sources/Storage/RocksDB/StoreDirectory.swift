@@ -80,9 +80,8 @@ struct StoreDirectory {
     guard fdatasync(descriptor) == 0 else { throw failure("fdatasync", name) }
   }
 
-  /// Makes the files, the directory and its name durable.
+  /// Makes the names of the received files durable, and the directory's own.
   func sync() throws(StorageError) {
-    for file in try list() { try sync(path(file.name)) }
     try sync(directory)
     try syncName()
   }
