@@ -43,6 +43,10 @@ package actor ReplicaMover {
   private var atRest: Situation?
   /// What nodes hold, by a version of the catalog: looking at all tablets for each tablet would take too long.
   private var held: (version: UInt64, nodes: [PlacementNode])?
+  private var pace = BalancePace()
+  private var status: @Sendable () async -> ClusterStatus? = { nil }
+  /// The bytes of tablets as their leaders last reported them, and when they are to be asked for again.
+  private var sizes: (bytes: [TabletID: UInt64], expiry: UInt64) = ([:], 0)
 
   /// What came of a look at a tablet.
   private enum Outcome {
@@ -74,7 +78,10 @@ package actor ReplicaMover {
   }
 
   /// Call once.
-  package func start() { scheduleLook(after: settings.intervalNanoseconds) }
+  package func start(status: @escaping @Sendable () async -> ClusterStatus?) {
+    self.status = status
+    scheduleLook(after: settings.intervalNanoseconds)
+  }
 
   private func scheduleLook(after delay: UInt64) {
     loop.schedule(after: delay) { [weak self] in
@@ -92,11 +99,13 @@ package actor ReplicaMover {
     guard await service.isServing() else {
       silentSince = [:]
       atRest = nil
+      pace = BalancePace()
       return false
     }
     let situation = situation()
     let states = situation.states
     if situation == atRest { return false }
+    pace.observe(catalog.current.tablets, at: clock.monotonicNanoseconds())
     var outcomes = [await tendCatalog(situation)]
     let restless = catalog.current.tablets.keys.sorted().filter { choice(for: $0, states) != nil }
     let members = await members(of: restless)
@@ -231,6 +240,7 @@ package actor ReplicaMover {
     case .add(let node, let asReader):
       let moves = catalog.current.tablets.values.count { $0.id != id && $0.replicas.contains(where: \.isJoining) }
       guard moves < settings.movesMax, !catalog.current.mustSplitBeforeMoving(tablet, to: node) else { return .waiting }
+      if await isPaced(tablet, to: node, choice) { return .waiting }
       logger.info("a new replica", metadata: ["tablet": "\(id)", "node": "\(node)"])
       await service.addReplica(of: tablet, on: node, asReader: asReader)
     case .change(let change):
@@ -238,6 +248,22 @@ package actor ReplicaMover {
       if await ask(tablet, MembershipRequest(tablet: id, change: change)) == nil { return .waiting }
     }
     return .changed
+  }
+
+  /// Whether a move is one for balance alone that may not begin yet.
+  private func isPaced(_ tablet: TabletDescriptor, to node: NodeID, _ choice: VoterChoice) async -> Bool {
+    let now = clock.monotonicNanoseconds()
+    var needed = choice
+    needed.evensOutReplicas = false
+    guard !tablet.replicas.contains(where: \.isJoining), needed.isAtRest(tablet),
+      !pace.allowsMove(of: tablet, to: node, among: catalog.current.tablets, at: now)
+    else { return false }
+    if now >= sizes.expiry {
+      let led = await status()?.tablets.filter { $0.leader != nil } ?? []
+      sizes.bytes = Dictionary(led.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: max)
+      sizes.expiry = clock.monotonicNanoseconds() + 4 * settings.intervalNanoseconds
+    }
+    return sizes.bytes[tablet.id] ?? .max >= BalancePace.largeBytes
   }
 }
 

@@ -275,7 +275,7 @@ package final class NodeCore: Sendable {
     for host in tablets.hosts { await host.start() }
     let gateway = gateway
     await catalogService.startSweeping { await gateway.isDrained($0) }
-    await mover.start()
+    await mover.start { [weak gateway = self.gateway] in await gateway?.clusterStatus() }
     await balancer.start()
     runtime.loops[0].spawn { await self.keepFolderRecord() }
     if !reserve.isThere { runtime.loops[0].spawn { await self.regainReserve() } }
