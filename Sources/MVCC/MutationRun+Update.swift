@@ -26,16 +26,9 @@ extension MutationRun {
   }
 
   mutating func delete(_ selection: KeySelection, filter: Expression?) throws(MVCCError) {
-    // Written only after the scan: a mutation does not see its own changes.
-    var deleted: [([UInt8], Row)] = []
     try forEachRow(of: selection, filter: filter) { (run, key, row) throws(MVCCError) in
-      let row = run.wantsRows ? row : []
-      try Self.checking { () throws(SQLError) in try run.keep(row) }
-      deleted.append((key, row))
-    }
-    for (key, row) in deleted {
-      try putTombstone(at: key)
-      try Self.checking { () throws(SQLError) in try affected(row, RowChange(old: row, new: nil)) }
+      try run.putTombstone(at: key)
+      try Self.checking { () throws(SQLError) in try run.affected(row, RowChange(old: row, new: nil)) }
     }
   }
 }

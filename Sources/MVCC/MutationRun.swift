@@ -31,8 +31,6 @@ struct MutationRun {
 
   var table: TableDescriptor { evaluator.table }
   var context: EvaluationContext { evaluator.context }
-  /// Whether affected rows are looked at again.
-  var wantsRows: Bool { returning != nil || wantsChanges }
 
   func finish() -> EvaluatedMutation { EvaluatedMutation(writes: pending.writes, result: result) }
 

@@ -22,11 +22,14 @@ package struct TransactionOverlay: Sendable {
 
   /// By document: the number of the entry that wrote it last.
   private var latest: [HashedKey: Int] = [:]
+  /// So many of the last entries are not in `latest` yet. Each is its document's only one. A large statement writes in key order
+  /// and does not look back, so most of its entries leave without ever being hashed.
+  private var unhashedCount = 0
   /// Every write, in order. The first has the number `firstNumber`.
   private var entries: Deque<Entry> = []
   private var firstNumber = 0
-  /// By relation: all keys that were written since it was empty are between these two.
-  private var bounds: [UInt64: (first: [UInt8], last: [UInt8])] = [:]
+  /// By relation: all keys that were written since it was empty are between these two, and its entries are before the number `end`.
+  private var bounds: [UInt64: (first: [UInt8], last: [UInt8], end: Int)] = [:]
   /// How many of the first entries are on their way to the store.
   private var leavingCount = 0
   /// The statement of the last one that has left and counts.
@@ -44,10 +47,21 @@ package struct TransactionOverlay: Sendable {
   package init() {}
 
   package var isEmpty: Bool { entries.isEmpty }
-  package var count: Int { latest.count }
+  package var count: Int { latest.count + unhashedCount }
 
   /// Whether it writes a document.
-  package func contains(_ key: [UInt8]) -> Bool { latest[HashedKey(key)] != nil }
+  package mutating func contains(_ key: [UInt8]) -> Bool {
+    guard mayWrite(from: key, through: key) else { return false }
+    hashAll()
+    return latest[HashedKey(key)] != nil
+  }
+
+  private var unhashedNumbers: Range<Int> { firstNumber + entries.count - unhashedCount..<firstNumber + entries.count }
+
+  private mutating func hashAll() {
+    for number in unhashedNumbers { latest[HashedKey(entries[number - firstNumber].write.documentKey)] = number }
+    unhashedCount = 0
+  }
 
   /// Adds what a call wrote. Calls of one SQL statement may overtake each other: they are undone together.
   package mutating func put(_ writes: [DocumentWrite], statement: UInt32) {
@@ -55,9 +69,11 @@ package struct TransactionOverlay: Sendable {
     if writes.isEmpty { return }
     sorted = nil
     if entries.isEmpty { bounds = [:] }
-    widenBounds(to: writes)
+    let areNew = widenBounds(to: writes)
+    if areNew { unhashedCount += writes.count } else { hashAll() }
     for var write in writes {
-      let previous = latest.updateValue(firstNumber + entries.count, forKey: HashedKey(write.documentKey))
+      let previous =
+        areNew ? nil : latest.updateValue(firstNumber + entries.count, forKey: HashedKey(write.documentKey))
       // The row that was there for others has moved, whatever comes to its key.
       if let previous, entries[previous - firstNumber].write.hasMoved { write.hasMoved = true }
       byteCount += write.byteCount - (previous.map { entries[$0 - firstNumber].write.byteCount } ?? 0)
@@ -66,17 +82,27 @@ package struct TransactionOverlay: Sendable {
     }
   }
 
-  private mutating func widenBounds(to writes: [DocumentWrite]) {
-    var next = 0
+  /// - Returns: whether each key lies outside of the bounds before it, so that its document has no entry yet.
+  private mutating func widenBounds(to writes: [DocumentWrite]) -> Bool {
+    var (next, areNew) = (0, true)
     while next < writes.count {
       let relation = Self.relation(of: writes[next].documentKey)
-      var (first, last) = bounds[relation] ?? (writes[next].documentKey, writes[next].documentKey)
+      let known = bounds[relation]
+      var (first, last, _) = known ?? (writes[next].documentKey, writes[next].documentKey, 0)
+      if known == nil { next += 1 }
       while next < writes.count, case let key = writes[next].documentKey, Self.relation(of: key) == relation {
-        if KeyRange.isLess(last, key) { last = key } else if KeyRange.isLess(key, first) { first = key }
+        if KeyRange.isLess(last, key) {
+          last = key
+        } else if KeyRange.isLess(key, first) {
+          first = key
+        } else {
+          areNew = false
+        }
         next += 1
       }
-      bounds[relation] = (first, last)
+      bounds[relation] = (first, last, firstNumber + entries.count + next)
     }
+    return areNew
   }
 
   /// The storage id that the key begins with, as a number.
@@ -84,8 +110,15 @@ package struct TransactionOverlay: Sendable {
 
   /// Whether something may be written in a range, which is one of a single relation.
   private func mayWrite(in range: KeyRange) -> Bool {
-    guard let (first, last) = bounds[Self.relation(of: range.lower)] else { return false }
+    guard let (first, last, _) = bounds[Self.relation(of: range.lower)] else { return false }
     return !KeyRange.isLess(last, range.lower) && KeyRange.isLess(first, range.upper)
+  }
+
+  /// Whether something may be written between two keys.
+  package func mayWrite(from first: [UInt8], through last: [UInt8]) -> Bool {
+    let relation = Self.relation(of: first)
+    guard relation == Self.relation(of: last) else { return !isEmpty }
+    return bounds[relation].map { !KeyRange.isLess($0.last, first) && !KeyRange.isLess(last, $0.first) } ?? false
   }
 
   /// Takes back what statements after `statement` wrote, as far as it is still here.
@@ -96,7 +129,9 @@ package struct TransactionOverlay: Sendable {
       sorted = nil
       byteCount -= last.write.byteCount
       memoryEstimate -= last.write.byteCount + Self.entryBytes
-      if let previous = last.previous, previous >= firstNumber {
+      if unhashedCount > 0 {
+        unhashedCount -= 1
+      } else if let previous = last.previous, previous >= firstNumber {
         latest[HashedKey(last.write.documentKey)] = previous
         byteCount += entries[previous - firstNumber].write.byteCount
       } else {
@@ -126,17 +161,22 @@ package struct TransactionOverlay: Sendable {
   package mutating func finishLeaving() {
     if leavingCount == 0 { return }
     (sorted, runs, indexedEnd) = (nil, [], 0)
+    let hashedCount = entries.count - unhashedCount
     for (index, entry) in entries[..<leavingCount].enumerated() {
       memoryEstimate -= entry.write.byteCount + Self.entryBytes
-      guard let place = latest.index(forKey: HashedKey(entry.write.documentKey)),
-        latest.values[place] == firstNumber + index
-      else { continue }
-      latest.remove(at: place)
+      if index < hashedCount {
+        guard let place = latest.index(forKey: HashedKey(entry.write.documentKey)),
+          latest.values[place] == firstNumber + index
+        else { continue }
+        latest.remove(at: place)
+      }
       byteCount -= entry.write.byteCount
     }
     leftThrough = entries[leavingCount - 1].statement
     entries.removeFirst(leavingCount)
     firstNumber += leavingCount
+    unhashedCount = min(unhashedCount, entries.count)
+    bounds = bounds.filter { $0.value.end > firstNumber }
     leavingCount = 0
   }
 
@@ -174,7 +214,7 @@ package struct TransactionOverlay: Sendable {
   /// All documents in key order: what a commit applies.
   package mutating func writes() -> [DocumentWrite] {
     if let sorted { return sorted }
-    let made = inOrder(Array(latest.values))
+    let made = inOrder(Array(latest.values) + unhashedNumbers)
     sorted = made
     return made
   }
@@ -184,6 +224,7 @@ package struct TransactionOverlay: Sendable {
   private mutating func writes(in ranges: [KeyRange]) -> [DocumentWrite] {
     if let sorted { return sorted }
     guard ranges.contains(where: mayWrite) else { return [] }
+    hashAll()
     indexNewEntries()
     var numbers: Set<Int> = []
     for run in runs {
@@ -221,7 +262,7 @@ package struct TransactionOverlay: Sendable {
   /// Takes over the order that a copy has, if nothing has changed since it was made.
   package mutating func adoptOrder(of copy: TransactionOverlay) {
     let isSame =
-      copy.firstNumber == firstNumber && copy.entries.count == entries.count && copy.latest.count == latest.count
+      copy.firstNumber == firstNumber && copy.entries.count == entries.count && copy.count == count
     if sorted == nil, isSame { sorted = copy.sorted }
   }
 
@@ -238,6 +279,7 @@ package struct TransactionOverlay: Sendable {
     // A scan takes a while on another thread; what it need not have is not copied when the transaction goes on meanwhile.
     let scanned = ranges.isEmpty ? nil : OverlayView(sorted: writes(in: ranges), spilled: spilled)
     if let scanned, entries.last?.statement ?? 0 <= statement { return scanned }
+    hashAll()
     var byKey = OverlayView(latest: latest, entries: entries, firstNumber: firstNumber, spilled: spilled)
     byKey.lastStatement = statement
     guard let scanned else { return byKey }
@@ -266,6 +308,9 @@ package struct OverlayView: Sendable {
 
   /// Nothing of its own.
   package init() {}
+
+  /// Of a transaction that has none of the rows in memory.
+  package init(spilled: SpilledWrites?) { self.spilled = spilled }
 
   fileprivate init(
     latest: [HashedKey: Int] = [:], entries: Deque<TransactionOverlay.Entry> = [], firstNumber: Int = 0,

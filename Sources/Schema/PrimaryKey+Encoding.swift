@@ -16,13 +16,18 @@ extension PrimaryKey {
   /// - Parameter values: of the first `values.count` key columns; in a hash-sharded table of all hash columns at least.
   /// - Throws: what `KeyEncoder.append` throws; `internal_error` for too few or too many values.
   package func append(_ values: [Datum], columns: [ColumnDescriptor], to key: inout [UInt8]) throws(SQLError) {
-    guard values.count >= hashColumnCount, values.count <= self.columns.count else {
-      throw SQLError(.internalError, "\(values.count) values do not make a prefix of this key")
+    try append(count: values.count, columns: columns, to: &key) { values[$0] }
+  }
+
+  @inline(__always)
+  func append(count: Int, columns: [ColumnDescriptor], to key: inout [UInt8], value: (Int) -> Datum) throws(SQLError) {
+    guard count >= hashColumnCount, count <= self.columns.count else {
+      throw SQLError(.internalError, "\(count) values do not make a prefix of this key")
     }
     let hashOffset = key.count
     if hashColumnCount > 0 { key.append(contentsOf: [0, 0]) }
-    for (index, value) in values.enumerated() {
-      try Self.append(value, as: self.columns[index], of: columns, to: &key)
+    for index in 0..<count {
+      try Self.append(value(index), as: self.columns[index], of: columns, to: &key)
       if index + 1 == hashColumnCount {
         let hash = KeyHash.hash16(of: key[(hashOffset + Self.hashSize)...])
         key[hashOffset] = UInt8(hash >> 8)

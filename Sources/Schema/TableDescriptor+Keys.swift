@@ -28,7 +28,9 @@ extension TableDescriptor {
     guard row.count == columns.count else {
       throw SQLError(.internalError, "a row of \(row.count) values does not fit table \"\(name)\"")
     }
-    return try documentKey(keyValues: primaryKey.columns.map { row[$0.column] })
+    let parts = primaryKey.columns
+    if hasPartitionStorages { return try keyPrefix(parts.map { row[$0.column] }) }
+    return try keyPrefix(count: parts.count) { row[parts[$0].column] }
   }
 
   /// The document key of values for all key columns, in key order.
@@ -44,10 +46,19 @@ extension TableDescriptor {
   /// - Parameter values: of any number of leading key columns; of a hash-sharded table none, or at least the hash columns.
   package func keyPrefix(_ values: [Datum]) throws(SQLError) -> [UInt8] {
     if hasPartitionStorages, let key = try keyPrefix(inOwnStorage: values) { return key }
+    return try keyPrefix(count: values.count) { values[$0] }
+  }
+
+  @inline(__always)
+  private func keyPrefix(count: Int, value: (Int) -> Datum) throws(SQLError) -> [UInt8] {
+    var size = primaryKey.headerSize
+    for index in 0..<count {
+      if case .text(let text) = value(index) { size += text.utf8.count + 3 } else { size += 12 }
+    }
     var key: [UInt8] = []
-    key.reserveCapacity(primaryKey.headerSize + values.count * 12)
+    key.reserveCapacity(size)
     storage.appendPrefix(to: &key)
-    if !values.isEmpty { try primaryKey.append(values, columns: columns, to: &key) }
+    if count > 0 { try primaryKey.append(count: count, columns: columns, to: &key, value: value) }
     return key
   }
 

@@ -124,6 +124,7 @@ package final class SimulatedCluster {
     configuration.tablets.filedRunBytesMin = seed % 4 == 0 ? 64 : 0
     configuration.tablets.searchedKeysMax = [1, 2, 5, 5_000][Int(random.below(4))]
     configuration.tablets.slicedKeysMax = [1, 3, 400][Int(random.below(3))]
+    configuration.tablets.rangeLockKeysMin = seed % 3 == 0 ? 2 : 1
     // Heartbeats come every second.
     configuration.tablets.transactionExpiryNanoseconds = random.between(1_200, 4_000) * 1_000_000
     configuration.tablets.recoveryNanoseconds = random.between(20, 1_500) * 1_000_000

@@ -26,7 +26,7 @@ struct GarbageMeter {
   private var deletedCount = 0
   private var collectedDeletedCount = 0
 
-  mutating func wrote(_ documents: [DocumentWrite]) {
+  mutating func wrote(_ documents: some Sequence<DocumentWrite>) {
     for document in documents {
       written += document.byteCount + VersionedKey.suffixByteCount + 2
       if document.packedRow == nil {

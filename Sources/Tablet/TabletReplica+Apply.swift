@@ -140,7 +140,7 @@ extension TabletReplica {
         }
         if let spilled = outcome.spilled {
           batch.put(spilled.intents, mark: spilled.mark)
-          garbage.wrote(spilled.intents.map(\.document))
+          garbage.wrote(spilled.intents.lazy.map { $0.document })
         }
         if let resolution = outcome.resolution {
           precondition(

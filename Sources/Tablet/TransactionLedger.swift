@@ -277,15 +277,7 @@ extension TransactionLedger.Staged {
     }
   }
 
-  private func firstIndex(notBefore key: [UInt8]) -> Int {
-    var low = documents.startIndex
-    var high = documents.endIndex
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(documents[middle].documentKey, key) { low = middle + 1 } else { high = middle }
-    }
-    return low
-  }
+  private func firstIndex(notBefore key: [UInt8]) -> Int { documents.firstIndex(notBefore: key) { $0.documentKey } }
 }
 
 extension KeyRange {
@@ -300,12 +292,7 @@ extension KeyRange {
 extension [[UInt8]] {
   /// Whether this sorted list has the key.
   fileprivate func contains(sorted key: [UInt8]) -> Bool {
-    var low = 0
-    var high = count
-    while low < high {
-      let middle = (low + high) / 2
-      if KeyRange.isLess(self[middle], key) { low = middle + 1 } else { high = middle }
-    }
-    return low < count && self[low] == key
+    let place = firstIndex(notBefore: key) { $0 }
+    return place < count && self[place] == key
   }
 }

@@ -49,6 +49,37 @@ struct TransactionOverlayTests {
     }
   }
 
+  @Test("is found by key, whether it came in key order or not", arguments: Seed.sample(100))
+  func lookUp(seed: Seed) {
+    var random = seed
+    var overlay = TransactionOverlay()
+    var held: [(statement: UInt32, write: DocumentWrite)] = []
+    func key(_ number: Int) -> [UInt8] { [0, 0, 0, 1, 0, 0, 0, UInt8(number % 2), UInt8(number)] }
+    var highest = 0
+    for statement in UInt32(3)...60 {
+      switch Int.random(in: 0..<8, using: &random) {
+      case 0:
+        overlay.rollBack(to: statement - 3)
+        held.removeAll { $0.statement > statement - 3 }
+      case 1, 2:
+        held.removeFirst(overlay.beginLeaving(bytesMax: .random(in: 0...60, using: &random)).count)
+        overlay.finishLeaving()
+      case let kind:
+        let first = kind == 3 ? .random(in: 0...highest, using: &random) : highest
+        let writes = (first..<first + 3).map { DocumentWrite(documentKey: key($0), packedRow: [UInt8(statement)]) }
+        highest = max(highest, first + 3)
+        overlay.put(writes, statement: statement)
+        held += writes.map { (statement, $0) }
+      }
+      let expected = Dictionary(held.map { ($0.write.documentKey, $0.write) }) { $1 }
+      // A look by key hashes the entries, so a copy answers.
+      var copy = overlay
+      #expect(copy.count == expected.count && copy.byteCount == 10 * expected.count, "\(seed)")
+      #expect(copy.writes() == expected.values.sorted { KeyRange.isLess($0.documentKey, $1.documentKey) }, "\(seed)")
+      #expect(Set((0...highest).map(key).filter { copy.contains($0) }) == Set(expected.keys), "\(seed)")
+    }
+  }
+
   @Test("counts against the limit of a scan that runs on an event loop")
   func limit() throws {
     let table = Make.table()

@@ -72,13 +72,34 @@ extension LockTable {
 
   /// How strongly an owner holds a key; nil if it does not.
   package func strength(of owner: Owner, on key: [UInt8]) -> RowLockStrength? {
+    singleStrength(of: owner, on: key) ?? findInRanges(key, of: owner).map { ranges[$0.place].strength }
+  }
+
+  private func singleStrength(of owner: Owner, on key: [UInt8]) -> RowLockStrength? {
     locks[HashedKey(key)]?.holders.first { $0.owner == owner }?.strength
+  }
+
+  /// The same for many keys. It is quick where they come in the order of the owner's range locks.
+  package func strengths(of owner: Owner, on keys: [[UInt8]]) -> [RowLockStrength?] {
+    var found: [RowLockStrength?] = []
+    while found.count < keys.count {
+      let single = singleStrength(of: owner, on: keys[found.count])
+      guard single == nil, let (place, index) = findInRanges(keys[found.count], of: owner) else {
+        found.append(single)
+        continue
+      }
+      for (own, key) in zip(ranges[place].keys[index...], keys[found.count...]) {
+        guard own == key else { break }
+        found.append(ranges[place].strength)
+      }
+    }
+    return found
   }
 
   /// Costly; tests call it after each step.
   package func checkInvariants() {
     for (key, lock) in locks {
-      precondition(!lock.holders.isEmpty, "nobody holds key \(key), and somebody waits for it")
+      precondition(!lock.holders.isEmpty, "key \(key) has waiters and no holder")
       for (index, holder) in lock.holders.enumerated() {
         precondition(held[holder.owner]?.contains(key) == true, "owner \(holder.owner) does not know of its lock")
         for other in lock.holders[(index + 1)...] {
@@ -90,7 +111,7 @@ extension LockTable {
         let conflicts = lock.holders.contains {
           $0.owner != first.owner && $0.strength.conflicts(with: first.strength)
         }
-        precondition(conflicts, "request \(first.request) waits for nobody")
+        precondition(conflicts, "request \(first.request) waits for no holder")
       }
       for waiter in lock.waiters {
         precondition(requests[waiter.request] != nil, "request \(waiter.request) is gone and still waits")
@@ -105,6 +126,12 @@ extension LockTable {
           held[owner]?.contains(HashedKey(lock.key)) == true, "owner \(owner) could give back what it does not hold")
       }
     }
+    let ranged = ranges.flatMap(\.keys)
+    precondition(zip(ranged, ranged.dropFirst()).allSatisfy(KeyRange.isLess), "range locks overlap")
+    precondition(ranged.allSatisfy { locks[HashedKey($0)] == nil && wished[$0] == nil }, "a range lock shares a key")
+    precondition(
+      rangeKeyCounts == Dictionary(ranges.map { ($0.owner, $0.keys.count) }, uniquingKeysWith: +),
+      "range locks are miscounted")
     var wanted: [[UInt8]: Int] = [:]
     for request in requests.values { for key in request.wish.keys { wanted[key, default: 0] += 1 } }
     precondition(wanted == wished, "what is wished is not what requests wish")

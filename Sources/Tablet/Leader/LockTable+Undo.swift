@@ -11,7 +11,9 @@ extension LockTable {
     var locks: [(key: [UInt8], before: RowLockStrength?)]
   }
 
-  mutating func note(_ key: [UInt8], before: RowLockStrength?, takenBy statement: UInt32, of owner: Owner) {
+  mutating func note(
+    _ keys: some Collection<[UInt8]>, before: RowLockStrength?, takenBy statement: UInt32, of owner: Owner
+  ) {
     // Taken out of the dictionary, so that it changes in place.
     var all = taken.removeValue(forKey: owner) ?? []
     defer { taken[owner] = all }
@@ -22,9 +24,9 @@ extension LockTable {
       // A later statement may have the key, so there is no telling what going back would leave: everything stays.
       all = []
     } else if place > 0, all[place - 1].statement == statement {
-      all[place - 1].locks.append((key, before))
+      for key in keys { all[place - 1].locks.append((key, before)) }
     } else {
-      all.insert(Taken(statement: statement, locks: [(key, before)]), at: place)
+      all.insert(Taken(statement: statement, locks: keys.map { ($0, before) }), at: place)
     }
   }
 
@@ -44,6 +46,7 @@ extension LockTable {
   private mutating func release(
     _ owner: Owner, takenAfter statement: UInt32, where isMeant: ([UInt8]) -> Bool
   ) -> [RequestNumber] {
+    dissolveRanges(of: owner, takenAfter: statement)
     guard hasTaken(owner, after: statement), var all = taken.removeValue(forKey: owner) else { return [] }
     var kept: [Taken] = []
     var freed: [[UInt8]] = []
@@ -81,12 +84,13 @@ extension LockTable {
   /// From now on the owner's locks stay until it lets go of all of them.
   package mutating func keepForGood(_ owner: Owner) {
     taken[owner] = nil
+    for place in ranges.indices where ranges[place].owner == owner { ranges[place].statement = nil }
     for request in waiting[owner] ?? [] { requests[request]?.statement = nil }
   }
 
   /// Whether a statement after this one has taken locks that can be given back.
   package func hasTaken(_ owner: Owner, after statement: UInt32) -> Bool {
-    taken[owner]?.last.map { $0.statement > statement } ?? false
+    taken[owner]?.last?.statement ?? 0 > statement || placeOfRange(of: owner, takenAfter: statement) != nil
   }
 
   // MARK: Handing over
@@ -102,7 +106,7 @@ extension LockTable {
   /// The grants that give an owner the same locks in another table, and the same way back.
   package func grants(of owner: Owner) -> [Grant] {
     var strengths: [[UInt8]: RowLockStrength] = [:]
-    for key in keys(of: owner).map(\.bytes) { strengths[key] = strength(of: owner, on: key) }
+    for key in held[owner, default: []].map(\.bytes) { strengths[key] = strength(of: owner, on: key) }
     var grants: [Grant] = []
     for step in (taken[owner] ?? []).reversed() {
       for (key, before) in step.locks.reversed() {
@@ -113,7 +117,10 @@ extension LockTable {
       }
     }
     let lasting = strengths.map { Grant(key: $0.key, strength: $0.value) }
-    return lasting.sorted { KeyRange.isLess($0.key, $1.key) } + grants.reversed()
+    let ofRanges = ranges(of: owner).flatMap { range in
+      range.keys.map { Grant(key: $0, strength: range.strength, statement: range.statement) }
+    }
+    return lasting.sorted { KeyRange.isLess($0.key, $1.key) } + grants.reversed() + ofRanges
   }
 
   /// Takes what `grants(of:)` has listed. No other owner holds a lock against these.

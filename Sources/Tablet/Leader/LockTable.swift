@@ -81,24 +81,28 @@ package struct LockTable: Sendable {
   var waiting: [Owner: [RequestNumber]] = [:]
   /// The keys of all requests that wait, and how many want each.
   var wished: [[UInt8]: Int] = [:]
-  /// By owner: many keys under one lock, from the first of them to the last (`acquireRange`).
-  var ranges: [Owner: Wish] = [:]
+  /// Many keys under one lock each, in key order (`acquireRange`).
+  var ranges: [RangeLock] = []
+  /// By owner: how many keys its range locks have.
+  var rangeKeyCounts: [Owner: Int] = [:]
 
   package init() {}
 
   package var isEmpty: Bool { locks.isEmpty && ranges.isEmpty }
   /// Keys that somebody holds.
-  package var lockedCount: Int { ranges.values.reduce(locks.count) { $0 + $1.keys.count } }
-  /// About how many bytes the locks take: each key is in three tables.
-  package var memoryEstimate: Int { locks.count * 300 }
-  package func heldCount(of owner: Owner) -> Int { held[owner]?.count ?? 0 }
+  package var lockedCount: Int { rangeKeyCounts.values.reduce(locks.count, +) }
+  /// About how many bytes the locks take once all are single ones: each key is in three tables.
+  package var memoryEstimate: Int { lockedCount * 300 }
+  package func heldCount(of owner: Owner) -> Int { (held[owner]?.count ?? 0) + (rangeKeyCounts[owner] ?? 0) }
   /// The keys that the owner holds.
-  package func keys(of owner: Owner) -> Set<HashedKey> { held[owner] ?? [] }
+  package func keys(of owner: Owner) -> Set<HashedKey> {
+    ranges(of: owner).reduce(into: held[owner] ?? []) { $0.formUnion($1.keys.map { HashedKey($0) }) }
+  }
 
   /// The keys in a range that are held, or that a waiting request will ask for.
   package func keys(in range: KeyRange) -> [[UInt8]] {
     locks.keys.lazy.map(\.bytes).filter(range.contains) + wished.keys.filter(range.contains)
-      + ranges.values.flatMap { $0.keys.filter(range.contains) }
+      + ranges.flatMap { $0.keys.filter(range.contains) }
   }
 
   // MARK: Asking
@@ -182,7 +186,7 @@ package struct LockTable: Sendable {
 
   /// Takes the first keys, up to one that an owner holds. Nearly all keys of a large statement are such.
   /// - Returns: how many.
-  private mutating func takeUnheld(
+  mutating func takeUnheld(
     _ keys: ArraySlice<[UInt8]>, _ strength: RowLockStrength, _ owner: Owner, _ statement: UInt32?
   ) -> Int {
     // Taken out of the dictionary, so that it is looked up once.
@@ -195,9 +199,9 @@ package struct LockTable: Sendable {
       guard locks.index(forKey: hashed) == nil else { break }
       locks[hashed] = lock
       own.insert(hashed)
-      if let statement { note(key, before: nil, takenBy: statement, of: owner) }
       count += 1
     }
+    if let statement, count > 0 { note(keys.prefix(count), before: nil, takenBy: statement, of: owner) }
     return count
   }
 
@@ -215,7 +219,7 @@ package struct LockTable: Sendable {
     let before = locks[hashed, default: Lock()].hold(strength, by: owner)
     if before == nil { held[owner, default: []].insert(hashed) }
     if let statement, before.map({ $0 < strength }) ?? true {
-      note(key, before: before, takenBy: statement, of: owner)
+      note(CollectionOfOne(key), before: before, takenBy: statement, of: owner)
     }
   }
 
@@ -235,7 +239,7 @@ package struct LockTable: Sendable {
 
   /// Lets go of everything that `owner` holds or waits for. Returns the requests that have all their locks now, in order.
   package mutating func release(_ owner: Owner) -> [RequestNumber] {
-    if ranges.removeValue(forKey: owner) != nil { return [] }
+    releaseRanges(of: owner)
     var granted: [RequestNumber] = []
     let own = waiting[owner] ?? []
     for number in own {
@@ -316,16 +320,31 @@ package struct LockTable: Sendable {
   /// Forgets locks up to these strengths, which intents stand for from now on. A lock stays where another owner shares its key,
   /// or a request waits for it.
   package mutating func giveUp(_ known: [(key: [UInt8], strength: RowLockStrength)], of owner: Owner) {
-    guard var own = held.removeValue(forKey: owner) else { return }
-    for (key, strength) in known {
+    var rest = known[...]
+    while !rest.isEmpty {
+      rest.removeFirst(giveUp(single: rest, of: owner))
+      rest.removeFirst(giveUp(startOfRange: rest, of: owner))
+    }
+  }
+
+  /// - Returns: how many keys come before the first that is in a range lock of the owner.
+  private mutating func giveUp(single known: ArraySlice<(key: [UInt8], strength: RowLockStrength)>, of owner: Owner)
+    -> Int
+  {
+    var own = held.removeValue(forKey: owner) ?? []
+    defer { if !own.isEmpty { held[owner] = own } }
+    for (count, (key, strength)) in known.enumerated() {
       let hashed = HashedKey(key)
-      guard let place = locks.index(forKey: hashed), case let lock = locks.values[place], lock.holders.count == 1,
+      guard let place = locks.index(forKey: hashed) else {
+        if findInRanges(key, of: owner) == nil { continue } else { return count }
+      }
+      guard case let lock = locks.values[place], lock.holders.count == 1,
         lock.holders[0].owner == owner, lock.holders[0].strength <= strength, lock.waiters.isEmpty, wished[key] == nil
       else { continue }
       locks.remove(at: place)
       own.remove(hashed)
     }
-    if !own.isEmpty { held[owner] = own }
+    return known.count
   }
 
   /// Lets go of the keys of a range that the owner holds and somebody waits for. Returns the requests that have all their

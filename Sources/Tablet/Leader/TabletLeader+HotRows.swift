@@ -85,9 +85,14 @@ extension TabletLeader {
 
   // MARK: Answering
 
-  /// What an evaluation of these rows sees over the store.
+  /// What an evaluation of these rows, and of no others, sees over the store.
   func overlay(over keys: [[UInt8]], of transaction: OpenTransaction?) -> OverlayView? {
-    let own = transaction.map { view(of: $0, scanning: .points([])) }
+    let own = transaction.map { transaction in
+      if let (first, last) = keys.extremes, !transaction.overlay.mayWrite(from: first, through: last) {
+        return OverlayView(spilled: spilledWrites(of: transaction))
+      }
+      return view(of: transaction, scanning: .points([]))
+    }
     if unapplied.isEmpty { return own }
     return (own ?? OverlayView()).over(unapplied.documents(among: keys))
   }

@@ -14,12 +14,14 @@ extension TabletLeader {
   {
     var ranges: [KeyRange] = []
     if case .ranges(let scanned) = selection { ranges = scanned }
-    var spilled: SpilledWrites?
-    if transaction.hasSpilled {
-      spilled = tablet.ledger.staged[transaction.id]?.spill
-      spilled?.dropped = transaction.dropped
-    }
-    return transaction.overlay.view(of: ranges, spilled: spilled, through: mark?.sequence ?? .max)
+    return transaction.overlay.view(
+      of: ranges, spilled: spilledWrites(of: transaction), through: mark?.sequence ?? .max)
+  }
+
+  func spilledWrites(of transaction: OpenTransaction) -> SpilledWrites? {
+    guard transaction.hasSpilled, var spilled = tablet.ledger.staged[transaction.id]?.spill else { return nil }
+    spilled.dropped = transaction.dropped
+    return spilled
   }
 
   /// How much of one transaction may be in memory before it spills.
@@ -40,10 +42,22 @@ extension TabletLeader {
     id != .catalog && transaction.overlay.memoryEstimate > 2 * spillBytes
   }
 
+  /// Whether a large change has to let its spill catch up. It changes each index once for each part of its rows. Where the entries
+  /// of the last part have left by then, the next ones need no single locks.
+  func outrunsSpill(_ transaction: OpenTransaction) -> Bool {
+    hasPieceToSpill(transaction) && transaction.overlay.count > 16 * environment.settings.searchedKeysMax
+  }
+
   func spillIfLarge(_ transaction: OpenTransaction) {
-    guard id != .catalog, transaction.isOpen, transaction.overlay.memoryEstimate > spillBytes
+    guard id != .catalog, transaction.isOpen,
+      transaction.overlay.memoryEstimate > spillBytes || hasPieceToSpill(transaction)
     else { return }
     spill(transaction)
+  }
+
+  /// Once a transaction has spilled, all of its writes will, so it gains nothing by keeping them.
+  private func hasPieceToSpill(_ transaction: OpenTransaction) -> Bool {
+    transaction.hasSpilled && transaction.overlay.byteCount >= environment.settings.spilledPieceBytesMax
   }
 
   private func spill(_ transaction: OpenTransaction) {
@@ -55,10 +69,10 @@ extension TabletLeader {
     if taken.isEmpty { return }
     locks.keepForGood(transaction.owner)
     probe("a transaction spills")
-    let intents = taken.map { statement, write in
+    let strengths = locks.strengths(of: transaction.owner, on: taken.map(\.write.documentKey))
+    let intents = zip(taken, strengths).map { entry, strength in
       // Where the table knows of no lock, an earlier intent of the row stands for it, and is as strong.
-      let strength = locks.strength(of: transaction.owner, on: write.documentKey) ?? .noKeyUpdate
-      return IntentWrite(statement: statement, strength: strength, document: write)
+      IntentWrite(statement: entry.statement, strength: strength ?? .noKeyUpdate, document: entry.write)
     }
     let step = StepOperation(
       transaction.id, .spill(intents), .spill(transaction.id, intents), time: environment.clock.now())
@@ -77,7 +91,8 @@ extension TabletLeader {
     for intent in intents { transaction.spilledBytes += intent.document.byteCount }
     locks.giveUp(intents.map { ($0.document.documentKey, $0.strength) }, of: transaction.owner)
     switch transaction.state {
-    case .open: if transaction.overlay.memoryEstimate > spillBytes / 2 { spill(transaction) }
+    case .open:
+      if transaction.overlay.memoryEstimate > spillBytes / 2 || hasPieceToSpill(transaction) { spill(transaction) }
     case .staging(let last): stageRest(of: transaction, last)
     case .prepared, .committing: break
     }

@@ -115,10 +115,14 @@ extension TabletLeader {
       }
     }
     operation.keys = wish.keys
-    if operation.transaction == nil, operation.request.whole == nil, locks.acquireRange(wish, owner: operation.owner) {
+    let statement = operation.transaction?.hasSpilled == false ? operation.request.transaction?.statement : nil
+    if wish.keys.count >= environment.settings.rangeLockKeysMin, operation.request.whole == nil,
+      !operation.isLockingRead,
+      locks.acquireRange(wish, owner: operation.owner, statement: statement)
+    {
+      probe("many rows have one lock")
       return evaluate(operation)
     }
-    let statement = operation.transaction?.hasSpilled == false ? operation.request.transaction?.statement : nil
     let isGranted = locks.acquire(
       wish, request: operation.lockRequest, owner: operation.owner, holdsWhileWaiting: operation.transaction != nil,
       statement: statement)
@@ -275,15 +279,18 @@ extension TabletLeader {
   private func evaluate(
     _ operation: WriteOperation, keys: [[UInt8]], _ evaluator: MutationEvaluator, _ store: any Store
   ) throws(MVCCError) -> Bool {
-    let overlay =
-      operation.readTime == nil
-      ? overlay(over: keys, of: operation.transaction)
-      : operation.transaction.map { view(of: $0, scanning: .points([])) }
-    let rows = RowEvaluation(
-      payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
-      duplicates: operation.duplicates, readTime: operation.readTime, changedRows: operation.changedRows)
-    var evaluated = removal(ofEntries: rows)
-    if evaluated == nil { evaluated = try result(of: rows, for: operation) }
+    var evaluated = removal(ofEntries: keys, in: evaluator.codec, by: operation.request.payload)
+    var overlay: OverlayView?
+    if evaluated == nil {
+      overlay =
+        operation.readTime == nil
+        ? self.overlay(over: keys, of: operation.transaction)
+        : operation.transaction.map { view(of: $0, scanning: .points([])) }
+      let rows = RowEvaluation(
+        payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
+        duplicates: operation.duplicates, readTime: operation.readTime, changedRows: operation.changedRows)
+      evaluated = try result(of: rows, for: operation)
+    }
     guard let evaluated else { return false }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
@@ -353,7 +360,7 @@ extension TabletLeader {
       }
       // Some of it may be done, so it cannot be told to come again.
       guard operation.computing == nil, tablet.refusal(Void.self) == nil, let store = tablet.store,
-        !mustWaitForSpill(transaction)
+        !mustWaitForSpill(transaction), !outrunsSpill(transaction)
       else {
         slicing.append((operation, evaluator))
         continue

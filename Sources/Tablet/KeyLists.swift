@@ -1,0 +1,30 @@
+import Keys
+
+extension RandomAccessCollection where Index == Int {
+  /// A binary search among elements that ascend by their keys.
+  /// - Returns: `endIndex` where all are before the key.
+  func firstIndex(notBefore key: [UInt8], by keyOf: (Element) -> [UInt8]) -> Int {
+    var (low, high) = (startIndex, endIndex)
+    while low < high {
+      let middle = (low + high) / 2
+      if KeyRange.isLess(keyOf(self[middle]), key) { low = middle + 1 } else { high = middle }
+    }
+    return low
+  }
+}
+
+extension [[UInt8]] {
+  /// The least key and the greatest.
+  var extremes: (first: [UInt8], last: [UInt8])? {
+    if isEmpty { return nil }
+    var (first, last) = (0, 0)
+    for place in 1..<count {
+      if KeyRange.isLess(self[last], self[place]) {
+        last = place
+      } else if KeyRange.isLess(self[place], self[first]) {
+        first = place
+      }
+    }
+    return (self[first], self[last])
+  }
+}
