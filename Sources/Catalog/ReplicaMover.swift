@@ -240,7 +240,7 @@ package actor ReplicaMover {
     case .add(let node, let asReader):
       let moves = catalog.current.tablets.values.count { $0.id != id && $0.replicas.contains(where: \.isJoining) }
       guard moves < settings.movesMax, !catalog.current.mustSplitBeforeMoving(tablet, to: node) else { return .waiting }
-      if await isPaced(tablet, to: node, choice) { return .waiting }
+      if isPaced(tablet, to: node, choice) { return .waiting }
       logger.info("a new replica", metadata: ["tablet": "\(id)", "node": "\(node)"])
       await service.addReplica(of: tablet, on: node, asReader: asReader)
     case .change(let change):
@@ -251,7 +251,7 @@ package actor ReplicaMover {
   }
 
   /// Whether a move is one for balance alone that may not begin yet.
-  private func isPaced(_ tablet: TabletDescriptor, to node: NodeID, _ choice: VoterChoice) async -> Bool {
+  private func isPaced(_ tablet: TabletDescriptor, to node: NodeID, _ choice: VoterChoice) -> Bool {
     let now = clock.monotonicNanoseconds()
     var needed = choice
     needed.evensOutReplicas = false
@@ -259,11 +259,17 @@ package actor ReplicaMover {
       !pace.allowsMove(of: tablet, to: node, among: catalog.current.tablets, at: now)
     else { return false }
     if now >= sizes.expiry {
-      let led = await status()?.tablets.filter { $0.leader != nil } ?? []
-      sizes.bytes = Dictionary(led.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: max)
-      sizes.expiry = clock.monotonicNanoseconds() + 4 * settings.intervalNanoseconds
+      // A silent node delays the answer, and repairs must not wait for that.
+      sizes = ([:], .max)
+      loop.spawn { await self.refreshSizes() }
     }
     return sizes.bytes[tablet.id] ?? .max >= BalancePace.largeBytes
+  }
+
+  private func refreshSizes() async {
+    let led = await status()?.tablets.filter { $0.leader != nil } ?? []
+    sizes.bytes = Dictionary(led.map { ($0.tablet.id, $0.sizeBytes) }, uniquingKeysWith: max)
+    sizes.expiry = clock.monotonicNanoseconds() + 4 * settings.intervalNanoseconds
   }
 }
 

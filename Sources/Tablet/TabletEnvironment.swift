@@ -143,12 +143,12 @@ package struct TabletSettings: Sendable {
   package var scanPartBytesMin = 1 << 20
   /// Rows that one request changes in a turn of its own; a larger statement runs in a transaction.
   package var evaluatedKeysMax = 2_000
+  /// A write of so many rows takes one lock for all of them, where no other request has or wants one.
+  package var rangeLockKeysMin = 8
   /// A statement of a transaction finds and locks so many rows of a tablet at a time,
   package var searchedKeysMax = 1_000
   /// and evaluates so many of them in one turn of the loop.
   package var slicedKeysMax = 100
-  /// A write of so many rows takes one lock for all of them, where no other request has or wants one.
-  package var rangeLockKeysMin = 8
   /// It leaves the rest of them to another request once its answer has so many bytes.
   package var answerBytes = 8 << 20
   /// What one transaction has written to one tablet goes to the store where it takes more memory than this, in bytes;

@@ -149,9 +149,9 @@ extension TabletHost {
     compactionWaiters = []
     switch result {
     case .success(let size):
-      replica.probe("store compacted")
+      if !isFirstStep { replica.probe("store compacted") }
       environment.compactor.ended { counters in
-        counters.completed += 1
+        if !isFirstStep { counters.completed += 1 }
         counters.freedBytes += max(0, size.before - size.after)
       }
       // Several splits in a row leave several stores to trim.

@@ -46,9 +46,15 @@ extension LockTable {
     while let place = placeOfRange(of: owner, takenAfter: statement) { dissolveRange(at: place) }
   }
 
-  private mutating func dissolveRange(at place: Int) {
+  @discardableResult
+  mutating func removeRange(at place: Int) -> RangeLock {
     let range = ranges.remove(at: place)
     countRangeKeys(-range.keys.count, of: range.owner)
+    return range
+  }
+
+  private mutating func dissolveRange(at place: Int) {
+    let range = removeRange(at: place)
     let count = takeUnheld(range.keys, range.strength, range.owner, range.statement)
     precondition(count == range.keys.count, "a key of a range lock has a lock of its own")
   }

@@ -33,7 +33,8 @@ extension LockTable {
   /// The owner goes back to where it was after a statement, as far as its requests named theirs. None of later statements
   /// may wait any more. Returns the requests that have all their locks now, in order.
   package mutating func release(_ owner: Owner, takenAfter statement: UInt32) -> [RequestNumber] {
-    release(owner, takenAfter: statement) { _ in true }
+    while let place = placeOfRange(of: owner, takenAfter: statement) { removeRange(at: place) }
+    return release(owner, takenAfter: statement) { _ in true }
   }
 
   /// Gives back those of the keys that the owner holds by this statement alone, its last one.
