@@ -109,6 +109,9 @@ package struct SchemaChanges: Sendable {
   /// Gives new columns their values in all rows. No index and no foreign key reads these columns yet.
   func fillColumns(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {
     guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
+    activity.begin(WorkProgress(.createIndex, table: id))
+    defer { activity.begin(nil) }
+    activity.advance { $0.phase = .scanning }
     try await withoutUnvalidatedChecks(of: id) { () throws(SQLError) in
       let table = try self.table(id)
       try requireAllRows(of: id)

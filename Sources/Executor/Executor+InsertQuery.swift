@@ -3,6 +3,7 @@ import Keys
 import Plan
 import Runtime
 import Schema
+import SessionState
 import Values
 
 /// `INSERT … SELECT`. The rows are written as they are read, in one transaction, so that their number is not bounded by the
@@ -23,6 +24,9 @@ extension Executor {
     var copy = self
     if let own { copy.transaction = own }
     if own != nil { copy.loadPermission?.standsAlone = true }
+    let activity = loadPermission.flatMap { $0.activity.showsProgress ? nil : $0.activity }
+    activity?.begin(WorkProgress(.copyFrom, table: plan.table.id))
+    defer { activity?.begin(nil) }
     do throws(SQLError) {
       let memory = limits.share()
       var (rows, returnedSize) = (first, 0)
@@ -32,6 +36,7 @@ extension Executor {
         while !rows.isEmpty, !load.isOver {
           try await load.add(rows, ordinals: outcome.affectedCount...)
           outcome.affectedCount += rows.count
+          activity?.advance { $0.rowsWritten = outcome.affectedCount }
           rows = try await source.next(maker, sources, random: random)
         }
         if !load.isOver { try await load.finish() }
@@ -39,6 +44,7 @@ extension Executor {
       while !rows.isEmpty {
         let part = try await copy.insert(rows, plan)
         outcome.affectedCount += part.affectedCount
+        activity?.advance { $0.rowsWritten = outcome.affectedCount }
         for row in part.returned { returnedSize += row.sizeEstimate }
         guard memory.holds(returnedSize) else { throw .tooMuchMemory("RETURNING", memory) }
         outcome.returned += part.returned

@@ -93,6 +93,9 @@ package final class SessionActivity: Sendable {
   /// The session begins work that shows its progress; nil: it has ended that.
   package func begin(_ progress: WorkProgress?) { state.withLock { $0.progress = progress } }
 
+  /// Whether such work has begun. A trigger's statements run within it.
+  package var showsProgress: Bool { state.withLock { $0.progress != nil } }
+
   package func advance(_ change: (inout WorkProgress) -> Void) {
     state.withLock { state in
       guard var progress = state.progress else { return }

@@ -2,7 +2,7 @@ import PostgresClient
 import Testing
 
 extension ClusterTests {
-  @Test("Another node shows the progress of a COPY and of an index build, and cancels them")
+  @Test("Another node shows the progress of loads, of an index build and of a rewrite, and cancels them")
   func progress() throws {
     let cluster = try SharedCluster.running()
     let (worker, watcher) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
@@ -26,11 +26,24 @@ extension ClusterTests {
     try expectCanceled()
     #expect(try watcher.execute("SELECT FROM watched").rows.isEmpty)
 
+    try worker.send("INSERT INTO watched SELECT n FROM generate_series(1, 100000000) n")
+    try cancel(in: "pg_stat_progress_copy", when: "tuples_processed > 0")
+    try expectCanceled()
+    #expect(try watcher.execute("SELECT FROM watched").rows.isEmpty)
+
     try watcher.execute("BEGIN; INSERT INTO watched VALUES (1)")
     try worker.send("CREATE INDEX watched_again ON watched (k)")
     try cancel(in: "pg_stat_progress_create_index", when: "phase = 'waiting for writers before build'")
     try expectCanceled()
     try watcher.execute("COMMIT")
     #expect(try watcher.execute("SELECT FROM pg_indexes WHERE indexname = 'watched_again'").rows.isEmpty)
+
+    try worker.execute("INSERT INTO watched SELECT generate_series(2, 5000)")
+    try worker.send("ALTER TABLE watched ADD slow text DEFAULT md5(repeat(random()::text, 200000))")
+    try cancel(in: "pg_stat_progress_create_index", when: "phase = 'building index: scanning table'")
+    try expectCanceled()
+    #expect(
+      try watcher.execute("SELECT FROM pg_attribute WHERE attrelid = 'watched'::regclass AND attname = 'slow'").rows
+        .isEmpty)
   }
 }

@@ -15,8 +15,11 @@ package struct LoadPermission: Sendable {
   package var standsAlone: Bool
   /// Where runs are sent from.
   package var loop: any Loop
+  /// Where the statement shows its progress.
+  let activity: SessionActivity
 
-  package init(standsAlone: Bool, loop: any Loop) {
+  package init(standsAlone: Bool, loop: any Loop, activity: SessionActivity) {
+    self.activity = activity
     self.standsAlone = standsAlone
     self.loop = loop
   }

@@ -5,7 +5,8 @@ extension SQLSession {
   /// For the statement that is about to write.
   var loadPermission: LoadPermission {
     LoadPermission(
-      standsAlone: transaction?.phase == .implicit && transaction?.statementCount == 0 && mayCommitByItself, loop: loop)
+      standsAlone: transaction?.phase == .implicit && transaction?.statementCount == 0 && mayCommitByItself, loop: loop,
+      activity: activity)
   }
 
   /// A load gives its table a new version, which the other parts of a statement would not know.
