@@ -79,6 +79,8 @@ struct RegionalReadTests {
 
   private func begin(seed: UInt64) throws -> SimulatedCluster {
     let cluster = SimulatedCluster(seed: seed, size: 6)
+    // A slow delivery takes up to fifty times the latency, and heartbeats wait behind it.
+    cluster.tuneTablets = { $0.transactionExpiryNanoseconds = 200 * Self.oneWayNanoseconds }
     for node in cluster.members { cluster.regions[node] = Self.home.contains(node) ? "eu" : "us" }
     try cluster.startAll()
     try ClusterWatch(cluster).settle()
