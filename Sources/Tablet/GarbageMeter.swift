@@ -53,6 +53,9 @@ struct GarbageMeter {
     return max(0, passed.written - collected)
   }
 
+  /// Bytes of the history that a compaction with this cutoff has to keep, counted as garbage is.
+  func retained(at cutoff: HybridTime) -> Int { written - (marks.last { $0.time <= cutoff }?.written ?? collected) }
+
   /// Deletions since the last mark.
   var unmarkedDeletedCount: Int { deletedCount - (marks.last?.deletedCount ?? 0) }
 

@@ -16,7 +16,7 @@ extension TabletHost {
       else { continue }
       let cutoff = store.historyCutoff
       let garbage = max(replica.garbage.collectable(at: cutoff), replica.deletedBytes(through: cutoff))
-      if !isWorthCompacting(garbage, in: store) {
+      if !isWorthCompacting(garbage, beside: replica.garbage.retained(at: cutoff), in: store) {
         advanceCutoffForDeletions(of: replica, store)
       } else if garbage > worst?.garbage ?? 0 {
         worst = (replica, garbage)
@@ -30,10 +30,11 @@ extension TabletHost {
     store.rows.emptySpans.collecting(through: cutoff)
   }
 
-  private func isWorthCompacting(_ garbage: Int, in store: any Store) -> Bool {
+  /// The store's size is compressed, and the garbage's is not. By that alone, a queue would rewrite all of its history each minute.
+  private func isWorthCompacting(_ garbage: Int, beside history: Int, in store: any Store) -> Bool {
     // The minimum first: it costs nothing, and asking the engine for a size does.
     garbage >= environment.settings.garbageBytesMin
-      && Double(garbage) >= Double(store.approximateSize) * environment.settings.garbageShareMax
+      && Double(garbage) >= Double(max(history, store.approximateSize)) * environment.settings.garbageShareMax
   }
 
   /// The cutoff moves with flushes, and a tablet with few writes has none. This flushes one whose deleted rows have left the
@@ -44,7 +45,7 @@ extension TabletHost {
     }
     let cutoff = min(replica.appliedTime, environment.history.current.start)
     guard cutoff > store.historyCutoff, !replica.isFlushing,
-      isWorthCompacting(replica.deletedBytes(through: cutoff), in: store)
+      isWorthCompacting(replica.deletedBytes(through: cutoff), beside: replica.garbage.retained(at: cutoff), in: store)
     else { return }
     replica.probe("deleted rows ask for a compaction")
     replica.historyCutoff = max(replica.historyCutoff, cutoff)

@@ -9,8 +9,6 @@ import Values
 
 @Suite("Garbage in stores")
 struct CompactionTests {
-  private static let historyMicroseconds: UInt64 = 2_000_000
-
   /// Written in all: 300 versions of each of ten rows. What is younger than the history, and as much again as makes a
   /// compaction worth it, may be there.
   @Test("A table that is overwritten again and again stays small", arguments: [1, 2, 3] as [UInt64])
@@ -39,7 +37,22 @@ struct CompactionTests {
   @Test("Rows that were deleted leave nothing behind")
   func forgetsTombstones() throws {
     let (cluster, watch) = try begin(seed: 4)
-    for round in Int64(0)..<40 {
+    try churn(cluster, seconds: 20)
+    try check(cluster, watch, versionsMax: 600)
+  }
+
+  @Test("A queue's history is rewritten at most twice in a window")
+  func rewritesSeldom() throws {
+    let (cluster, watch) = try begin(seed: 4, historyMicroseconds: 20_000_000)
+    try churn(cluster, seconds: 60)
+    try check(cluster, watch, versionsMax: 2800)
+    let count = cluster.world.faults.probeCounts.first { $0.name == "store compacted" }?.count ?? 0
+    #expect(count <= 6 * cluster.size)
+  }
+
+  /// Writes 80 versions a second, and leaves no row.
+  private func churn(_ cluster: SimulatedCluster, seconds: Int64) throws {
+    for round in 0..<2 * seconds {
       try cluster.run(on: 1) { core in
         let table = try PairTable("t", at: core)
         let rows = (0..<20).map { [Datum.int8(1000 * round + $0), .int8(round)] }
@@ -48,7 +61,6 @@ struct CompactionTests {
         await core.runtime.loops[0].sleep(nanoseconds: 500_000_000)
       }
     }
-    try check(cluster, watch, versionsMax: 600)
   }
 
   @Test(
@@ -82,9 +94,9 @@ struct CompactionTests {
     try watch.checkStores()
   }
 
-  private func begin(seed: UInt64) throws -> (SimulatedCluster, ClusterWatch) {
+  private func begin(seed: UInt64, historyMicroseconds: UInt64 = 2_000_000) throws -> (SimulatedCluster, ClusterWatch) {
     try SimulatedCluster.withTable(seed: seed) { tablets in
-      tablets.historyMicroseconds = Self.historyMicroseconds
+      tablets.historyMicroseconds = historyMicroseconds
       tablets.garbageBytesMin = 1 << 10
     }
   }
