@@ -76,8 +76,9 @@ extension Definer {
     }
     if !added.isEmpty {
       try await changes.redefine(table.id) { [added] in $0.columns += added }
-      try await changes.fillColumns(
-        of: table.id, rewritten.enumerated().map { Assignment(column: table.columns.count + $0, value: $1.value) })
+      try await fillColumns(
+        of: table.id, rewritten.enumerated().map { Assignment(column: table.columns.count + $0, value: $1.value) },
+        changes)
     }
     // First: the catalog drops a sequence whose column goes away.
     for (conversion, column) in zip(rewritten, added) {

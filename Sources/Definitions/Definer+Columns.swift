@@ -61,7 +61,7 @@ extension Definer {
     if takesNumbers { try await number(column, of: table, changes) }
     if let rewritten {
       let position = try changes.table(table.id).columns.count - 1
-      try await changes.fillColumns(of: table.id, [Assignment(column: position, value: try await folded(rewritten))])
+      try await fillColumns(of: table.id, [Assignment(column: position, value: try await folded(rewritten))], changes)
     }
     for rule in column.domain?.rules ?? [] where rule.conditionForSession != nil {
       let current = try await changes.hold(try changes.table(table.id))

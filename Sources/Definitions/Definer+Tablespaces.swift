@@ -102,7 +102,8 @@ extension TableDescriptor {
       var copy = NewIndex(
         name: "apus_rewrite_\(index.relation.rawValue)", isUnique: index.isUnique, nullsAreEqual: index.nullsAreEqual,
         keys: index.keys, includes: index.includes, predicate: index.predicate,
-        hashColumnCount: relation.primaryKey.hashColumnCount, sharding: .range(splits: []))
+        hashColumnCount: relation.primaryKey.hashColumnCount,
+        sharding: catalog.sharding(like: relation) ?? .range(splits: []))
       copy.method = index.method
       return copy
     }
@@ -113,6 +114,15 @@ extension TableDescriptor {
 }
 
 extension CatalogSnapshot {
+  /// What gives a new relation tablets with the bounds that this one has; nil where no sharding does.
+  func sharding(like relation: TableDescriptor) -> NewTable.Sharding? {
+    let parts = parts(of: relation)
+    guard !isPartitioned(relation), parts.count <= TableBuilder.tabletCountMax,
+      parts.count > 1 || parts.allSatisfy({ $0.tablet.table == nil })
+    else { return nil }
+    return .range(splits: parts.dropFirst().map { Array($0.range.lower.dropFirst(PrimaryKey.storageIDSize)) })
+  }
+
   /// - Throws: 42704 where there is no such tablespace.
   package func tablespaceID(named name: String) throws(SQLError) -> TableID {
     if name == TablespaceDescriptor.clusterName { return TablespaceDescriptor.clusterID }

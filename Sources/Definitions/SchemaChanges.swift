@@ -106,23 +106,6 @@ package struct SchemaChanges: Sendable {
     return try await lock(table.id)
   }
 
-  /// Gives new columns their values in all rows. No index and no foreign key reads these columns yet.
-  func fillColumns(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {
-    guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
-    activity.begin(WorkProgress(.createIndex, table: id))
-    defer { activity.begin(nil) }
-    activity.advance { $0.phase = .scanning }
-    try await withoutUnvalidatedChecks(of: id) { () throws(SQLError) in
-      let table = try self.table(id)
-      try requireAllRows(of: id)
-      transaction.beginStatement()
-      _ = try await transaction.mutateAlone(
-        TableMutation(
-          table: id, schemaVersion: table.version,
-          mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments), returning: nil), deadline: deadline)
-    }
-  }
-
   /// For a step that writes all rows again: some of them may break a check that is NOT VALID.
   func withoutUnvalidatedChecks(
     of id: TableID, _ body: () async throws(SQLError) -> Void

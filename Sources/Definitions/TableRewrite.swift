@@ -7,7 +7,7 @@ import Schema
 import SessionState
 import Values
 
-/// A table's rows on their way into a replacement with another key, as part of a transaction.
+/// A table's rows on their way into a replacement with another key, place or values, as part of a transaction.
 ///
 /// Others wait with writing from the first change of the table on, so no write can slip in behind the rows that were copied; and all
 /// of it is undone with the transaction, also where this node stops. The replacement is a table like any other until the catalog
@@ -40,6 +40,7 @@ struct TableRewrite {
         .serializationFailure, "could not go on with the change of table \"\(table.name)\"",
         detail: "Nothing was changed.", hint: "Run the statement again.")
     }
+    changes.activity.advance { $0.phase = .scanning }
     try await copyRows(of: frozen, to: target)
     try await changes.change(
       isMove
@@ -57,13 +58,14 @@ struct TableRewrite {
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
       pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
-    // The replacement's indexes get their entries from ordinary inserts.
-    if let ingester = changes.ingester, target.indexes.isEmpty {
+    if let ingester = changes.ingester {
       read.wantsColumns = converted.isEmpty
       let rows = try await changes.read(read)
-      return try await changes.queryLoop.compute { () throws(SQLError) in
+      try await changes.queryLoop.compute { () throws(SQLError) in
         try await ingest(rows, of: projection.map(\.type.kind), into: target, by: ingester)
       }
+      for index in target.indexes { try await IndexBuild(changes: changes).fill(index.relation, of: target.id) }
+      return
     }
     let rows = try await changes.read(read)
     let result = await withTaskGroup(of: Result<Void, SQLError>.self) { group -> Result<Void, SQLError> in

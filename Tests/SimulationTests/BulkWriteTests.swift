@@ -77,6 +77,27 @@ struct BulkWriteTests {
     #expect(count("a run is ingested as a file") > 0)
   }
 
+  @Test("convert a column beside a writer, and keep the splits of the table and its index")
+  func rewrite() throws {
+    try run("CREATE TABLE r (k int PRIMARY KEY, v int, w int) SPLIT AT VALUES ((10), (20))")
+    try run("CREATE UNIQUE INDEX ON r (w) SPLIT AT VALUES ((15))")
+    try run("INSERT INTO r SELECT g, 0, nullif(g, 3) FROM generate_series(1, 30) g")
+    let session = try OpenSession(on: 2, of: cluster)
+    let tablets = try session.run("SELECT count(*) FROM sys.tablets")
+    for round in 1...10 {
+      let ingested = count("a run is ingested as a file")
+      let errors = try cluster.run(on: 1 + round % 3) { core in
+        async let changed = Self.run("UPDATE r SET v = v + 1, w = w + 100", after: UInt64(round) * 4_000_000, at: core)
+        return [await Self.run("ALTER TABLE r ALTER v TYPE int USING v + 1", after: 0, at: core), await changed]
+      }
+      #expect(errors.compactMap(\.self).isEmpty, "round \(round)")
+      #expect(count("a run is ingested as a file") > ingested)
+      #expect(try session.run("SELECT count(*) FROM r WHERE v = \(2 * round)") == "30")
+      #expect(try session.run("SELECT k FROM r WHERE w = \(100 * round + 7) OR w IS NULL ORDER BY k") == "3 7")
+    }
+    #expect(try session.run("SELECT count(*) FROM sys.tablets") == tablets)
+  }
+
   @Test("leave the table as it was where the gateway fails", arguments: [0.2, 0.999])
   func failure(probability: Double) throws {
     cluster.world.faults.set("a gateway dies before it sends a run", probability: probability)

@@ -6,6 +6,8 @@ import Values
 
 @Suite("Reads of the past, just after a schema change")
 struct PastDefinitionTests {
+  /// Above `READ COMMITTED` the rows get their new values where they are.
+  private static let inPlace = "BEGIN ISOLATION LEVEL REPEATABLE READ; ALTER TABLE t"
   private let cluster = SimulatedCluster(seed: 4)
 
   init() throws {
@@ -74,13 +76,14 @@ struct PastDefinitionTests {
   @Test(
     "show the state of their time or are refused, where they name a time",
     arguments: [
-      ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT x::text FROM t", "40001"],
-      ["ALTER TABLE t ADD x int GENERATED ALWAYS AS (v + 1) STORED", "SELECT x::text FROM t", "40001"],
+      ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT x::text FROM t", "42703"],
+      ["\(Self.inPlace) ADD x int GENERATED ALWAYS AS (v + 1) STORED; COMMIT", "SELECT x::text FROM t", "40001"],
       ["ALTER TABLE t ADD x serial", "SELECT x::text FROM t", "40001"],
       ["DELETE FROM t; ALTER TABLE t ADD x int NOT NULL", "SELECT x::text FROM t", "40001"],
       ["ALTER TABLE t ADD x serial", "SELECT count(*) FILTER (WHERE x = 1)::text FROM t", "40001"],
       ["ALTER TABLE t ADD x serial; UPDATE t SET v = 2", "SELECT v::text FROM t", "1"],
-      ["ALTER TABLE t ALTER v TYPE text", "SELECT v FROM t", "40001"],
+      ["ALTER TABLE t ALTER v TYPE text USING 'new'", "SELECT (v + 1)::text FROM t", "2"],
+      ["\(Self.inPlace) ALTER v TYPE text; COMMIT", "SELECT v FROM t", "40001"],
       ["UPDATE t SET v = 2; ALTER TABLE t ADD x int DEFAULT 7, ADD y int", "SELECT v::text FROM t", "1"],
       ["ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)", "SELECT count(*)::text FROM p1", "1"],
       ["ALTER TABLE p ATTACH PARTITION p1 FOR VALUES FROM (0) TO (9)", "SELECT count(*)::text FROM p", "0"],

@@ -116,7 +116,7 @@ extension Definer {
     try await changes.redefine(id) { [new] in ($0.columns, $0.comments) = (new.columns, new.comments) }
     for (table, positions) in rewritten {
       let assignments = positions.map { Assignment(column: $0, value: Self.value(at: $0, of: old, as: new)) }
-      try await changes.fillColumns(of: table, assignments)
+      try await fillColumns(of: table, assignments, changes)
     }
   }
 

@@ -86,3 +86,33 @@ ALTER TABLE filled ADD CHECK (a > 0) NOT VALID
 ALTER TABLE filled ADD r float8 DEFAULT random() + 1, ADD s serial
 SELECT sum(n), min(r) >= 1, sum(s) FROM filled
 INSERT INTO filled VALUES (-3) -- fails
+-- A rewrite keeps the indexes, keys and values that it does not change.
+CREATE DOMAIN rank AS int
+CREATE TABLE kept (id int PRIMARY KEY, gone int, code text UNIQUE, r rank, tags int[], n int, up int REFERENCES kept)
+CREATE INDEX ON kept USING gin (tags)
+CREATE INDEX ON kept (lower(code)) WHERE id > 1
+CREATE TABLE keeping (code text REFERENCES kept (code) ON DELETE CASCADE)
+INSERT INTO kept VALUES (1, 1, NULL, -1, '{1}', 1, NULL), (2, 2, NULL, 2, '{1,2}', 0, 1), (3, 3, 'C', 3, '{3}', NULL, 1)
+INSERT INTO keeping VALUES ('C')
+ALTER DOMAIN rank ADD CHECK (VALUE > 0) NOT VALID
+ALTER TABLE kept DROP gone, ADD late int DEFAULT 7
+UPDATE kept SET late = NULL WHERE id = 2
+ALTER TABLE kept ALTER n TYPE numeric USING 1 / n -- fails
+ALTER TABLE kept ADD bad rank DEFAULT -1 - random() -- fails
+BEGIN
+INSERT INTO kept (id, code, n) VALUES (4, 'D', 4)
+SAVEPOINT unchanged
+ALTER TABLE kept ALTER n TYPE text USING n || '!'
+ROLLBACK TO unchanged
+ALTER TABLE kept ALTER n TYPE numeric USING n + 0.5, ADD u uuid DEFAULT gen_random_uuid()
+UPDATE kept SET code = 'B' WHERE id = 2
+COMMIT
+SELECT id, code, r, tags, n, up, late FROM kept ORDER BY id
+SELECT count(DISTINCT u) FROM kept
+SELECT id FROM kept WHERE code IS NULL
+SELECT id FROM kept WHERE tags @> '{1}' ORDER BY id
+SELECT id FROM kept WHERE lower(code) = 'd' AND id > 1
+INSERT INTO kept (id, code) VALUES (5, 'C') -- fails
+DELETE FROM kept WHERE id = 1 -- fails
+DELETE FROM kept WHERE id = 3
+SELECT count(*) FROM keeping
