@@ -179,7 +179,9 @@ extension CatalogPlanner {
         // Nor do they have the values of a column that was written anew, under another id.
         let hasNewValues = zip(catalog.tables[id]?.columns ?? [], table.columns).contains { $0.id != $1.id }
         let filled = catalog.tables[id].map(pending.filledColumns) ?? []
-        for position in table.columns.indices where filled.contains(table.columns[position].id) {
+        for position in table.columns.indices
+        where filled.contains(table.columns[position].id) || changesFields(of: table.columns[position].type, by: owner)
+        {
           table.columns[position].readableFrom = time
         }
         // A later statement of the transaction may have converted such a column.
@@ -198,6 +200,7 @@ extension CatalogPlanner {
         }
         // Each is here once: to look for an earlier word on it takes long where a schema of hundreds of tables is made.
         plan.puts.append(.table(table))
+        if let kept = statistics(ofCopied: table, pending) { plan.puts.append(.statistics(id, kept)) }
         // A table has become a partition.
         if !table.isStored, catalog.statistics[id] != nil { plan.removals.append(.statistics(id)) }
       } else if let base = catalog.tables[id] {
@@ -210,6 +213,24 @@ extension CatalogPlanner {
     passOnTablets(to: stored, in: &plan)
     if !plan.isEmpty { plan.puts.append(.version(catalog.version + 1)) }
     return plan
+  }
+
+  /// Whether a transaction gives a composite type other fields, so that older values of it would be misread.
+  private func changesFields(of type: SQLType, by owner: TransactionID) -> Bool {
+    guard let id = type.composite.map({ TableID($0) }), let pending = catalog.pending[id], pending.owner == owner,
+      let old = catalog.tables[id], let new = pending.newest
+    else { return false }
+    return !old.visibleColumns.elementsEqual(new.visibleColumns) { $0.id == $1.id && $0.type == $1.type }
+  }
+
+  /// The statistics of a table whose rows were copied to another storage. Only a copy freezes the table before that.
+  private func statistics(ofCopied table: TableDescriptor, _ pending: PendingTable) -> TableStatistics? {
+    guard let base = catalog.tables[table.id], base.storage != table.storage, base.tablespace == table.tablespace,
+      let old = catalog.statistics[table.id], old.storage == base.storage
+    else { return nil }
+    let states = [base] + pending.states.compactMap(\.table)
+    guard zip(states, states.dropFirst()).allSatisfy({ $0.storage == $1.storage || $0.isFrozen }) else { return nil }
+    return TableStatistics(storage: table.storage, rowCount: old.rowCount, columns: old.columns)
   }
 
   /// The number of a partition that has brought its rows along.

@@ -23,10 +23,14 @@ extension Definer {
 }
 
 extension SchemaChanges {
+  /// A copy builds all indexes again, and an `UPDATE` touches none. With more of them, or an inverted one, the `UPDATE` ends sooner.
+  private static let copiedIndexesMax = 2
+
   /// An empty table that can be filled in bulk, and then stand for this one with all its indexes and splits.
   fileprivate func bulkCopy(of table: TableDescriptor) -> NewTable? {
     let relations = [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
     guard ingester != nil, transaction?.hasSnapshot == false,
+      table.indexes.count <= Self.copiedIndexesMax, table.indexes.allSatisfy({ $0.method?.isInverted != true }),
       table.indexes.allSatisfy({ $0.state == .ready && !$0.deferral.isDeferrable }),
       // A new table under a placement rule would have the catalog erase its history.
       relations.allSatisfy({ $0.tablespace == TablespaceDescriptor.clusterID && catalog.sharding(like: $0) != nil })

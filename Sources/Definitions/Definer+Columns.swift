@@ -63,7 +63,8 @@ extension Definer {
       let position = try changes.table(table.id).columns.count - 1
       try await fillColumns(of: table.id, [Assignment(column: position, value: try await folded(rewritten))], changes)
     }
-    for rule in column.domain?.rules ?? [] where rule.conditionForSession != nil {
+    // An update does not check a NULL that stays NULL.
+    for rule in column.domain?.rules ?? [] where rule.conditionForSession != nil || rewritten != nil {
       let current = try await changes.hold(try changes.table(table.id))
       try await requireAll(current, current.columns.count - 1, keep: rule, changes)
     }

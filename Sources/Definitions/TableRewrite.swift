@@ -64,7 +64,10 @@ struct TableRewrite {
       try await changes.queryLoop.compute { () throws(SQLError) in
         try await ingest(rows, of: projection.map(\.type.kind), into: target, by: ingester)
       }
-      for index in target.indexes { try await IndexBuild(changes: changes).fill(index.relation, of: target.id) }
+      for index in target.indexes {
+        changes.activity.advance { ($0.index, $0.rowsRead, $0.rowsWritten) = (index.relation, 0, 0) }
+        try await IndexBuild(changes: changes).fill(index.relation, of: target.id)
+      }
       return
     }
     let rows = try await changes.read(read)

@@ -118,6 +118,13 @@ extension CatalogSnapshot {
       let id = retired.relation.id
       if earlier[id].map({ retired.until < $0.until }) ?? true { earlier[id] = retired }
     }
+    if !isReadOnly {
+      // A writer must not bind to the former type of a column. Today's table refuses its snapshot with 40001.
+      earlier = earlier.filter { id, retired in
+        guard let newest = self.tables[id], newest.readableFrom > time else { return true }
+        return retired.relation.convertedColumns(in: newest).isEmpty
+      }
+    }
     // An index that was dropped alone is missed by nobody, and its table does not list it.
     earlier = earlier.filter { id, retired in
       retired.relation.indexedTable.map { earlier[$0]?.relation.index(relation: id) != nil } ?? true
@@ -134,7 +141,7 @@ extension CatalogSnapshot {
       // Privileges are today's, also for a read of the past; of a dropped relation, its last ones.
       let newest = self.tables[object.id].flatMap { $0.hasColumnIDs(of: object) ? $0 : nil } ?? lastState(of: object)
       object.storedAccess = newest?.storedAccess
-      if let newest { object.traits = newest.traits }
+      if let newest { object.takeRules(of: newest) }
       tables[object.id] = object
     }
     return CatalogSnapshot(
@@ -177,6 +184,21 @@ extension CatalogSnapshot {
 }
 
 extension TableDescriptor {
+  /// The ids of the columns whose values a later state has written anew.
+  fileprivate func convertedColumns(in later: TableDescriptor) -> [(old: UInt16, new: UInt16)] {
+    guard isTable, later.hasColumnIDs(of: self) else { return [] }
+    return zip(columns, later.columns).filter { $0.name == $1.name && $0.id != $1.id }.map { ($0.id, $1.id) }
+  }
+
+  /// Takes what a later state says about who may read its rows and columns, and as of when.
+  fileprivate mutating func takeRules(of later: TableDescriptor) {
+    traits = later.traits
+    for (old, new) in convertedColumns(in: later) { storedAccess?.columns[old] = later.access.columns[new] }
+    for column in later.columns where column.readableFrom > .zero {
+      if let position = position(ofColumn: column.id) { columns[position].readableFrom = column.readableFrom }
+    }
+  }
+
   /// Whether it is a state of the same object, which was neither attached nor detached in between. Grants name columns by id.
   fileprivate func hasColumnIDs(of other: TableDescriptor) -> Bool {
     id == other.id && partition?.table == other.partition?.table

@@ -51,8 +51,19 @@ extension GatewayTransaction {
     hasSnapshot && !state.withLock { $0.fencedAtSnapshot.contains(table) }
   }
 
+  /// - Throws: 40001 where a change was bound to a table of the snapshot whose columns have other types now.
+  private func requireCurrentTypes(for change: CatalogChange) throws(SQLError) {
+    guard hasSnapshot, !changesSchema else { return }
+    let (seen, newest) = (catalog, gateway.catalog)
+    for id in Gateway.tablesWritten(under: change, in: seen).sorted() {
+      guard let old = seen.tables[id], let new = newest.tables[id] else { continue }
+      if zip(old.columns, new.columns).contains(where: { $0.type != $1.type }) { throw Self.tooNew(new) }
+    }
+  }
+
   package func change(_ change: CatalogChange, deadline: Deadline?) async throws(SQLError) -> CatalogChangeResult {
     try requireActive()
+    try requireCurrentTypes(for: change)
     try await gateway.awaitUsers(before: change, by: self, deadline: deadline)
     try await joinCatalog(deadline: deadline)
     let before = gateway.catalog

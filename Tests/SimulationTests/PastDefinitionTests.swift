@@ -62,6 +62,34 @@ struct PastDefinitionTests {
   }
 
   @Test(
+    "are refused where they would take a column for one of another type",
+    arguments: [
+      ["ALTER TABLE t ALTER v TYPE text", "UPDATE t SET v = 'y'"],
+      ["DROP VIEW w; ALTER TABLE t ALTER k TYPE numeric", "ALTER TABLE t ADD CHECK (k > 0) NOT VALID"],
+      ["ALTER TYPE pair DROP ATTRIBUTE a", "SELECT (y).b FROM t"],
+    ])
+  func converted(story: [String]) throws {
+    #expect(try run("CREATE TYPE pair AS (a int8, b int8); ALTER TABLE t ADD y pair; UPDATE t SET y = (1, 2)") == "")
+    let session = try OpenSession(on: 2, of: cluster)
+    try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM fresh")
+    #expect(try run(story[0]) == "")
+    let error = #expect(throws: SQLError.self) { try session.run(story[1]) }
+    #expect(error?.state == .serializationFailure)
+  }
+
+  @Test("have today's privileges on a converted column")
+  func privileges() throws {
+    #expect(try run("CREATE ROLE reader; GRANT SELECT (v) ON t TO reader; ALTER TABLE t ALTER v TYPE text") == "")
+    let session = try OpenSession(on: 2, of: cluster)
+    try session.run("SET ROLE reader")
+    let query = "SELECT v::int8 FROM t AS OF SYSTEM TIME '-4s'"
+    #expect(try session.run(query) == "1")
+    #expect(try run("REVOKE SELECT (v) ON t FROM reader") == "")
+    let error = #expect(throws: SQLError.self) { try session.run(query) }
+    #expect(error?.state == .insufficientPrivilege)
+  }
+
+  @Test(
     "miss no rows of a partition that was attached after their snapshot",
     arguments: ["REPEATABLE READ", "REPEATABLE READ READ ONLY", "SERIALIZABLE"])
   func attached(mode: String) throws {

@@ -89,7 +89,6 @@ INSERT INTO filled VALUES (-3) -- fails
 -- A rewrite keeps the indexes, keys and values that it does not change.
 CREATE DOMAIN rank AS int
 CREATE TABLE kept (id int PRIMARY KEY, gone int, code text UNIQUE, r rank, tags int[], n int, up int REFERENCES kept)
-CREATE INDEX ON kept USING gin (tags)
 CREATE INDEX ON kept (lower(code)) WHERE id > 1
 CREATE TABLE keeping (code text REFERENCES kept (code) ON DELETE CASCADE)
 INSERT INTO kept VALUES (1, 1, NULL, -1, '{1}', 1, NULL), (2, 2, NULL, 2, '{1,2}', 0, 1), (3, 3, 'C', 3, '{3}', NULL, 1)
@@ -116,3 +115,13 @@ INSERT INTO kept (id, code) VALUES (5, 'C') -- fails
 DELETE FROM kept WHERE id = 1 -- fails
 DELETE FROM kept WHERE id = 3
 SELECT count(*) FROM keeping
+ANALYZE kept
+ALTER TABLE kept ALTER n TYPE text
+SELECT reltuples FROM pg_class WHERE oid = 'kept'::regclass
+SELECT attname FROM pg_stats WHERE schemaname = current_schema AND tablename = 'kept' AND attname IN ('code', 'n')
+-- With an inverted index the rows are updated in place.
+CREATE INDEX ON kept USING gin (tags)
+CREATE DOMAIN given AS int NOT NULL
+ALTER TABLE kept ADD g given GENERATED ALWAYS AS (up) STORED -- fails
+ALTER TABLE kept ALTER n TYPE numeric USING n::numeric * 2
+SELECT id, n FROM kept WHERE tags @> '{1}' ORDER BY id
