@@ -39,11 +39,14 @@ extension ClusterTests {
     #expect(try watcher.execute("SELECT FROM pg_indexes WHERE indexname = 'watched_again'").rows.isEmpty)
 
     try worker.execute("INSERT INTO watched SELECT generate_series(2, 5000)")
-    try worker.send("ALTER TABLE watched ADD slow text DEFAULT md5(repeat(random()::text, 200000))")
-    try cancel(in: "pg_stat_progress_create_index", when: "phase = 'building index: scanning table'")
-    try expectCanceled()
-    #expect(
-      try watcher.execute("SELECT FROM pg_attribute WHERE attrelid = 'watched'::regclass AND attname = 'slow'").rows
-        .isEmpty)
+    for isInPlace in [false, true] {
+      if isInPlace { try worker.execute("ALTER TABLE watched ADD UNIQUE (k) DEFERRABLE") }
+      try worker.send("ALTER TABLE watched ADD slow text DEFAULT md5(repeat(random()::text, 200000))")
+      try cancel(in: "pg_stat_progress_create_index", when: "phase = 'building index: scanning table'")
+      try expectCanceled()
+      #expect(
+        try watcher.execute("SELECT FROM pg_attribute WHERE attrelid = 'watched'::regclass AND attname = 'slow'").rows
+          .isEmpty)
+    }
   }
 }

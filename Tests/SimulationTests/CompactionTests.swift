@@ -46,8 +46,7 @@ struct CompactionTests {
     let (cluster, watch) = try begin(seed: 4, historyMicroseconds: 20_000_000)
     try churn(cluster, seconds: 60)
     try check(cluster, watch, versionsMax: 2800)
-    let count = cluster.world.faults.probeCounts.first { $0.name == "store compacted" }?.count ?? 0
-    #expect(count <= 6 * cluster.size)
+    #expect(cluster.world.faults.probeCount("store compacted") <= 6 * cluster.size)
   }
 
   /// Writes 80 versions a second, and leaves no row.
@@ -111,6 +110,6 @@ struct CompactionTests {
       }
       #expect(count < versionsMax, "node \(node), SEED=\(cluster.seed)")
     }
-    #expect(cluster.world.faults.probeCounts.contains { $0.name == "store compacted" && $0.count > 0 })
+    #expect(cluster.world.faults.probeCount("store compacted") > 0)
   }
 }
