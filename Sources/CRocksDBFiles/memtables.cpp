@@ -1,62 +1,112 @@
-// Debian builds RocksDB with its assertions, so a memtable compares some forty keys for each one that it takes. RocksDB's own
-// comparison goes through three calls and a counter. This one gives the same order in one call.
+// Debian builds RocksDB with its assertions, so its own memtable compares some forty keys for each one that it takes. This one
+// compares about four for a key in a sorted batch.
 
 #include "CRocksDBFiles.h"
 
-#include <endian.h>
-#include <rocksdb/memtablerep.h>
 #include <rocksdb/options.h>
+#include <rocksdb/version.h>
 
-#include <algorithm>
-#include <cstring>
+// A memtable needs two classes that RocksDB's public headers only name. Other versions keep RocksDB's own memtable.
+#if ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8
+
+#include "skip_list.h"
+
+namespace ROCKSDB_NAMESPACE {
+class Arena {
+ public:
+  char *AllocateAligned(size_t bytes, size_t huge_page_size, Logger *logger);
+};
+class LookupKey {
+ public:
+  /// Its first member: the key with its length, as an entry begins.
+  const char *start_;
+};
+}  // namespace ROCKSDB_NAMESPACE
 
 using namespace ROCKSDB_NAMESPACE;
+using apus::SkipList;
 
 namespace {
 
-uint64_t word(const char *bytes) {
-  uint64_t value;
-  std::memcpy(&value, bytes, sizeof value);
-  return value;
-}
-
-/// A key in a memtable ends in eight bytes, little-endian: its type in the lowest, and its sequence number above that.
-/// Keys ascend by the bytes before these, and then descend by their sequence numbers.
-int compare(Slice a, Slice b) {
-  const size_t aCount = a.size() - 8, bCount = b.size() - 8, shared = std::min(aCount, bCount);
-  for (size_t place = 0; place < shared; place += 8) {
-    // The last word may reach into the eight bytes at the end.
-    const uint64_t x = be64toh(word(a.data() + place)), y = be64toh(word(b.data() + place));
-    if (x != y && place + __builtin_clzll(x ^ y) / 8 < shared) return x < y ? -1 : 1;
-  }
-  if (aCount != bCount) return aCount < bCount ? -1 : 1;
-  const uint64_t x = le64toh(word(a.data() + aCount)) >> 8, y = le64toh(word(b.data() + bCount)) >> 8;
-  return x == y ? 0 : x > y ? -1 : 1;
-}
-
-class Order final : public MemTableRep::KeyComparator {
+class Entries final : public MemTableRep::Iterator {
  public:
-  /// The key's length comes first, as a varint.
-  Slice decode_key(const char *entry) const override {
-    return entry[0] & 0x80 ? KeyComparator::decode_key(entry) : Slice(entry + 1, static_cast<size_t>(entry[0]));
+  explicit Entries(const SkipList &list) : list(list) {}
+
+  bool Valid() const override { return entry != nullptr; }
+  const char *key() const override { return entry; }
+  void Next() override {
+    entry = SkipList::next(entry);
+    if (entry) __builtin_prefetch(SkipList::next(entry));
   }
-  int operator()(const char *a, const char *b) const override { return compare(decode_key(a), decode_key(b)); }
-  int operator()(const char *a, const Slice &b) const override { return compare(decode_key(a), b); }
+  void Prev() override { entry = list.last_before(SkipList::key_of(entry)); }
+  void Seek(const Slice &key, const char *encoded) override { entry = list.first_from(either(key, encoded)); }
+  void SeekForPrev(const Slice &key, const char *encoded) override { entry = list.last_through(either(key, encoded)); }
+  void SeekToFirst() override { entry = list.first(); }
+  void SeekToLast() override { entry = list.last(); }
+
+ private:
+  const SkipList &list;
+  SkipList::Entry entry = nullptr;
+
+  static Slice either(Slice key, const char *encoded) { return encoded ? SkipList::key_of(encoded) : key; }
 };
 
+class Memtable final : public MemTableRep {
+ public:
+  using MemTableRep::MemTableRep;
+
+  KeyHandle Allocate(const size_t count, char **entry) override {
+    return *entry = list.prepare(count, [this](size_t total) {
+      char *start;
+      MemTableRep::Allocate(total, &start);
+      return start;
+    });
+  }
+
+  void Insert(KeyHandle entry) override { list.insert(static_cast<SkipList::Entry>(entry)); }
+
+  bool Contains(const char *encoded) const override {
+    const Slice key = SkipList::key_of(encoded);
+    const auto entry = list.first_from(key);
+    return entry && SkipList::key_of(entry) == key;
+  }
+
+  void Get(const LookupKey &key, void *context, bool (*wants_next)(void *, const char *)) override {
+    auto entry = list.first_from(SkipList::key_of(key.start_));
+    while (entry && wants_next(context, entry)) entry = SkipList::next(entry);
+  }
+
+  /// RocksDB's allocator counts the entries.
+  size_t ApproximateMemoryUsage() override { return 0; }
+
+  Iterator *GetIterator(Arena *arena) override {
+    return arena ? new (arena->AllocateAligned(sizeof(Entries), 0, nullptr)) Entries(list) : new Entries(list);
+  }
+
+ private:
+  SkipList list;
+};
+
+/// A store's options file goes on naming RocksDB's skip list, which every release and tool knows.
 class Memtables final : public SkipListFactory {
  public:
   using SkipListFactory::CreateMemTableRep;
-  MemTableRep *CreateMemTableRep(const MemTableRep::KeyComparator &, Allocator *allocator, const SliceTransform *prefixes,
-                                 Logger *logger) override {
-    // Never freed: background threads use it until the process ends.
-    static const Order &order = *new Order;
-    return SkipListFactory::CreateMemTableRep(order, allocator, prefixes, logger);
+  MemTableRep *CreateMemTableRep(const MemTableRep::KeyComparator &, Allocator *allocator, const SliceTransform *,
+                                 Logger *) override {
+    return new Memtable(allocator);
   }
+  bool IsInsertConcurrentlySupported() const override { return false; }
+  bool CanHandleDuplicatedKey() const override { return false; }
 };
 
 }  // namespace
 
-void apus_rocksdb_options_compare_directly(rocksdb_options_t *options) {
+void apus_rocksdb_options_use_own_memtable(rocksdb_options_t *options) {
   reinterpret_cast<Options *>(options)->memtable_factory = std::make_shared<Memtables>();
 }
+
+#else
+
+void apus_rocksdb_options_use_own_memtable(rocksdb_options_t *) {}
+
+#endif

@@ -28,8 +28,8 @@ int apus_rocksdb_sync_draft(const char *directory);
 /// Has compactions give large relations files of their own.
 void apus_rocksdb_options_cut_at_relations(struct rocksdb_options_t *options);
 
-/// Has memtables compare keys bytewise, without a call of the database's comparator.
-void apus_rocksdb_options_compare_directly(struct rocksdb_options_t *options);
+/// Has memtables keep their entries in the list of `skip_list.h`. It takes one writer at a time, and compares keys bytewise.
+void apus_rocksdb_options_use_own_memtable(struct rocksdb_options_t *options);
 
 /// Has an iterator show the database as it is now. It stands nowhere afterwards. Returns 0 where that has failed.
 int apus_rocksdb_iter_refresh(struct rocksdb_iterator_t *iterator);

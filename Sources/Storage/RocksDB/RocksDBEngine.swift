@@ -165,16 +165,13 @@ import CRocksDB
     unsafe rocksdb_options_set_prefix_extractor(base, makeDocumentKeyExtractor())
 
     // The C interface has no functions for these. Closing must not flush, since the caller decides what is durable.
-    // Neighbours come one after the other (a batch is in key order), so a memtable starts looking for a key's place where
-    // it put the last one of the relation. Files get no room ahead of their content: a node with many stores has to start on a
-    // disk that is nearly full. A writer waits for its last piece before it sends the next, so the disk's queue stays short.
+    // Files get no room ahead of their content: a node with many stores has to start on a disk that is nearly full.
+    // A writer waits for its last piece before it sends the next, so the disk's queue stays short.
     let native = unsafe rocksdb_options_create()!
     do {
       try StorageError.check {
         unsafe rocksdb_get_options_from_string(
-          base,
-          "avoid_flush_during_shutdown=true;memtable_insert_with_hint_prefix_extractor=capped:9;"
-            + "allow_fallocate=false;strict_bytes_per_sync=true", native, $0)
+          base, "avoid_flush_during_shutdown=true;allow_fallocate=false;strict_bytes_per_sync=true", native, $0)
       }
     } catch {
       unsafe rocksdb_options_destroy(native)
@@ -183,7 +180,7 @@ import CRocksDB
     unsafe apus_rocksdb_options_survive_shortages(native)
     unsafe apus_rocksdb_options_record_times(native)
     unsafe apus_rocksdb_options_cut_at_relations(native)
-    unsafe apus_rocksdb_options_compare_directly(native)
+    unsafe apus_rocksdb_options_use_own_memtable(native)
     return unsafe native
   }
 }
