@@ -67,13 +67,26 @@ extension ByteReader {
   }
 
   mutating func readDocumentWrite() throws(CodingError) -> DocumentWrite {
-    let key = try readBytes()
+    let (key, row, hasMoved) = try skipDocumentWrite()
+    return DocumentWrite(documentKey: Array(bytes[key]), packedRow: row.map { Array(bytes[$0]) }, hasMoved: hasMoved)
+  }
+
+  /// - Returns: where its parts lie.
+  @inline(__always)
+  mutating func skipDocumentWrite() throws(CodingError) -> (key: Range<Int>, row: Range<Int>?, hasMoved: Bool) {
+    let key = try skipCountedBytes()
     switch try readByte() {
-    case 0: return DocumentWrite(documentKey: key, packedRow: nil)
-    case 1: return DocumentWrite(documentKey: key, packedRow: try readBytes())
-    case 2: return DocumentWrite(documentKey: key, packedRow: nil, hasMoved: true)
-    case 3: return DocumentWrite(documentKey: key, packedRow: try readBytes(), hasMoved: true)
+    case 0: return (key, nil, false)
+    case 1: return (key, try skipCountedBytes(), false)
+    case 2: return (key, nil, true)
+    case 3: return (key, try skipCountedBytes(), true)
     default: throw .malformed(what: "document")
     }
+  }
+
+  @inline(__always) private mutating func skipCountedBytes() throws(CodingError) -> Range<Int> {
+    let count = try readCount()
+    position += count
+    return position - count..<position
   }
 }

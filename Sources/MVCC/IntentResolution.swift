@@ -6,25 +6,20 @@ extension WriteBatch {
   /// Takes a transaction's intents in a range out of the store; with a commit time, the newest one of each document that
   /// counts becomes a version of that time. All in this batch, so that no crash can come between. Where an entry of the
   /// log is applied a second time, what it has moved is not there any more, and it moves nothing.
-  /// - Returns: the documents that are committed.
+  /// - Returns: how much is committed.
   package mutating func resolve(
     _ writes: SpilledWrites, in range: KeyRange, at commitTime: HybridTime?, reading store: any Store
-  ) throws(StorageError) -> [DocumentWrite] {
-    var committed: [DocumentWrite] = []
+  ) throws(StorageError) -> WriteTally {
+    var committed = WriteTally()
+    var last: [UInt8] = []
     var walk = try IntentWalk(store, range, of: writes.mark)
     while walk.isValid {
-      if commitTime != nil, writes.counts(walk.statement), !walk.isAt(committed.last?.documentKey ?? []) {
-        committed.append(try walk.write)
+      if let commitTime, writes.counts(walk.statement), !walk.isAt(last) {
+        walk.copyDocumentKey(to: &last)
+        try walk.commit(at: commitTime, in: &self, &committed)
       }
-      delete(.intents, key: walk.key)
+      walk.delete(in: &self)
       try walk.next()
-    }
-    if let commitTime {
-      for write in committed {
-        // Each document has one version of this time, so all have the same write id, whatever else is in the batch.
-        putVersion(
-          .regular, of: write.documentKey, time: commitTime, writeID: 0, row: write.packedRow, hasMoved: write.hasMoved)
-      }
     }
     return committed
   }
@@ -59,7 +54,7 @@ package struct SpilledPart: Hashable, Sendable {
           return
         }
         count += 1
-        last = walk.documentKey
+        walk.copyDocumentKey(to: &last)
       }
       bytes += walk.byteCount
       try walk.next()

@@ -16,10 +16,28 @@ struct IntentWalk: ~Copyable {
   }
 
   var isValid: Bool { cursor.isValid }
-  var key: [UInt8] { cursor.key }
   var byteCount: Int { cursor.keySpan.count + cursor.valueSpan.count }
 
   var documentKey: [UInt8] { Array(copying: cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount)) }
+
+  /// Without an allocation, where the array has room.
+  func copyDocumentKey(to key: inout [UInt8]) {
+    cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount).withUnsafeBytes {
+      key.replace(after: 0, with: $0)
+    }
+  }
+
+  /// Puts what the intent writes as a version. Each document has one of this time, so all have the same write id.
+  func commit(at time: HybridTime, in batch: inout WriteBatch, _ tally: inout WriteTally) throws(StorageError) {
+    let (isDeletion, hasMoved) = try IntentValue.form(of: cursor.valueSpan)
+    let document = cursor.keySpan.extracting(droppingLast: VersionedKey.suffixByteCount)
+    let row = cursor.valueSpan.extracting(2...)
+    batch.putVersion(
+      .regular, of: document, time: time, writeID: 0, row: row, isDeletion: isDeletion, hasMoved: hasMoved)
+    tally.add(byteCount: document.count + row.count, isDeletion: isDeletion)
+  }
+
+  func delete(in batch: inout WriteBatch) { batch.delete(.intents, key: cursor.keySpan) }
 
   func isAt(_ documentKey: [UInt8]) -> Bool { VersionedKey.isVersion(cursor.keySpan, of: documentKey) }
 

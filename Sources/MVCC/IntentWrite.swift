@@ -18,20 +18,6 @@ package struct IntentWrite: Hashable, Sendable {
   }
 }
 
-extension WriteBatch {
-  /// Puts intents of the transaction with this mark.
-  package mutating func put(_ intents: [IntentWrite], mark: HybridTime) {
-    reserve(
-      count: intents.count,
-      byteCount: intents.reduce(0) { $0 + $1.document.byteCount + VersionedKey.suffixByteCount + 3 })
-    for intent in intents {
-      putVersion(
-        .intents, of: intent.document.documentKey, time: mark, writeID: intent.statement,
-        row: intent.document.packedRow, hasMoved: intent.document.hasMoved, lead: intent.strength.rawValue)
-    }
-  }
-}
-
 enum IntentValue {
   static func strength(of value: Span<UInt8>) throws(StorageError) -> RowLockStrength {
     guard value.count >= 2, let strength = RowLockStrength(rawValue: value[0]) else {
@@ -40,38 +26,20 @@ enum IntentValue {
     return strength
   }
 
-  /// What the intent writes.
-  static func write(of value: Span<UInt8>, at documentKey: [UInt8]) throws(StorageError) -> DocumentWrite {
+  /// What its tag says. A row follows the tag.
+  static func form(of value: Span<UInt8>) throws(StorageError) -> (isDeletion: Bool, hasMoved: Bool) {
     guard value.count >= 2 else { throw .corrupt("an intent without a tag") }
     switch value[1] {
-    case VersionTag.tombstone:
-      return DocumentWrite(documentKey: documentKey, packedRow: nil, hasMoved: value.count > 2)
-    case VersionTag.row, VersionTag.rowAfterMove:
-      let row = Array(copying: value.extracting(2...))
-      return DocumentWrite(documentKey: documentKey, packedRow: row, hasMoved: value[1] == VersionTag.rowAfterMove)
+    case VersionTag.tombstone: return (true, value.count > 2)
+    case VersionTag.row, VersionTag.rowAfterMove: return (false, value[1] == VersionTag.rowAfterMove)
     default: throw .corrupt("an intent with tag \(value[1])")
     }
   }
-}
 
-extension ByteWriter {
-  package mutating func write(_ intents: [IntentWrite]) {
-    writeArray(intents) { writer, intent in
-      writer.writeVarint(UInt64(intent.statement))
-      writer.write(intent.strength.rawValue)
-      writer.write(intent.document)
-    }
-  }
-}
-
-extension ByteReader {
-  package mutating func readIntentWrites() throws(CodingError) -> [IntentWrite] {
-    try readArray(minimumSize: 4) { reader throws(CodingError) in
-      let statement = try reader.readVarint32()
-      guard let strength = RowLockStrength(rawValue: try reader.readByte()) else {
-        throw .malformed(what: "lock strength of an intent")
-      }
-      return IntentWrite(statement: statement, strength: strength, document: try reader.readDocumentWrite())
-    }
+  /// What the intent writes.
+  static func write(of value: Span<UInt8>, at documentKey: [UInt8]) throws(StorageError) -> DocumentWrite {
+    let (isDeletion, hasMoved) = try form(of: value)
+    let row = isDeletion ? nil : Array(copying: value.extracting(2...))
+    return DocumentWrite(documentKey: documentKey, packedRow: row, hasMoved: hasMoved)
   }
 }

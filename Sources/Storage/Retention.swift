@@ -71,7 +71,7 @@ struct RetentionPass {
 
 extension Span<UInt8> {
   /// Whether these bytes sort before the others, as `memcmp` sorts.
-  func isBefore(_ other: Span<UInt8>) -> Bool { order(to: other) < 0 }
+  package func isBefore(_ other: Span<UInt8>) -> Bool { order(to: other) < 0 }
 
   func isEqual(to other: Span<UInt8>) -> Bool { count == other.count && order(to: other) == 0 }
 

@@ -38,13 +38,24 @@ package struct WriteBatch: Sendable {
   /// - Parameters:
   ///   - row: the packed row; nil for a tombstone.
   ///   - hasMoved: whether the row before it has another key from now on.
-  ///   - lead: a byte before the tag, as an intent has.
   package mutating func putVersion(
     _ family: ColumnFamily, of document: [UInt8], time: HybridTime, writeID: UInt32, row: [UInt8]?,
-    hasMoved: Bool = false, lead: UInt8? = nil
+    hasMoved: Bool = false
+  ) {
+    let packed = row ?? []
+    putVersion(
+      family, of: document.span, time: time, writeID: writeID, row: packed.span, isDeletion: row == nil,
+      hasMoved: hasMoved)
+  }
+
+  /// The same, out of bytes that lie elsewhere.
+  /// - Parameter lead: a byte before the tag, as an intent has.
+  package mutating func putVersion(
+    _ family: ColumnFamily, of document: Span<UInt8>, time: HybridTime, writeID: UInt32, row: Span<UInt8>,
+    isDeletion: Bool, hasMoved: Bool, lead: UInt8? = nil
   ) {
     let (start, keyCount) = (bytes.count, 1 + document.count + VersionedKey.suffixByteCount)
-    let valueCount = (lead == nil ? 1 : 2) + (row?.count ?? (hasMoved ? 1 : 0))
+    let valueCount = (lead == nil ? 1 : 2) + (isDeletion ? (hasMoved ? 1 : 0) : row.count)
     changes.append(Change(family: family, isDeletion: false, start: start, keyCount: keyCount, valueCount: valueCount))
     // One append: each has a fixed cost that is greater than that of its bytes.
     bytes.append(contentsOf: repeatElement(0, count: keyCount + valueCount))
@@ -57,7 +68,7 @@ package struct WriteBatch: Sendable {
       unsafe document.withUnsafeBytes { unsafe put($0, at: start + 1) }
       unsafe VersionedKey.withSuffix(time: time, writeID: writeID) { unsafe put($0, at: start + 1 + document.count) }
       if let lead { unsafe bytes[tagOffset - 1] = lead }
-      if let row {
+      if !isDeletion {
         unsafe bytes[tagOffset] = hasMoved ? VersionTag.rowAfterMove : VersionTag.row
         unsafe row.withUnsafeBytes { unsafe put($0, at: tagOffset + 1) }
       } else {
@@ -76,11 +87,13 @@ package struct WriteBatch: Sendable {
   }
 
   /// Removes the key, if it is there. Versions in `regular` are never deleted, only superseded (see the module's page).
-  package mutating func delete(_ family: ColumnFamily, key: [UInt8]) {
+  package mutating func delete(_ family: ColumnFamily, key: [UInt8]) { delete(family, key: key.span) }
+
+  package mutating func delete(_ family: ColumnFamily, key: Span<UInt8>) {
     changes.append(
       Change(family: family, isDeletion: true, start: bytes.count, keyCount: key.count + 1, valueCount: 0))
     bytes.append(family.rawValue)
-    bytes.append(contentsOf: key)
+    unsafe key.withUnsafeBufferPointer { unsafe bytes.append(contentsOf: $0) }
   }
 
   /// How many changes it holds.

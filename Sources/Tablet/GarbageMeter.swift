@@ -26,14 +26,10 @@ struct GarbageMeter {
   private var deletedCount = 0
   private var collectedDeletedCount = 0
 
-  mutating func wrote(_ documents: some Sequence<DocumentWrite>) {
-    for document in documents {
-      written += document.byteCount + VersionedKey.suffixByteCount + 2
-      if document.packedRow == nil {
-        written += Self.tombstoneBytes
-        deletedCount += 1
-      }
-    }
+  mutating func wrote(_ tally: WriteTally) {
+    written +=
+      tally.byteCount + tally.count * (VersionedKey.suffixByteCount + 2) + tally.deletedCount * Self.tombstoneBytes
+    deletedCount += tally.deletedCount
   }
 
   /// What was stored elsewhere counts as if it was written now.

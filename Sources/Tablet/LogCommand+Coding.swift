@@ -32,7 +32,7 @@ extension ByteWriter {
     case .spill(let transaction, let intents):
       write(UInt8(6))
       write(transaction)
-      write(intents)
+      intents.write(to: &self)
     case .resolveSpilled(let transaction, let commitTime, let part):
       write(UInt8(7))
       write(transaction)
@@ -101,7 +101,7 @@ extension ByteReader {
     case 5:
       return .forget(
         try readArray(minimumSize: 17) { reader throws(CodingError) in try reader.readTransactionID() })
-    case 6: return .spill(try readTransactionID(), try readIntentWrites())
+    case 6: return .spill(try readTransactionID(), try PackedIntents(from: &self))
     case 7:
       return .resolveSpilled(
         try readTransactionID(), commitTime: try readOptionalTime(),

@@ -84,7 +84,7 @@ package enum LoggedEffect: Sendable {
   /// Keeps documents and locks of a transaction until it is decided. The last piece prepares it, at the record's time.
   case stage(StagedPiece)
   /// Puts writes of a transaction that is still open into the store, as intents.
-  case spill(TransactionID, [IntentWrite])
+  case spill(TransactionID, PackedIntents)
   /// Decides that the transaction commits, and commits its documents in this tablet, all at `commitTime`.
   case decide(Decision, [DocumentWrite])
   /// Commits the next `count` staged documents of a transaction at a time, or (without one) drops all that it staged.
@@ -112,7 +112,7 @@ package enum LoggedEffect: Sendable {
     case .write(let documents): documents.reduce(8) { $0 + $1.byteCount + 6 }
     case .stage(let piece):
       piece.documents.reduce(64) { $0 + $1.byteCount + 6 } + piece.locks.reduce(0) { $0 + $1.key.count + 4 }
-    case .spill(_, let intents): intents.reduce(64) { $0 + $1.document.byteCount + 10 }
+    case .spill(_, let intents): 64 + intents.tally.byteCount + 10 * intents.tally.count
     case .decide(let decision, let documents):
       documents.reduce(64) { $0 + $1.byteCount + 6 } + decision.participants.count * 8
     case .resolve: 40

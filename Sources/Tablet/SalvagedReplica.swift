@@ -99,7 +99,7 @@ package final class SalvagedReplica {
 
   private func write(_ outcome: TransactionLedger.Outcome, with batch: consuming WriteBatch = WriteBatch()) throws {
     if !outcome.documents.isEmpty { batch.put(outcome.documents, at: outcome.time) }
-    if let spilled = outcome.spilled { batch.put(spilled.intents, mark: spilled.mark) }
+    if let spilled = outcome.spilled { spilled.intents.put(into: &batch, mark: spilled.mark) }
     if let part = outcome.resolution {
       _ = try batch.resolve(part.writes, in: part.range, at: part.commitTime, reading: store)
     }

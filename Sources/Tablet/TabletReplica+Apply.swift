@@ -135,12 +135,12 @@ extension TabletReplica {
               requiredVersions?[fence.relation] = max(known, fence.version)
             }
           }
-          garbage.wrote(outcome.documents)
+          garbage.wrote(WriteTally(of: outcome.documents))
           all.append(outcome.documents)
         }
         if let spilled = outcome.spilled {
-          batch.put(spilled.intents, mark: spilled.mark)
-          garbage.wrote(spilled.intents.lazy.map { $0.document })
+          spilled.intents.put(into: &batch, mark: spilled.mark)
+          garbage.wrote(spilled.intents.tally)
         }
         if let resolution = outcome.resolution {
           precondition(

@@ -39,7 +39,7 @@ package struct TransactionLedger: Sendable {
     package var documents: [DocumentWrite] = []
     package var time = HybridTime.zero
     /// Intents to be put into the store, and their transaction's mark.
-    package var spilled: (intents: [IntentWrite], mark: HybridTime)?
+    package var spilled: (intents: PackedIntents, mark: HybridTime)?
     /// Intents to be taken out of it.
     package var resolution: Resolution?
     /// A transaction that has nothing staged here any more.
@@ -124,20 +124,15 @@ package struct TransactionLedger: Sendable {
     self.staged[piece.transaction] = staged
   }
 
-  private mutating func spill(_ transaction: TransactionID, _ intents: [IntentWrite], at time: HybridTime) -> Outcome {
-    guard let first = intents.first?.document.documentKey else { return Outcome() }
+  private mutating func spill(_ transaction: TransactionID, _ intents: PackedIntents, at time: HybridTime) -> Outcome {
+    guard let (first, last) = intents.extremes else { return Outcome() }
     var staged = self.staged.removeValue(forKey: transaction) ?? Staged(documents: [], locks: [], since: time)
     precondition(staged.prepareTime == nil, "\(transaction) spills more after it was prepared")
     precondition(staged.documents.isEmpty, "\(transaction) has staged documents and spills")
     var spill =
       staged.spill
       ?? SpilledWrites(mark: staged.since, range: KeyRange(lower: first, upper: Self.end(of: first)))
-    var last = first
-    for intent in intents {
-      let key = intent.document.documentKey
-      if KeyRange.isLess(key, spill.range.lower) { spill.range.lower = key }
-      if KeyRange.isLess(last, key) { last = key }
-    }
+    if KeyRange.isLess(first, spill.range.lower) { spill.range.lower = first }
     if KeyRange.isLess(spill.range.upper, Self.end(of: last)) { spill.range.upper = Self.end(of: last) }
     staged.spill = spill
     self.staged[transaction] = staged

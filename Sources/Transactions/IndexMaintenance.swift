@@ -138,7 +138,6 @@ private struct EntryChanges {
 }
 
 extension [[UInt8]] {
-  /// Sorts by the first eight bytes in which keys differ, so that most comparisons touch no key's memory.
   fileprivate var placesInKeyOrder: [Int] {
     guard count > 1 else { return [Int](indices) }
     let first = self[0]
@@ -146,11 +145,7 @@ extension [[UInt8]] {
       let end = Swift.min(shared, key.count)
       return (0..<end).first { key[$0] != first[$0] } ?? end
     }
-    var heads = enumerated().map { place, key in
-      (bytes: (shared..<shared + 8).reduce(UInt64(0)) { $0 << 8 | UInt64($1 < key.count ? key[$1] : 0) }, place: place)
-    }
-    heads.sort { $0.bytes == $1.bytes ? KeyRange.isLess(self[$0.place], self[$1.place]) : $0.bytes < $1.bytes }
-    return heads.map(\.place)
+    return KeyOrder.places(of: self, sharedCount: shared)
   }
 }
 

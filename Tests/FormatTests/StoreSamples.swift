@@ -37,7 +37,8 @@ extension Sample {
 
   private static var spilled: LoggedEffect {
     let id = TransactionID(start: Example.time, client: 0x5566, gateway: NodeID(2))
-    return .spill(id, [IntentWrite(statement: 5, strength: .noKeyUpdate, document: Example.documents[0])])
+    return .spill(
+      id, PackedIntents([IntentWrite(statement: 5, strength: .noKeyUpdate, document: Example.documents[0])]))
   }
 
   private static var decided: LoggedEffect {

@@ -69,7 +69,7 @@ struct DeadRowTests {
           return IntentWrite(statement: 1, strength: .update, document: document)
         }
         var batch = WriteBatch()
-        batch.put(intents, mark: HybridTime(microseconds: mark))
+        PackedIntents(intents).put(into: &batch, mark: HybridTime(microseconds: mark))
         try store.write(batch, frontier: try #require(store.appliedFrontier))
         return SpilledWrites(mark: HybridTime(microseconds: mark), range: table.wholeRange)
       }

@@ -53,8 +53,8 @@ struct SpilledWritesTests {
       let others = try (0..<12).filter { $0 % 3 == 0 }.map { key in
         IntentWrite(statement: 9, strength: .update, document: try write(Int32(key), "not mine"))
       }
-      try apply { $0.put(others, mark: HybridTime(microseconds: 16)) }
-      try apply { $0.put(others, mark: HybridTime(microseconds: 14)) }
+      try apply { PackedIntents(others).put(into: &$0, mark: HybridTime(microseconds: 16)) }
+      try apply { PackedIntents(others).put(into: &$0, mark: HybridTime(microseconds: 14)) }
     }
 
     func write(_ key: Int32, _ text: String?) throws -> DocumentWrite {
@@ -99,8 +99,8 @@ struct SpilledWritesTests {
           if states.count > 1 { states.removeLast() }
         }
         try apply { batch in
-          batch.put(
-            taken.map { IntentWrite(statement: $0.statement, strength: .update, document: $0.write) }, mark: Self.mark)
+          PackedIntents(taken.map { IntentWrite(statement: $0.statement, strength: .update, document: $0.write) }).put(
+            into: &batch, mark: Self.mark)
         }
         overlay.finishLeaving()
       default: try write(&random)
@@ -172,8 +172,8 @@ struct SpilledWritesTests {
     while !story.overlay.isEmpty {
       let taken = story.overlay.beginLeaving(bytesMax: 40)
       try story.apply { batch in
-        batch.put(
-          taken.map { IntentWrite(statement: $0.statement, strength: .update, document: $0.write) }, mark: Story.mark)
+        PackedIntents(taken.map { IntentWrite(statement: $0.statement, strength: .update, document: $0.write) }).put(
+          into: &batch, mark: Story.mark)
       }
       story.overlay.finishLeaving()
     }

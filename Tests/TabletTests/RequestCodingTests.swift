@@ -37,10 +37,10 @@ struct RequestCodingTests {
     .resolve(id, commitTime: nil, count: 3), .resolve(id, commitTime: time, count: 0), .forget([id]),
     .spill(
       id,
-      [
+      PackedIntents([
         IntentWrite(statement: 5, strength: .update, document: DocumentWrite(documentKey: [1], packedRow: nil)),
         IntentWrite(statement: 6, strength: .noKeyUpdate, document: DocumentWrite(documentKey: [2], packedRow: [3])),
-      ]),
+      ])),
     .resolveSpilled(id, commitTime: time, SpilledPart(range: KeyRange(lower: [1], upper: [2]), isLast: false)),
     .resolveSpilled(id, commitTime: nil, SpilledPart(range: KeyRange(lower: [1], upper: [2]), isLast: true)),
     .surrender(to: TabletID(7)), .resume(TabletID(7)),

@@ -63,14 +63,16 @@ struct TransactionLedgerTests {
   }
 
   private static func spill(_ number: UInt64, _ keys: [UInt8], statement: UInt32) -> LoggedEffect {
-    .spill(id(number), keys.map { IntentWrite(statement: statement, strength: .update, document: document($0)) })
+    .spill(
+      id(number),
+      PackedIntents(keys.map { IntentWrite(statement: statement, strength: .update, document: document($0)) }))
   }
 
   @Test("knows of what was spilled where it lies, and which statements of it count")
   func spills() throws {
     var ledger = TransactionLedger()
     let first = ledger.apply(Self.record(10, Self.spill(1, [5, 6], statement: 2)))
-    #expect(first.spilled?.mark == HybridTime(rawValue: 10) && first.spilled?.intents.count == 2)
+    #expect(first.spilled?.mark == HybridTime(rawValue: 10) && first.spilled?.intents.tally.count == 2)
     let second = ledger.apply(Self.record(11, Self.spill(1, [9, 3], statement: 3)))
     #expect(second.spilled?.mark == HybridTime(rawValue: 10), "the mark stays")
     #expect(ledger.staged[Self.id(1)]?.spill?.range == KeyRange(lower: [3], upper: [10]))

@@ -150,7 +150,7 @@ package struct CommittedLogs {
       log.commit(documents.prefix(count), at: commitTime)
       if documents.count > count { log.staged[transaction] = Array(documents.dropFirst(count)) }
       return judge(transaction, .committed(commitTime))
-    case .spill(let transaction, let intents): log.spilled[transaction, default: []] += intents
+    case .spill(let transaction, let intents): log.spilled[transaction, default: []] += intents.unpacked
     case .resolveSpilled(let transaction, let commitTime, let part):
       // After a split it may have no intents on this side.
       let all = log.spilled[transaction] ?? []

@@ -75,7 +75,7 @@ extension TabletLeader {
       IntentWrite(statement: entry.statement, strength: strength ?? .noKeyUpdate, document: entry.write)
     }
     let step = StepOperation(
-      transaction.id, .spill(intents), .spill(transaction.id, intents), time: environment.clock.now())
+      transaction.id, .spill(intents), .spill(transaction.id, PackedIntents(intents)), time: environment.clock.now())
     spilling[transaction.id] = step
     queue(step)
   }
