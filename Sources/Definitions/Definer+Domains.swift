@@ -45,7 +45,8 @@ extension Definer {
         guard case .check(let condition) = constraint.kind else {
           throw .unsupported("this constraint of a domain", at: constraint.location)
         }
-        let check = try builder.check(constraint, condition, of: domain)
+        var check = try builder.check(constraint, condition, of: domain)
+        check.isValidated = !constraint.skipsValidation
         domain.checks.append(check)
         if !constraint.skipsValidation { added = ColumnDomain.Rule(domain: found.id, check: check) }
       case .dropConstraint(let constraint, let ifExists):
@@ -54,7 +55,9 @@ extension Definer {
         }
         domain.checks.remove(at: try place(of: constraint))
       case .validateConstraint(let constraint):
-        added = ColumnDomain.Rule(domain: found.id, check: domain.checks[try place(of: constraint)])
+        let place = try place(of: constraint)
+        domain.checks[place].isValidated = true
+        added = ColumnDomain.Rule(domain: found.id, check: domain.checks[place])
       case .renameConstraint(let constraint, let new):
         guard !domain.checks.contains(where: { $0.name == new }) else {
           throw SQLError(.duplicateObject, "constraint \"\(new)\" for domain \(found.name) already exists")

@@ -28,8 +28,8 @@ extension CatalogNames {
           object.domain?.checks.first { object.partIDs[.constraint($0.name)] == oid }
         }
         guard let check = checks.first else { return .null }
-        return .text(
-          naming("CHECK (\(arguments.flag(1) ? check.condition.pretty : check.condition))"))
+        let condition = arguments.flag(1) ? check.condition.pretty : check.condition
+        return .text(naming("CHECK (\(condition))" + (check.isValidated ? "" : " NOT VALID")))
       }
       return .text(
         naming(

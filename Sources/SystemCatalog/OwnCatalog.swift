@@ -43,7 +43,7 @@ enum OwnCatalog {
         let front: Row = [
           .oid(object.partIDs[.constraint(check.name)] ?? 0), .text(check.name),
           .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .text("c"), .bool(false), .bool(false),
-          .bool(true),
+          .bool(check.isValidated),
         ]
         let middle: Row = [.oid(0), .oid(0), .oid(0), .text(" "), .text(" "), .text(" "), .bool(true), .null, .null]
         return front + middle + [.text(check.condition), .oid(object.id.rawValue)]

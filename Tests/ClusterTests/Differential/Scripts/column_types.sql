@@ -94,6 +94,9 @@ CREATE TABLE keeping (code text REFERENCES kept (code) ON DELETE CASCADE)
 INSERT INTO kept VALUES (1, 1, NULL, -1, '{1}', 1, NULL), (2, 2, NULL, 2, '{1,2}', 0, 1), (3, 3, 'C', 3, '{3}', NULL, 1)
 INSERT INTO keeping VALUES ('C')
 ALTER DOMAIN rank ADD CHECK (VALUE > 0) NOT VALID
+ALTER DOMAIN rank ADD CONSTRAINT small CHECK (VALUE < 99) NOT VALID
+ALTER DOMAIN rank VALIDATE CONSTRAINT small
+SELECT conname, convalidated, pg_get_constraintdef(oid) FROM pg_constraint WHERE contypid = 'rank'::regtype ORDER BY 1
 ALTER TABLE kept DROP gone, ADD late int DEFAULT 7
 UPDATE kept SET late = NULL WHERE id = 2
 ALTER TABLE kept ALTER n TYPE numeric USING 1 / n -- fails
