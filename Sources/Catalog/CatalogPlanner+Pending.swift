@@ -169,6 +169,7 @@ extension CatalogPlanner {
   private func publish(_ owner: TransactionID) -> Plan {
     var plan = Plan()
     var stored: [TableDescriptor] = []
+    let rowTypes = rowTypesChanged(by: owner)
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       plan.removals.append(.pending(id))
       if var table = pending.newest {
@@ -176,19 +177,14 @@ extension CatalogPlanner {
         if table.version < pending.lastVersion { table.version = pending.lastVersion + 1 }
         // Old versions of rows need not lie where a new key looks for them.
         let hasNewKey = catalog.tables[id].map { $0.keyPositions != table.keyPositions } ?? false
-        // Nor do they have the values of a column that was written anew, under another id.
-        let hasNewValues = zip(catalog.tables[id]?.columns ?? [], table.columns).contains { $0.id != $1.id }
-        let filled = catalog.tables[id].map(pending.filledColumns) ?? []
-        for position in table.columns.indices
-        where filled.contains(table.columns[position].id) || changesFields(of: table.columns[position].type, by: owner)
-        {
+        let written = catalog.tables[id].map(pending.writtenColumns) ?? []
+        for (position, column) in table.columns.enumerated()
+        where written.contains(column.id) || column.isOf(rowTypes: rowTypes) {
           table.columns[position].readableFrom = time
         }
-        // A later statement of the transaction may have converted such a column.
-        let isConverted = filled.contains { table.position(ofColumn: $0) == nil }
         // A table that was attached and detached again is another one over the same rows.
         let isNew = catalog.isPrivate(id, to: owner) || table.isStored && pending.states.contains { $0.table == nil }
-        if hasNewKey || hasNewValues || isConverted || isNew { table.readableFrom = time }
+        if hasNewKey || isNew { table.readableFrom = time }
         if table.isStored { stored.append(table) }
         if let base = catalog.tables[id],
           let lost = catalog.droppedNumber(of: base, by: owner) ?? attachedNumber(of: table, by: owner).map({ -$0 })
@@ -211,16 +207,9 @@ extension CatalogPlanner {
       if let base = catalog.tables[id], base.storage != pending.newest?.storage { retire(base, in: &plan) }
     }
     passOnTablets(to: stored, in: &plan)
+    closeRetiredColumns(ofRowTypes: rowTypes, in: &plan)
     if !plan.isEmpty { plan.puts.append(.version(catalog.version + 1)) }
     return plan
-  }
-
-  /// Whether a transaction gives a composite type other fields, so that older values of it would be misread.
-  private func changesFields(of type: SQLType, by owner: TransactionID) -> Bool {
-    guard let id = type.composite.map({ TableID($0) }), let pending = catalog.pending[id], pending.owner == owner,
-      let old = catalog.tables[id], let new = pending.newest
-    else { return false }
-    return !old.visibleColumns.elementsEqual(new.visibleColumns) { $0.id == $1.id && $0.type == $1.type }
   }
 
   /// The statistics of a table whose rows were copied to another storage. Only a copy freezes the table before that.
@@ -292,15 +281,17 @@ extension CatalogPlanner {
 }
 
 extension PendingTable {
-  /// The ids of added columns whose values are written row by row, or that need the table to be empty. Older versions of
-  /// the rows would show NULL in them.
-  fileprivate func filledColumns(addedTo base: TableDescriptor) -> [UInt16] {
+  /// The ids of the columns in which older versions of the rows would show NULL: converted ones, which have new ids, and added
+  /// ones whose values are written row by row, or that need the table to be empty.
+  fileprivate func writtenColumns(since base: TableDescriptor) -> [UInt16] {
     let tables = [base] + states.compactMap(\.table)
     return zip(tables, tables.dropFirst()).flatMap { before, after in
-      after.columns.dropFirst(before.columns.count).filter { column in
+      let converted = zip(before.columns, after.columns).filter { $0.id != $1.id }.map(\.1)
+      let filled = after.columns.dropFirst(before.columns.count).filter { column in
         guard let value = column.missingValue else { return column.isNotNull || column.insertedDefault != nil }
         return value.isNull && column.isNotNull
-      }.map(\.id)
+      }
+      return (converted + filled).map(\.id)
     }
   }
 }

@@ -11,7 +11,9 @@ extension Definer {
   func fillColumns(of id: TableID, _ assignments: [Assignment], _ changes: SchemaChanges) async throws(SQLError) {
     let table = try changes.table(id)
     if try await changes.isEmpty(table) { return }
-    guard var copy = changes.bulkCopy(of: table) else { return try await changes.updateAll(of: id, assignments) }
+    guard var copy = changes.bulkCopy(of: table), await !hasSnapshotWriters(besides: changes.transaction?.id) else {
+      return try await changes.updateAll(of: id, assignments)
+    }
     let values = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
     // The other values may break a rule that is NOT VALID.
     for position in copy.columns.indices where values[position] == nil { copy.columns[position].domain = nil }
@@ -19,6 +21,11 @@ extension Definer {
       changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true,
       converted: values
     ).run()
+  }
+
+  /// Such a transaction could neither insert into a copy nor refer to its rows, as all of them are newer than its snapshot.
+  private func hasSnapshotWriters(besides own: TransactionID?) async -> Bool {
+    await dataPlane.openTransactions().contains { $0.id != own && $0.isolation > .readCommitted && !$0.isReadOnly }
   }
 }
 

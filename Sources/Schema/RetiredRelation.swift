@@ -195,7 +195,8 @@ extension TableDescriptor {
     traits = later.traits
     for (old, new) in convertedColumns(in: later) { storedAccess?.columns[old] = later.access.columns[new] }
     for column in later.columns where column.readableFrom > .zero {
-      if let position = position(ofColumn: column.id) { columns[position].readableFrom = column.readableFrom }
+      guard let position = position(ofColumn: column.id) else { continue }
+      columns[position].readableFrom = max(columns[position].readableFrom, column.readableFrom)
     }
   }
 

@@ -52,13 +52,35 @@ struct PastDefinitionTests {
     #expect(try run(story[1], stale: true) == story[2])
   }
 
-  @Test("see the older columns of a table in which one was filled after their snapshot")
-  func repeatable() throws {
+  @Test(
+    "go on with the other columns of a table in which one was written after their snapshot",
+    arguments: [
+      "ADD x serial", "ADD x float8 DEFAULT random()", "ADD x int GENERATED ALWAYS AS (k + 1) STORED",
+      "ALTER y TYPE numeric; ALTER TABLE t RENAME y TO x", "ADD x int DEFAULT 7; ALTER TABLE t ALTER x TYPE numeric",
+    ])
+  func repeatable(change: String) throws {
+    #expect(try run("ALTER TABLE t ADD y int DEFAULT 1; CREATE TABLE child (k int REFERENCES t)") == "")
     let session = try OpenSession(on: 2, of: cluster)
     try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM fresh")
-    #expect(try run("ALTER TABLE t ADD x serial; UPDATE t SET v = 2") == "")
-    #expect(try session.run("INSERT INTO t VALUES (2, 5); SELECT sum(v) FROM t") == "6")
-    #expect(throws: (any Error).self) { try session.run("DELETE FROM t WHERE x = 1") }
+    #expect(try run("ALTER TABLE t \(change); UPDATE t SET v = 2") == "")
+    #expect(try session.run("INSERT INTO t VALUES (2, 5); INSERT INTO child VALUES (1); SELECT sum(v) FROM t") == "6")
+    let error = #expect(throws: SQLError.self) { try session.run("DELETE FROM t WHERE x = 1") }
+    #expect(error?.state == .serializationFailure)
+  }
+
+  @Test(
+    "do not misread a dropped table whose composite type has lost a field",
+    arguments: [["pair", "(1, 2)", "(y).b"], ["pair[]", "ARRAY[(1, 2)::pair]", "(y[1]).b"]], ["", "COMMIT; BEGIN;"])
+  func droppedField(column: [String], between: String) throws {
+    let setup =
+      "CREATE TYPE pair AS (a int8, b int8); CREATE TABLE d (y \(column[0])); INSERT INTO d VALUES (\(column[1]))"
+    #expect(try run(setup) == "")
+    let session = try OpenSession(on: 2, of: cluster)
+    try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM fresh")
+    #expect(try run("BEGIN; DROP TABLE d; \(between) ALTER TYPE pair DROP ATTRIBUTE a; COMMIT") == "")
+    #expect(try session.run("SELECT count(*) FROM d") == "1")
+    let error = #expect(throws: SQLError.self) { try session.run("SELECT \(column[2]) FROM d") }
+    #expect(error?.state == .serializationFailure)
   }
 
   @Test(
