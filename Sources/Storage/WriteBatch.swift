@@ -58,23 +58,23 @@ package struct WriteBatch: Sendable {
     let valueCount = (lead == nil ? 1 : 2) + (isDeletion ? (hasMoved ? 1 : 0) : row.count)
     changes.append(Change(family: family, isDeletion: false, start: start, keyCount: keyCount, valueCount: valueCount))
     // One append: each has a fixed cost that is greater than that of its bytes.
-    bytes.append(contentsOf: repeatElement(0, count: keyCount + valueCount))
-    unsafe bytes.withUnsafeMutableBytes { bytes in
+    unsafe withUnsafeTemporaryAllocation(byteCount: keyCount + valueCount, alignment: 1) { change in
       func put(_ part: UnsafeRawBufferPointer, at offset: Int) {
-        unsafe UnsafeMutableRawBufferPointer(rebasing: bytes[offset...]).copyMemory(from: part)
+        unsafe UnsafeMutableRawBufferPointer(rebasing: change[offset...]).copyMemory(from: part)
       }
-      let tagOffset = start + keyCount + (lead == nil ? 0 : 1)
-      unsafe bytes[start] = family.rawValue
-      unsafe document.withUnsafeBytes { unsafe put($0, at: start + 1) }
-      unsafe VersionedKey.withSuffix(time: time, writeID: writeID) { unsafe put($0, at: start + 1 + document.count) }
-      if let lead { unsafe bytes[tagOffset - 1] = lead }
+      let tagOffset = keyCount + (lead == nil ? 0 : 1)
+      unsafe change[0] = family.rawValue
+      unsafe document.withUnsafeBytes { unsafe put($0, at: 1) }
+      unsafe VersionedKey.withSuffix(time: time, writeID: writeID) { unsafe put($0, at: 1 + document.count) }
+      if let lead { unsafe change[tagOffset - 1] = lead }
       if !isDeletion {
-        unsafe bytes[tagOffset] = hasMoved ? VersionTag.rowAfterMove : VersionTag.row
+        unsafe change[tagOffset] = hasMoved ? VersionTag.rowAfterMove : VersionTag.row
         unsafe row.withUnsafeBytes { unsafe put($0, at: tagOffset + 1) }
       } else {
-        unsafe bytes[tagOffset] = VersionTag.tombstone
-        if hasMoved { unsafe bytes[tagOffset + 1] = VersionTag.moved }
+        unsafe change[tagOffset] = VersionTag.tombstone
+        if hasMoved { unsafe change[tagOffset + 1] = VersionTag.moved }
       }
+      unsafe bytes.append(contentsOf: UnsafeRawBufferPointer(change))
     }
   }
 
