@@ -1,8 +1,12 @@
+import Executor
 import Expressions
 import Keys
 import MVCC
+import Plan
+import Planner
 import Schema
 import SessionState
+import Syntax
 import Values
 
 extension Definer {
@@ -11,16 +15,51 @@ extension Definer {
   func fillColumns(of id: TableID, _ assignments: [Assignment], _ changes: SchemaChanges) async throws(SQLError) {
     let table = try changes.table(id)
     if try await changes.isEmpty(table) { return }
-    guard var copy = changes.bulkCopy(of: table), await !hasSnapshotWriters(besides: changes.transaction?.id) else {
+    guard var rewrite = await bulkRewrite(of: table, filling: assignments.map(\.column), changes) else {
       return try await changes.updateAll(of: id, assignments)
     }
-    let values = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
+    rewrite.converted = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
+    try await rewrite.run()
+  }
+
+  /// The same for the column that was just added, where its default takes sequences or routines. Only the gateway has these.
+  func fillByDefault(_ column: ColumnDescriptor, of id: TableID, _ changes: SchemaChanges) async throws(SQLError) {
+    let context = bindingContext()
+    context.authorize(defaultsOf: [column])
+    try context.requirePrivileges()
+    let table = try changes.table(id)
+    let last = table.columns.count - 1
+    // A routine may read or write the table.
+    let callsRoutine = if case .expression(let value, _)? = column.insertedDefault { value.callsRoutine } else { false }
+    guard !callsRoutine, var rewrite = await bulkRewrite(of: table, filling: [last], changes) else {
+      let name = "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
+      return try await changes.rewritingInPlace(id) { () throws(SQLError) in
+        try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
+      }
+    }
+    let sources = table.columns.enumerated().map {
+      $0 == last ? ColumnSource(defaultOf: $1) : .value(.column($0, $1.type))
+    }
+    var executor = executor
+    executor.transaction = changes.transaction
+    rewrite.number = { [executor] rows throws(SQLError) in
+      try await RowMaker(table: table, executor: executor).unchecked(
+        from: rows, sources, random: executor.evaluation.random)
+    }
+    try await rewrite.run()
+  }
+
+  /// - Returns: nil where the rows have to be updated in place.
+  private func bulkRewrite(of table: TableDescriptor, filling positions: [Int], _ changes: SchemaChanges) async
+    -> TableRewrite?
+  {
+    guard var copy = changes.bulkCopy(of: table), await !hasSnapshotWriters(besides: changes.transaction?.id) else {
+      return nil
+    }
     // The other values may break a rule that is NOT VALID.
-    for position in copy.columns.indices where values[position] == nil { copy.columns[position].domain = nil }
-    try await TableRewrite(
-      changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true,
-      converted: values
-    ).run()
+    for position in copy.columns.indices where !positions.contains(position) { copy.columns[position].domain = nil }
+    return TableRewrite(
+      changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true)
   }
 
   /// Such a transaction could neither insert into a copy nor refer to its rows, as all of them are newer than its snapshot.
@@ -45,12 +84,16 @@ extension SchemaChanges {
     return catalog.sharding(like: table).map { table.emptyCopy(in: table.tablespace, $0, catalog) }
   }
 
-  fileprivate func updateAll(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {
-    guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
+  fileprivate func rewritingInPlace(_ id: TableID, _ update: () async throws(SQLError) -> Void) async throws(SQLError) {
     activity.begin(WorkProgress(.createIndex, table: id))
     defer { activity.begin(nil) }
     activity.advance { $0.phase = .scanning }
-    try await withoutUnvalidatedChecks(of: id) { () throws(SQLError) in
+    try await withoutUnvalidatedChecks(of: id, update)
+  }
+
+  fileprivate func updateAll(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {
+    guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
+    try await rewritingInPlace(id) { () throws(SQLError) in
       let table = try self.table(id)
       transaction.beginStatement()
       _ = try await transaction.mutateAlone(

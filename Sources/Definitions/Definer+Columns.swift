@@ -58,7 +58,7 @@ extension Definer {
     }
     try await changes.change(.alterTable(table.id, .addColumn(column)))
     if let sequence { try await add(sequence, to: table.id, changes) }
-    if takesNumbers { try await number(column, of: table, changes) }
+    if takesNumbers { try await fillByDefault(column, of: table.id, changes) }
     if let rewritten {
       let position = try changes.table(table.id).columns.count - 1
       try await fillColumns(of: table.id, [Assignment(column: position, value: try await folded(rewritten))], changes)
@@ -76,19 +76,6 @@ extension Definer {
         try await add(constraint, of: column.name, to: current, changes)
       default: break
       }
-    }
-  }
-
-  /// Gives each row that is there the next value of the column's sequence.
-  private func number(
-    _ column: ColumnDescriptor, of table: TableDescriptor, _ changes: SchemaChanges
-  ) async throws(SQLError) {
-    let context = bindingContext()
-    context.authorize(defaultsOf: [column])
-    try context.requirePrivileges()
-    let name = "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
-    try await changes.withoutUnvalidatedChecks(of: table.id) { () throws(SQLError) in
-      try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
     }
   }
 

@@ -26,6 +26,8 @@ struct TableRewrite {
   var converted: [Int: Expression] = [:]
   /// Makes the values of a last column that the table has not.
   var rowID: (@Sendable () -> Datum)?
+  /// Puts values from sequences into rows, which it gets in key order.
+  var number: (@Sendable ([Row]) async throws(SQLError) -> [Row])?
   /// Batches that are being written while the next one is read.
   private static let writingMax = 3
 
@@ -57,9 +59,9 @@ struct TableRewrite {
     let projection = kept.map { converted[$0] ?? .column($0, table.columns[$0].type) }
     var read = TableRead(
       table: table.id, schemaVersion: table.version, selection: .ranges([table.wholeRange]),
-      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: number != nil)
     if let ingester = changes.ingester {
-      read.wantsColumns = converted.isEmpty
+      read.wantsColumns = converted.isEmpty && number == nil
       let rows = try await changes.read(read)
       try await changes.queryLoop.compute { () throws(SQLError) in
         try await ingest(rows, of: projection.map(\.type.kind), into: target, by: ingester)
@@ -77,7 +79,7 @@ struct TableRewrite {
         while let batch = try await rows.next() {
           copied += batch.count
           try requireFew(copied)
-          let made = try made(of: batch, for: target)
+          let made = try await made(of: batch, for: target)
           if writing == Self.writingMax {
             try await group.next()?.get()
             writing -= 1
@@ -110,7 +112,7 @@ struct TableRewrite {
     }
     while let block = try await rows.nextBlock() {
       try await Pace.breathe()
-      for row in try made(of: block.rows(types: types), for: target) {
+      for row in try await made(of: block.rows(types: types), for: target) {
         try writer.codec.check(new: row, evaluation)
         try writer.add(row)
       }
@@ -130,8 +132,9 @@ struct TableRewrite {
   }
 
   /// The rows as the replacement has them.
-  private func made(of rows: [Row], for target: TableDescriptor) throws(SQLError) -> [Row] {
+  private func made(of rows: [Row], for target: TableDescriptor) async throws(SQLError) -> [Row] {
     var rows = rows
+    if let number { rows = try await number(rows) }
     if let rowID { for index in rows.indices { rows[index].append(rowID()) } }
     for row in rows { try checkKey(row, target) }
     return rows

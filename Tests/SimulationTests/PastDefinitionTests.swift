@@ -128,9 +128,9 @@ struct PastDefinitionTests {
     arguments: [
       ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT x::text FROM t", "42703"],
       ["\(Self.inPlace) ADD x int GENERATED ALWAYS AS (v + 1) STORED; COMMIT", "SELECT x::text FROM t", "40001"],
-      ["ALTER TABLE t ADD x serial", "SELECT x::text FROM t", "40001"],
+      ["\(Self.inPlace) ADD x serial; COMMIT", "SELECT x::text FROM t", "40001"],
       ["DELETE FROM t; ALTER TABLE t ADD x int NOT NULL", "SELECT x::text FROM t", "40001"],
-      ["ALTER TABLE t ADD x serial", "SELECT count(*) FILTER (WHERE x = 1)::text FROM t", "40001"],
+      ["\(Self.inPlace) ADD x serial; COMMIT", "SELECT count(*) FILTER (WHERE x = 1)::text FROM t", "40001"],
       ["ALTER TABLE t ADD x serial; UPDATE t SET v = 2", "SELECT v::text FROM t", "1"],
       ["ALTER TABLE t ALTER v TYPE text USING 'new'", "SELECT (v + 1)::text FROM t", "2"],
       ["\(Self.inPlace) ALTER v TYPE text; COMMIT", "SELECT v FROM t", "40001"],

@@ -128,3 +128,12 @@ CREATE DOMAIN given AS int NOT NULL
 ALTER TABLE kept ADD g given GENERATED ALWAYS AS (up) STORED -- fails
 ALTER TABLE kept ALTER n TYPE numeric USING n::numeric * 2
 SELECT id, n FROM kept WHERE tags @> '{1}' ORDER BY id
+-- A copy numbers the rows in their order.
+CREATE TABLE queued (k int PRIMARY KEY, v text UNIQUE)
+INSERT INTO queued SELECT n, 'v' || n FROM generate_series(1, 3000) n
+CREATE SEQUENCE tickets START 5 INCREMENT 5
+ALTER TABLE queued ADD few int GENERATED ALWAYS AS IDENTITY (MAXVALUE 2000) -- fails
+ALTER TABLE queued ADD id bigserial, ADD ticket text DEFAULT 't' || nextval('tickets')
+SELECT count(*), currval('tickets'), currval('queued_id_seq') FROM queued WHERE id = k AND ticket = 't' || 5 * k
+INSERT INTO queued VALUES (0, 'v0') RETURNING *
+SELECT * FROM queued WHERE v = 'v77'
