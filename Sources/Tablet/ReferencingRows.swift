@@ -95,11 +95,12 @@ package struct ReferencingRows {
   }
 
   private var hasKey: Expression {
-    guard key.columns.count == 1 else {
-      let conditions = keys.map { condition(of: $0) }
-      return conditions.count == 1 ? conditions[0] : .or(conditions)
+    let lists = key.columns.enumerated().map { place, position in
+      Expression.inList(column(position), keys.map { constant($0.old[place], position) })
     }
-    return .inList(column(key.columns[0]), keys.map { constant($0.old[0], key.columns[0]) })
+    if lists.count == 1 { return lists[0] }
+    // Each list is one look-up, and spares most other rows the comparison with each key.
+    return .and(keys.count == 1 ? lists : lists + [.or(keys.map { condition(of: $0) })])
   }
 
   private func condition(of gone: GoneKeys.Key) -> Expression {

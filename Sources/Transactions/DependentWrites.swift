@@ -360,6 +360,15 @@ package struct DependentWrites: Sendable {
   private func execute(_ action: ReferenceAction, at keys: [[UInt8]]? = nil) async throws(SQLError) -> [ReferenceAction]
   {
     if keys?.isEmpty == true { return [] }
+    guard keys == nil, let parts = try action.parts(in: catalog, carrier.evaluation) else {
+      return try await execute(part: action, at: keys)
+    }
+    var following: [ReferenceAction] = []
+    for part in parts { following += try await execute(part: part, at: nil) }
+    return following
+  }
+
+  private func execute(part action: ReferenceAction, at keys: [[UInt8]]?) async throws(SQLError) -> [ReferenceAction] {
     let (child, key, rows) = (action.child, action.key, action.rows)
     switch action.kind {
     case .noAction, .restrict:

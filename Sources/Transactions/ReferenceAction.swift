@@ -20,6 +20,45 @@ struct ReferenceAction {
   func isOfSameKey(as other: ReferenceAction) -> Bool { child.id == other.child.id && key.name == other.key.name }
 }
 
+extension ReferenceAction {
+  /// Without an index each part costs a scan.
+  private static let (indexedKeysMax, scannedKeysMax) = (128, 2_000)
+
+  /// The same action in parts of few keys, where a referring row is compared with one key after the other: to find its new key,
+  /// or because a key has several columns.
+  /// - Returns: nil where it has to run whole, or gains nothing.
+  func parts(in catalog: CatalogSnapshot, _ evaluation: EvaluationContext) throws(SQLError) -> [ReferenceAction]? {
+    guard keys.count > Self.indexedKeysMax else { return nil }
+    let givesKeys = kind == .cascade && keys[0].new != nil
+    // Such a trigger would fire for each part.
+    let seesStatements = child.triggers.contains { !$0.isForEachRow || $0.hasTransitionTable }
+    guard givesKeys || key.columns.count > 1, !seesStatements || kind == .noAction || kind == .restrict else {
+      return nil
+    }
+    if givesKeys, passesKeysOn(evaluation) { return nil }
+    var size = Self.indexedKeysMax
+    if case .ranges([child.range(of: key.scope)]) = try ReferencingRows(child, key, [keys[0]]).path(in: catalog) {
+      size = Self.scannedKeysMax
+    }
+    return stride(from: 0, to: keys.count, by: size).map { start in
+      var part = self
+      part.keys = Array(keys[start...].prefix(size))
+      return part
+    }
+  }
+
+  /// Whether one row has got the old key of another. A later part would then meet the rows of an earlier one.
+  private func passesKeysOn(_ evaluation: EvaluationContext) -> Bool {
+    let kinds = key.columns.map { child.columns[$0].type.kind }
+    func comparable(_ values: [Datum]) -> GroupKey { GroupKey(zip(values, kinds).map { $0.groupable(as: $1) }) }
+    let old = Set(keys.map { comparable($0.old) })
+    // A value that the referring column cannot hold is no old key.
+    return keys.contains {
+      old.contains(comparable(($0.new ?? []).map { (try? $0.evaluate(row: [], evaluation)) ?? .null }))
+    }
+  }
+}
+
 extension [ReferenceAction] {
   /// Adds the action's keys to an earlier one of its foreign key, so that one search serves both.
   mutating func merge(_ action: ReferenceAction) {

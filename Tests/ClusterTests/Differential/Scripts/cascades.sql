@@ -47,3 +47,18 @@ CREATE TABLE cas_p1 PARTITION OF cas_p FOR VALUES FROM (0) TO (9)
 GRANT SELECT (v) ON cas_p1 TO PUBLIC
 ALTER TABLE cas_p ALTER v TYPE text
 SELECT has_column_privilege('public', 'cas_p1', 'v', 'SELECT')
+-- Actions on many keys run in parts, unless a key passes from one row to another.
+CREATE TABLE lots (shop int, id numeric, PRIMARY KEY (shop, id))
+CREATE TABLE lot_items (k int PRIMARY KEY, shop int, id numeric, FOREIGN KEY (shop, id) REFERENCES lots ON UPDATE CASCADE ON DELETE CASCADE)
+CREATE INDEX ON lot_items (shop, id)
+CREATE TABLE lot_marks (shop int, id numeric, FOREIGN KEY (shop, id) REFERENCES lots ON UPDATE CASCADE)
+INSERT INTO lots SELECT n % 2, n FROM generate_series(400, 1, -1) n
+INSERT INTO lot_items SELECT id, shop, id FROM lots
+INSERT INTO lot_marks VALUES (1, 399)
+UPDATE lots SET id = id + 200.0
+SELECT count(*) FROM lot_items WHERE id = k + 200
+UPDATE lots SET id = id + 1000
+SELECT count(*) FROM lot_items WHERE id = k + 1200
+DELETE FROM lots -- fails
+DELETE FROM lots WHERE id <> 1599
+TABLE lot_items
