@@ -15,7 +15,9 @@ extension CatalogPlanner {
     }
     var found = changed
     while !found.isEmpty {
-      let holders = catalog.tables.values.filter { $0.columns.contains { $0.isOf(rowTypes: found) } }
+      let holders = (catalog.tables.values + catalog.retired.values.map(\.relation)).filter {
+        $0.columns.contains { $0.isOf(rowTypes: found) }
+      }
       found = Set(holders.map(\.id.rawValue)).subtracting(changed)
       changed.formUnion(found)
     }

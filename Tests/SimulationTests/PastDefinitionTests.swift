@@ -70,14 +70,19 @@ struct PastDefinitionTests {
 
   @Test(
     "do not misread a dropped table whose composite type has lost a field",
-    arguments: [["pair", "(1, 2)", "(y).b"], ["pair[]", "ARRAY[(1, 2)::pair]", "(y[1]).b"]], ["", "COMMIT; BEGIN;"])
+    arguments: [
+      ["pair", "(1, 2)", "(y).b"], ["holder", "ROW((1, 2))", "((y).p).b"],
+      ["pair[]", "ARRAY[(1, 2)::pair]", "(y[1]).b"],
+    ], ["", "COMMIT; BEGIN;"])
   func droppedField(column: [String], between: String) throws {
+    #expect(try run("CREATE TYPE pair AS (a int8, b int8); CREATE TABLE holder (p pair)") == "")
     let setup =
-      "CREATE TYPE pair AS (a int8, b int8); CREATE TABLE d (y \(column[0])); INSERT INTO d VALUES (\(column[1]))"
+      "CREATE TABLE d (y \(column[0])); INSERT INTO d VALUES (\(column[1]))"
     #expect(try run(setup) == "")
     let session = try OpenSession(on: 2, of: cluster)
     try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM fresh")
-    #expect(try run("BEGIN; DROP TABLE d; \(between) ALTER TYPE pair DROP ATTRIBUTE a; COMMIT") == "")
+    #expect(
+      try run("BEGIN; DROP TABLE d; DROP TABLE holder; \(between) ALTER TYPE pair DROP ATTRIBUTE a; COMMIT") == "")
     #expect(try session.run("SELECT count(*) FROM d") == "1")
     let error = #expect(throws: SQLError.self) { try session.run("SELECT \(column[2]) FROM d") }
     #expect(error?.state == .serializationFailure)
