@@ -15,7 +15,7 @@ extension Definer {
   func fillColumns(of id: TableID, _ assignments: [Assignment], _ changes: SchemaChanges) async throws(SQLError) {
     let table = try changes.table(id)
     if try await changes.isEmpty(table) { return }
-    guard var rewrite = await bulkRewrite(of: table, filling: assignments.map(\.column), changes) else {
+    guard var rewrite = await bulkRewrite(of: table, changes) else {
       return try await changes.updateAll(of: id, assignments)
     }
     rewrite.converted = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
@@ -31,7 +31,10 @@ extension Definer {
     let last = table.columns.count - 1
     // A routine may read or write the table.
     let callsRoutine = if case .expression(let value, _)? = column.insertedDefault { value.callsRoutine } else { false }
-    guard !callsRoutine, var rewrite = await bulkRewrite(of: table, filling: [last], changes) else {
+    // A copy draws for one call of `nextval` after the other, so the numbers of a row would not follow each other.
+    guard !callsRoutine, ColumnSource(defaultOf: column).sequences.count == 1,
+      var rewrite = await bulkRewrite(of: table, changes)
+    else {
       let name = "\(Deparser.quoted(table.schema)).\(Deparser.quoted(table.name))"
       return try await changes.rewritingInPlace(id) { () throws(SQLError) in
         try await session.runPart("UPDATE \(name) SET \(Deparser.quoted(column.name)) = DEFAULT")
@@ -50,14 +53,12 @@ extension Definer {
   }
 
   /// - Returns: nil where the rows have to be updated in place.
-  private func bulkRewrite(of table: TableDescriptor, filling positions: [Int], _ changes: SchemaChanges) async
+  private func bulkRewrite(of table: TableDescriptor, _ changes: SchemaChanges) async
     -> TableRewrite?
   {
-    guard var copy = changes.bulkCopy(of: table), await !hasSnapshotWriters(besides: changes.transaction?.id) else {
+    guard let copy = changes.bulkCopy(of: table), await !hasSnapshotWriters(besides: changes.transaction?.id) else {
       return nil
     }
-    // The other values may break a rule that is NOT VALID.
-    for position in copy.columns.indices where !positions.contains(position) { copy.columns[position].domain = nil }
     return TableRewrite(
       changes: changes, evaluation: executor.evaluation, table: table, hidden: [], replacement: copy, isMove: true)
   }
@@ -88,7 +89,23 @@ extension SchemaChanges {
     activity.begin(WorkProgress(.createIndex, table: id))
     defer { activity.begin(nil) }
     activity.advance { $0.phase = .scanning }
-    try await withoutUnvalidatedChecks(of: id, update)
+    // The rows may break a rule that is NOT VALID. The new values of the last column must not.
+    let before = try table(id)
+    let exempt = before.columns.indices.dropLast().filter { position in
+      before.columns[position].domain?.rules.contains { $0.check?.isValidated == false } ?? false
+    }
+    if exempt.isEmpty, before.checks.allSatisfy(\.isValidated) { return try await update() }
+    try await redefine(id) { table in
+      for place in table.checks.indices where !table.checks[place].isValidated {
+        table.checks[place].expression = .constant(.bool(true), .boolean)
+      }
+      for position in exempt { table.columns[position].domain?.rules = [] }
+    }
+    try await update()
+    try await redefine(id) { table in
+      table.checks = before.checks
+      for position in exempt { table.columns[position].domain = before.columns[position].domain }
+    }
   }
 
   fileprivate func updateAll(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {

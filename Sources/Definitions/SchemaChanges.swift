@@ -106,21 +106,6 @@ package struct SchemaChanges: Sendable {
     return try await lock(table.id)
   }
 
-  /// For a step that writes all rows again: some of them may break a check that is NOT VALID.
-  func withoutUnvalidatedChecks(
-    of id: TableID, _ body: () async throws(SQLError) -> Void
-  ) async throws(SQLError) {
-    let checks = try table(id).checks
-    if checks.allSatisfy(\.isValidated) { return try await body() }
-    try await redefine(id) { table in
-      for place in table.checks.indices where !table.checks[place].isValidated {
-        table.checks[place].expression = .constant(.bool(true), .boolean)
-      }
-    }
-    try await body()
-    try await redefine(id) { $0.checks = checks }
-  }
-
   /// - Throws: 0A000 where the transaction may not see all rows of a table.
   func requireAllRows(of table: TableID) throws(SQLError) {
     // Of a table that it has made itself it knows all.

@@ -26,7 +26,7 @@ struct TableRewrite {
   var converted: [Int: Expression] = [:]
   /// Makes the values of a last column that the table has not.
   var rowID: (@Sendable () -> Datum)?
-  /// Puts values from sequences into rows, which it gets in key order.
+  /// Fills the last column from a sequence. It gets the rows in key order.
   var number: (@Sendable ([Row]) async throws(SQLError) -> [Row])?
   /// Batches that are being written while the next one is read.
   private static let writingMax = 3
@@ -103,6 +103,7 @@ struct TableRewrite {
   ) async throws(SQLError) {
     changes.limits.spillSpace?.sources?.add(table.allKeys, in: changes.catalog)
     let writer = BulkWriter(for: target, limits: changes.limits, loop: changes.loop)
+    let rules = RowCodec(table: withoutRulesOfKeptValues(target))
     writer.sent = changes.activity.wrote
     func ingest() async throws(SQLError) {
       guard
@@ -113,13 +114,23 @@ struct TableRewrite {
     while let block = try await rows.nextBlock() {
       try await Pace.breathe()
       for row in try await made(of: block.rows(types: types), for: target) {
-        try writer.codec.check(new: row, evaluation)
+        try rules.check(new: row, evaluation)
         try writer.add(row)
       }
       changes.activity.read(block.count)
       if try await !writer.makeRoom() { try await ingest() }
     }
     try await ingest()
+  }
+
+  /// A value that is only copied may break a rule that is NOT VALID, and keeps all others.
+  private func withoutRulesOfKeptValues(_ target: TableDescriptor) -> TableDescriptor {
+    var target = target
+    target.checks = []
+    for position in target.columns.indices.dropLast(number == nil ? 0 : 1) where converted[position] == nil {
+      target.columns[position].domain = nil
+    }
+    return target
   }
 
   /// - Throws: 54000 where the table has more rows than are rewritten.

@@ -137,3 +137,20 @@ ALTER TABLE queued ADD id bigserial, ADD ticket text DEFAULT 't' || nextval('tic
 SELECT count(*), currval('tickets'), currval('queued_id_seq') FROM queued WHERE id = k AND ticket = 't' || 5 * k
 INSERT INTO queued VALUES (0, 'v0') RETURNING *
 SELECT * FROM queued WHERE v = 'v77'
+-- A row that breaks a NOT VALID rule outlasts each kind of rewrite.
+CREATE DOMAIN later AS int
+CREATE TABLE lenient (k int, x later)
+INSERT INTO lenient VALUES (-1, -1)
+ALTER DOMAIN later ADD CHECK (VALUE > 99) NOT VALID
+ALTER TABLE lenient ADD CHECK (k > 0) NOT VALID
+ALTER TABLE lenient ADD PRIMARY KEY (k)
+ALTER TABLE lenient DROP CONSTRAINT lenient_pkey
+ALTER TABLE lenient ADD id serial PRIMARY KEY
+ALTER TABLE lenient ALTER id TYPE numeric
+ALTER TABLE lenient ADD y later DEFAULT nextval('lenient_id_seq') -- fails
+ALTER TABLE lenient ADD UNIQUE (k) DEFERRABLE
+ALTER TABLE lenient ADD y later DEFAULT nextval('lenient_id_seq') -- fails
+ALTER TABLE lenient ADD n serial
+INSERT INTO lenient VALUES (1, -1) -- fails
+INSERT INTO lenient VALUES (-2, 100) -- fails
+TABLE lenient
