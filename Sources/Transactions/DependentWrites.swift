@@ -146,11 +146,13 @@ package struct DependentWrites: Sendable {
 
   /// The gateway works on so many changed rows at a time. Its loop also drives consensus.
   static let rowsPerPart = 20_000
+  /// It judges the constraints of so many together.
+  private static let judgedRowsMax = 500_000
 
   /// After how many rows the indexes follow a mutation that is still running; nil for one that cannot be so large. A unique key may
   /// pass from one row to another only within a part, so the parts are large where that can happen.
   private static func earlyRowCount(of mutation: TableMutation, _ table: TableDescriptor) -> Int? {
-    let (small, large) = (rowsPerPart, 500_000)
+    let (small, large) = (rowsPerPart, judgedRowsMax)
     switch mutation.mutation {
     case .insert: return nil
     case .update(.points(let keys), _, _) where keys.count <= small: return nil
@@ -360,37 +362,31 @@ package struct DependentWrites: Sendable {
   private func execute(_ action: ReferenceAction, at keys: [[UInt8]]? = nil) async throws(SQLError) -> [ReferenceAction]
   {
     if keys?.isEmpty == true { return [] }
-    guard keys == nil, let parts = try action.parts(in: catalog, carrier.evaluation) else {
-      return try await execute(part: action, at: keys)
-    }
-    var following: [ReferenceAction] = []
-    for part in parts { following += try await execute(part: part, at: nil) }
-    return following
-  }
-
-  private func execute(part action: ReferenceAction, at keys: [[UInt8]]?) async throws(SQLError) -> [ReferenceAction] {
-    let (child, key, rows) = (action.child, action.key, action.rows)
+    let parts = keys == nil ? try action.parts(in: catalog, carrier.evaluation) : [action.rows]
+    let (child, key) = (action.child, action.key)
     switch action.kind {
     case .noAction, .restrict:
-      if let row = try await first(of: rows, key, in: child) {
+      for rows in parts {
+        guard let row = try await first(of: rows, key, in: child) else { continue }
         throw action.table.stillReferenced(by: row, key, in: child)
       }
       return []
     case .cascade where action.keys[0].new == nil:
-      return try await mutate(child, rows, at: keys) { .delete($0, filter: $1) }
+      return try await mutate(child, parts, at: keys) { .delete($0, filter: $1.condition) }
     case .cascade:
-      let assignments = child.completing(rows.assignmentsOfNewKeys)
-      return try await mutate(child, rows) { .update($0, filter: $1, assignments) }
+      return try await mutate(child, parts) {
+        .update($0, filter: $1.condition, child.completing($1.assignmentsOfNewKeys))
+      }
     case .setNull:
       let assignments = child.completing(
         action.columnsSet.map { Assignment(column: $0, value: .constant(.null, child.columns[$0].type)) })
-      return try await mutate(child, rows, at: keys) { .update($0, filter: $1, assignments) }
+      return try await mutate(child, parts, at: keys) { .update($0, filter: $1.condition, assignments) }
     case .setDefault:
       let assignments = child.completing(try defaults(of: action.columnsSet, in: child))
       // A row whose default is the very key that went away still has it.
       var check = action
       check.kind = .restrict
-      return try await mutate(child, rows) { .update($0, filter: $1, assignments) } + [check]
+      return try await mutate(child, parts) { .update($0, filter: $1.condition, assignments) } + [check]
     }
   }
 
@@ -423,11 +419,30 @@ package struct DependentWrites: Sendable {
   /// Changes the referring rows.
   /// - Returns: the actions that follow from that.
   private func mutate(
-    _ child: TableDescriptor, _ rows: ReferencingRows, at keys: [[UInt8]]? = nil,
-    _ mutation: (KeySelection, Expression?) -> Mutation
+    _ child: TableDescriptor, _ parts: [ReferencingRows], at keys: [[UInt8]]? = nil,
+    _ mutation: (KeySelection, ReferencingRows) -> Mutation
   ) async throws(SQLError) -> [ReferenceAction] {
+    var (changes, earlier, heldBytes): ([RowChange], [ReferenceAction], Int) = ([], [], 0)
+    for rows in parts {
+      // Constraints are judged for all parts together, as far as those of one large mutation are.
+      if changes.count >= Self.judgedRowsMax || heldBytes > HeldRows.grantedBytes / 2 {
+        earlier += try await actions(following: changes, of: child)
+        (changes, heldBytes) = ([], 0)
+      }
+      let written = try await write(child, rows, at: keys, mutation)
+      heldBytes += written.changes.reduce(0) { $0 + ($1.old?.sizeEstimate ?? 0) + ($1.new?.sizeEstimate ?? 0) }
+      changes += written.changes
+      earlier += written.actions
+    }
+    return try await earlier + actions(following: changes, of: child)
+  }
+
+  private func write(
+    _ child: TableDescriptor, _ rows: ReferencingRows, at keys: [[UInt8]]?,
+    _ mutation: (KeySelection, ReferencingRows) -> Mutation
+  ) async throws(SQLError) -> Written {
     let found = if let keys { KeySelection?.some(.points(keys)) } else { try await selection(of: rows) }
-    guard let selection = found else { return [] }
+    guard let selection = found else { return (.none, [], []) }
     let referring = TableRead(
       table: child.id, schemaVersion: child.version, selection: selection,
       pipeline: RowPipeline(filter: rows.condition, output: .rows(projection: [], limit: nil)), isOrdered: false)
@@ -437,9 +452,9 @@ package struct DependentWrites: Sendable {
       ? try await self.rows(of: referring, locking: RowLocking(strength: .update, policy: .wait)).count : 0
     var seen = 0
     var action = TableMutation(
-      table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows.condition), returning: nil)
+      table: child.id, schemaVersion: child.version, mutation: mutation(selection, rows), returning: nil)
     let (result, changes, earlier): Written
-    if child.triggers.isEmpty, !child.hasRoutineChecks, !catalog.hasPartitionTriggers(child) {
+    if !catalog.needsSession(toWrite: child) {
       (result, changes, earlier) = try await write(action, of: child)
     } else if let actionWriter {
       // A trigger may skip rows, which the result then does not count.
@@ -463,7 +478,7 @@ package struct DependentWrites: Sendable {
         detail: "Rows that refer to a key which goes away are newer than the transaction's snapshot.",
         hint: "Run the transaction again.")
     }
-    return try await earlier + actions(following: changes, of: child)
+    return (result, changes, earlier)
   }
 
   private func defaults(of positions: [Int], in child: TableDescriptor) throws(SQLError) -> [Assignment] {

@@ -24,38 +24,48 @@ extension ReferenceAction {
   /// Without an index each part costs a scan.
   private static let (indexedKeysMax, scannedKeysMax) = (128, 2_000)
 
-  /// The same action in parts of few keys, where a referring row is compared with one key after the other: to find its new key,
-  /// or because a key has several columns.
-  /// - Returns: nil where it has to run whole, or gains nothing.
-  func parts(in catalog: CatalogSnapshot, _ evaluation: EvaluationContext) throws(SQLError) -> [ReferenceAction]? {
-    guard keys.count > Self.indexedKeysMax else { return nil }
+  /// Its rows in parts of few keys, where a referring row is compared with one key after the other: to find its new key, or
+  /// because a key has several columns.
+  func parts(in catalog: CatalogSnapshot, _ evaluation: EvaluationContext) throws(SQLError) -> [ReferencingRows] {
+    guard keys.count > Self.indexedKeysMax else { return [rows] }
     let givesKeys = kind == .cascade && keys[0].new != nil
-    // Such a trigger would fire for each part.
-    let seesStatements = child.triggers.contains { !$0.isForEachRow || $0.hasTransitionTable }
-    guard givesKeys || key.columns.count > 1, !seesStatements || kind == .noAction || kind == .restrict else {
-      return nil
+    guard givesKeys || key.columns.count > 1 else { return [rows] }
+    // A session would take each part for a statement.
+    if kind != .noAction, kind != .restrict, catalog.needsSession(toWrite: child) { return [rows] }
+    // A later part must not meet the rows of an earlier one, nor have its own where those move to.
+    if givesKeys, [key.columns, child.keyPositions].contains(where: { passesValuesOn(in: $0, evaluation) }) {
+      return [rows]
     }
-    if givesKeys, passesKeysOn(evaluation) { return nil }
     var size = Self.indexedKeysMax
     if case .ranges([child.range(of: key.scope)]) = try ReferencingRows(child, key, [keys[0]]).path(in: catalog) {
       size = Self.scannedKeysMax
     }
-    return stride(from: 0, to: keys.count, by: size).map { start in
-      var part = self
-      part.keys = Array(keys[start...].prefix(size))
-      return part
+    return stride(from: 0, to: keys.count, by: size).map {
+      ReferencingRows(child, key, Array(keys[$0...].prefix(size)))
     }
   }
 
-  /// Whether one row has got the old key of another. A later part would then meet the rows of an earlier one.
-  private func passesKeysOn(_ evaluation: EvaluationContext) -> Bool {
-    let kinds = key.columns.map { child.columns[$0].type.kind }
-    func comparable(_ values: [Datum]) -> GroupKey { GroupKey(zip(values, kinds).map { $0.groupable(as: $1) }) }
-    let old = Set(keys.map { comparable($0.old) })
-    // A value that the referring column cannot hold is no old key.
-    return keys.contains {
-      old.contains(comparable(($0.new ?? []).map { (try? $0.evaluate(row: [], evaluation)) ?? .null }))
+  /// Whether one row has got the old values of another in some of the key's columns.
+  private func passesValuesOn(in columns: [Int], _ evaluation: EvaluationContext) -> Bool {
+    let places = key.columns.indices.filter { columns.contains(key.columns[$0]) }
+    func comparable(_ value: (Int) -> Datum?) -> GroupKey {
+      GroupKey(places.map { (value($0) ?? .null).groupable(as: child.columns[key.columns[$0]].type.kind) })
     }
+    var (left, taken): (Set<GroupKey>, [GroupKey]) = ([], [])
+    for gone in keys where !places.isEmpty {
+      // A value that the referring column cannot hold is no old one.
+      let (old, new) = (comparable { gone.old[$0] }, comparable { try? gone.new?[$0].evaluate(row: [], evaluation) })
+      if old == new { continue }
+      left.insert(old)
+      taken.append(new)
+    }
+    return taken.contains(where: left.contains)
+  }
+}
+
+extension CatalogSnapshot {
+  func needsSession(toWrite table: TableDescriptor) -> Bool {
+    !table.triggers.isEmpty || table.hasRoutineChecks || hasPartitionTriggers(table)
   }
 }
 

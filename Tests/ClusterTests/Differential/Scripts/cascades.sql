@@ -62,3 +62,12 @@ SELECT count(*) FROM lot_items WHERE id = k + 1200
 DELETE FROM lots -- fails
 DELETE FROM lots WHERE id <> 1599
 TABLE lot_items
+-- Constraints are judged behind the last part.
+CREATE TABLE seats (hall int, n int, PRIMARY KEY (hall, n))
+CREATE TABLE guests (hall int, n int UNIQUE DEFERRABLE, friend int, PRIMARY KEY (hall, n), FOREIGN KEY (hall, n) REFERENCES seats ON UPDATE CASCADE, FOREIGN KEY (hall, friend) REFERENCES guests)
+CREATE TABLE coats (hall int, n int PRIMARY KEY, FOREIGN KEY (hall, n) REFERENCES seats ON UPDATE CASCADE)
+INSERT INTO seats SELECT 1, generate_series(300, 1, -1)
+INSERT INTO guests SELECT 1, n, 150 FROM seats
+INSERT INTO coats TABLE seats
+UPDATE seats SET hall = 2, n = n + 1
+SELECT hall, count(*), sum(n) FROM guests JOIN coats USING (hall, n) GROUP BY hall
