@@ -62,6 +62,26 @@ package struct SpilledPart: Hashable, Sendable {
   }
 }
 
+/// The parts of a transaction's intents that were resolved out of turn. A walk steps over each deleted intent, and does not count
+/// these. So a later part ends where one of them begins or ends.
+package struct EarlyParts: Sendable {
+  /// In key order.
+  private var ranges: [KeyRange] = []
+
+  package init() {}
+
+  /// The beginning of a range, as far as one part may reach.
+  package func limited(_ range: KeyRange) -> KeyRange {
+    guard let next = ranges.dropFirst(ranges.count(endingBy: range.lower)).first else { return range }
+    return range.intersection(KeyRange(lower: range.lower, upper: next.contains(range.lower) ? next.upper : next.lower))
+  }
+
+  /// - Parameter part: within what `limited` has returned.
+  package mutating func add(_ part: KeyRange) {
+    if !ranges.contains(part.lower) { ranges.insert(part, at: ranges.count(endingBy: part.lower)) }
+  }
+}
+
 /// Who has intents of a document, and how strongly it is locked by each.
 package struct IntentHolders: ~Copyable {
   private var cursor: Cursor

@@ -9,6 +9,17 @@ import Values
 
 @Suite("What a transaction has spilled")
 struct SpilledWritesTests {
+  @Test("are resolved in parts that reach over no part which was resolved out of turn")
+  func earlyParts() {
+    var early = EarlyParts()
+    for (lower, upper) in [(6, 7), (2, 4), (3, 4)] as [(UInt8, UInt8)] {
+      early.add(KeyRange(lower: [lower], upper: [upper]))
+    }
+    let ends = (UInt8(1)...7).flatMap { early.limited(KeyRange(lower: [$0], upper: [9])).upper }
+    #expect(ends == [2, 4, 4, 6, 6, 7, 9])
+    #expect(early.limited(KeyRange(lower: [4], upper: [5])).upper == [5])
+  }
+
   @Test("keeps track of statements that were taken back")
   func dropping() {
     var dropped: [ClosedRange<UInt32>] = []

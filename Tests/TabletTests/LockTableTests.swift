@@ -130,11 +130,9 @@ struct LockTableTests {
     #expect(!story.ask(30, [[3]]))
     #expect(story.table.awaitedKeys(of: 1) == [Self.a, [3]])
     let front = KeyRange(lower: Self.a, upper: [3])
-    #expect(story.table.release(1, awaitedIn: front) == [], "it waits for its second row now")
+    #expect(story.table.release(1, awaitedIn: front) == [20], "it gets both rows at once")
     story.table.checkInvariants()
     #expect(story.table.strength(of: 2, on: Self.a) == .update && story.table.strength(of: 1, on: [3]) == .update)
-    #expect(story.table.release(1, awaitedIn: front) == [20])
-    story.table.checkInvariants()
     #expect(story.release(1) == [30])
     #expect(story.release(2) == [] && story.release(3) == [] && story.table.isEmpty)
   }

@@ -351,12 +351,17 @@ package struct LockTable: Sendable {
   /// locks now, in order.
   package mutating func release(_ owner: Owner, awaitedIn range: KeyRange) -> [RequestNumber] {
     var granted: [RequestNumber] = []
-    for key in awaitedKeys(of: owner) where range.contains(key) {
-      guard var lock = locks.removeValue(forKey: HashedKey(key)) else { continue }
-      held[owner]?.remove(HashedKey(key))
-      lock.holders.removeAll { $0.owner == owner }
-      put(lock, at: key)
-      serve(key, granted: &granted)
+    // A request that gets one key may then wait for the next.
+    var hasReleased = true
+    while exchange(&hasReleased, with: false) {
+      for key in awaitedKeys(of: owner) where range.contains(key) {
+        guard var lock = locks.removeValue(forKey: HashedKey(key)) else { continue }
+        held[owner]?.remove(HashedKey(key))
+        lock.holders.removeAll { $0.owner == owner }
+        put(lock, at: key)
+        serve(key, granted: &granted)
+        hasReleased = true
+      }
     }
     if held[owner]?.isEmpty == true { held[owner] = nil }
     return granted.sorted()

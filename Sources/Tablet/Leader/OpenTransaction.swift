@@ -51,6 +51,7 @@ final class OpenTransaction {
   var hasSpilled = false
   /// Bytes of keys and rows that were.
   var spilledBytes = 0
+  var earlyParts = EarlyParts()
   /// The last statement that has such writes and counts.
   private var spilledThrough: UInt32 = 0
   /// Statements that were taken back when something of them was in the store already.

@@ -55,14 +55,16 @@ extension TabletLeader {
     var left = spill
     let awaited = transactions[id].map { locks.awaitedKeys(of: $0.owner) } ?? []
     if let first = awaited.first(where: { spill.range.contains($0) }) { left.range.lower = first }
+    left.range = transactions[id]?.earlyParts.limited(left.range) ?? left.range
     do {
       var part = try SpilledPart(
         of: left, documentsMax: environment.settings.resolvedIntentsMax,
         bytesMax: environment.settings.resolvedIntentBytesMax, reading: store)
       if left.range.lower != spill.range.lower {
         probe("rows that somebody waits for are resolved first")
-        part.isLast = false
+        transactions[id]?.earlyParts.add(part.range)
       }
+      if left.range != spill.range { part.isLast = false }
       return part
     } catch StorageError.closed {
       return nil
