@@ -1,5 +1,5 @@
 // Debian builds RocksDB with its assertions, so its own memtable compares some forty keys for each one that it takes. This one
-// compares about four for a key in a sorted batch.
+// compares a few for a key in a sorted batch.
 
 #include "CRocksDBFiles.h"
 

@@ -90,10 +90,11 @@ package struct PackedIntents: Hashable, Sendable {
     let hasMoved: Bool
 
     @inline(__always) init(from reader: inout ByteReader) throws(CodingError) {
-      guard let statement = UInt32(exactly: try reader.readVarint()),
-        let strength = RowLockStrength(rawValue: try reader.readByte())
-      else { throw .malformed(what: "intent") }
-      (self.statement, self.strength) = (statement, strength)
+      statement = try reader.readVarint32()
+      guard let strength = RowLockStrength(rawValue: try reader.readByte()) else {
+        throw .malformed(what: "lock strength of an intent")
+      }
+      self.strength = strength
       (key, row, hasMoved) = try reader.skipDocumentWrite()
     }
   }

@@ -430,7 +430,7 @@ package struct DependentWrites: Sendable {
         (changes, heldBytes) = ([], 0)
       }
       let written = try await write(child, rows, at: keys, mutation)
-      heldBytes += written.changes.reduce(0) { $0 + ($1.old?.sizeEstimate ?? 0) + ($1.new?.sizeEstimate ?? 0) }
+      heldBytes += written.changes.sizeEstimate
       changes += written.changes
       earlier += written.actions
     }
