@@ -134,6 +134,7 @@ struct PastDefinitionTests {
       ["ALTER TABLE t ADD x uuid NOT NULL DEFAULT gen_random_uuid()", "SELECT x::text FROM t", "42703"],
       ["\(Self.inPlace) ADD x int GENERATED ALWAYS AS (v + 1) STORED; COMMIT", "SELECT x::text FROM t", "40001"],
       ["\(Self.inPlace) ADD x serial; COMMIT", "SELECT x::text FROM t", "40001"],
+      ["ALTER TABLE t ADD x serial", "SELECT x::text FROM t", "42703"],
       ["DELETE FROM t; ALTER TABLE t ADD x int NOT NULL", "SELECT x::text FROM t", "40001"],
       ["\(Self.inPlace) ADD x serial; COMMIT", "SELECT count(*) FILTER (WHERE x = 1)::text FROM t", "40001"],
       ["ALTER TABLE t ADD x serial; UPDATE t SET v = 2", "SELECT v::text FROM t", "1"],
