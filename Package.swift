@@ -41,9 +41,255 @@ let nioHTTP: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio"
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
+let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
+let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 
-// Targets are listed floor by floor; a target imports only from floors below its own.
-// `Tests/RepositoryTests` holds this file to that.
+/// The module in `Sources/PATH`, named after its folder.
+func module(_ path: String, _ dependencies: [Target.Dependency] = [], settings: [SwiftSetting] = strict) -> Target {
+  .target(name: name(in: path), dependencies: dependencies, path: "Sources/\(path)", swiftSettings: settings)
+}
+
+/// The tests in `Tests/PATH`, named after their folder.
+func suite(
+  _ path: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [], settings: [SwiftSetting] = tests
+) -> Target {
+  .testTarget(
+    name: name(in: path), dependencies: dependencies, path: "Tests/\(path)", exclude: exclude, swiftSettings: settings)
+}
+
+/// A C library of the system, with the Debian package that has its headers.
+func library(_ name: String, pkgConfig: String? = nil, package: String) -> Target {
+  .systemLibrary(name: name, path: "Sources/Base/C/\(name)", pkgConfig: pkgConfig, providers: [.apt([package])])
+}
+
+func name(in path: String) -> String { String(path.reversed().prefix { $0 != "/" }.reversed()) }
+
+// A module imports only modules that are listed before it. `Tests/Product/RepositoryTests` holds the sources to that.
+let libraries: [Target] = [
+  library("CRocksDB", package: "librocksdb-dev"),
+  library("CPGQuery", package: "libpg-query-dev"),
+  library("CEditLine", pkgConfig: "libedit", package: "libedit-dev"),
+  library("CXXHash", pkgConfig: "libxxhash", package: "libxxhash-dev"),
+  library("CStemmer", package: "libstemmer-dev"),
+  library("CISAL", pkgConfig: "libisal", package: "libisal-dev"),
+  library("CLibPQ", pkgConfig: "libpq", package: "libpq-dev"),
+  library("COpenSSL", pkgConfig: "libcrypto", package: "libssl-dev"),
+  library("CLibSSL", pkgConfig: "libssl", package: "libssl-dev"),
+  library("CCrypt", pkgConfig: "libxcrypt", package: "libcrypt-dev"),
+  library("CZstd", pkgConfig: "libzstd", package: "libzstd-dev"),
+  library("CCurl", pkgConfig: "libcurl", package: "libcurl4-openssl-dev"),
+  // RocksDB is linked statically: as a shared library it pays for each inner call and thread-local counter, a fifth of a scan.
+  .target(
+    name: "CRocksDBFiles", path: "Sources/Base/C/CRocksDBFiles",
+    linkerSettings: [
+      .linkedLibrary(":librocksdb.a"), .linkedLibrary("snappy"), .linkedLibrary("lz4"), .linkedLibrary("zstd"),
+      .linkedLibrary("bz2"), .linkedLibrary("z"),
+    ]),
+  .target(
+    name: "CICU", path: "Sources/Base/C/CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
+  .target(name: "CCatalogData", path: "Sources/Base/C/CCatalogData", exclude: ["tables"]),
+]
+
+let modules: [Target] = [
+  // Base: bytes, values, keys, time and tasks, cryptography.
+  module("Base/Coding"),
+  module("Base/Encodings"),
+  module("Base/Mutants"),
+  module("Base/Values", ["CCatalogData", "CICU", "Coding"]),
+  module("Base/Keys", ["CXXHash", "Coding", "Values"]),
+  module("Base/Batches", ["Coding", "Values"]),
+  module("Base/Histograms", ["Coding"]),
+  module("Base/Runtime", ["Mutants", nio, nioPosix, logging, deque, heap]),
+  module("Base/Passwords", ["COpenSSL"]),
+  module("Base/Security", ["CLibSSL", "Passwords", "Runtime", nio, logging]),
+
+  // Model: expressions, and the descriptions of tables and placement that all layers share.
+  module("Model/PlacementRules", ["Keys", "Values"]),
+  module(
+    "Model/Expressions",
+    ["Batches", "CCrypt", "CICU", "COpenSSL", "CStemmer", "Coding", "Encodings", "Mutants", "Values"]),
+  module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
+
+  // KeyValue: replicated tablets, the map of them, and transactions across them.
+  module("KeyValue/Raft", ["Coding", "Mutants", deque]),
+  module(
+    "KeyValue/Storage", ["CRocksDB", "CRocksDBFiles", "CXXHash", "Coding", "Keys", "Mutants"], settings: strictMemory),
+  module("KeyValue/WriteAheadLog", ["CISAL", "Coding", "Runtime", deque, logging]),
+  module("KeyValue/Transport", ["CISAL", "Coding", "Keys", "Mutants", "Runtime", nio, deque, logging]),
+  module(
+    "KeyValue/MVCC", ["Batches", "CXXHash", "Coding", "Expressions", "Keys", "Schema", "Storage", "Values", deque]),
+  module(
+    "KeyValue/Tablet",
+    [
+      "Batches", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants", "PlacementRules", "Raft", "Runtime",
+      "Schema", "Storage", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
+    ]),
+  module(
+    "KeyValue/Catalog",
+    [
+      "Coding", "Keys", "MVCC", "Mutants", "PlacementRules", "Runtime", "Schema", "Storage", "Tablet", "Transport",
+      "Values", "WriteAheadLog", nio, logging,
+    ]),
+  module(
+    "KeyValue/Transactions",
+    [
+      "Batches", "Catalog", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
+      "Tablet", "Transport", "Values", nio, deque, logging,
+    ]),
+
+  // Cluster: a node without its fronts, and backups.
+  module(
+    "Cluster/Node",
+    [
+      "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
+      "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+    ]),
+  module("Cluster/S3Client", ["CCurl", "Passwords"]),
+  module(
+    "Cluster/BackupFiles",
+    ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
+  module(
+    "Cluster/Backups",
+    [
+      "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema", "SessionState",
+      "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+    ]),
+
+  // SQL: from the text of a statement to its rows.
+  module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"]),
+  module(
+    "SQL/SessionState",
+    ["Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values"]),
+  module("SQL/Plan", ["Coding", "Expressions", "Keys", "Schema", "SessionState", "Syntax", "Values"]),
+  module(
+    "SQL/Planner",
+    [
+      "Batches", "Coding", "Expressions", "Keys", "Mutants", "PlacementRules", "Plan", "Schema", "SessionState",
+      "Syntax", "Values",
+    ]),
+  module(
+    "SQL/Executor",
+    [
+      "Batches", "COpenSSL", "Coding", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+      "SessionState", "Values",
+    ]),
+  module(
+    "SQL/SystemCatalog",
+    ["Expressions", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState", "Syntax", "Values"]),
+  module(
+    "SQL/Definitions",
+    [
+      "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "PlacementRules", "Plan",
+      "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
+    ]),
+  module(
+    "SQL/SQL",
+    [
+      "Definitions", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
+      "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
+    ]),
+
+  // Fronts: the PostgreSQL protocol, and the shell.
+  module(
+    "Fronts/PostgresWire",
+    [
+      "Encodings", "Mutants", "Passwords", "Runtime", "SQL", "Schema", "Security", "SessionState", "Values", nio,
+      nioPosix, logging,
+    ]),
+  module("Fronts/PostgresClient", ["CLibPQ", "Encodings"]),
+  module("Fronts/SQLShell", ["CEditLine", "Encodings", "Mutants", "PostgresClient"]),
+
+  // Process: settings, sockets and HTTP pages around a node.
+  module(
+    "Process/Server",
+    [
+      "BackupFiles", "Backups", "Catalog", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node", "Passwords",
+      "PlacementRules", "PostgresWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage", "Tablet",
+      "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
+    ]),
+
+  // Verification: simulated clusters, and workloads that check real ones.
+  module("Verification/Checkers"),
+  module(
+    "Verification/Simulation",
+    [
+      "BackupFiles", "Backups", "Catalog", "Checkers", "Coding", "Keys", "Node", "Raft", "Runtime", "SQL", "Schema",
+      "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
+    ]),
+  module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", yams]),
+
+  .executableTarget(
+    name: "apus",
+    dependencies: [
+      "BackupFiles", "Backups", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "S3Client", "SQLShell", "Schema",
+      "Security", "Server", "Simulation", logging, argumentParser,
+    ],
+    swiftSettings: strict,
+    // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
+    linkerSettings: [.linkedLibrary("tcmalloc_minimal"), hugePages] + staticRuntime),
+]
+
+let suites: [Target] = [
+  .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: strict),
+  suite("Base/CodingTests", ["Coding"]),
+  suite("Base/ValuesTests", ["Coding", "Values"]),
+  suite("Base/KeysTests", ["Keys", "TestSupport", "Values"], settings: strict),
+  suite("Base/RuntimeTests", ["Runtime"]),
+  suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
+  suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
+  suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Values"]),
+  suite("Model/SchemaTests", ["Coding", "Expressions", "Keys", "Schema", "TestSupport", "Values"]),
+  suite("KeyValue/RaftTests", ["Raft", "TestSupport"], exclude: ["Scripts"], settings: strict),
+  suite("KeyValue/StorageTests", ["Keys", "Storage"]),
+  suite("KeyValue/WriteAheadLogTests", ["Runtime", "WriteAheadLog"]),
+  suite("KeyValue/TransportTests", ["Keys", "Runtime", "Transport"]),
+  suite(
+    "KeyValue/MVCCTests",
+    ["Batches", "Coding", "Expressions", "Keys", "MVCC", "Schema", "Storage", "TestSupport", "Values"], settings: strict
+  ),
+  suite(
+    "KeyValue/TabletTests",
+    ["Coding", "Keys", "MVCC", "Raft", "Runtime", "Schema", "Storage", "Tablet", "Values", "WriteAheadLog"]),
+  suite(
+    "KeyValue/CatalogTests",
+    ["Catalog", "Expressions", "Keys", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
+  suite("KeyValue/TransactionsTests", ["Coding", "Keys", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
+  suite("Cluster/BackupFilesTests", ["BackupFiles", "Keys", "MVCC", "Schema", "TestSupport", "Values"]),
+  suite(
+    "SQL/SQLTests",
+    [
+      "Catalog", "Coding", "Executor", "Expressions", "Keys", "Passwords", "Runtime", "SQL", "Schema", "SessionState",
+      "Syntax", "Transactions", "Values",
+    ], exclude: ["Scripts"]),
+  suite(
+    "Fronts/PostgresWireTests",
+    ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
+  suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
+  suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server"]),
+  suite("Verification/CheckersTests", ["Checkers"], settings: strict),
+  suite(
+    "Verification/SimulationTests",
+    [
+      "Backups", "Expressions", "Keys", "MVCC", "Node", "Runtime", "Schema", "Simulation", "Tablet", "TestSupport",
+      "Values", logging,
+    ]),
+  suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
+  suite(
+    "Product/ClusterTests", ["LiveWorkloads", "Mutants", "PostgresClient", "TestSupport"],
+    exclude: [
+      "terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts",
+      "Monitoring/alerts-test.yml",
+    ]),
+  suite(
+    "Product/FormatTests",
+    [
+      "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Node",
+      "Plan", "Raft", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions", "Transport",
+      "Values", "WriteAheadLog", nio,
+    ], exclude: ["Samples"]),
+  suite("Product/RepositoryTests"),
+]
+
 let package = Package(
   name: "apus",
   products: [.executable(name: "apus", targets: ["apus"])],
@@ -54,322 +300,5 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.0"),
     .package(url: "https://github.com/jpsim/Yams", from: "6.2.0"),
   ],
-  targets: [
-    // Floor 0: libraries of the system, and bytes in and out.
-    .systemLibrary(name: "CRocksDB", providers: [.apt(["librocksdb-dev"])]),
-    .systemLibrary(name: "CPGQuery", providers: [.apt(["libpg-query-dev"])]),
-    .systemLibrary(name: "CEditLine", pkgConfig: "libedit", providers: [.apt(["libedit-dev"])]),
-    .systemLibrary(name: "CXXHash", pkgConfig: "libxxhash", providers: [.apt(["libxxhash-dev"])]),
-    .systemLibrary(name: "CStemmer", providers: [.apt(["libstemmer-dev"])]),
-    .systemLibrary(name: "CISAL", pkgConfig: "libisal", providers: [.apt(["libisal-dev"])]),
-    .systemLibrary(name: "CLibPQ", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
-    .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(name: "CLibSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
-    .systemLibrary(name: "CCrypt", pkgConfig: "libxcrypt", providers: [.apt(["libcrypt-dev"])]),
-    .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
-    .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
-    // RocksDB is linked statically: as a shared library it pays for each inner call and thread-local counter, a fifth of a scan.
-    .target(
-      name: "CRocksDBFiles",
-      linkerSettings: [
-        .linkedLibrary(":librocksdb.a"), .linkedLibrary("snappy"), .linkedLibrary("lz4"), .linkedLibrary("zstd"),
-        .linkedLibrary("bz2"), .linkedLibrary("z"),
-      ]),
-    .target(name: "CICU", linkerSettings: [.linkedLibrary("icui18n"), .linkedLibrary("icuuc")]),
-    .target(name: "CCatalogData", exclude: ["tables"]),
-    .target(name: "Coding", swiftSettings: strict),
-    .target(name: "Encodings", swiftSettings: strict),
-    .target(name: "Mutants", swiftSettings: strict),
-
-    // Floor 1
-    .target(name: "Values", dependencies: ["Coding", "CCatalogData", "CICU"], swiftSettings: strict),
-    .target(
-      name: "Runtime", dependencies: ["Mutants", nio, nioPosix, logging, deque, heap], swiftSettings: strict),
-    .target(name: "PostgresClient", dependencies: ["CLibPQ", "Encodings"], swiftSettings: strict),
-    .target(name: "Checkers", swiftSettings: strict),
-    .target(name: "Histograms", dependencies: ["Coding"], swiftSettings: strict),
-    .target(name: "Passwords", dependencies: ["COpenSSL"], swiftSettings: strict),
-
-    // Floor 2
-    .target(name: "Keys", dependencies: ["Coding", "Values", "CXXHash"], swiftSettings: strict),
-    .target(name: "Security", dependencies: ["CLibSSL", "Passwords", "Runtime", nio, logging], swiftSettings: strict),
-    .target(name: "S3Client", dependencies: ["CCurl", "Passwords"], swiftSettings: strict),
-    .target(name: "Batches", dependencies: ["Coding", "Values"], swiftSettings: strict),
-    .target(name: "Raft", dependencies: ["Mutants", "Coding", deque], swiftSettings: strict),
-    .target(
-      name: "SQLShell", dependencies: ["Encodings", "Mutants", "PostgresClient", "CEditLine"], swiftSettings: strict),
-
-    // Floor 3
-    .target(name: "PlacementRules", dependencies: ["Values", "Keys"], swiftSettings: strict),
-    .target(
-      name: "Storage", dependencies: ["Mutants", "Coding", "Keys", "CRocksDB", "CRocksDBFiles", "CXXHash"],
-      swiftSettings: strictMemory),
-    .target(
-      name: "WriteAheadLog", dependencies: ["Runtime", "Coding", "CISAL", deque, logging],
-      swiftSettings: strict),
-    .target(
-      name: "Transport", dependencies: ["Mutants", "Runtime", "Coding", "Keys", "CISAL", nio, deque, logging],
-      swiftSettings: strict),
-    .target(
-      name: "Expressions",
-      dependencies: ["Mutants", "Values", "Coding", "Batches", "Encodings", "CCrypt", "CICU", "COpenSSL", "CStemmer"],
-      swiftSettings: strict),
-
-    // Floor 4
-    .target(
-      name: "Schema", dependencies: ["Coding", "Values", "Batches", "Keys", "Expressions", "PlacementRules"],
-      swiftSettings: strict),
-
-    // Floor 5
-    .target(
-      name: "Syntax",
-      dependencies: ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"],
-      swiftSettings: strict),
-    .target(
-      name: "MVCC",
-      dependencies: ["Coding", "Values", "Batches", "Keys", "Storage", "Expressions", "Schema", "CXXHash", deque],
-      swiftSettings: strict),
-
-    // Floor 6
-    .target(
-      name: "BackupFiles",
-      dependencies: [
-        "COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values",
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "SessionState",
-      dependencies: [
-        "Coding", "Encodings", "Expressions", "Histograms", "Keys", "Mutants", "Schema", "Syntax", "Values",
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "Tablet",
-      dependencies: [
-        "Mutants", "Coding", "Values", "Batches", "Keys", "PlacementRules", "Runtime", "Raft", "WriteAheadLog",
-        "Storage", "Histograms",
-        "Expressions",
-        "Schema", "MVCC", "Transport", nio, deque, logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 7
-    .target(
-      name: "Plan",
-      dependencies: ["Coding", "Expressions", "Keys", "Schema", "SessionState", "Syntax", "Values"],
-      swiftSettings: strict),
-    .target(
-      name: "Catalog",
-      dependencies: [
-        "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Storage", "WriteAheadLog", "Schema",
-        "MVCC", "Tablet", "Transport", nio, logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 8
-    .target(
-      name: "Planner",
-      dependencies: [
-        "Batches", "Coding", "Expressions", "Keys", "Mutants", "PlacementRules", "Plan", "Schema", "SessionState",
-        "Syntax", "Values",
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "Transactions",
-      dependencies: [
-        "Mutants", "Coding", "Values", "Batches", "Keys", "Runtime", "Expressions", "Schema", "MVCC", "Tablet",
-        "Catalog", "Histograms", "Transport", nio, deque, logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 9
-    .target(
-      name: "Executor",
-      dependencies: [
-        "Batches", "COpenSSL", "Coding", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
-        "Schema", "SessionState", "Values",
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "SystemCatalog",
-      dependencies: [
-        "Expressions", "Keys", "PlacementRules", "Plan", "Planner", "Schema", "SessionState", "Syntax", "Values",
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "Node",
-      dependencies: [
-        "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Raft", "Schema", "Storage",
-        "WriteAheadLog", "Transport", "Tablet", "Catalog", "Transactions", logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 10
-    .target(
-      name: "Backups",
-      dependencies: [
-        "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema",
-        "SessionState", "Storage",
-        "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "Definitions",
-      dependencies: [
-        "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "PlacementRules",
-        "Plan", "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
-      ],
-      swiftSettings: strict),
-
-    // Floor 11
-    .target(
-      name: "SQL",
-      dependencies: [
-        "Encodings", "Definitions", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
-        "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
-      ],
-      swiftSettings: strict),
-
-    // Floor 12
-    .target(
-      name: "PostgresWire",
-      dependencies: [
-        "Encodings", "Mutants", "Passwords", "Security", "Values", "Schema", "SessionState", "SQL", "Runtime", nio,
-        nioPosix, logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 13
-    .target(
-      name: "Server",
-      dependencies: [
-        "Mutants", "Coding", "Values", "Keys", "PlacementRules", "Runtime", "Schema", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "Executor", "SQL", "PostgresWire",
-        "Histograms", "Passwords", "Security", "BackupFiles", "Backups", nio, nioPosix, nioHTTP,
-        logging, .product(name: "Yams", package: "Yams"),
-      ],
-      swiftSettings: strict),
-    .target(
-      name: "Simulation",
-      dependencies: [
-        "Checkers", "Coding", "Values", "Keys", "Runtime", "Raft", "Schema", "Storage", "WriteAheadLog",
-        "Transport", "Tablet", "Catalog", "Transactions", "Node", "SessionState", "SQL", "BackupFiles", "Backups",
-        deque, heap, logging,
-      ],
-      swiftSettings: strict),
-
-    // Floor 14
-    .target(
-      name: "LiveWorkloads", dependencies: ["Checkers", "PostgresClient", .product(name: "Yams", package: "Yams")],
-      swiftSettings: strict),
-
-    // Floor 15
-    .executableTarget(
-      name: "apus",
-      dependencies: [
-        "Mutants", "Schema", "Security", "Server", "Node", "Simulation", "PostgresClient", "SQLShell", "LiveWorkloads",
-        "BackupFiles", "Backups", "S3Client", logging,
-        .product(name: "ArgumentParser", package: "swift-argument-parser"),
-      ],
-      swiftSettings: strict,
-      // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
-      linkerSettings: [.linkedLibrary("tcmalloc_minimal"), hugePages] + staticRuntime),
-
-    // Floor of its own: what several test targets share.
-    .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: strict),
-
-    .testTarget(name: "CodingTests", dependencies: ["Coding"], swiftSettings: tests),
-    .testTarget(name: "ValuesTests", dependencies: ["Values", "Coding"], swiftSettings: tests),
-    .testTarget(name: "CheckersTests", dependencies: ["Checkers"], swiftSettings: strict),
-    .testTarget(
-      name: "SecurityTests", dependencies: ["Security", "Passwords", "Runtime", "TestSupport", nio],
-      swiftSettings: tests),
-    .testTarget(name: "RuntimeTests", dependencies: ["Runtime"], swiftSettings: tests),
-    .testTarget(name: "KeysTests", dependencies: ["Keys", "Values", "TestSupport"], swiftSettings: strict),
-    .testTarget(
-      name: "PlacementRulesTests", dependencies: ["PlacementRules", "Keys", "Values", "TestSupport"],
-      swiftSettings: strict),
-    .testTarget(
-      name: "RaftTests", dependencies: ["Raft", "TestSupport"], exclude: ["Scripts"], swiftSettings: strict),
-    .testTarget(name: "StorageTests", dependencies: ["Storage", "Keys"], swiftSettings: tests),
-    .testTarget(
-      name: "WriteAheadLogTests", dependencies: ["WriteAheadLog", "Runtime"], swiftSettings: tests),
-    .testTarget(
-      name: "TransportTests", dependencies: ["Transport", "Runtime", "Keys"], swiftSettings: tests),
-    .testTarget(
-      name: "ExpressionsTests", dependencies: ["Expressions", "Batches", "Values", "Coding"], swiftSettings: tests),
-    .testTarget(
-      name: "SchemaTests", dependencies: ["Schema", "Coding", "Expressions", "Keys", "Values", "TestSupport"],
-      swiftSettings: tests),
-    .testTarget(
-      name: "MVCCTests",
-      dependencies: [
-        "MVCC", "Batches", "Coding", "Expressions", "Schema", "Storage", "Keys", "Values",
-        "TestSupport",
-      ],
-      swiftSettings: strict),
-    .testTarget(
-      name: "BackupFilesTests", dependencies: ["BackupFiles", "Keys", "MVCC", "Schema", "TestSupport", "Values"],
-      swiftSettings: tests),
-    .testTarget(
-      name: "TabletTests",
-      dependencies: [
-        "Tablet", "Coding", "MVCC", "Raft", "Schema", "Storage", "Keys", "Values", "Runtime",
-        "WriteAheadLog",
-      ],
-      swiftSettings: tests),
-    .testTarget(
-      name: "CatalogTests",
-      dependencies: [
-        "Catalog", "PlacementRules", "Tablet", "Schema", "Expressions", "Keys", "Values", "TestSupport",
-      ],
-      swiftSettings: tests),
-    .testTarget(
-      name: "TransactionsTests",
-      dependencies: ["Transactions", "Tablet", "Coding", "Schema", "Keys", "Runtime", "Values"],
-      swiftSettings: tests),
-    .testTarget(
-      name: "SQLTests",
-      dependencies: [
-        "SQL", "Syntax", "SessionState", "Executor", "Passwords", "Transactions", "Catalog", "Schema", "Expressions",
-        "Keys",
-        "Values", "Runtime",
-        "Coding",
-      ],
-      exclude: ["Scripts"], swiftSettings: tests),
-    .testTarget(
-      name: "PostgresWireTests",
-      dependencies: [
-        "PostgresWire", "Passwords", "Security", "SessionState", "SQL", "Values", "Runtime", nio, nioPosix,
-      ],
-      swiftSettings: tests),
-    .testTarget(
-      name: "FormatTests",
-      dependencies: [
-        "Node", "Transactions", "Catalog", "Tablet", "MVCC", "Schema", "Expressions", "Transport", "WriteAheadLog",
-        "Storage", "Raft", "Batches", "Keys", "Runtime", "Values", "Coding", "Histograms", "SessionState", "Server",
-        "Plan", "BackupFiles", "Backups", nio,
-      ],
-      exclude: ["Samples"], swiftSettings: tests),
-    .testTarget(
-      name: "ServerTests", dependencies: ["Server", "Histograms", "PlacementRules", "Keys", "Runtime"],
-      swiftSettings: tests),
-    .testTarget(
-      name: "SimulationTests",
-      dependencies: [
-        "Simulation", "Node", "Tablet", "Schema", "Expressions", "Keys", "Values", "Runtime", "Backups", "MVCC",
-        "TestSupport", logging,
-      ],
-      swiftSettings: tests),
-    .testTarget(name: "SQLShellTests", dependencies: ["SQLShell", "PostgresClient"], swiftSettings: tests),
-    .testTarget(name: "LiveWorkloadsTests", dependencies: ["LiveWorkloads", "Checkers"], swiftSettings: tests),
-    .testTarget(
-      name: "ClusterTests", dependencies: ["Mutants", "PostgresClient", "LiveWorkloads", "TestSupport"],
-      exclude: [
-        "terminal.py", "Clients/Statements", "Differential/Scripts", "Fixtures", "Isolation/Scripts",
-        "Monitoring/alerts-test.yml",
-      ],
-      swiftSettings: tests),
-    .testTarget(name: "RepositoryTests", swiftSettings: tests),
-  ]
+  targets: libraries + modules + suites
 )

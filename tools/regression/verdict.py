@@ -19,7 +19,7 @@ class Verdict(Enum):
     OTHER_CODE = "code", "both refuse, with different SQLSTATEs"
     OTHER_COLUMNS = "columns", "the same rows, under other column names or types"
     CATALOG = "catalog", "other rows from a system relation, or another text of a definition"
-    MEANT = "meant", "a silent difference that tools/regress.meant explains"
+    MEANT = "meant", "a silent difference that tools/regression/meant explains"
     UNDECIDED = "open", "a difference that SQL leaves open, or that follows from an earlier one"
     REFUSED = "0A000", "Apus refuses with 0A000"
     MOOT = "moot", "both refuse, because an object is missing that Apus refused to create"

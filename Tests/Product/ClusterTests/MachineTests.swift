@@ -1,0 +1,147 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+/// Machines as operators have them: with many cores, with IPv6, with addresses that change, with limits.
+@Suite("Nodes on real machines", .serialized)
+struct MachineTests {
+  private func cluster(_ name: String, nodes: Int) throws -> LocalCluster {
+    var cluster = try SharedCluster.scratch(name, sqlPort: 22_000 + Int(getpid()) % 900)
+    cluster.nodes = nodes
+    return cluster
+  }
+
+  private func log(of node: Int, in cluster: LocalCluster) throws -> String {
+    try String(contentsOf: cluster.directory.appendingPathComponent("node\(node)/apus.log"), encoding: .utf8)
+  }
+
+  @Test("Nodes with three event loops serve, and lose nothing when one is killed")
+  func severalLoops() throws {
+    var cluster = try cluster("loops", nodes: 3)
+    cluster.environment["APUS_LOOPS"] = "3"
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    let run = try SharedWorkload.started(on: cluster, [.set, .register, .counter, .bank])
+    for verb in ["kill", "start"] {
+      let before = run.successes
+      try Wait.until("every client goes on", seconds: 30) { run.everyClient(since: before) }
+      try cluster.node(1, verb)
+    }
+    let report = run.finish(at: cluster.targets)
+    #expect(report.isGood, "\(report.text)")
+  }
+
+  private static let hasIPv6 =
+    (try? Program.run("/bin/grep", ["-q", "^0*1 ", "/proc/net/if_inet6"]).status) == 0
+
+  @Test("Nodes join without an alarm, and come back at other addresses", arguments: hasIPv6 ? ["[::1]"] : ["127.0.0.1"])
+  func joinedNodesMove(host: String) throws {
+    var cluster = try cluster("moved", nodes: 1)
+    defer { _ = try? cluster.destroy() }
+    let hosts = ["APUS_SQL_HOST": host, "APUS_RPC_HOST": host]
+    cluster.environment = hosts.merging(["APUS_MEMBERS": "1=\(host):\(cluster.nodePort(of: 1))"]) { $1 }
+    try cluster.start()
+    cluster.environment = hosts.merging(["APUS_JOIN": "\(host):\(cluster.sqlPort)"]) { $1 }
+    func ask(_ node: Int, _ statement: String) throws -> [[String?]] {
+      let target = PostgresConnection.Target(host: host.filter { !"[]".contains($0) }, port: cluster.sqlPort + node - 1)
+      return try PostgresConnection(target).execute(statement).rows
+    }
+    _ = try ask(1, "CREATE TABLE t AS SELECT 7 AS n")
+    for _ in 2...3 { _ = try cluster.addNode() }
+    for node in 1...3 { #expect(try !log(of: node, in: cluster).contains("critical")) }
+
+    // Both at once: each remembers the other's old address. The data directory remembers that the node has joined.
+    let ports = [cluster.nodePort(of: 1), cluster.linkPort(of: 2), cluster.linkPort(of: 3)]
+    for node in 2...3 { try cluster.node(node, "stop") }
+    for node in 2...3 {
+      cluster.environment = hosts.merging(["APUS_JOIN": "", "APUS_RPC_PORT": "\(ports[node - 1])"]) { $1 }
+      try cluster.node(node, "start", "--no-wait")
+    }
+    for node in 1...3 {
+      try Wait.until("node \(node) hears all nodes at their new addresses", seconds: 30) {
+        (try? ask(node, "SELECT rpc_address FROM sys.nodes WHERE is_live ORDER BY node"))
+          == ports.map { ["\(host):\($0)"] }
+      }
+      #expect(try ask(node, "SELECT n FROM t") == [["7"]])
+    }
+    #expect(try cluster.apus("balance", "off").status == 0)
+  }
+
+  @Test("Idle clients leave the node the file descriptors that it needs")
+  func idleClients() throws {
+    let cluster = try cluster("descriptors", nodes: 1)
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    let process = try #require(cluster.processID(of: 1))
+    try #require(try Program.run("/usr/bin/prlimit", ["--pid", "\(process)", "--nofile=256:256"]).status == 0)
+    let working = try PostgresConnection(cluster.targets[0])
+    var (idle, refusals): ([PostgresConnection], Set<String>) = ([], [])
+    for _ in 0..<280 {
+      do throws(PostgresError) { idle.append(try PostgresConnection(cluster.targets[0])) } catch {
+        refusals.insert(error.message)
+      }
+    }
+    #expect(
+      idle.count > 100 && refusals.count == 1 && refusals.allSatisfy { $0.contains("too many clients") }, "\(refusals)")
+    #expect(try Wire.http(cluster.sqlPort + 3_000, "readyz").hasPrefix("HTTP/1.1 200"))
+    var silent = try [0, 3_000].flatMap { offset in
+      try (0..<50).map { _ in try Wire.Socket(port: cluster.sqlPort + offset) }
+    }
+
+    try working.execute("CREATE TABLE t (id int PRIMARY KEY) SPLIT AT VALUES ((100), (200))", timeout: .seconds(30))
+    try working.execute("INSERT INTO t SELECT generate_series(1, 400)", timeout: .seconds(30))
+    try working.execute("ALTER TABLE t SPLIT AT VALUES ((300))", timeout: .seconds(30))
+    (idle, silent) = ([], [])
+    try Wait.until("new clients are served") {
+      (try? PostgresConnection(cluster.targets[0]).execute("SELECT count(*) FROM t").rows) == [["400"]]
+    }
+    #expect(try !log(of: 1, in: cluster).contains("Too many open files") && silent.isEmpty)
+  }
+
+  @Test("A full quota is a full disk: the node reads, starts again, and writes when there is room")
+  func fullQuota() throws {
+    var cluster = try cluster("quota", nodes: 1)
+    let files = FileManager.default
+    let (data, library) = (cluster.directory.path + "/node1", cluster.directory.path + "/quota.so")
+    defer {
+      _ = try? cluster.destroy()
+      try? files.removeItem(at: cluster.directory)
+    }
+    try files.createDirectory(at: cluster.directory, withIntermediateDirectories: true)
+    let source = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/quota.c").path
+    let compiled = try Program.run("/usr/bin/env", ["clang", "-shared", "-fPIC", "-o", library, source])
+    try #require(compiled.status == 0, "\(compiled.text)")
+    cluster.environment = ["LD_PRELOAD": library, "QUOTA_DIRECTORY": data, "APUS_TABLET_SPLIT_MIB": "0"]
+    try cluster.start()
+    func count() -> [[String?]]? {
+      try? PostgresConnection(cluster.targets[0]).execute("SELECT count(*) FROM t", timeout: .seconds(10)).rows
+    }
+    func fillQuota() throws {
+      let used = try Program.run("/bin/sh", ["-c", #"find "$0" -type f -printf '%b\n'"#, data]).text.split(
+        separator: "\n")
+      try Data("\(used.compactMap { Int($0) }.reduce(0, +) * 512)".utf8).write(to: URL(filePath: data + ".quota"))
+    }
+    let client = try PostgresConnection(cluster.targets[0])
+    try client.execute("CREATE TABLE t (id int PRIMARY KEY, v text) SPLIT AT VALUES ((100))")
+    try client.execute("INSERT INTO t SELECT g, md5(g::text) FROM generate_series(1, 1000) g")
+
+    // The log has room for a few more entries; the flush that a split needs has none.
+    try fillQuota()
+    try client.send("ALTER TABLE t SPLIT AT VALUES ((500))")
+    try Wait.until("the node says that it has no room", seconds: 30) {
+      try cluster.metric("apus_disk_full", of: 1) == 1
+    }
+    try files.removeItem(atPath: data + ".quota")
+    try Wait.until("the node has room again", seconds: 30) { try cluster.metric("apus_disk_full", of: 1) == 0 }
+    try Wait.until("the node takes writes", seconds: 30) {
+      _ = try? PostgresConnection(cluster.targets[0]).execute("INSERT INTO t VALUES (0, '')", timeout: .seconds(10))
+      return count() == [["1001"]]
+    }
+
+    try cluster.node(1, "kill")
+    try fillQuota()
+    try cluster.node(1, "start")
+    #expect(count() == [["1001"]])
+  }
+}
