@@ -1,5 +1,6 @@
 """A session over the simple query protocol that keeps answers as the server sent them, and gives up on a silent server."""
 
+import select
 import socket
 import struct
 from dataclasses import dataclass, field
@@ -23,6 +24,7 @@ class Answer:
     state: str | None = None  # the SQLSTATE of the error
     message: str = ""
     timed_out: bool = False
+    notices: list[str] = field(default_factory=list, compare=False)
 
 
 def text(data: bytes) -> str:
@@ -31,6 +33,10 @@ def text(data: bytes) -> str:
 
 def message(kind: bytes, body: bytes) -> bytes:
     return kind + struct.pack("!i", len(body) + 4) + body
+
+
+def fields(body: bytes) -> dict[bytes, str]:
+    return {part[:1]: text(part[1:]) for part in body.split(b"\0")}
 
 
 def data_row(body: bytes) -> Row:
@@ -58,8 +64,8 @@ class Session:
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         # The regression files expect a zone with summer time.
         parameters = f"user\0apus\0database\0{self.database}\0TimeZone\0America/Los_Angeles\0\0"
-        answer = self._exchange(message(b"", struct.pack("!i", 3 << 16) + parameters.encode()), b"")
-        if answer.state:
+        self._send(message(b"", struct.pack("!i", 3 << 16) + parameters.encode()))
+        if (answer := self.answer()).state:
             raise Lost(answer.message)
 
     def close(self) -> None:
@@ -69,13 +75,50 @@ class Session:
         self.close()
         self._connect()
 
-    def run(self, sql: str, copy_data: bytes = b"") -> Answer:
-        return self._exchange(message(b"Q", sql.encode(errors="surrogateescape") + b"\0"), copy_data)
+    @property
+    def process_id(self) -> int:
+        return int.from_bytes(self._key[:4])
 
-    def _exchange(self, request: bytes, copy_data: bytes) -> Answer:
-        answer = Answer()
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def run(self, sql: str, copy_data: bytes = b"") -> Answer:
+        self.send(sql)
+        return self.answer(copy_data)
+
+    def send(self, sql: str) -> None:
+        self._send(message(b"Q", sql.encode(errors="surrogateescape") + b"\0"))
+
+    def has_answer(self) -> bool:
+        """Whether `answer` would return or fail without waiting."""
+        while self._input[-6:-1] != b"Z\0\0\0\5":
+            if not select.select([self], [], [], 0)[0]:
+                return False
+            try:
+                data = self._socket.recv(1 << 16)
+            except OSError:
+                data = b""
+            if not data:
+                break
+            self._input += data
+        return True
+
+    def cancel(self) -> None:
+        try:
+            with socket.create_connection(("127.0.0.1", self.port), self.timeout) as other:
+                other.sendall(message(b"", struct.pack("!i", 80877102) + self._key))
+        except OSError as error:
+            raise Lost(f"port {self.port}: {error}") from error
+
+    def _send(self, request: bytes) -> None:
         try:
             self._socket.sendall(request)
+        except OSError as error:
+            raise Lost(str(error)) from error
+
+    def answer(self, copy_data: bytes = b"") -> Answer:
+        answer = Answer()
+        try:
             while True:
                 kind, body = self._receive(answer)
                 if kind == b"Z":
@@ -100,8 +143,10 @@ class Session:
                 answer.types.append(min(struct.unpack_from("!I", body, end + 7)[0], USER_TYPE))
                 at = end + 19
         elif kind == b"E":
-            fields = {part[:1]: text(part[1:]) for part in body.split(b"\0")}
-            answer.state, answer.message = fields[b"C"], fields[b"M"]
+            error = fields(body)
+            answer.state, answer.message = error[b"C"], error[b"M"]
+        elif kind == b"N":
+            answer.notices.append(fields(body)[b"M"])
         elif kind == b"G":
             self._socket.sendall((message(b"d", copy_data) if copy_data else b"") + message(b"c", b""))
         elif kind == b"K":
@@ -117,8 +162,7 @@ class Session:
                 if answer.timed_out:
                     raise Lost(f"no answer in {self.timeout:g} s, and none to a cancel request") from None
                 answer.timed_out = True
-                with socket.create_connection(("127.0.0.1", self.port), self.timeout) as other:
-                    other.sendall(message(b"", struct.pack("!i", 80877102) + self._key))
+                self.cancel()
                 continue
             if not data:
                 raise ConnectionError("the server closed the connection")

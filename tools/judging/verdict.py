@@ -1,0 +1,168 @@
+"""Compares what a case did on Apus with what it does on PostgreSQL.
+
+An outcome that equals PostgreSQL's needs no proof. Any other counts as a difference only if PostgreSQL gives one
+outcome in all its layouts, so that neither the order of rows nor a plan decides it.
+"""
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from enum import Enum
+
+from .bench import Bench, Layout, Observation
+from .model import Case, Schema
+
+LAYOUTS = (
+    Layout("ascending", "seqscan nestloop material"),
+    Layout("descending", "seqscan hashjoin", rewrites=True),
+    Layout("ascending", "indexscan mergejoin", rewrites=True),
+    Layout("descending", "seqscan nestloop"),
+    Layout("a", "indexscan nestloop", rewrites=True),
+    Layout("b", "seqscan mergejoin", rewrites=True),
+    Layout("c", "bitmapscan hashjoin"),
+    Layout("d", "seqscan nestloop material", rewrites=True),
+    Layout("e", "seqscan hashjoin", rewrites=True),
+)
+# Stands in for Apus in the self-check.
+OTHER_LAYOUT = Layout("other", None, rewrites=True)
+
+
+class Aspect(Enum):
+    ERROR = "error"
+    TAG = "command tag"
+    ROWS = "rows"
+    CALLS = "calls"
+    TABLES = "tables"
+    ROW_ORDER = "order of rows"
+    CALL_NAMES = "order of functions"
+    CALL_ORDER = "order of calls"
+
+    @property
+    def is_order(self) -> bool:
+        return self in (Aspect.ROW_ORDER, Aspect.CALL_NAMES, Aspect.CALL_ORDER)
+
+
+class Verdict(Enum):
+    AGREES = "agree"
+    DIFFERS = "differ"
+    OPEN = "open"
+    MEANT = "meant"
+    REFUSED = "0A000"
+
+
+Facts = dict[tuple[int, Aspect], object]
+
+
+@dataclass(frozen=True)
+class Judgment:
+    verdict: Verdict
+    kind: str = ""  # of the difference; the message of a refusal; the reason of a meant difference
+    step: int = 0
+    aspect: Aspect | None = None
+    ours: Observation = field(default_factory=Observation)
+    theirs: Observation = field(default_factory=Observation)
+
+
+def facts(case: Case, seen: Observation, with_call_order: bool) -> Facts:
+    """What counts, with the gravest first. The tables count as a step behind the last."""
+    found: Facts = {}
+    for number, result in enumerate(seen.results):
+        answer = result.answer
+        found[number, Aspect.ERROR] = answer.state
+        if answer.state:
+            continue
+        found[number, Aspect.TAG] = answer.tags
+        found[number, Aspect.ROWS], found[number, Aspect.ROW_ORDER] = Counter(answer.rows), answer.rows
+        # A statement that runs again after a wait may repeat its notices. A failed one may have run ahead.
+        if not case.isolation and "caught" not in answer.notices:
+            found[number, Aspect.CALLS] = Counter(answer.notices)
+            # PostgreSQL's manual leaves the order among the parts of WITH open.
+            if with_call_order and case.steps[number].kind != "with":
+                found[number, Aspect.CALL_NAMES] = [notice.split()[0] for notice in answer.notices]
+                found[number, Aspect.CALL_ORDER] = answer.notices
+    found[len(seen.results), Aspect.TABLES] = seen.tables
+    return dict(sorted(found.items(), key=lambda item: (item[0][1].is_order, item[0][1] == Aspect.CALLS)))
+
+
+def differing(one: Facts, other: Facts) -> list[tuple[int, Aspect]]:
+    return [key for key in one if key in other and one[key] != other[key]]
+
+
+def is_open(case: Case, theirs: Observation) -> bool:
+    """Whether PostgreSQL's own outcome shows that another one is as right."""
+    for step, result in zip(case.steps, theirs.results, strict=True):
+        if result.answer.state == "40P01" or (step.needs_rows and any(tag.endswith(" 0") for tag in result.answer.tags)):
+            return True
+    return False
+
+
+def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) -> str | None:
+    """The differences between concurrent transactions that Differences.md explains."""
+    if not case.isolation:
+        return None
+    states = [(mine.answer.state, other.answer.state) for mine, other in zip(ours.results, theirs.results, strict=True)]
+    if case.isolation == "SERIALIZABLE" and any("40001" in pair for pair in states):
+        is_other_error = any(other == "40001" and mine == "23505" for mine, other in states)
+        is_lost_update = any("concurrent" in each.answer.message for each in theirs.results) and not any(
+            mine in ("40001", "40P01") for mine, _ in states
+        )
+        if not is_other_error and not is_lost_update:
+            return "SERIALIZABLE checks reads at the commit, so another statement or transaction may get the 40001"
+    for mine, other in zip(ours.results[: step + 1], theirs.results, strict=False):
+        if mine.waited != other.waited and (other if mine.waited else mine).answer.state == "23505":
+            return "an INSERT of a taken key waits for a locked row, and not for an updated one"
+    return None
+
+
+def kind_of(case: Case, ours: Observation, theirs: Observation, step: int, aspect: Aspect) -> str:
+    name = aspect.value
+    if aspect == Aspect.ERROR:
+        mine, other = ours.results[step].answer, theirs.results[step].answer
+        name = "no answer" if mine.timed_out else f"{mine.state or 'success'} for {other.state or 'success'}"
+    return f"{name}, with two sessions" if case.isolation else name
+
+
+@dataclass(frozen=True)
+class Judge:
+    subject: Bench
+    postgresql: Bench
+    with_call_order: bool
+
+    def judge(self, schema: Schema, case: Case, theirs: Observation | None = None) -> Judgment:
+        theirs = theirs or self.reference(schema, case)
+        is_self_check = self.subject is self.postgresql
+        ours = self.subject.run(schema, case, self._usable(OTHER_LAYOUT, case, theirs) if is_self_check else None)
+        expected = facts(case, theirs, self.with_call_order)
+        suspects = differing(expected, facts(case, ours, self.with_call_order))
+        if not suspects:
+            return Judgment(Verdict.AGREES)
+        for number, (mine, other) in enumerate(zip(ours.results, theirs.results, strict=True)):
+            if mine.answer.state == "0A000" != other.answer.state and not is_self_check:
+                return Judgment(Verdict.REFUSED, mine.answer.message, number)
+        if is_open(case, theirs):
+            return Judgment(Verdict.OPEN)
+        for other_facts in self._other_layouts(schema, case, theirs):
+            unsteady = differing(expected, other_facts)
+            suspects = [key for key in suspects if key not in unsteady]
+            if any(not aspect.is_order for _, aspect in unsteady):
+                return Judgment(Verdict.OPEN)
+            if not suspects:
+                return Judgment(Verdict.AGREES)
+        step, aspect = suspects[0]
+        if not is_self_check and (reason := meant_reason(case, ours, theirs, step)):
+            return Judgment(Verdict.MEANT, reason, step)
+        return Judgment(Verdict.DIFFERS, kind_of(case, ours, theirs, step, aspect), step, aspect, ours, theirs)
+
+    def reference(self, schema: Schema, case: Case) -> Observation:
+        return self.postgresql.run(schema, case, LAYOUTS[0])
+
+    def _other_layouts(self, schema: Schema, case: Case, theirs: Observation) -> Iterator[Facts]:
+        for layout in LAYOUTS[1:]:
+            yield facts(case, self.postgresql.run(schema, case, self._usable(layout, case, theirs)), self.with_call_order)
+
+    @staticmethod
+    def _usable(layout: Layout, case: Case, theirs: Observation) -> Layout:
+        """Rewriting a row discards its deferred checks, so a case in which one fails runs without."""
+        steps = zip(case.steps, theirs.results, strict=True)
+        fails_late = any(step.is_control and (result.answer.state or "").startswith("23") for step, result in steps)
+        return replace(layout, rewrites=False) if fails_late else layout
