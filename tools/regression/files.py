@@ -31,7 +31,7 @@ CACHE = ROOT / ".build/regress"
 
 def download() -> Path:
     """Unpacks the files from Debian's source package. The system's apt configuration stays as it is."""
-    if CACHE.exists():
+    if (CACHE / "specs").exists():
         return CACHE
     CACHE.parent.mkdir(exist_ok=True)
     run(ROOT / "tools/install-dependencies", "bzip2")
@@ -56,9 +56,10 @@ def download() -> Path:
                 break
         else:
             sys.exit("error: apt cannot download the source of postgresql-15\nhint: name the files with --source")
-        members = ["*/src/test/regress/sql", "*/src/test/regress/data"]
+        members = ["*/src/test/regress/sql", "*/src/test/regress/data", "*/src/test/isolation/specs"]
         archive = next(home.glob("*.orig.tar.*"))
         run("tar", "-xf", archive, "-C", home / "regress", "--strip-components=4", "--wildcards", *members)
+        shutil.rmtree(CACHE, ignore_errors=True)
         shutil.move(home / "regress", CACHE)
     return CACHE
 

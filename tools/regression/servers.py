@@ -5,9 +5,11 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+
+from .client import Session
 
 ROOT = Path(__file__).resolve().parents[2]
 PG_BIN = Path("/usr/lib/postgresql/15/bin")
@@ -25,6 +27,13 @@ class Server:
     port: int
     # Starts the server afresh and returns the end of its log. None for a server that this program did not start.
     restart: Callable[[], str] | None = None
+
+
+def administer(server: Server, database: str, sql: str) -> None:
+    """Creates or drops a database. A failure ends nothing here: the session that needs the database reports it."""
+    with closing(Session(server.port, database, timeout=120)) as session:
+        if (answer := session.run(sql)).state:
+            print(f"warning: {sql} on port {server.port}: {answer.message}", file=sys.stderr)
 
 
 @contextmanager
