@@ -14,7 +14,8 @@ from .specs import Spec, statements
 
 TABLES = """SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE c.relkind = 'r' AND n.nspname !~ '^(pg_|sys$|information_schema$)'"""
-ASSUMED_WAIT_SECONDS = 1.0
+# Without an answer for this long, a step counts as waiting on Apus: by whether it waits on PostgreSQL.
+ASSUMED_WAIT_SECONDS = {True: 1.0, False: 5.0}
 KINDS = {
     "lost": "Apus crashed, or a step did not end",
     "setup": "Apus fails the spec's setup with another error than 0A000",
@@ -147,7 +148,7 @@ def run_spec(
                 is_clean = True
                 while remaining and is_clean:
                     expected = theirs.run(remaining[0], {})
-                    waits = {number: ASSUMED_WAIT_SECONDS for number, each in enumerate(expected.results) if each.waited}
+                    waits = {number: ASSUMED_WAIT_SECONDS[each.waited] for number, each in enumerate(expected.results)}
                     run = ours.run(remaining[0], waits)
                     comparison = compare(spec, remaining[0], run, expected)
                     if (comparison.kind, comparison.place) == ("0A000", "setup") and not is_reduced:

@@ -5,7 +5,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from .client import Answer, Session
+from .client import Answer, Lost, Session
 
 
 @dataclass
@@ -45,8 +45,19 @@ class Schedule:
     def _collect(self) -> bool:
         done = [session for session in self._running if session.has_answer()]
         for session in done:
-            self._results[self._running.pop(session)].answer = session.answer()
+            self._results[self._running.pop(session)].answer = self._answer(session)
         return bool(done)
+
+    @staticmethod
+    def _answer(session: Session) -> Answer:
+        try:
+            return session.answer()
+        except Lost as error:
+            # A step may end its own session with pg_terminate_backend.
+            if "administrator command" not in str(error):
+                raise
+            session.reconnect()
+            return Answer(state="57P01", message=str(error))
 
     def _settle(self) -> None:
         """Returns when each running step waits. Two looks have to agree, since the first may precede a wake-up."""

@@ -32,6 +32,11 @@ def statements(script: list[str]) -> list[str]:
     return [found[0] for sql in script for found in STATEMENT.finditer(sql) if found[0].strip()]
 
 
+def without_plans(sql: str) -> str:
+    """Plans differ, and the rows of a step's statements cannot be told apart."""
+    return ";".join(each for each in statements([sql]) if not re.match(r"\s*explain\b(?!.*analyze)", each, re.I))
+
+
 def interleavings(sessions: list[list[str]]) -> Iterator[list[str]]:
     if not any(sessions):
         yield []
@@ -56,7 +61,7 @@ def read(path: Path) -> Spec:
             case "step":
                 name = next(tokens)[1]
                 spec.sessions[-1].steps.append(name)
-                spec.steps[name] = (len(spec.sessions) - 1, next(tokens)[1])
+                spec.steps[name] = (len(spec.sessions) - 1, without_plans(next(tokens)[1]))
             case "permutation":
                 spec.permutations.append([])
             case _:
