@@ -18,6 +18,9 @@ SETTINGS = "SET search_path = judge; SET judge.n = 0; SET judge.inside = 'no'"
 PLAN_NODES = ("seqscan", "indexscan", "bitmapscan", "nestloop", "hashjoin", "mergejoin", "material")
 REWRITE = """CREATE FUNCTION public.rewrite(statement text) RETURNS void LANGUAGE plpgsql SECURITY DEFINER
   SET session_replication_role = replica AS 'BEGIN EXECUTE statement; END'"""
+# A partitioned table and its indexes keep an empty range on every node.
+STORED_HERE = """SELECT table_name FROM sys.tablets WHERE schema_name = 'judge' AND replicas LIKE '%1%'
+  AND table_name IN (SELECT relname FROM pg_class WHERE relkind IN ('r', 'i'))"""
 
 
 class Failed(Exception):
@@ -129,8 +132,8 @@ class Bench:
             for part in schema.parts:
                 self._must(render(part.text, self.is_split), part=part)
         if self.is_split:
-            led_here = "SELECT 1 / (count(*) = 0)::int FROM sys.tablets WHERE schema_name = 'judge' AND replicas LIKE '%1%'"
-            self._must(f"{led_here} AND table_name IN (SELECT relname FROM pg_class WHERE relkind IN ('r', 'i'))")
+            here = self._must(STORED_HERE).rows
+            assert not here, f"the client's node has replicas of {here}"
         self._parts = schema.parts
 
     def _load(self, schema: Schema, layout: Layout) -> None:

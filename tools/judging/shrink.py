@@ -84,9 +84,11 @@ def fewer_rows(schema: Schema, case: Case) -> Candidates:
 
 
 def shrink(judge: Judge, finding: Finding, seconds: float) -> Finding:
-    deadline = time.monotonic() + seconds
+    """Each attempt asks two of PostgreSQL's layouts. The result is the smallest one that holds in all of them."""
+    deadline, original = time.monotonic() + seconds, finding
+    quick, reductions = replace(judge, layout_count=2), list[Finding]()
 
-    def attempt(schema: Schema, case: Case) -> bool:
+    def attempt(schema: Schema, case: Case, judge: Judge = quick) -> bool:
         nonlocal finding
         if not case.size or not schema.is_sound():
             return False
@@ -105,6 +107,7 @@ def shrink(judge: Judge, finding: Finding, seconds: float) -> Finding:
         if judgment.verdict != Verdict.DIFFERS or judgment.kind != finding.judgment.kind:
             return False
         finding = Finding(schema, case, judgment)
+        reductions.append(finding)
         return True
 
     def reduce(candidates: Callable[[Schema, Case], Candidates]) -> None:
@@ -118,4 +121,4 @@ def shrink(judge: Judge, finding: Finding, seconds: float) -> Finding:
     attempt(without_unused(finding.schema, finding.case), finding.case)
     for candidates in (fewer_parts, simpler_parts, fewer_parts, fewer_rows, simpler_steps, fewer_steps):
         reduce(candidates)
-    return finding
+    return finding if any(attempt(each.schema, each.case, judge) for each in reductions[::-1]) else original

@@ -6,6 +6,7 @@
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 
 
 def either(full: str, simple: str) -> str:
@@ -58,5 +59,6 @@ def simplest(text: str) -> str:
     return text
 
 
-def words(text: str) -> set[str]:
-    return set(re.findall(r"\w+", render(text)))
+@lru_cache(maxsize=4096)
+def words(text: str) -> frozenset[str]:
+    return frozenset(re.findall(r"\w+", render(text)))

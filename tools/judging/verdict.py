@@ -25,6 +25,7 @@ LAYOUTS = (
 )
 # Stands in for Apus in the self-check.
 OTHER_LAYOUT = Layout("other", None, rewrites=True)
+ROW_ERRORS = ("21", "23", "27", "42501", "44", "P0001")
 
 
 class Aspect(Enum):
@@ -68,7 +69,9 @@ def facts(case: Case, seen: Observation, with_call_order: bool) -> Facts:
     found: Facts = {}
     for number, result in enumerate(seen.results):
         answer = result.answer
-        found[number, Aspect.ERROR] = answer.state
+        # PostgreSQL's manual leaves the order among the parts of WITH open, and so which of them first meets a bad row.
+        is_with = case.steps[number].kind == "with"
+        found[number, Aspect.ERROR] = "a bad row" if is_with and (answer.state or "").startswith(ROW_ERRORS) else answer.state
         if answer.state:
             continue
         found[number, Aspect.TAG] = answer.tags
@@ -76,8 +79,7 @@ def facts(case: Case, seen: Observation, with_call_order: bool) -> Facts:
         # A statement that runs again after a wait may repeat its notices. A failed one may have run ahead.
         if not case.isolation and "caught" not in answer.notices:
             found[number, Aspect.CALLS] = Counter(answer.notices)
-            # PostgreSQL's manual leaves the order among the parts of WITH open.
-            if with_call_order and case.steps[number].kind != "with":
+            if with_call_order and not is_with:
                 found[number, Aspect.CALL_NAMES] = [notice.split()[0] for notice in answer.notices]
                 found[number, Aspect.CALL_ORDER] = answer.notices
     found[len(seen.results), Aspect.TABLES] = seen.tables
@@ -127,6 +129,7 @@ class Judge:
     subject: Bench
     postgresql: Bench
     with_call_order: bool
+    layout_count: int = len(LAYOUTS)
 
     def judge(self, schema: Schema, case: Case, theirs: Observation | None = None) -> Judgment:
         theirs = theirs or self.reference(schema, case)
@@ -157,7 +160,7 @@ class Judge:
         return self.postgresql.run(schema, case, LAYOUTS[0])
 
     def _other_layouts(self, schema: Schema, case: Case, theirs: Observation) -> Iterator[Facts]:
-        for layout in LAYOUTS[1:]:
+        for layout in LAYOUTS[1 : self.layout_count]:
             yield facts(case, self.postgresql.run(schema, case, self._usable(layout, case, theirs)), self.with_call_order)
 
     @staticmethod

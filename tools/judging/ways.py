@@ -73,5 +73,8 @@ def benches(ways: list[Way], directory: Path, port: int, timeout: float) -> Iter
                 home, nodes, first = (directory / "split", 3, port + 1) if way.is_split else (directory / "single", 1, port)
                 clusters[way.is_split] = stack.enter_context(servers.apus(home, first, nodes, is_built=True))
                 administer(clusters[way.is_split], "apus", *common, *(tablespaces() if way.is_split else []))
+            if way.settings:
+                # SET takes any name with a dot, so an older program would run this way with its optimizations.
+                administer(clusters[way.is_split], DATABASE, "SHOW apus.optimize")
             found[way] = stack.enter_context(closing(Bench(clusters[way.is_split], timeout, way.settings, way.is_split)))
         yield reference, found
