@@ -2,43 +2,94 @@ import Foundation
 import LiveWorkloads
 import Testing
 
-/// Clusters that earlier releases have stored. `tools/make-fixture` has made each, with that release's answers.
+/// Clusters and backups that earlier releases have stored. `tools/make-fixture` has made each, with that release's answers.
 extension ClusterTests {
-  @Test("A cluster of an earlier release opens whole, and takes writes", arguments: [9])
-  func storedCluster(format: Int) throws {
-    let fixture = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/format-\(format)")
+  @Test(
+    "A cluster of an earlier release opens whole, and takes writes", arguments: [(9, false), (11, false), (11, true)])
+  func storedCluster(format: Int, finalizes: Bool) throws {
+    let fixture = StoredFixture(format: format)
     let cluster = try scratchCluster("stored", 21_000)
     defer { _ = try? cluster.destroy() }
-    try FileManager.default.createDirectory(at: cluster.directory, withIntermediateDirectories: true)
-    let unpacked = try Program.run(
-      "/bin/sh",
-      [
-        "-c", #"tar -C "$0" -xzf "$1" && echo "sql_port=$2" >>"$0/cluster.conf""#, cluster.directory.path,
-        fixture.appendingPathComponent("cluster.tar.gz").path, "\(cluster.sqlPort)",
-      ])
-    try #require(unpacked.status == 0, "\(unpacked.text)")
+    try fixture.unpack("cluster", into: cluster.directory)
+    let description = cluster.directory.appendingPathComponent("cluster.conf")
+    try (String(contentsOf: description, encoding: .utf8) + "sql_port=\(cluster.sqlPort)\n")
+      .write(to: description, atomically: false, encoding: .utf8)
     func storedFormats() throws -> [Int] {
       try (1...3).map { Int(try Data(contentsOf: cluster.directory.appendingPathComponent("node\($0)/identity"))[8]) }
     }
     try #require(try storedFormats() == [format, format, format])
 
     try cluster.start()
-    #expect(try storedFormats().allSatisfy { $0 > format }, "the earlier release has to refuse the directories")
-    try expectTranscript("reads", in: fixture, port: cluster.sqlPort)
+    if format == 9 {
+      #expect(try storedFormats().allSatisfy { $0 > format }, "the earlier release has to refuse the directories")
+    } else {
+      #expect(try storedFormats() == [format, format, format], "the nodes can go back until the upgrade is finalized")
+      try fixture.expectTranscript("tablets", port: cluster.sqlPort)
+    }
+    try fixture.expectTranscript("reads", port: cluster.sqlPort)
+    if finalizes { try run(["upgrade", "finalize", "--http", "127.0.0.1:\(cluster.sqlPort + 3_000)"], with: cluster) }
     // The stop flushes what came from the old log, in today's formats.
     try cluster.stop()
     try cluster.start()
-    try expectTranscript("reads", in: fixture, port: cluster.sqlPort + 1)
-    try expectTranscript("writes", in: fixture, port: cluster.sqlPort + 2)
+    try fixture.expectTranscript("reads", port: cluster.sqlPort + 1)
+    try fixture.expectTranscript("writes", port: cluster.sqlPort + 2)
+    try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
+  }
+
+  @Test("An encrypted backup of an earlier release restores its end, and a moment inside an increment", arguments: [11])
+  func storedBackup(format: Int) throws {
+    let fixture = StoredFixture(format: format)
+    let cluster = try scratchCluster("restored", 21_000)
+    let files = cluster.directory.appendingPathExtension("backup")
+    defer {
+      _ = try? cluster.destroy()
+      try? FileManager.default.removeItem(at: files)
+    }
+    try fixture.unpack("backup", into: files)
+    let source = ["--from", files.path + "/backup", "--key-file", files.path + "/key"]
+    let moment = try String(contentsOfFile: files.path + "/earlier", encoding: .utf8).trimmingCharacters(in: .newlines)
+    try run(["backup", "verify"] + source, with: cluster)
+
+    try cluster.start()
+    let restore = ["restore", "--port", "\(cluster.sqlPort)"] + source
+    try run(restore, with: cluster)
+    try fixture.expectTranscript("tablets", port: cluster.sqlPort)
+    try fixture.expectTranscript("reads", port: cluster.sqlPort + 1)
+    try fixture.expectTranscript("writes", port: cluster.sqlPort + 2)
+    try run(restore + ["--time", moment, "--only", "apus", "--as", "earlier"], with: cluster)
+    try fixture.expectTranscript("earlier", port: cluster.sqlPort, database: "earlier")
+    try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
+  }
+
+  /// Runs a command of `apus` that has to succeed.
+  private func run(_ arguments: [String], with cluster: LocalCluster) throws {
+    let output = try Program.run("/usr/bin/timeout", ["300", cluster.binary.path] + arguments)
+    try #require(output.status == 0, "apus \(arguments.joined(separator: " ")):\n\(output.text)")
+  }
+}
+
+/// A directory `Fixtures/format-N`.
+private struct StoredFixture {
+  let directory: URL
+
+  init(format: Int) {
+    directory = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/format-\(format)")
+  }
+
+  func unpack(_ name: String, into target: URL) throws {
+    try FileManager.default.createDirectory(at: target, withIntermediateDirectories: true)
+    let script = #"tar -C "$0" -xf "$1".tar.*"#
+    let unpacked = try Program.run("/bin/sh", ["-c", script, target.path, directory.appendingPathComponent(name).path])
+    try #require(unpacked.status == 0, "\(unpacked.text)")
   }
 
   /// Runs `name.sql` with psql, and compares the output with `name.out`.
-  private func expectTranscript(_ name: String, in fixture: URL, port: Int) throws {
+  func expectTranscript(_ name: String, port: Int, database: String = "apus") throws {
     let script = #"timeout 120 psql -X -a -A -v VERBOSITY=sqlstate <"$0.sql" 2>&1 | diff -U 2 "$0.out" -"#
     let difference = try Program.run(
-      "/bin/sh", ["-c", script, fixture.appendingPathComponent(name).path],
+      "/bin/sh", ["-c", script, directory.appendingPathComponent(name).path],
       [
-        "PGHOST": "127.0.0.1", "PGPORT": "\(port)", "PGUSER": "apus", "PGDATABASE": "apus", "PGTZ": "UTC",
+        "PGHOST": "127.0.0.1", "PGPORT": "\(port)", "PGUSER": "apus", "PGDATABASE": database, "PGTZ": "UTC",
         "PGCLIENTENCODING": "UTF8",
       ])
     #expect(difference.status == 0, "\(name).sql:\n\(difference.text)")
