@@ -24,13 +24,13 @@ let strictMemory: [SwiftSetting] =
   ]
 
 /// Links Swift's runtime into the program: a statement then takes a tenth less CPU, as it calls the runtime thousands of times.
-/// SwiftPM has a flag for this and no setting, so the list names what Foundation's archives need.
+/// SwiftPM has a flag for this and no setting, so the list names what Foundation's archives need. A debug build links sooner without it.
 let staticRuntime: [LinkerSetting] =
-  [.unsafeFlags(["-static-stdlib"])]
+  [.unsafeFlags(["-static-stdlib"], .when(configuration: .release))]
   + [
     "CoreFoundation", "FoundationEssentials", "FoundationInternationalization", "_FoundationICU", "_FoundationCShims",
     "_FoundationCollections", "_CFXMLInterface", "xml2", "swiftSynchronization",
-  ].map { .linkedLibrary($0) }
+  ].map { .linkedLibrary($0, .when(configuration: .release)) }
 
 /// Aligns the program's code so that a node can map it with huge pages (`ProgramCode`).
 let hugePages: LinkerSetting = .unsafeFlags(["-Xlinker", "-z", "-Xlinker", "max-page-size=2097152"])
@@ -105,9 +105,7 @@ let modules: [Target] = [
 
   // Model: expressions, and the descriptions of tables and placement that all layers share.
   module("Model/PlacementRules", ["Keys", "Values"]),
-  module(
-    "Model/Expressions",
-    ["Batches", "CCrypt", "CICU", "COpenSSL", "CStemmer", "Coding", "Encodings", "Mutants", "Values"]),
+  module("Model/Expressions", ["Batches", "Coding", "Encodings", "Mutants", "Values"]),
   module("Model/Schema", ["Batches", "Coding", "Expressions", "Keys", "PlacementRules", "Values"]),
 
   // KeyValue: replicated tablets, the map of them, and transactions across them.
@@ -156,6 +154,9 @@ let modules: [Target] = [
     ]),
 
   // SQL: from the text of a statement to its rows.
+  module(
+    "SQL/Functions",
+    ["CCrypt", "CICU", "COpenSSL", "CStemmer", "Coding", "Encodings", "Expressions", "Mutants", "Values"]),
   module("SQL/Syntax", ["CPGQuery", "Expressions", "Mutants", "Schema", "Values"]),
   module(
     "SQL/SessionState",
@@ -221,8 +222,8 @@ let modules: [Target] = [
   .executableTarget(
     name: "apus",
     dependencies: [
-      "BackupFiles", "Backups", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "S3Client", "SQLShell", "Schema",
-      "Security", "Server", "Simulation", logging, argumentParser,
+      "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "S3Client",
+      "SQLShell", "Schema", "Security", "Server", "Simulation", logging, argumentParser,
     ],
     swiftSettings: strict,
     // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
@@ -237,7 +238,7 @@ let suites: [Target] = [
   suite("Base/RuntimeTests", ["Runtime"]),
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
-  suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Values"]),
+  suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "Values"]),
   suite("Model/SchemaTests", ["Coding", "Expressions", "Keys", "Schema", "TestSupport", "Values"]),
   suite("KeyValue/RaftTests", ["Raft", "TestSupport"], exclude: ["Scripts"], settings: strict),
   suite("KeyValue/StorageTests", ["Keys", "Storage"]),

@@ -102,7 +102,7 @@ extension Datum {
 }
 
 extension Numeric {
-  init(_ value: Int128) {
+  package init(_ value: Int128) {
     self = Int64(exactly: value).map { Numeric($0) } ?? Numeric(value.description) ?? .nan
   }
 

@@ -73,7 +73,13 @@ enum Accumulator: Sendable {
     case .intervals(let sum, let count):
       self = .intervals(sum: try sum.adding(try value.interval()), count: count &+ 1)
     case .extreme(let bits) where kind != .minimum && kind != .maximum:
-      self = .extreme(bits.isNull ? value : try bits.combiningBits(with: value, kind))
+      let operation: IntegerOperation =
+        switch kind {
+        case .bitAnd: .and
+        case .bitOr: .or
+        default: .xor
+        }
+      self = .extreme(bits.isNull ? value : try bits.combiningBits(with: value, operation))
     case .extreme(let best): if Accumulator.replaces(value, best, kind, type) { self = .extreme(value) }
     case .truth(let sum):
       let next = try value.boolean()

@@ -33,7 +33,7 @@ enum ConstantLoops {
         wanted.withUnsafeBufferPointer { operation.holds(text.withoutTrailingBlanks.compared(to: $0)) }
       }
     case .matching(let matching):
-      guard case .text(let text) = constant, case .like(let pattern, ignoresCase: false)? = try? matching.matcher(text)
+      guard case .text(let text) = constant, case .like(let pattern)? = try? matching.matcher(text)
       else { return nil }
       let isNegated = matching.isNegated
       return test { (text) throws(SQLError) in try pattern.matches(utf8: text) != isNegated }

@@ -178,7 +178,7 @@ extension SQLError {
   fileprivate static let lost = SQLError(.internalError, "an operator has no function in the catalog")
 
   /// For what PostgreSQL has and this database has not.
-  static func notImplemented(_ what: String) -> SQLError {
+  package static func notImplemented(_ what: String) -> SQLError {
     SQLError(.featureNotSupported, "\(what) is not supported yet")
   }
 }

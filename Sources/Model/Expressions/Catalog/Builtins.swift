@@ -13,7 +13,7 @@ package enum Volatility: UInt8, Comparable, Sendable {
 }
 
 /// What `pg_proc` says of a function.
-struct FunctionSignature: Sendable {
+package struct FunctionSignature: Sendable {
   var id: FunctionID
   var name: String
   var kind: BuiltinFunction.Kind
@@ -29,6 +29,18 @@ struct FunctionSignature: Sendable {
   var volatility: Volatility
 }
 
+extension FunctionSignature {
+  /// A function that returns one value and has no defaults.
+  package init(
+    id: FunctionID, name: String, kind: BuiltinFunction.Kind, argumentTypes: [TypeKind], variadicType: TypeKind?,
+    returnType: TypeKind, isStrict: Bool, volatility: Volatility
+  ) {
+    self.init(
+      id: id, name: name, kind: kind, argumentTypes: argumentTypes, argumentNames: [], variadicType: variadicType,
+      returnType: returnType, isStrict: isStrict, volatility: volatility)
+  }
+}
+
 /// A built-in function: its signature, and what computes it.
 package final class BuiltinFunction: Sendable {
   package enum Kind: Sendable { case function, aggregate, window, procedure }
@@ -40,7 +52,7 @@ package final class BuiltinFunction: Sendable {
 
   private let signature: FunctionSignature
   /// Nil where PostgreSQL has the function and this database has not.
-  let implementation: Implementation?
+  package let implementation: Implementation?
   /// Of a call, in a `CostBudget`; nil where a call may take long.
   let cost: Int?
 
@@ -70,7 +82,7 @@ package final class BuiltinFunction: Sendable {
 
   /// What computes it. Arguments come evaluated, in the number and of the types that were declared; a strict function
   /// never sees NULL. An implementation that meets anything else throws, since calls may come over the network.
-  enum Implementation: Sendable {
+  package enum Implementation: Sendable {
     case unary(@Sendable (Datum) throws(SQLError) -> Datum)
     case binary(@Sendable (Datum, Datum) throws(SQLError) -> Datum)
     case general(@Sendable ([Datum], EvaluationContext) throws(SQLError) -> Datum)
@@ -99,6 +111,14 @@ package struct BuiltinOperator: Sendable {
   /// The operators with the operands swapped, and with the opposite result; 0 where there is none.
   let commutator: UInt32
   let negator: UInt32
+
+  package init(
+    oid: UInt32, name: String, left: TypeKind?, right: TypeKind, function: FunctionID, result: TypeKind,
+    commutator: UInt32, negator: UInt32
+  ) {
+    (self.oid, self.name, self.left, self.right) = (oid, name, left, right)
+    (self.function, self.result, self.commutator, self.negator) = (function, result, commutator, negator)
+  }
 }
 
 /// Where a cast may happen by itself (PostgreSQL manual, CREATE CAST).

@@ -1,7 +1,7 @@
 import Values
 
 /// The built-in functions, operators, casts and aggregates. What they are called, take and yield comes from PostgreSQL's own
-/// catalogs; `Functions/` holds what computes them.
+/// catalogs; the module `Functions` holds what computes them.
 package enum FunctionCatalog {
   package static var functions: [BuiltinFunction] { tables.functions }
   package static var operators: [BuiltinOperator] { tables.operators }
@@ -66,54 +66,22 @@ package enum FunctionCatalog {
     private(set) var extensionFunctions: [String: [BuiltinFunction]] = [:]
     private(set) var aggregates: [AggregateID: BuiltinAggregate] = [:]
     private(set) var strayRoutines: [String] = []
-    private var routines: [Routine: BuiltinFunction.Implementation] = [:]
 
     init() {
-      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + SearchExtensions.operators
+      var library = linkedFunctions()
+      operators = BuiltinOperator.readAll() + BuiltinOperator.collated + library.operators
       for definition in operators {
         if definition.right != .any { operatorsByName[definition.name, default: []].append(definition) }
         operatorsByID[definition.oid] = definition
         operatorsByFunction[definition.function] = definition
       }
-      defineComparisons()
-      defineIntegerArithmetic()
-      defineFloatArithmetic()
-      defineNumericFunctions()
-      defineTextFunctions()
-      defineTextSearch()
-      defineByteaFunctions()
-      defineFormatting()
-      defineRowFunctions()
-      defineIdentifierFunctions()
-      defineDateTimeOperators()
-      defineDateTimeFunctions()
-      defineJSONFunctions()
-      defineNetworkFunctions()
-      defineAddressArithmetic()
-      defineZonedTimeFunctions()
-      defineRangeFunctions()
-      defineExtensionFunctions()
-      definePasswordHashes()
-      defineHashFunctions()
-      defineNormalForms()
-      defineFuzzyMatching()
-      defineCaselessFunctions()
-      defineKeyValueFunctions()
-      defineLabelPathFunctions()
-      defineBitFunctions()
-      defineMoneyFunctions()
-      defineLogPositions()
-      defineRecordFunctions()
-      defineCollatedFunctions()
-      defineArrayFunctions()
-      defineSetFunctions()
-      defineSearchFunctions()
-      defineSystemFunctions()
-      readFunctions()
+      library.defineComparisons(operators)
+      readFunctions(library)
     }
 
     /// Gives each function of the catalog its routine, where there is one.
-    private mutating func readFunctions() {
+    private mutating func readFunctions(_ library: FunctionLibrary) {
+      let routines = library.routines
       let hypothetical = Set(
         CatalogTable.aggregates.rows { row in
           let id = row.number()
@@ -121,7 +89,9 @@ package enum FunctionCatalog {
         })
       let castFunctions = Set(FunctionCatalog.casts.values.map(\.function))
       var used: Set<Routine> = []
-      let own = (BuiltinFunction.own + BuiltinFunction.ofRows).map { ($0, Routine.id($0.id.rawValue)) }
+      let own = (BuiltinFunction.own + BuiltinFunction.ofRows + library.signatures).map {
+        ($0, Routine.id($0.id.rawValue))
+      }
       functions = (BuiltinFunction.readAll() + own).map { signature, source in
         let byID = Routine.id(signature.id.rawValue)
         let routine = routines[byID] == nil ? source : byID
@@ -147,41 +117,6 @@ package enum FunctionCatalog {
       extensionFunctions = functionsByName.filter { $0.value.allSatisfy { Extension.owning($0.id.rawValue) != nil } }
       for name in extensionFunctions.keys { functionsByName[name] = nil }
       strayRoutines = routines.keys.filter { !used.contains($0) }.map { "\($0)" }.sorted()
-      routines = [:]
-    }
-
-    // MARK: - Defining routines
-
-    mutating func define(_ routine: Routine, _ implementation: BuiltinFunction.Implementation) {
-      precondition(routines[routine] == nil, "the routine \(routine) is defined twice")
-      routines[routine] = implementation
-    }
-
-    mutating func define(_ function: FunctionID, _ implementation: BuiltinFunction.Implementation) {
-      define(.id(function.rawValue), implementation)
-    }
-
-    mutating func unary(_ routines: Routine..., body: @escaping @Sendable (Datum) throws(SQLError) -> Datum) {
-      for routine in routines { define(routine, .unary(body)) }
-    }
-
-    mutating func binary(_ routines: Routine..., body: @escaping @Sendable (Datum, Datum) throws(SQLError) -> Datum) {
-      for routine in routines { define(routine, .binary(body)) }
-    }
-
-    /// Of any number of arguments, or one that needs the context.
-    mutating func general(
-      _ routines: Routine..., body: @escaping @Sendable ([Datum], EvaluationContext) throws(SQLError) -> Datum
-    ) {
-      for routine in routines { define(routine, .general(body)) }
-    }
-
-    /// One that sees its arguments' types.
-    mutating func typed(
-      _ routines: Routine...,
-      body: @escaping @Sendable ([Datum], [SQLType], EvaluationContext) throws(SQLError) -> Datum
-    ) {
-      for routine in routines { define(routine, .typed(body)) }
     }
   }
 }
@@ -192,23 +127,5 @@ extension BuiltinFunction.Implementation {
     guard from.representation != .none, to.representation != .none else { return nil }
     let cast = Cast(from: SQLType(from), to: SQLType(to), isExplicit: true)
     return .general { (arguments, context) throws(SQLError) in try cast.apply(try arguments.argument(0), context) }
-  }
-}
-
-/// Names what computes functions: `pg_proc.prosrc`, which several functions may share, or the function's own id for those
-/// that PostgreSQL has written in SQL.
-enum Routine: Hashable, ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, CustomStringConvertible {
-  case source(String)
-  case id(UInt32)
-
-  init(stringLiteral name: String) { self = .source(name) }
-  init(integerLiteral id: UInt32) { self = .id(id) }
-  init(name: String) { self = .source(name) }
-
-  var description: String {
-    switch self {
-    case .source(let name): name
-    case .id(let id): String(id)
-    }
   }
 }

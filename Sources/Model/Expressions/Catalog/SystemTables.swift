@@ -142,8 +142,7 @@ extension BuiltinFunction {
         id: .domainRule, name: "domain_rule", kind: .function,
         argumentTypes: [.anyElement, .oid, .text, .bytea, .boolean],
         variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
-    ] + ofExtensions + ofJSONRecords + ofPasswords + ofCollations
-    + SearchExtensions.functions + ofFuzzyMatching + ofValueQueries
+    ] + ofCollations + ofValueQueries
 }
 
 extension FunctionID {
@@ -186,4 +185,24 @@ extension FunctionID {
   package static let withElements = FunctionID(9165)
   /// The constructor of a user's range type: the two bounds, and a text such as `[)`.
   package static let ownRange = FunctionID(9190)
+}
+
+extension BuiltinFunction {
+  static let ofRows: [FunctionSignature] = [
+    FunctionSignature(
+      id: .rowAddress, name: "row_address", kind: .function, argumentTypes: [], variadicType: .any, returnType: .text,
+      isStrict: true, volatility: .immutable),
+    FunctionSignature(
+      id: .fold, name: "fold", kind: .function, argumentTypes: [.anyArray, .anyElement, .bytea, .boolean],
+      variadicType: nil, returnType: .anyElement, isStrict: false, volatility: .stable),
+  ]
+}
+
+extension FunctionID {
+  package static let nextValue = FunctionID(1574)
+  /// `ctid`: a text that follows from the values of a row's key.
+  package static let rowAddress = FunctionID(9180)
+  /// The state of a user's aggregate after all its inputs. Its arguments are the inputs as an array of rows, the first state, the
+  /// coded step over the state and an input's fields, and whether that step is strict.
+  package static let fold = FunctionID(9181)
 }

@@ -1,13 +1,17 @@
 import Values
 
 /// One conversion, ready to run.
-struct Cast: Sendable {
+package struct Cast: Sendable {
   var from: SQLType
   var to: SQLType
   var isExplicit: Bool
 
+  package init(from: SQLType, to: SQLType, isExplicit: Bool) {
+    (self.from, self.to, self.isExplicit) = (from, to, isExplicit)
+  }
+
   /// - Throws: what the conversion throws; 42846 for one that there is none of, which only hostile bytes can ask for.
-  func apply(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
+  package func apply(_ datum: Datum, _ context: EvaluationContext) throws(SQLError) -> Datum {
     if datum.isNull { return .null }
     if from.kind.isText != to.kind.isText { try context.checkCancellation() }
     let isAlike = from.kind == to.kind && (to.composite == nil || to == from)

@@ -14,7 +14,7 @@ package final class EvaluationContext: Sendable {
   /// Microseconds since 2000-01-01 UTC at the call (`clock_timestamp`).
   package let clock: @Sendable () -> Int64
   /// Asked before each call that may take long.
-  let isCanceled: (@Sendable () -> Bool)?
+  package let isCanceled: (@Sendable () -> Bool)?
   /// The same for the session of the last expression that brought its own.
   private let other = Mutex<EvaluationContext?>(nil)
 
@@ -53,7 +53,7 @@ package final class EvaluationContext: Sendable {
   }
 
   /// - Throws: 57014 where the statement is to stop.
-  func checkCancellation() throws(SQLError) {
+  package func checkCancellation() throws(SQLError) {
     if isCanceled?() == true { throw SQLError(.queryCanceled, "canceling statement due to user request") }
   }
 
@@ -79,5 +79,19 @@ private final class PredictableSequence: Sendable {
     mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
     mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
     return mixed ^ (mixed >> 31)
+  }
+}
+
+extension EvaluationContext {
+  /// The transaction's time on the session's clock.
+  var localTransactionTime: Int64 {
+    get throws(SQLError) { try DateTime.local(fromInstant: transactionTime, zone: settings.timeZone) }
+  }
+
+  /// Midnight of the current day, on the session's clock.
+  package var today: Int64 {
+    get throws(SQLError) {
+      try DateTime.timestamp(fromDate: DateTime.date(fromTimestamp: try localTransactionTime))
+    }
   }
 }

@@ -153,7 +153,7 @@ extension Expression {
 
 extension SQLError {
   /// A newer node may know functions that this one does not.
-  static func unknownFunction(_ id: FunctionID) -> SQLError {
+  package static func unknownFunction(_ id: FunctionID) -> SQLError {
     SQLError(.internalError, "this node has no built-in function \(id.rawValue)")
   }
 }
@@ -198,7 +198,7 @@ extension EvaluationContext {
 
 extension BuiltinFunction {
   /// Calls it with evaluated arguments.
-  func call(_ arguments: [Datum], types: [SQLType], _ context: EvaluationContext) throws(SQLError) -> Datum {
+  package func call(_ arguments: [Datum], types: [SQLType], _ context: EvaluationContext) throws(SQLError) -> Datum {
     guard let implementation else { throw .notImplemented("the function \(name)") }
     guard accepts(argumentCount: arguments.count) else {
       throw SQLError(.internalError, "function \(name) does not take \(arguments.count) arguments")

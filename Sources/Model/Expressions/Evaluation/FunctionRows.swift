@@ -5,8 +5,8 @@ package enum FunctionRows: Sendable {
   case list(ArraySlice<Row>)
   case series(Series)
 
-  init(_ rows: [Row]) { self = .list(rows[...]) }
-  init(column values: [Datum]) { self = .list(values.map { [$0] }[...]) }
+  package init(_ rows: [Row]) { self = .list(rows[...]) }
+  package init(column values: [Datum]) { self = .list(values.map { [$0] }[...]) }
 
   package static let none = FunctionRows([])
 
@@ -44,7 +44,7 @@ package struct Series: Sendable {
   private let advance: @Sendable (Datum) throws(SQLError) -> Datum
 
   /// - Throws: 22023 for a step of zero.
-  init(
+  package init(
     from start: Datum, to stop: Datum, step: Datum, zero: Datum,
     advance: @escaping @Sendable (Datum) throws(SQLError) -> Datum
   ) throws(SQLError) {
@@ -56,7 +56,7 @@ package struct Series: Sendable {
     self.advance = advance
   }
 
-  mutating func next() -> Datum? {
+  package mutating func next() -> Datum? {
     guard let value = upcoming else { return nil }
     let order = Datum.compare(value, stop)
     guard isDescending ? order >= 0 : order <= 0 else {

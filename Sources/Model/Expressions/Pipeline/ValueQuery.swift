@@ -75,7 +75,7 @@ package struct ValueQuery: Sendable {
   }
 
   /// - Parameter arguments: the coded query, then its inputs.
-  static func value(_ arguments: [Datum], _ caller: EvaluationContext) throws(SQLError) -> Datum {
+  package static func value(_ arguments: [Datum], _ caller: EvaluationContext) throws(SQLError) -> Datum {
     guard case .bytes(let coded)? = arguments.first, let query = try? ValueQuery(coded) else {
       throw SQLError(.internalError, "the query of a function cannot be read")
     }
@@ -146,9 +146,9 @@ package struct ValueQuery: Sendable {
 
 extension FunctionID {
   /// A coded `ValueQuery`, then its inputs.
-  static let valueQuery = FunctionID(9191)
+  package static let valueQuery = FunctionID(9191)
   /// The same for one that depends on settings.
-  static let stableValueQuery = FunctionID(9192)
+  package static let stableValueQuery = FunctionID(9192)
 }
 
 extension BuiltinFunction {

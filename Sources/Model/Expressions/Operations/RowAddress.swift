@@ -1,0 +1,46 @@
+import Coding
+import Values
+
+/// The value of `ctid`.
+package enum RowAddress {
+  private static let digits = Array("0123456789abcdef".utf8)
+
+  package static func text(of key: [Datum]) -> String {
+    var writer = ByteWriter()
+    // Numbers and row ids keep their order, so that the least address is mostly that of the oldest row.
+    for value in key {
+      switch value {
+      case .int2, .int4, .int8:
+        writer.writeFixed((UInt64(bitPattern: (try? value.integer()) ?? 0) ^ 1 << 63).byteSwapped)
+      case .uuid(let id): for half in [id.high, id.low] { writer.writeFixed(half.byteSwapped) }
+      default: writer.write(value)
+      }
+    }
+    return String(decoding: writer.bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+  }
+
+  /// Nil for a text that is no address of a key of these types.
+  package static func key(of text: String, types: [SQLType]) -> [Datum]? {
+    let halves = text.utf8.compactMap { digits.firstIndex(of: $0) }
+    guard halves.count == text.utf8.count, halves.count.isMultiple(of: 2) else { return nil }
+    var reader = ByteReader(stride(from: 0, to: halves.count, by: 2).map { UInt8(halves[$0] << 4 | halves[$0 + 1]) })
+    func word() throws(CodingError) -> UInt64 { (try reader.readFixed() as UInt64).byteSwapped }
+    func next(_ kind: TypeKind) throws(CodingError) -> Datum {
+      switch kind {
+      case .int2: .int2(Int16(truncatingIfNeeded: try word()))
+      case .int4: .int4(Int32(truncatingIfNeeded: try word()))
+      case .int8: .int8(Int64(bitPattern: try word() ^ 1 << 63))
+      case .uuid: .uuid(UUIDValue(high: try word(), low: try word()))
+      default: try reader.readDatum()
+      }
+    }
+    var key: [Datum] = []
+    for type in types {
+      guard let value = try? next(type.kind), value.naturalType.representation == type.representation else {
+        return nil
+      }
+      key.append(value)
+    }
+    return key
+  }
+}

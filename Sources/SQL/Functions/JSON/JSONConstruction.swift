@@ -1,0 +1,99 @@
+import Expressions
+import Values
+
+extension FunctionLibrary {
+  mutating func defineJSONConstruction() {
+    typed("to_json") { (values, types, context) throws(SQLError) in
+      .json(try jsonText(try values.argument(0), types[0], context))
+    }
+    typed("array_to_json") { (values, types, context) throws(SQLError) in
+      .json(try jsonText(try values.argument(0), types[0], context))
+    }
+    typed("row_to_json") { (values, types, context) throws(SQLError) in
+      .json(try jsonText(try values.argument(0), types[0], context))
+    }
+    typed("array_to_json_pretty", "row_to_json_pretty") { (values, types, context) throws(SQLError) in
+      let separator = try values.argument(1).boolean() ? ",\n " : ","
+      return .json(try jsonText(values[0], types[0], context, separator: separator))
+    }
+    typed("to_jsonb") { (values, types, context) throws(SQLError) in
+      .jsonb(try JSONB.canonical(try jsonText(try values.argument(0), types[0], context)))
+    }
+    for (name, type) in [("json", TypeKind.json), ("jsonb", .jsonb)] {
+      typed(Routine(name: "\(name)_build_object")) { (values, types, context) throws(SQLError) in
+        try finished(try objectText(values, types, context), type)
+      }
+      typed(Routine(name: "\(name)_build_object_noargs")) { (_, _, _) throws(SQLError) in try finished("{}", type) }
+      typed(Routine(name: "\(name)_build_array_noargs")) { (_, _, _) throws(SQLError) in try finished("[]", type) }
+      typed(Routine(name: "\(name)_build_array")) { (values, types, context) throws(SQLError) in
+        var elements: [String] = []
+        for (value, type) in zip(values, types) { elements.append(try jsonText(value, type, context)) }
+        return try finished("[" + elements.joined(separator: ", ") + "]", type)
+      }
+      general(Routine(name: "\(name)_object")) { (arguments, _) throws(SQLError) in
+        try finished(try objectText(alternating: try arguments.argument(0).array()), type)
+      }
+      general(Routine(name: "\(name)_object_two_arg")) { (arguments, _) throws(SQLError) in
+        let (names, values) = (try arguments.argument(0).array(), try arguments.argument(1).array())
+        guard names.dimensions.count <= 1, values.dimensions.count <= 1 else {
+          throw SQLError(.arraySubscriptError, "wrong number of array subscripts")
+        }
+        guard names.elements.count == values.elements.count else {
+          throw SQLError(.arraySubscriptError, "mismatched array dimensions")
+        }
+        return try finished(try objectText(names.elements, values.elements), type)
+      }
+    }
+  }
+}
+
+private func finished(_ text: String, _ type: TypeKind) throws(SQLError) -> Datum {
+  type == .json ? .json(text) : .jsonb(try JSONB.canonical(text))
+}
+
+/// Names and values in turn.
+private func objectText(
+  _ values: [Datum], _ types: [SQLType], _ context: EvaluationContext
+) throws(SQLError) -> String {
+  guard values.count.isMultiple(of: 2) else {
+    throw SQLError(
+      .invalidParameterValue, "argument list must have even number of elements",
+      hint: "The arguments of json_build_object() must consist of alternating keys and values.")
+  }
+  var members: [String] = []
+  for index in stride(from: 0, to: values.count, by: 2) {
+    if values[index].isNull {
+      throw SQLError(
+        .invalidParameterValue, "argument \(index + 1) cannot be null",
+        hint: "Object keys should be text.")
+    }
+    try requireJSONKey(types[index])
+    let name = quotedJSON(jsonPlainText(values[index], types[index], context))
+    members.append("\(name) : \(try jsonText(values[index + 1], types[index + 1], context))")
+  }
+  return "{" + members.joined(separator: ", ") + "}"
+}
+
+/// Of an array of names and values in turn, or of pairs.
+private func objectText(alternating array: ArrayValue) throws(SQLError) -> String {
+  guard array.dimensions.count <= 2 else {
+    throw SQLError(.arraySubscriptError, "wrong number of array subscripts")
+  }
+  if array.dimensions.count == 2, array.dimensions[1].count != 2 {
+    throw SQLError(.arraySubscriptError, "array must have two columns")
+  }
+  guard array.elements.count.isMultiple(of: 2) else {
+    throw SQLError(.arraySubscriptError, "array must have even number of elements")
+  }
+  let places = stride(from: 0, to: array.elements.count, by: 2)
+  return try objectText(places.map { array.elements[$0] }, places.map { array.elements[$0 + 1] })
+}
+
+private func objectText(_ names: [Datum], _ values: [Datum]) throws(SQLError) -> String {
+  var members: [String] = []
+  for (name, value) in zip(names, values) {
+    guard !name.isNull else { throw SQLError("22004", "null value not allowed for object key") }
+    members.append("\(quotedJSON(try name.string())) : \(value.isNull ? "null" : quotedJSON(try value.string()))")
+  }
+  return "{" + members.joined(separator: ", ") + "}"
+}

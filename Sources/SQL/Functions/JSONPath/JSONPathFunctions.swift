@@ -1,0 +1,36 @@
+import Expressions
+import Values
+
+extension FunctionLibrary {
+  /// PostgreSQL manual, 9.16.
+  mutating func defineJSONPathFunctions() {
+    for suffix in ["", "_tz", "_opr"] {
+      let usesZone = suffix == "_tz"
+      general(Routine(name: "jsonb_path_exists" + suffix)) { (arguments, context) throws(SQLError) in
+        let run = try JSONPathRun(arguments, usesZone: usesZone, context)
+        return try run.exists().map { .bool($0) } ?? .null
+      }
+      general(Routine(name: "jsonb_path_match" + suffix)) { (arguments, context) throws(SQLError) in
+        let run = try JSONPathRun(arguments, usesZone: usesZone, context)
+        let values = try run.values()
+        if values.count == 1, case .bool(let truth) = values[0] { return .bool(truth) }
+        if values.count == 1, case .null = values[0] { return .null }
+        guard run.isSilent else { throw SQLError("22038", "single boolean result is expected") }
+        return .null
+      }
+      if suffix == "_opr" { continue }
+      general(Routine(name: "jsonb_path_query_array" + suffix)) { (arguments, context) throws(SQLError) in
+        .jsonb(JSONValue.array(try JSONPathRun(arguments, usesZone: usesZone, context).values()).description)
+      }
+      general(Routine(name: "jsonb_path_query_first" + suffix)) { (arguments, context) throws(SQLError) in
+        try JSONPathRun(arguments, usesZone: usesZone, context).values().first.map { .jsonb($0.description) } ?? .null
+      }
+      define(
+        Routine(name: "jsonb_path_query" + suffix),
+        .rows { (arguments, _, context) throws(SQLError) in
+          FunctionRows(
+            column: try JSONPathRun(arguments, usesZone: usesZone, context).values().map { .jsonb($0.description) })
+        })
+    }
+  }
+}

@@ -1,0 +1,47 @@
+import Expressions
+
+/// All routines of this module. `FunctionCatalog` calls this once, by its name in the program (`linkedFunctions` in `Expressions`).
+@_silgen_name("apus_linked_functions")
+package func makeLibrary() -> FunctionLibrary {
+  var library = FunctionLibrary()
+  library.signatures = [
+    BuiltinFunction.ofExtensions, BuiltinFunction.ofJSONRecords, BuiltinFunction.ofPasswords,
+    SearchExtensions.functions,
+    BuiltinFunction.ofFuzzyMatching,
+  ].flatMap { $0 }
+  library.operators = SearchExtensions.operators
+  library.defineIntegerArithmetic()
+  library.defineFloatArithmetic()
+  library.defineNumericFunctions()
+  library.defineTextFunctions()
+  library.defineTextSearch()
+  library.defineByteaFunctions()
+  library.defineFormatting()
+  library.defineRowFunctions()
+  library.defineIdentifierFunctions()
+  library.defineDateTimeOperators()
+  library.defineDateTimeFunctions()
+  library.defineJSONFunctions()
+  library.defineNetworkFunctions()
+  library.defineAddressArithmetic()
+  library.defineZonedTimeFunctions()
+  library.defineRangeFunctions()
+  library.defineExtensionFunctions()
+  library.definePasswordHashes()
+  library.defineHashFunctions()
+  library.defineNormalForms()
+  library.defineFuzzyMatching()
+  library.defineCaselessFunctions()
+  library.defineKeyValueFunctions()
+  library.defineLabelPathFunctions()
+  library.defineBitFunctions()
+  library.defineMoneyFunctions()
+  library.defineLogPositions()
+  library.defineRecordFunctions()
+  library.defineCollatedFunctions()
+  library.defineArrayFunctions()
+  library.defineSetFunctions()
+  library.defineSearchFunctions()
+  library.defineSystemFunctions()
+  return library
+}

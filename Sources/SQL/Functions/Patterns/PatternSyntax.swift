@@ -1,0 +1,77 @@
+import Expressions
+import Mutants
+import Values
+
+/// A regular expression as read (PostgreSQL manual, 9.7.3).
+indirect enum PatternNode: Sendable {
+  case scalar(Unicode.Scalar)
+  case any
+  case set(ScalarSet)
+  case sequence([PatternNode])
+  case choice([PatternNode])
+  case group(PatternNode, capture: Int?)
+  /// `{m}` has no preference of its own.
+  case repeated(PatternNode, min: Int, max: Int?, Preference?)
+  case assertion(Assertion)
+  case lookaround(PatternNode, isBehind: Bool, isNegated: Bool)
+  /// What a group matched, once more; with the group's pattern.
+  case reference(Int, PatternNode)
+
+  enum Assertion: Sendable { case start, end, textStart, textEnd, wordStart, wordEnd, boundary, notBoundary }
+  /// Which of several matches that begin at one place counts (9.7.3.5).
+  enum Preference: Sendable { case longest, shortest }
+}
+
+/// A bracket expression or class escape.
+struct ScalarSet: Sendable {
+  enum Class: Sendable {
+    case alpha, digit, alnum, upper, lower, space, punct, blank, cntrl, graph, print, xdigit, word, ascii
+  }
+
+  var ranges: [ClosedRange<UInt32>] = []
+  var classes: [(Class, isNegated: Bool)] = []
+  var isNegated = false
+
+  func contains(_ scalar: Unicode.Scalar, ignoresCase: Bool) -> Bool {
+    var found = holds(scalar)
+    if !found && ignoresCase { found = holds(foldUp(scalar)) || holds(foldDown(scalar)) }
+    return found != isNegated
+  }
+
+  private func holds(_ scalar: Unicode.Scalar) -> Bool {
+    ranges.contains { $0.contains(scalar.value) } || classes.contains { ScalarSet.holds($0, scalar) != $1 }
+  }
+
+  /// As the C library has it in the locale `C.UTF-8`: digits are those of ASCII, and others count as letters; blanks that
+  /// do not break a line are no spaces.
+  static func holds(_ set: Class, _ scalar: Unicode.Scalar) -> Bool {
+    let properties = scalar.properties
+    switch set {
+    case .alpha: return properties.isAlphabetic || !scalar.isASCII && properties.numericType == .decimal
+    case .digit: return ("0"..."9").contains(scalar) || !Rule.digitsAreASCII.holds && properties.numericType == .decimal
+    case .alnum: return properties.isAlphabetic || properties.numericType == .decimal
+    case .upper: return properties.isUppercase
+    case .lower: return properties.isLowercase
+    case .space: return properties.isWhitespace && !["\u{85}", "\u{a0}", "\u{2007}", "\u{202f}"].contains(scalar)
+    case .ascii: return scalar.isASCII
+    case .blank: return scalar == " " || scalar == "\t"
+    case .cntrl: return properties.generalCategory == .control
+    case .graph: return scalar.value > 0x20 && properties.generalCategory != .control && !properties.isWhitespace
+    case .print: return scalar.value >= 0x20 && properties.generalCategory != .control
+    case .xdigit: return scalar.isASCII && properties.isASCIIHexDigit
+    case .word: return properties.isAlphabetic || properties.numericType == .decimal || scalar == "_"
+    case .punct:
+      return scalar.isASCII
+        ? scalar.value > 0x20 && scalar.value < 0x7f && !holds(.alnum, scalar)
+        : !holds(.alnum, scalar) && !properties.isWhitespace && properties.generalCategory != .control
+    }
+  }
+}
+
+extension SQLError {
+  static let patternTooComplex = invalidPattern("regular expression is too complex")
+
+  static func invalidPattern(_ reason: String) -> SQLError {
+    SQLError("2201B", "invalid regular expression: \(reason)")
+  }
+}
