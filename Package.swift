@@ -135,24 +135,6 @@ let modules: [Target] = [
       "Tablet", "Transport", "Values", nio, deque, logging,
     ]),
 
-  // Cluster: a node without its fronts, and backups.
-  module(
-    "Cluster/Node",
-    [
-      "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
-      "Transactions", "Transport", "Values", "WriteAheadLog", logging,
-    ]),
-  module("Cluster/S3Client", ["CCurl", "Passwords"]),
-  module(
-    "Cluster/BackupFiles",
-    ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
-  module(
-    "Cluster/Backups",
-    [
-      "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema", "SessionState",
-      "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
-    ]),
-
   // SQL: from the text of a statement to its rows.
   module(
     "SQL/Functions",
@@ -188,6 +170,24 @@ let modules: [Target] = [
     [
       "Definitions", "Encodings", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime",
       "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
+    ]),
+
+  // Cluster: a node without its fronts, and backups.
+  module(
+    "Cluster/Node",
+    [
+      "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
+      "Transactions", "Transport", "Values", "WriteAheadLog", logging,
+    ]),
+  module("Cluster/S3Client", ["CCurl", "Passwords"]),
+  module(
+    "Cluster/BackupFiles",
+    ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
+  module(
+    "Cluster/Backups",
+    [
+      "BackupFiles", "Catalog", "Coding", "Keys", "MVCC", "Node", "PlacementRules", "Runtime", "Schema", "SessionState",
+      "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ]),
 
   // Fronts: the PostgreSQL protocol, and the shell.

@@ -22,7 +22,8 @@ parse_dir() {
 }
 
 # The cluster's own description: the greatest number of a node (nodes), those that it began with (founders), those that have
-# left for good (gone), sql_port, cluster, secure.
+# left for good (gone), sql_port, cluster, secure, and the build that it runs (configuration).
+configuration=release
 load_cluster() {
   [ -f "$dir/cluster.conf" ] || die "there is no cluster in $dir" "cluster/start makes one"
   # shellcheck disable=SC1091
@@ -49,8 +50,8 @@ make_secrets() {
 join_port_of() { if [ -n "${secure:-}" ]; then rpc_port_of "$1"; else sql_port_of "$1"; fi; }
 
 save_cluster() {
-  printf 'nodes=%s\nfounders=%s\ngone="%s"\nsql_port=%s\ncluster=%s\nsecure=%s\n' \
-    "$nodes" "${founders:-$nodes}" "${gone:-}" "$sql_port" "$cluster" "${secure:-}" >"$dir/cluster.conf.new"
+  printf 'nodes=%s\nfounders=%s\ngone="%s"\nsql_port=%s\ncluster=%s\nsecure=%s\nconfiguration=%s\n' \
+    "$nodes" "${founders:-$nodes}" "${gone:-}" "$sql_port" "$cluster" "${secure:-}" "$configuration" >"$dir/cluster.conf.new"
   mv "$dir/cluster.conf.new" "$dir/cluster.conf"
 }
 
@@ -95,17 +96,22 @@ YAML
   printf '%s\n' "$@" >>"$dir/node$number/apus.yaml"
 }
 
-# The nodes share the machine's cores, or those of its container.
-loops_per_node() {
+# The machine's cores, or those of its container.
+core_count() {
   local cores quota period
   cores=$(nproc)
   read -r quota period <<<"$(cd /sys/fs/cgroup 2>/dev/null && cat cpu.max cpu/cpu.cfs_{quota,period}_us 2>/dev/null | xargs)"
   if [[ $quota =~ ^[0-9]+$ ]] && [ $((quota / period)) -lt "$cores" ]; then cores=$((quota / period)); fi
-  cores=$((cores / nodes))
+  echo $((cores < 1 ? 1 : cores))
+}
+
+# The nodes share the cores.
+loops_per_node() {
+  local cores=$(($(core_count) / nodes))
   echo $((cores < 1 ? 1 : cores > 64 ? 64 : cores))
 }
 
-apus_binary() { echo "${APUS_BINARY:-$root/.build/release/apus}"; }
+apus_binary() { echo "${APUS_BINARY:-$root/.build/$configuration/apus}"; }
 
 sql_port_of() { echo $((sql_port + $1 - 1)); }
 rpc_port_of() { echo $((sql_port + 2000 + $1 - 1)); }
