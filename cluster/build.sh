@@ -1,4 +1,5 @@
 # Builds the program for cluster/start, and says how far the build is. Sourced after lib.sh, not run.
+# shellcheck shell=bash disable=SC2154 # root and configuration come from the sourcing script
 
 # The minutes that a first build takes: its CPU seconds over the cores, but no less than its longest chain of modules. Deployment.md has
 # the measurements.
@@ -25,7 +26,7 @@ percent_compiled() {
 
 # Prints a line every 20 seconds, and the build's own output only if it fails.
 build_with_progress() {
-  local log builder options=(--product apus) status=0 began=$SECONDS said=$SECONDS is_first= at_start percent line
+  local log builder options=(--product apus) status=0 began=$SECONDS said=$SECONDS is_first='' at_start percent line
   [ "$configuration" = release ] || options+=(--debug)
   if [ -x "$root/.build/$configuration/apus" ]; then
     echo "building what has changed"
