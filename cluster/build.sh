@@ -1,11 +1,11 @@
 # Builds the program for cluster/start, and says how far the build is. Sourced after lib.sh, not run.
 # shellcheck shell=bash disable=SC2154 # root and configuration come from the sourcing script
 
-# The minutes that a first build takes: its CPU seconds over the cores, but no less than its longest chain of modules. Deployment.md has
-# the measurements.
+# The minutes that a first build takes: its CPU seconds over the cores, but no less than its longest chain of modules. The seconds are
+# those of a 2 GHz Xeon.
 first_build_minutes() { # configuration
-  local work=1200 chain=500 seconds
-  [ "$1" = release ] || work=500 chain=120
+  local work=2300 chain=1100 seconds
+  [ "$1" = release ] || work=950 chain=180
   seconds=$((work * 5 / 4 / $(core_count)))
   echo $((((seconds > chain ? seconds : chain) + 59) / 60))
 }
