@@ -256,6 +256,7 @@ let suites: [Target] = [
     ["Catalog", "Expressions", "Keys", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
   suite("KeyValue/TransactionsTests", ["Coding", "Keys", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
   suite("Cluster/BackupFilesTests", ["BackupFiles", "Keys", "MVCC", "Schema", "TestSupport", "Values"]),
+  suite("SQL/SyntaxTests", ["CPGQuery", "Syntax", "Values"], exclude: ["Trees"]),
   suite(
     "SQL/SQLTests",
     [

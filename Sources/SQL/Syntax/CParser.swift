@@ -1,4 +1,3 @@
-import CPGQuery
 import Glibc
 import Values
 
@@ -13,27 +12,31 @@ enum CParser {
   private static let tokenCountInPlace = 8_000
 
   private final class Call {
-    let text: [CChar]
-    var result = PgQueryParseResult()
+    let library: ParserLibrary
+    let bytes: [UInt8]
+    var output = ParserLibrary.Output.tree(json: [])
 
-    init(_ bytes: [UInt8]) { text = bytes.map { CChar(bitPattern: $0) } + [0] }
+    init(_ library: ParserLibrary, _ bytes: [UInt8]) { (self.library, self.bytes) = (library, bytes) }
 
-    func run() { result = text.withUnsafeBufferPointer { pg_query_parse($0.baseAddress) } }
+    func run() { output = library.parse(bytes) }
   }
 
-  static func tree(of bytes: [UInt8], tokenCount: Int) throws(SQLError) -> ParseTree {
-    let call = Call(bytes)
+  static func tree(of bytes: [UInt8], tokenCount: Int, by library: ParserLibrary) throws(SQLError) -> ParseTree {
+    let text = try library.text(for: bytes)
+    let call = Call(library, text.bytes)
     if tokenCount <= tokenCountInPlace {
       call.run()
     } else {
       try run(call, stackBytes: tokenCount * stackBytesPerToken)
     }
-    defer { pg_query_free_parse_result(call.result) }
-    if let failure = call.result.error { throw error(failure.pointee, in: bytes) }
-    guard let json = call.result.parse_tree,
-      let tree = ParseTree(json: Array(UnsafeRawBufferPointer(start: json, count: strlen(json))), of: bytes)
-    else { throw SQLError(.internalError, "the parser's tree could not be read") }
-    return tree
+    switch call.output {
+    case .failure(let message, let file, let character): throw error(message, from: file, at: character, in: text)
+    case .tree(let json):
+      guard let tree = ParseTree(json: json, of: text) else {
+        throw SQLError(.internalError, "the parser's tree could not be read")
+      }
+      return tree
+    }
   }
 
   /// The thread only lends its stack: the caller waits for it.
@@ -53,17 +56,22 @@ enum CParser {
     }
   }
 
-  private static func error(_ failure: PgQueryError, in bytes: [UInt8]) -> SQLError {
-    let message = failure.message.map { String(cString: $0) } ?? "syntax error"
+  private static func error(_ message: String, from file: String?, at character: Int, in text: LibraryText) -> SQLError
+  {
     if message.hasPrefix("memory exhausted") { return Nesting.tooDeep }
     var state: SQLState = message.hasPrefix("invalid byte") ? .characterNotInRepertoire : .syntaxError
     // The scanner's own, for `E'\u12'`.
-    if message == "invalid Unicode escape", failure.filename.map({ String(cString: $0) }) == "scan.l" {
-      state = "22025"
-    }
+    if message == "invalid Unicode escape", file == "scan.l" { state = "22025" }
+    // Version 15 leaves this one to `TreeReader`.
+    if message.hasPrefix("unrecognized partitioning strategy") { state = .invalidTableDefinition }
+    guard character > 0 else { return SQLError(state, message) }
     // The C parser counts characters from 1; our positions are bytes until they leave the front.
-    let position = failure.cursorpos > 0 ? bytes.offset(ofCharacter: Int(failure.cursorpos)) + 1 : nil
-    return SQLError(state, message, position: position)
+    let offset = text.bytes.offset(ofCharacter: character)
+    var message = message
+    if let word = text.quotedWord(at: offset), let quote = message.firstRange(of: " at or near ") {
+      message = "\(message[..<quote.upperBound])\"\(word)\""
+    }
+    return SQLError(state, message, at: text.sourceOffset(of: offset))
   }
 }
 

@@ -23,7 +23,7 @@ extension TreeReader {
     let relation = relation(body["relation"])
     var clauses: [MergeSyntax.Clause] = []
     for clause in body.list("mergeWhenClauses").compactMap({ $0["MergeWhenClause"] }) {
-      let isMatched = clause.bool("matched")
+      let isMatched = try self.isMatched(clause)
       if clauses.contains(where: { $0.isMatched == isMatched && $0.condition == nil }) {
         throw SQLError(.syntaxError, "unreachable WHEN clause specified after unconditional WHEN clause")
       }
@@ -41,6 +41,16 @@ extension TreeReader {
       throw SQLError(.syntaxError, "WITH RECURSIVE is not supported for MERGE statement")
     }
     return .merge(merge)
+  }
+
+  /// Version 17 has an enumeration in the place of the flag.
+  private func isMatched(_ clause: ParseNode) throws(SQLError) -> Bool {
+    switch clause.string("matchKind") {
+    case nil: return clause.bool("matched")
+    case "MERGE_WHEN_MATCHED": return true
+    case "MERGE_WHEN_NOT_MATCHED_BY_TARGET": return false
+    default: throw .unsupported("this WHEN clause of MERGE")
+    }
   }
 
   private mutating func action(_ clause: ParseNode, on relation: RelationSyntax) throws(SQLError) -> StatementSyntax? {

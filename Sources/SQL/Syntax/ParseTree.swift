@@ -20,6 +20,7 @@ final class ParseTree {
   }
 
   let bytes: [UInt8]
+  let text: LibraryText
   fileprivate(set) var entries: [Entry] = []
   /// The values of integer nodes that the JSON leaves out, by entry (`ParseTree+Integers.swift`).
   private(set) var omittedIntegers: [Int: Int] = [:]
@@ -29,13 +30,14 @@ final class ParseTree {
 
   /// - Parameters:
   ///   - bytes: JSON as libpg_query writes it: no white space outside of strings.
-  ///   - source: the text that it has parsed.
-  init?(json bytes: [UInt8], of source: [UInt8]) {
+  ///   - text: what it has parsed.
+  init?(json bytes: [UInt8], of text: LibraryText) {
     self.bytes = bytes
+    self.text = text
     entries.reserveCapacity(bytes.count / 12)
     var empty: [EmptyNode] = []
     guard lay(noting: &empty) else { return nil }
-    for node in empty { omittedIntegers[node.index] = omittedInteger(node, in: source) }
+    for node in empty { omittedIntegers[node.index] = omittedInteger(node, in: text.source) }
   }
 
   func note(database: String) { databases.append(database) }
@@ -212,7 +214,7 @@ package struct ParseNode {
   /// The node's byte offset in the text; nil where it has none.
   package var location: Int? {
     let offset = int("location")
-    return offset < 0 ? nil : offset
+    return offset < 0 ? nil : tree.text.sourceOffset(of: offset)
   }
 
   /// All that it holds but for where that stands in the text: the same for two nodes that are written alike.

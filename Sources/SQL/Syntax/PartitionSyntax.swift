@@ -46,7 +46,8 @@ extension TreeReader {
     let body = node["PartitionSpec"] ?? node
     let strategy: Partitioning.Strategy
     let name = body.string("strategy") ?? ""
-    switch name.lowercased() {
+    // Version 15 has the word, and later ones an enumeration.
+    switch name.trimmingPrefix("PARTITION_STRATEGY_").lowercased() {
     case "list": strategy = .list
     case "range": strategy = .range
     case "hash": strategy = .hash

@@ -32,9 +32,11 @@ package enum SQLParser {
 
   /// - Throws: 42601 and its kin with a position in characters; 54000 or 54001 for what is too long or too deep; 22021 for
   ///   a NUL byte.
-  package static func parse(_ text: String) throws(SQLError) -> ParsedScript {
+  package static func parse(_ text: String) throws(SQLError) -> ParsedScript { try parse(text, by: .linked) }
+
+  package static func parse(_ text: String, by library: ParserLibrary) throws(SQLError) -> ParsedScript {
     do {
-      return try parseUnlocated(text)
+      return try parseUnlocated(text, by: library)
     } catch {
       var error = error
       // The parser quotes the word that it has stopped at, which may be a password.
@@ -45,7 +47,7 @@ package enum SQLParser {
     }
   }
 
-  private static func parseUnlocated(_ text: String) throws(SQLError) -> ParsedScript {
+  private static func parseUnlocated(_ text: String, by library: ParserLibrary) throws(SQLError) -> ParsedScript {
     let bytes = Array(text.utf8)
     guard bytes.count <= textBytesMax else {
       throw SQLError(
@@ -67,33 +69,33 @@ package enum SQLParser {
     var tablespaceRewriter = TablespaceRewriter(timeRewriter.bytes, tokens: tokens)
     try tablespaceRewriter.rewrite()
 
-    let tree = try CParser.tree(of: tablespaceRewriter.bytes, tokenCount: tokenCount)
+    let tree = try CParser.tree(of: tablespaceRewriter.bytes, tokenCount: tokenCount, by: library)
     var script = ParsedScript(statements: [])
     let statements = tree.root.list("stmts")
     guard statements.count <= statementCountMax else {
       throw SQLError(.programLimitExceeded, "more than \(statementCountMax) statements in one query")
     }
     for statement in statements {
-      let start = min(max(0, statement.int("stmt_location")), bytes.count)
-      let length = statement.int("stmt_len")
-      let end = length <= 0 ? bytes.count : min(start + length, bytes.count)
+      let (offset, length) = (max(0, statement.int("stmt_location")), statement.int("stmt_len"))
+      let start = min(tree.text.sourceOffset(of: offset), bytes.count)
+      let end = length <= 0 ? bytes.count : min(tree.text.sourceOffset(of: offset + length), bytes.count)
       var reader = TreeReader(source: bytes, sharding: rewriter.syntax, statementStart: start, statementEnd: end)
       reader.createsTablespace = tablespaceRewriter.creations.contains { (start..<end).contains($0) }
       guard let node = statement["stmt"] else { continue }
       var syntax = try reader.statement(node)
       if let clause = node.unreadClause { syntax = .unsupported(clause, hint: "Leave it out.") }
       if case .createTable(var create) = syntax, case .values(let range, _)? = create.split {
-        create.splitRows = try splitRows(range, of: uncommented)
+        create.splitRows = try splitRows(range, of: uncommented, by: library)
         syntax = .createTable(create)
       }
       if case .createIndex(var create) = syntax, case .values(let range, _)? = create.split {
-        create.splitRows = try splitRows(range, of: uncommented)
+        create.splitRows = try splitRows(range, of: uncommented, by: library)
         syntax = .createIndex(create)
       }
       if case .alterTable(let type, let relation, let alterations, let ifExists) = syntax,
         case .split(let split, _)? = alterations.first, case .values(let range, _) = split
       {
-        let alteration = AlterationSyntax.split(split, rows: try splitRows(range, of: uncommented))
+        let alteration = AlterationSyntax.split(split, rows: try splitRows(range, of: uncommented, by: library))
         syntax = .alterTable(type, relation, [alteration], ifExists: ifExists)
       }
       let own = String(decoding: bytes[start..<end].drop(while: isBlank), as: UTF8.self)
@@ -108,14 +110,14 @@ package enum SQLParser {
 
   /// The rows of `SPLIT AT VALUES`, read by the stock parser as `VALUES` at the same offsets.
   private static func splitRows(
-    _ range: Range<Int>, of bytes: [UInt8]
+    _ range: Range<Int>, of bytes: [UInt8], by library: ParserLibrary
   ) throws(SQLError) -> [[ExpressionSyntax]] {
     // "SPLIT AT VALUES" stands before the range, so the word VALUES always fits.
     var padded = [UInt8](repeating: UInt8(ascii: " "), count: range.upperBound)
     padded.replaceSubrange(range, with: bytes[range])
     let word = Array("VALUES".utf8)
     padded.replaceSubrange(range.lowerBound - word.count..<range.lowerBound, with: word)
-    let tree = try CParser.tree(of: padded, tokenCount: min(range.count, Nesting.tokenCountMax))
+    let tree = try CParser.tree(of: padded, tokenCount: min(range.count, Nesting.tokenCountMax), by: library)
     var reader = TreeReader(source: padded, sharding: ShardingSyntax(), statementStart: 0, statementEnd: bytes.count)
     guard let node = tree.root.list("stmts").first?["stmt"], case .select(let select) = try reader.statement(node)
     else { throw SQLError(.syntaxError, "SPLIT AT VALUES needs rows of constants", position: range.lowerBound + 1) }

@@ -231,6 +231,11 @@ extension TreeReader {
       return .functions(functions, hasOrdinality: body.bool("ordinality"), alias: name, columnAliases: columns)
     case "RangeSubselect":
       guard let query = body["subquery"]?["SelectStmt"] else { return .unsupported("this subquery", at: nil) }
+      // The grammar of version 15 demands it, and later ones do not.
+      guard name != nil else {
+        let what = query.peek("valuesLists") == nil ? "subquery" : "VALUES"
+        throw SQLError(.syntaxError, "\(what) in FROM must have an alias")
+      }
       return .subquery(
         try select(query), alias: name, columnAliases: columns, isLateral: body.bool("lateral"))
     case "JoinExpr": return try join(body, alias: name, columnAliases: columns)

@@ -42,11 +42,12 @@ extension TreeReader {
     switch tag {
     case "CreateRoleStmt": return createRole(body)
     case "AlterRoleStmt":
+      // The parser's number for DROP is negative, and so may be missing from its tree.
+      let isGrant = body.int("action") > 0
       guard let members = roles(in: body.list("options"), option: "rolemembers") else {
         return .alterRole(role(body["role"]), options(body.list("options")))
       }
-      // The parser's number for DROP is negative, and so may be missing from its tree.
-      let change = MembershipSyntax(roles: [role(body["role"])], members: members, isGrant: body.int("action") > 0)
+      let change = MembershipSyntax(roles: [role(body["role"])], members: members, isGrant: isGrant)
       return .membership(change, command: "ALTER ROLE")
     case "DropRoleStmt": return .dropRoles(roles(body.list("roles")), ifExists: body.bool("missing_ok"))
     case "GrantRoleStmt":
@@ -54,9 +55,12 @@ extension TreeReader {
       guard granted.allSatisfy(\.columns.isEmpty) else {
         throw SQLError("0LP01", "column names cannot be included in GRANT/REVOKE ROLE")
       }
+      let (isGrant, grantor) = (body.bool("is_grant"), body["grantor"].map { role($0) })
+      // PostgreSQL 15 ignores CASCADE and GRANTED BY in a REVOKE of roles.
+      body["behavior"]?.skip()
       let change = MembershipSyntax(
         roles: granted.map { .named($0.name ?? "") }, members: roles(body.list("grantee_roles")),
-        isGrant: body.bool("is_grant"), isAdmin: body.bool("admin_opt"), grantor: body["grantor"].map { role($0) })
+        isGrant: isGrant, isAdmin: try namesAdminOption(body), grantor: isGrant ? grantor : nil)
       return .membership(change, command: change.isGrant ? "GRANT ROLE" : "REVOKE ROLE")
     case "AlterRoleSetStmt", "AlterDatabaseSetStmt":
       guard let setting = body["setstmt"] else { return nil }
@@ -77,6 +81,8 @@ extension TreeReader {
       return .privileges(try privileges(body), on: targets)
     case "AlterDefaultPrivilegesStmt":
       guard let action = body["action"] else { return nil }
+      // It is always ACL_TARGET_DEFAULTS.
+      (action["GrantStmt"] ?? action)["targtype"]?.skip()
       let schemas = body.list("options").compactMap { $0["DefElem"] }.filter { $0.string("defname") == "schemas" }
       return .defaultPrivileges(
         try privileges(action["GrantStmt"] ?? action), creators: roles(in: body.list("options"), option: "roles") ?? [],
@@ -85,6 +91,16 @@ extension TreeReader {
     case "DropOwnedStmt": return .dropOwned(roles(body.list("roles")), cascade: isCascade(body))
     default: return nil
     }
+  }
+
+  /// `WITH ADMIN OPTION` or `ADMIN OPTION FOR`. From version 16 on, it is one of a list of options.
+  private func namesAdminOption(_ body: ParseNode) throws(SQLError) -> Bool {
+    let given = options(body.list("opt"))
+    let meant = OptionSyntax.Value.text(body.bool("is_grant") ? "true" : "false")
+    if let other = given.first(where: { $0.name != "admin" || $0.value != meant }) {
+      throw .unsupported("this option of a membership", hint: "A membership has only ADMIN OPTION.", at: other.location)
+    }
+    return body.bool("admin_opt") || !given.isEmpty
   }
 
   private func createRole(_ body: ParseNode) -> AccessSyntax {

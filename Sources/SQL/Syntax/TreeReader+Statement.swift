@@ -8,7 +8,7 @@ extension TreeReader {
     switch statement {
     case .unsupported, .transaction(.twoPhase): node.skip()
     // There are no pages to tidy.
-    case .access, .needless, .reindex, .maintain: node.skip()
+    case .needless, .reindex, .maintain: node.skip()
     // No connection keeps a database from being dropped.
     case .dropDatabase: node.skip()
     default: break
@@ -63,7 +63,10 @@ extension TreeReader {
       return .prepare(
         name: body.string("name") ?? "", types: body.list("argtypes").map { typeName($0) }, try statement(query))
     case "ExecuteStmt": return .execute(name: body.string("name") ?? "", try expressions(body.list("params")))
-    case "DeallocateStmt": return .deallocate(name: body.string("name"))
+    case "DeallocateStmt":
+      // Version 17 sets this where there is no name.
+      body["isall"]?.skip()
+      return .deallocate(name: body.string("name"))
     case "DiscardStmt":
       switch body.string("target") {
       case "DISCARD_PLANS": return .discard(.plans)

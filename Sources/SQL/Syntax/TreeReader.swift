@@ -3,9 +3,9 @@ import Values
 
 /// Reads libpg_query's tree into our own syntax types, and says what of it is not supported.
 ///
-/// Everything here follows the raw parse nodes of PostgreSQL 15 (`src/include/nodes/parsenodes.h`); what a later stage
-/// does not understand becomes `.unsupported`, so that the refusal names it. A member that it neither reads nor skips has its
-/// statement refused, too (`ParseNode.unreadClause`).
+/// Everything here follows the raw parse nodes of PostgreSQL 15 (`src/include/nodes/parsenodes.h`), and says where 16
+/// and 17 differ. What a later stage does not understand becomes `.unsupported`, so that the refusal names it. A member that it
+/// neither reads nor skips has its statement refused, too (`ParseNode.unreadClause`).
 package struct TreeReader {
   /// The text that locations refer to.
   package let source: [UInt8]
