@@ -134,6 +134,7 @@ let modules: [Target] = [
       "Batches", "Catalog", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
       "Tablet", "Transport", "Values", nio, deque, logging,
     ]),
+  module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Schema", "Values"]),
 
   // SQL: from the text of a statement to its rows.
   module(
@@ -153,7 +154,8 @@ let modules: [Target] = [
   module(
     "SQL/Executor",
     [
-      "Batches", "COpenSSL", "Coding", "Expressions", "Keys", "MVCC", "Mutants", "Plan", "Planner", "Runtime", "Schema",
+      "Batches", "COpenSSL", "Coding", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Plan", "Planner",
+      "Runtime", "Schema",
       "SessionState", "Values",
     ]),
   module(
@@ -162,7 +164,8 @@ let modules: [Target] = [
   module(
     "SQL/Definitions",
     [
-      "Batches", "Coding", "Executor", "Expressions", "Keys", "MVCC", "Mutants", "Passwords", "PlacementRules", "Plan",
+      "Batches", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Mutants", "Passwords",
+      "PlacementRules", "Plan",
       "Planner", "Runtime", "Schema", "SessionState", "Syntax", "SystemCatalog", "Values",
     ]),
   module(
@@ -214,7 +217,8 @@ let modules: [Target] = [
   module(
     "Verification/Simulation",
     [
-      "BackupFiles", "Backups", "Catalog", "Checkers", "Coding", "Keys", "Node", "Raft", "Runtime", "SQL", "Schema",
+      "BackupFiles", "Backups", "Catalog", "Checkers", "Coding", "Executor", "Keys", "Node", "Raft", "Runtime", "SQL",
+      "Schema",
       "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ]),
   module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", yams]),
@@ -260,7 +264,8 @@ let suites: [Target] = [
   suite(
     "SQL/SQLTests",
     [
-      "Catalog", "Coding", "Executor", "Expressions", "Keys", "Passwords", "Runtime", "SQL", "Schema", "SessionState",
+      "Catalog", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Passwords", "Runtime", "SQL", "Schema",
+      "SessionState",
       "Syntax", "Transactions", "Values",
     ], exclude: ["Scripts"]),
   suite(
@@ -272,7 +277,8 @@ let suites: [Target] = [
   suite(
     "Verification/SimulationTests",
     [
-      "Backups", "Expressions", "Keys", "MVCC", "Node", "Runtime", "Schema", "Simulation", "Tablet", "TestSupport",
+      "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Runtime", "Schema", "Simulation",
+      "Tablet", "TestSupport",
       "Values", logging,
     ]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),

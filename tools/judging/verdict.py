@@ -99,7 +99,10 @@ def is_open(case: Case, theirs: Observation) -> bool:
 
 
 def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) -> str | None:
-    """The differences between concurrent transactions that Differences.md explains."""
+    """The differences that Differences.md explains."""
+    for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
+        if (mine.answer.state, other.answer.state) == (None, "23505") and own.kind in ("update", "merge"):
+            return "UPDATE and MERGE judge unique keys when all rows are written, so two rows can exchange theirs"
     if not case.isolation:
         return None
     states = [(mine.answer.state, other.answer.state) for mine, other in zip(ours.results, theirs.results, strict=True)]

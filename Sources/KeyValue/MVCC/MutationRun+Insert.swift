@@ -22,10 +22,11 @@ extension MutationRun {
       lookup.free = free
     }
     for row in rows {
-      // The rules come before the key, as in PostgreSQL: a bad row fails even where it would be skipped.
+      // The rules come before the key, as in PostgreSQL: a bad row fails even where it would be skipped. A row that replaces
+      // another may keep a value that a domain has refused since.
       let key = try Self.checking { () throws(SQLError) in
         let key = try table.documentKey(for: row)
-        try evaluator.rules.check(row, context)
+        try evaluator.rules.check(row, replacing: conflictUpdate == nil ? nil : row, context)
         return key
       }
       guard evaluator.bounds.contains(key) else { throw .wrongTablet }
@@ -37,6 +38,9 @@ extension MutationRun {
           try storedRow(at: key, by: &lookup)
         }
       guard own?.packedRow != nil || stored != nil else {
+        if conflictUpdate != nil {
+          try Self.checking { () throws(SQLError) in try evaluator.rules.check(row, context) }
+        }
         try put(row, at: key, replacing: nil)
         continue
       }

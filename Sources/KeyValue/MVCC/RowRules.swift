@@ -3,7 +3,7 @@ import Schema
 import Values
 
 /// What every new row of a table must satisfy, made ready for many rows.
-struct RowRules: Sendable {
+package struct RowRules: Sendable {
   private let table: TableDescriptor
   private let notNullPositions: [Int]
   private let domains: [(position: Int, domain: ColumnDomain)]
@@ -11,7 +11,7 @@ struct RowRules: Sendable {
   /// Whether an event loop may check them.
   let areCheap: Bool
 
-  init(_ table: TableDescriptor) {
+  package init(_ table: TableDescriptor) {
     var budget = CostBudget()
     budget.charge(checksOf: table)
     areCheap = budget.holds
@@ -28,7 +28,7 @@ struct RowRules: Sendable {
   /// - Parameter old: what the row was before. The rules of a domain are about values that it is given, so one that is
   ///   `NOT VALID` lets those be that were there.
   /// - Throws: 23502 or 23514, for the first rule that the row breaks. A check that is NULL holds.
-  func check(_ row: Row, replacing old: Row? = nil, _ context: EvaluationContext) throws(SQLError) {
+  package func check(_ row: Row, replacing old: Row? = nil, _ context: EvaluationContext) throws(SQLError) {
     for (position, domain) in domains where isNew(row[position], insteadOf: old?[position]) {
       try domain.check(row[position], context)
     }

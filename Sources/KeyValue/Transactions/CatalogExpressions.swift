@@ -4,7 +4,7 @@ import Schema
 import Synchronization
 import Values
 
-// Reads and mutations with an expression that only the gateway can evaluate (`Expression.needsCatalog`). The tablets send the columns
+// Reads with an expression that only the gateway can evaluate (`Expression.needsCatalog`). The tablets send the columns
 // that it reads.
 
 /// Runs a pipeline at the gateway.
@@ -59,9 +59,6 @@ extension TableDescriptor {
 }
 
 extension GatewayTransaction {
-  /// Rows that are locked and then written at a time. A leader keeps a limited number of locks without a write.
-  private static var changedRowsMax: Int { 4_000 }
-
   func readThroughGateway(
     _ read: TableRead, of table: TableDescriptor, locking: RowLocking?, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
@@ -78,69 +75,6 @@ extension GatewayTransaction {
     }
     return try GatewayPipeline(
       read.pipeline, over: try await self.read(part, locking: locking, deadline: deadline), evaluation)
-  }
-
-  /// - Precondition: `ON CONFLICT` needs no catalog.
-  func mutateThroughGateway(
-    _ mutation: TableMutation, of table: TableDescriptor, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    var plain = mutation
-    plain.returning = mutation.returning.map { table.projection(keeping: $0.flatMap(\.columnsUsed)) }
-    var result: MutationResult
-    switch mutation.mutation {
-    case _ where !plain.needsCatalog: result = try await mutateAlone(plain, deadline: deadline)
-    case .update(let selection, let filter, let assignments):
-      result = try await changeLocked(plain, selection, filter, assignments, of: table, deadline: deadline)
-    case .delete(let selection, let filter):
-      result = try await changeLocked(plain, selection, filter, nil, of: table, deadline: deadline)
-    case .insert: throw SQLError(.internalError, "ON CONFLICT needs the catalog at a tablet")
-    }
-    guard let returning = mutation.returning else { return result }
-    let context = evaluation
-    for place in result.returned.indices {
-      let row = result.returned[place]
-      result.returned[place] = try returning.map { value throws(SQLError) in try value.evaluate(row: row, context) }
-    }
-    return result
-  }
-
-  /// - Parameter assignments: nil for a delete.
-  private func changeLocked(
-    _ mutation: TableMutation, _ selection: KeySelection, _ filter: Expression?, _ assignments: [Assignment]?,
-    of table: TableDescriptor, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    let width = table.columns.count
-    let change = try assignments.map { own throws(SQLError) in try RowAssignments(own, columnCount: width) }
-    let replacement = (assignments ?? []).map {
-      Assignment(column: $0.column, value: .column(width + $0.column, table.columns[$0.column].type))
-    }
-    let whole = RowPipeline(filter: filter, output: .rows(projection: table.projection(keeping: 0..<width), limit: nil))
-    let locking = RowLocking(strength: change == nil ? .update : .noKeyUpdate, policy: .wait)
-    let context = evaluation.stopping { Task.isCancelled }
-    var left = try await keys(in: selection, of: table, where: filter, deadline: deadline)[...]
-    var result = MutationResult.none
-    while !left.isEmpty {
-      let asked = TableRead(
-        table: table.id, schemaVersion: table.version, selection: .points(Array(left.prefix(Self.changedRowsMax))),
-        pipeline: whole, isOrdered: false)
-      left = left.dropFirst(Self.changedRowsMax)
-      let locked = try GatewayPipeline(
-        whole, over: try await read(asked.forTablets(of: table), locking: locking, deadline: deadline), context)
-      var rows: [Row] = []
-      while let batch = try await locked.next() { rows += batch }
-      if rows.isEmpty { continue }
-      var part = mutation
-      part.hasFoundKeys = false
-      if let change {
-        let new = try rows.map { row throws(SQLError) in try change.apply(to: row, seeing: row, context) }
-        part.mutation = .insert(rows: new, onConflict: .update(replacement, filter: nil))
-      } else {
-        let keys = try rows.map { row throws(SQLError) in try table.documentKey(for: row) }
-        part.mutation = .delete(.points(keys.sorted(by: KeyRange.isLess)), filter: nil)
-      }
-      result.add(try await mutateAlone(part, deadline: deadline))
-    }
-    return result
   }
 
   /// The document keys of the rows that meet a condition in the statement's snapshot, sorted.

@@ -119,23 +119,6 @@ package final class Gateway: DataPlane, Sendable {
     TabletShares(of: table, in: catalog).shares(of: selection).count
   }
 
-  package func mutate(
-    _ mutation: TableMutation, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    try await awaitWritable(
-      mutation.table, for: nil, lockTimeoutMilliseconds: options.lockTimeoutMilliseconds, deadline: deadline)
-    if let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) { return result }
-    let transaction = beginTransaction(options)
-    do throws(SQLError) {
-      let result = try await transaction.mutateInSteps(mutation, deadline: deadline)
-      try await transaction.commit(deadline: deadline)
-      return result
-    } catch {
-      await transaction.rollback()
-      throw error
-    }
-  }
-
   /// Evaluated and committed in one tablet, in one round.
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = self.catalog
@@ -175,16 +158,6 @@ package final class Gateway: DataPlane, Sendable {
     case .notLeader, .notReady, .noRoom, .outcomeUnknown:
       throw SQLError(.internalError, "the router passed on an answer that it must handle")
     }
-  }
-
-  package func insertInBatches(
-    _ mutation: TableMutation, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    try await awaitWritable(mutation.table, for: nil, deadline: deadline)
-    let catalog = self.catalog
-    let table = try table(mutation.table, version: mutation.schemaVersion, in: catalog)
-    if catalog.hasDependents(table) { return try await mutate(mutation, deadline: deadline) }
-    return try await insert(mutation, into: table, in: catalog, deadline: deadline)
   }
 
   /// Rows without anything that follows from them, tablet by tablet.

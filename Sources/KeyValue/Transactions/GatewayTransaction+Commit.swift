@@ -8,7 +8,6 @@ extension GatewayTransaction {
   package func commit(deadline: Deadline?) async throws(SQLError) {
     do throws(SQLError) {
       try requireActive()
-      try await checkConstraints(all: true, deadline: deadline)
       // Its tables may have been emptied since, and a leader that is cut off from the catalog, too, would not know.
       if state.withLock({ !$0.written.isEmpty }) { try await gateway.requireCurrentCatalog(deadline: deadline) }
     } catch {

@@ -44,7 +44,6 @@ extension GatewayTransaction {
         .serializationFailure, "could not go back behind rows that were loaded into a new table",
         hint: "Run the transaction again.")
     }
-    state.withLock { $0.deferred.rollBack(to: mark) }
     guard statement > mark.sequence, !tablets.isEmpty else { return }
     state.withLock { state in
       for (tablet, participant) in state.participants {

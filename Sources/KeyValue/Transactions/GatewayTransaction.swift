@@ -11,7 +11,7 @@ import Values
 ///
 /// Its writes and locks are in the memory of the tablets' leaders until it commits. Each call is a statement with a
 /// number of its own, so that it can be undone alone.
-package final class GatewayTransaction: Transaction, RequestCarrier {
+package final class GatewayTransaction: Transaction {
   /// One tablet that the transaction has locks or writes in.
   struct Participant {
     var tablet: TabletDescriptor
@@ -104,21 +104,15 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     /// Whether its locks hold without it (`keepLocks`), and whether they are gone all the same.
     var keepsLocks = false
     var hasLostLocks = false
-    /// What foreign keys have left to the commit.
-    var deferred = DeferredKeys()
-    var deferredMemory: HeldRows?
-
-    mutating func holdDeferred(in budget: MemoryBudget) throws(SQLError) {
-      if deferredMemory == nil { deferredMemory = HeldRows(in: budget) }
-      try deferredMemory?.hold(
-        count: deferred.count, bytes: deferred.byteCount, for: "the keys of deferred constraints")
-    }
+    /// The last statement that has written to each relation, or tried to.
+    var lastWrites: [TableID: UInt32] = [:]
 
     /// - Parameter statement: nil for one that has no number yet.
     mutating func note(writing table: TableDescriptor, by statement: UInt32? = nil) {
       if written[table.id] == nil { firstWrites.append((statement ?? self.statement + 1, table.id)) }
       written[table.id] = min(written[table.id] ?? .max, table.version)
       storages[table.id] = table.storage
+      lastWrites[table.id] = statement ?? self.statement + 1
     }
   }
 
@@ -145,7 +139,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
   }
 
   var router: Router { gateway.router }
-  package var evaluation: EvaluationContext { EvaluationContext(folded: router.runtime) }
+  var evaluation: EvaluationContext { EvaluationContext(folded: router.runtime) }
 
   package func setLockTimeout(milliseconds: UInt64) { state.withLock { $0.lockTimeoutMilliseconds = milliseconds } }
 
@@ -155,61 +149,6 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     guard state.withLock({ $0.phase }) == .active else {
       throw SQLError(.internalError, "the transaction is over")
     }
-  }
-
-  // MARK: Deferred constraints
-
-  package func `defer`(
-    _ values: [[Datum]], of key: ForeignKey, in table: TableID, isReferencedGone: Bool
-  ) throws(SQLError) -> Bool {
-    try state.withLock { (state) throws(SQLError) in
-      guard state.deferred.add(values, of: key, in: table, isReferencedGone: isReferencedGone) else { return false }
-      try state.holdDeferred(in: router.runtime.memory)
-      return true
-    }
-  }
-
-  package func defersDuplicates(in index: IndexDescriptor, of table: TableID) -> Bool {
-    index.deferral.isDeferrable && state.withLock { $0.deferred.isDeferred(index, of: table) }
-  }
-
-  package func deferDuplicates(among entries: [[UInt8]], in index: TableID, of table: TableID) throws(SQLError) {
-    try state.withLock { (state) throws(SQLError) in
-      state.deferred.add(entries, of: index, in: table)
-      try state.holdDeferred(in: router.runtime.memory)
-    }
-  }
-
-  package func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool) {
-    state.withLock { state in
-      // With a number of its own, so that going back to a savepoint before it takes it back.
-      state.statement += 1
-      state.deferred.set(names, isDeferred: isDeferred, by: state.statement)
-    }
-  }
-
-  package func checkConstraints(deadline: Deadline?) async throws(SQLError) {
-    try await checkConstraints(all: false, deadline: deadline)
-  }
-
-  func checkConstraints(all: Bool, deadline: Deadline?) async throws(SQLError) {
-    let catalog = catalog
-    let taken = state.withLock { state in
-      state.statement += 1
-      return state.deferred.take(all: all, in: catalog, by: state.statement)
-    }
-    if taken.isEmpty { return }
-    try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken)
-  }
-
-  package func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError) {
-    let catalog = catalog
-    let taken = state.withLock { state in
-      state.statement += 1
-      return state.deferred.take(writesTo: tables, in: catalog, by: state.statement)
-    }
-    if taken.isEmpty { return }
-    try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken)
   }
 
   // MARK: Reads
@@ -294,31 +233,8 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
 
   // MARK: Writes
 
-  package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    if !mutation.skipsForeignKeys, let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) {
-      return result
-    }
-    return try await mutateInSteps(mutation, deadline: deadline)
-  }
-
-  /// One request after the other: the rows, then what follows from them.
-  func mutateInSteps(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    let catalog = catalog
-    let table = try table(of: mutation)
-    return try await DependentWrites(in: catalog, through: self, deadline: deadline).mutate(mutation, of: table)
-  }
-
-  package func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult] {
-    guard let first = parts.first else { return [] }
-    let catalog = catalog
-    let table = try table(first.table, version: first.schemaVersion)
-    return try await DependentWrites(in: catalog, through: self, deadline: deadline).mutate(together: parts, of: table)
-  }
-
-  package func mutateAlone(
-    _ mutation: TableMutation, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    try await mutateAlone(mutation, early: nil, deadline: deadline)
+  package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
+    state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
   }
 
   package func mutateAlone(
@@ -327,7 +243,9 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     try requireActive()
     try await gateway.awaitWritable(mutation.table, for: self, deadline: deadline)
     let table = try table(of: mutation)
-    if mutation.needsCatalog { return try await mutateThroughGateway(mutation, of: table, deadline: deadline) }
+    guard !mutation.needsCatalog else {
+      throw SQLError(.internalError, "a tablet cannot evaluate what needs the catalog")
+    }
     state.withLock { $0.note(writing: table) }
     let shares = TabletShares(of: table, in: catalog)
     switch mutation.mutation {
@@ -364,7 +282,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     }
   }
 
-  package func mutateEntries(_ mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+  package func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
     guard mutations.count > 1, let (tablet, tables) = try soleTablet(of: mutations) else {
       for mutation in mutations { _ = try await mutateAlone(mutation, deadline: deadline) }
       return
@@ -392,7 +310,7 @@ package final class GatewayTransaction: Transaction, RequestCarrier {
     var sole: TabletDescriptor?
     var rowCount = 0
     for mutation in mutations {
-      let relation = try table(mutation.table, version: mutation.schemaVersion)
+      let relation = try table(of: mutation)
       let parts = catalog.parts(of: relation)
       guard parts.count == 1, sole == nil || sole?.id == parts[0].tablet.id else { return nil }
       sole = parts[0].tablet

@@ -116,10 +116,10 @@ extension Definer {
   func requireNoPendingChecks(
     of tables: [TableID], for command: String, _ changes: SchemaChanges
   ) async throws(SQLError) {
-    guard let transaction = changes.transaction else { return }
+    guard changes.transaction != nil else { return }
     for table in tables.compactMap({ changes.catalog.tables[$0] }) where table.isTable {
       do throws(SQLError) {
-        try await transaction.checkWrites(to: [table.id], deadline: changes.deadline)
+        try await session.runDeferredChecks(of: table.id)
       } catch  where error.state == .foreignKeyViolation || error.state == .uniqueViolation {
         throw SQLError(
           "55006", "cannot \(command) \"\(table.name)\" because it has pending trigger events", detail: error.message)

@@ -1,5 +1,6 @@
 import Executor
 import Expressions
+import KeyValueLayer
 import Keys
 import MVCC
 import Plan
@@ -16,7 +17,7 @@ extension Definer {
     let table = try changes.table(id)
     if try await changes.isEmpty(table) { return }
     guard var rewrite = await bulkRewrite(of: table, changes) else {
-      return try await changes.updateAll(of: id, assignments)
+      return try await changes.updateAll(of: id, assignments, executor.evaluation)
     }
     rewrite.converted = Dictionary(uniqueKeysWithValues: assignments.map { ($0.column, $0.value) })
     try await rewrite.run()
@@ -46,8 +47,7 @@ extension Definer {
     var executor = executor
     executor.transaction = changes.transaction
     rewrite.number = { [executor] rows throws(SQLError) in
-      try await RowMaker(table: table, executor: executor).unchecked(
-        from: rows, sources, random: executor.evaluation.random)
+      try await RowMaker(table: table, executor: executor).rows(from: rows, sources)
     }
     try await rewrite.run()
   }
@@ -108,15 +108,33 @@ extension SchemaChanges {
     }
   }
 
-  fileprivate func updateAll(of id: TableID, _ assignments: [Assignment]) async throws(SQLError) {
+  fileprivate func updateAll(of id: TableID, _ assignments: [Assignment], _ evaluation: EvaluationContext)
+    async throws(SQLError)
+  {
     guard let transaction else { throw SQLError(.internalError, "rows are written anew without a transaction") }
     try await rewritingInPlace(id) { () throws(SQLError) in
       let table = try self.table(id)
       transaction.beginStatement()
-      _ = try await transaction.mutateAlone(
-        TableMutation(
-          table: id, schemaVersion: table.version,
-          mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments), returning: nil), deadline: deadline)
+      let mutation = TableMutation(
+        table: id, schemaVersion: table.version,
+        mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments),
+        returning: nil)
+      guard mutation.needsCatalog else {
+        _ = try await transaction.mutateAlone(mutation, deadline: deadline)
+        return
+      }
+      // No tablet has the catalog. The change keeps other writers away from the table, so the rows need no locks.
+      let (keyValues, values) = (
+        KeyValueTransaction(transaction, deadline: deadline),
+        try RowAssignments(assignments, columnCount: table.columns.count)
+      )
+      let rows = try await keyValues.scan(table.wholeRange, of: table, through: keyValues.mark())
+      while let old = try await rows.next() {
+        var batch = WriteBatch()
+        batch.put(
+          try old.map { row throws(SQLError) in try values.apply(to: row, seeing: row, evaluation) }, into: table)
+        try await keyValues.write(batch)
+      }
     }
   }
 }

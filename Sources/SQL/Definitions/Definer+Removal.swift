@@ -41,8 +41,17 @@ extension Definer {
     let catalog = changes.catalog
     let divided = Set(partitions.compactMap(\.partition?.table)).sorted()
     try await requireNoPendingChecks(of: tables + divided, for: "TRUNCATE", changes)
-    let triggers = session.triggerQueue()
-    for table in tables.compactMap({ catalog.tables[$0] }) { try await triggers.begin(.truncate, on: table) }
+    try await session.writing(executor).truncate(tables.compactMap { catalog.tables[$0] }) { () throws(SQLError) in
+      try await empty(tables, partitions, restartsIdentity: restartsIdentity, changes)
+    }
+  }
+
+  private func empty(
+    _ tables: [TableID], _ partitions: [TableDescriptor], restartsIdentity: Bool, _ changes: SchemaChanges
+  )
+    async throws(SQLError)
+  {
+    let catalog = changes.catalog
     var emptied = tables
     for object in Set(partitions.map(\.id)).sorted().compactMap({ catalog.tables[$0] }) {
       guard let table = object.partition?.table, !tables.contains(table) else { continue }
@@ -58,7 +67,6 @@ extension Definer {
     {
       try await changes.change(.restartSequence(sequence.id, .before(sequence.sequence?.start ?? 1)))
     }
-    try await session.finish(triggers)
   }
 
   /// The table or partition that `TRUNCATE` names.

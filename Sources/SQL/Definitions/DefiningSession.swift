@@ -51,8 +51,8 @@ package protocol DefiningSession {
   func runLast(_ part: ParsedScript.Statement, stored: [ViewDefinition.Dependency]?, before: CatalogSnapshot?)
     async throws(SQLError) -> String?
 
-  /// For the triggers of the statement.
-  func triggerQueue() -> TriggerQueue
-  /// Fires the `AFTER` triggers.
-  func finish(_ triggers: TriggerQueue) async throws(SQLError)
+  /// The executor of a statement that fires triggers.
+  func writing(_ executor: Executor) -> Executor
+  /// Runs the deferred checks that writes to a table have left.
+  func runDeferredChecks(of table: TableID) async throws(SQLError)
 }

@@ -15,7 +15,7 @@ extension SchemaChanges {
       let exclusion = try Exclusion(index, of: table, in: changes.catalog)
       if changes.transaction == nil {
         for lock in try exclusion.locks(for: rows) {
-          _ = try await transaction.mutate(lock, deadline: changes.deadline)
+          _ = try await transaction.mutateAlone(lock, deadline: changes.deadline)
         }
         transaction.beginStatement()
       }

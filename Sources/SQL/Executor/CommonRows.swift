@@ -13,10 +13,6 @@ package final class CommonRows: Sendable {
   private var around: CommonRows? { outer ?? owner }
   private let outer: CommonRows?
   private weak let owner: CommonRows?
-  let sharedWrites = Mutex(SharedWrites())
-  let earlierWrites = Mutex(EarlierWrites())
-  /// Whether several parts of the statement look for rows. One may copy those that another deletes, so none changes a newer row.
-  let sharesSnapshot = Mutex(false)
 
   package init(around: CommonRows? = nil) {
     outer = around
@@ -66,7 +62,7 @@ extension Executor {
     case .recursion(let first, let next, let working, let isAll):
       return onDemand(first, Recursion.Term(query: next, working: working, isAll: isAll))
     case .working: throw SQLError(.internalError, "the rows of a recursion's last step are missing")
-    case .change: throw SQLError(.internalError, "a change of WITH \(table.name) did not run")
+    case .change: return try writingStatement.rows(of: table)
     }
   }
 

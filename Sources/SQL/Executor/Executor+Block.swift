@@ -84,7 +84,12 @@ extension Executor {
       let second = applied.filter { !needed.contains($0.place) && !joined.contains($0.place) }
       let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
       // `WHERE pg_try_advisory_lock(id) LIMIT 1` must take no lock behind its row.
-      if mayEnd, first.contains(where: \.hasEffects) { stages = RowByRowStage(stages) }
+      // And a call has to see the rows that its statement has written before it.
+      if mayEnd && first.contains(where: \.hasEffects)
+        || writing != nil && plan.subqueries.containsCall(where: \.isOrdered)
+      {
+        stages = RowByRowStage(stages)
+      }
       // Each is computed for the rows only that those before it leave.
       var (known, untested) = (Set(0..<relations), late)
       for subquery in first {

@@ -1,4 +1,5 @@
 import Expressions
+import KeyValueLayer
 import Keys
 import Plan
 import Planner
@@ -15,9 +16,9 @@ package struct ExecutionLimits: Sendable {
   package var memory: MemoryBudget?
   /// Where sorts and groupings go beyond that; nil where they fail.
   package var spillSpace: SpillSpace?
-  /// Rows of one batch of a write that commits batch by batch.
+  /// Rows that a definition reads and writes at a time.
   package var insertBatchRows = 1_000
-  /// Rows that `INSERT … SELECT` writes at a time. A statement with more of them may fill an empty table in bulk.
+  /// Rows that a statement writes at a time. An INSERT with more of them may fill an empty table in bulk.
   package var queriedBatchRows = 4_000
   /// A bulk write sends a sorted run when it has so many bytes.
   package var runBytesMax = 4 << 20
@@ -27,16 +28,6 @@ package struct ExecutionLimits: Sendable {
 
   /// For one sort, grouping or the like.
   package func share() -> MemoryShare { MemoryShare(of: memory, bytesMax: memoryBytesMax) }
-}
-
-/// Where a statement began, and the tables that its queries see as they were then, since it changes them.
-package struct StatementBeginning: Sendable {
-  package var changedTables: Set<TableID>
-  package var mark: SavepointMark
-
-  package init(_ changedTables: Set<TableID>, at mark: SavepointMark) {
-    (self.changedTables, self.mark) = (changedTables, mark)
-  }
 }
 
 /// Carries out plans for one execution: parameters and time are fixed.
@@ -76,13 +67,16 @@ package struct Executor: Sendable {
   var budget: RowBudget?
   /// What the session gives for a function of its own that a query calls for each row.
   package var sessionValue: (@Sendable (SlotSource, EvaluationContext) async throws(SQLError) -> Datum)?
-  /// Set for a statement that may fire triggers: all of its writes go through a `TriggeredWriter`.
-  package var triggers: TriggerQueue?
+  /// Set for a statement that changes rows.
+  package var writing: WritingStatement?
+  /// Gives the version of a table that a function of the statement has locked since the plan was made.
+  package var lockedVersion: (@Sendable (TableID, _ planned: UInt32, TransactionID) -> UInt32)?
   /// Which part of the plan it carries out, for the counters: `PlanDescriber` names the parts in the same way.
   package private(set) var part = ""
   /// Rows of WITH that several places read.
   package var commonRows = CommonRows()
-  package var beginning: StatementBeginning?
+  /// Where a statement that writes began. Its queries do not see what the transaction has written since.
+  package var beginning: SavepointMark?
 
   package init(
     session: Session, evaluation: EvaluationContext, deadline: Deadline?, limits: ExecutionLimits,
@@ -150,25 +144,27 @@ package struct Executor: Sendable {
     return if let transaction { transaction.readAtOnce(read) } else { dataPlane.readAtOnce(read) }
   }
 
-  package func mutate(_ mutation: TableMutation) async throws(SQLError) -> MutationResult {
-    if let triggeredWriter { return try await triggeredWriter.mutate(mutation) }
-    return try await mutateWithoutTriggers(mutation)
-  }
-
-  func mutateWithoutTriggers(_ given: TableMutation) async throws(SQLError) -> MutationResult {
-    var mutation = given
-    mutation.schemaVersion = version(of: given.table, planned: given.schemaVersion)
-    counters?.countWrite()
-    if mutation.returning != nil { limits.spillSpace?.sources?.add(mutation.keys(in: catalog), in: catalog) }
-    if let transaction { return try await transaction.mutate(mutation, deadline: deadline) }
-    return try await dataPlane.mutate(mutation, options: transactionOptions, deadline: deadline)
-  }
-
   /// A transaction of its own, where a statement needs one, has the level that the session asks for.
   package var transactionOptions: TransactionOptions {
     TransactionOptions(
       isolation: settings.currentCharacteristics.level.isolation,
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
+  }
+
+  /// The statement's transaction, for writes.
+  var keyValues: KeyValueTransaction {
+    get throws(SQLError) {
+      guard let transaction else { throw SQLError(.internalError, "a write without a transaction") }
+      return KeyValueTransaction(transaction, deadline: deadline) { [lockedVersion] table, planned in
+        lockedVersion?(table, planned, transaction.id) ?? planned
+      }
+    }
+  }
+
+  /// The version by which requests name a table.
+  func version(of table: TableID, planned: UInt32) -> UInt32 {
+    guard let lockedVersion, let transaction else { return planned }
+    return lockedVersion(table, planned, transaction.id)
   }
 
   // MARK: - Queries
@@ -219,18 +215,14 @@ package struct Executor: Sendable {
       table: table.id, schemaVersion: version(of: table.id, planned: table.version), selection: selection,
       pipeline: pipeline,
       isOrdered: direction != nil)
-    (read.isBackward, read.meter, read.ownWritesThrough) = (direction == .backward, meter, ownWritesSeen(in: table))
+    (read.isBackward, read.meter, read.ownWritesThrough) = (direction == .backward, meter, beginning)
     return read
-  }
-
-  /// Up to where a query sees its transaction's writes to a table or an index; nil for all of them.
-  func ownWritesSeen(in relation: TableDescriptor) -> SavepointMark? {
-    beginning.flatMap { $0.changedTables.contains(relation.indexedTable ?? relation.id) ? $0.mark : nil }
   }
 
   /// Whether a leader may run a query over these relations. It shows all that the transaction has written.
   package func seesAllWrites(to relations: [RelationUse]) -> Bool {
-    beginning == nil || relations.allSatisfy { catalog.tables[$0.table].flatMap(ownWritesSeen) == nil }
+    guard let beginning, let transaction else { return true }
+    return !relations.contains { transaction.hasWritten(to: $0.table, since: beginning) }
   }
 
   package func count(_ expression: Expression?, _ clause: String) throws(SQLError) -> Int? {

@@ -174,7 +174,7 @@ extension Executor {
     table.version = version(of: table.id, planned: table.version)
     return IndexCursor(
       keys, then: entries, of: table, pipeline, direction: direction, in: transaction, isOwner: isOwner,
-      locking: locking, deadline: deadline, meter: meter, ownWritesThrough: ownWritesSeen(in: path.table))
+      locking: locking, deadline: deadline, meter: meter, ownWritesThrough: beginning)
   }
 
   /// The keys of the rows that an index leads to; nil where there are none. Their rows may have changed when they are

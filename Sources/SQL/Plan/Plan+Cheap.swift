@@ -4,7 +4,7 @@ import Schema
 extension StatementPlan {
   /// Whether the session's loop may compute what the gateway computes of it: it has one table, and cheap expressions.
   package func isCheap(in catalog: CatalogSnapshot) -> Bool {
-    guard changes.isEmpty, returned == nil else { return false }
+    guard changes.isEmpty, body.returning?.subqueries.isEmpty != false else { return false }
     var budget = CostBudget()
     switch body {
     case .select(let plan): budget.charge(plan)
@@ -12,10 +12,10 @@ extension StatementPlan {
       guard plan.subqueries.isEmpty, case .values(let rows) = plan.source, rows.count <= Self.cheapRowsMax else {
         return false
       }
-      guard !plan.separatesUpdates, plan.checks.allSatisfy(\.subqueries.isEmpty) else { return false }
+      guard plan.checks.allSatisfy(\.subqueries.isEmpty) else { return false }
       budget.charge(plan.checks.map(\.condition))
       budget.charge(plan.onConflict)
-      budget.charge(plan.returning ?? [])
+      budget.charge(plan.returning?.expressions ?? [])
       budget.charge(checksOf: plan.table)
       budget.charge(changeOf: plan.table, isDelete: false, in: catalog)
       return rows.allSatisfy { row in
@@ -23,16 +23,23 @@ extension StatementPlan {
         budget.charge(row)
         return budget.holds
       }
-    case .update(let plan):
+    case .change(let plan):
+      guard plan.command != .merge, !plan.isJoined, let clause = plan.clauses.first,
+        clause.checks.allSatisfy(\.subqueries.isEmpty)
+      else { return false }
       budget.charge(plan.subqueries)
-      budget.charge(plan.rows, plan.filter, returning: plan.returning)
-      budget.charge(plan.assignments)
-      budget.charge(changeOf: plan.table, isDelete: false, in: catalog)
-    case .delete(let plan):
-      budget.charge(plan.subqueries)
-      budget.charge(plan.rows, plan.filter, returning: plan.returning)
-      budget.charge(changeOf: plan.table, isDelete: true, in: catalog)
-    case .joinedWrite, .explain, .routine, .utility: return false
+      budget.charge(clause.checks.map(\.condition))
+      budget.charge(plan.returning?.expressions ?? [])
+      budget.charge(plan.direct?.assignments ?? plan.assignments)
+      budget.charge(changeOf: plan.table, isDelete: plan.command == .delete, in: catalog)
+      switch (plan.direct, plan.search.source) {
+      case (let direct?, _): budget.charge(direct.rows, direct.filter)
+      case (nil, .table(_, let keys)): budget.charge(.keys(keys), plan.search.filter)
+      case (nil, .index(let path)): budget.charge(.index(path), plan.search.filter)
+      case (nil, _): return false
+      }
+      if plan.direct == nil, plan.command == .update { budget.charge(checksOf: plan.table) }
+    case .explain, .routine, .utility: return false
     }
     return budget.holds
   }
@@ -90,11 +97,10 @@ extension CostBudget {
     }
   }
 
-  fileprivate mutating func charge(_ rows: RowChoice, _ filter: Expression?, returning: [Expression]?) {
+  fileprivate mutating func charge(_ rows: RowChoice, _ filter: Expression?) {
     // The filter of a path through an index is the whole condition.
     if case .keys(let keys) = rows { charge(keys.expressions) }
     charge(filter)
-    charge(returning ?? [])
   }
 
   /// The gateway makes the entries of indexes, also in the tables to which foreign keys carry the change.

@@ -11,9 +11,7 @@ package final class StatementPlan: Sendable {
   package indirect enum Body: Sendable {
     case select(SelectPlan)
     case insert(InsertPlan)
-    case update(UpdatePlan)
-    case delete(DeletePlan)
-    case joinedWrite(JoinedWritePlan)
+    case change(ChangePlan)
     case explain(ExplainPlan)
     case routine(RoutinePlan)
     /// What is not planned, but carried out from its syntax.
@@ -29,27 +27,22 @@ package final class StatementPlan: Sendable {
   package let columns: [ResultColumn]?
   /// Whether another execution may use it.
   package let isReusable: Bool
-  /// The tables of WITH that change data, and those that would see these changes. They run first, each once.
+  /// The tables of WITH that change data, and those that lock rows which the statement changes. Each runs once.
   package let changes: [CommonTable]
-  /// The tables that a later part may read when an earlier one has changed them.
-  package let changedTables: Set<TableID>
-  package let returned: ReturnedQuery?
-  /// Set where the statement is right for one changed row only: the error that it ends with if it changes more.
-  package let secondRowRefusal: SQLError?
   /// Whether the session runs functions or triggers in the middle of it.
   package let runsRoutines: Bool
 
   // What follows from these, and is asked at each execution.
 
   package let rowAccess: RowAccess
+  /// Whether it changes or locks rows.
   package let writes: Bool
   /// Whether its rows come of several reads that must be of one snapshot.
   package let readsInSteps: Bool
 
   package init(
     body: Body, parameterTypes: [SQLType], userParameterCount: Int, slots: [SlotSource], columns: [ResultColumn]?,
-    isReusable: Bool, changes: [CommonTable] = [], returned: ReturnedQuery? = nil, secondRowRefusal: SQLError? = nil,
-    runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:], changedTables: Set<TableID> = []
+    isReusable: Bool, changes: [CommonTable] = [], runsRoutines: Bool = false, parameterDomains: [Int: TableID] = [:]
   ) {
     self.parameterDomains = parameterDomains
     self.body = body
@@ -59,11 +52,8 @@ package final class StatementPlan: Sendable {
     self.columns = columns
     self.isReusable = isReusable
     self.changes = changes
-    self.changedTables = changedTables
-    self.returned = returned
-    self.secondRowRefusal = secondRowRefusal
     self.runsRoutines = runsRoutines
-    let isOneStep = changes.isEmpty && returned == nil && secondRowRefusal == nil && !runsRoutines
+    let isOneStep = changes.isEmpty && body.returning?.subqueries.isEmpty != false && !runsRoutines
     rowAccess = isOneStep ? body.rowAccess : .several
     writes = !changes.isEmpty || body.writes
     readsInSteps = body.readsInSteps
@@ -78,55 +68,6 @@ package final class StatementPlan: Sendable {
 
   /// Whether an execution needs values from its session. The slots of outer columns are set by the query itself.
   package var hasSessionSlots: Bool { slots.contains { if case .outerColumn = $0 { false } else { true } } }
-}
-
-/// What RETURNING makes of the rows that a change yields, where it has subqueries: a query over them.
-package struct ReturnedQuery: Sendable {
-  package let rows: CommonTable
-  package var query: SelectPlan
-
-  package init(rows: CommonTable, query: SelectPlan) {
-    self.rows = rows
-    self.query = query
-  }
-}
-
-/// UPDATE or DELETE whose rows a query finds, as it reads other relations or has a subquery for each row.
-package struct JoinedWritePlan: Sendable {
-  package var table: TableDescriptor
-  /// Yields the columns of its relations, those of the table first, and behind them the new values. It locks the table's
-  /// rows.
-  package var query: SelectPlan
-  /// How many columns the relations have.
-  package var width: Int
-  /// The columns that get the new values; nil deletes the rows.
-  package var assigned: [Int]?
-  /// Over the relations' columns, with those of the table as they are afterwards.
-  package var returning: [Expression]?
-  /// Whether another part of the statement changes rows of the same table.
-  package var isShared = false
-  package var checks: [RowCheck] = []
-  /// Whether each row is written before the calls for the next are made (`SelectPlan.lateCalls`).
-  package var isRowByRow = false
-
-  package init(
-    table: TableDescriptor, query: SelectPlan, width: Int, assigned: [Int]? = nil, returning: [Expression]? = nil,
-    isShared: Bool = false
-  ) {
-    self.table = table
-    self.query = query
-    self.width = width
-    self.assigned = assigned
-    self.returning = returning
-    self.isShared = isShared
-  }
-
-  /// A row of the query with the table's columns as they are afterwards.
-  package func updated(_ row: Row) -> Row {
-    var new = row
-    for (offset, column) in (assigned ?? []).enumerated() { new[column] = row[width + offset] }
-    return new
-  }
 }
 
 /// Rows of one relation of a query that are to be locked.
@@ -265,151 +206,6 @@ package struct SelectPlan: Sendable {
   }
 }
 
-/// How a value of a new row comes to be.
-package enum ColumnSource: Sendable {
-  /// Over the source row (no columns for VALUES).
-  case value(Expression)
-  /// The next value of a sequence.
-  case sequence(TableID)
-  /// Over the next values of sequences, which stand for its columns.
-  case numbered(Expression, [TableID])
-  /// Over the new row, when it has its other values.
-  case generated(Expression)
-  case rowID
-
-  /// What a column gets where no value is given.
-  package init(defaultOf column: ColumnDescriptor) {
-    self =
-      switch column.insertedDefault {
-      case .expression(let expression, _): Self(stored: expression)
-      case .nextValue(let sequence), .identity(_, let sequence): .sequence(sequence)
-      case .generated(let expression, _): .generated(expression)
-      case .rowID: .rowID
-      case nil: .value(.constant(.null, column.type))
-      }
-  }
-
-  /// Those that it takes values of.
-  package var sequences: [TableID] {
-    switch self {
-    case .sequence(let sequence): [sequence]
-    case .numbered(_, let sequences): sequences
-    default: []
-    }
-  }
-
-  private init(stored value: Expression) {
-    var sequences: [TableID] = []
-    // It records the sequences that it calls.
-    guard !value.recordedFunctions.isEmpty else {
-      self = .value(value)
-      return
-    }
-    let overNumbers = value.replacing { node in
-      guard case .call(.nextValue, let operands, _) = node, case .constant(.oid(let id), _)? = operands.first else {
-        return nil
-      }
-      sequences.append(TableID(id))
-      return .column(sequences.count - 1, .int8)
-    }
-    self = sequences.isEmpty ? .value(value) : .numbered(overNumbers, sequences)
-  }
-}
-
-package struct InsertPlan: Sendable {
-  package var table: TableDescriptor
-  package var source: Source
-  package var onConflict: ConflictAction
-  package var arbiter = ConflictArbiter.primaryKey
-  package var checks: [RowCheck] = []
-  /// The parameter that is true in RETURNING for a row that ON CONFLICT has updated: `xmax` reads it.
-  package var updateMark: Int?
-  /// Whether each row is written before the calls for the next are made.
-  package var isRowByRow = false
-  /// Whether the gateway has to tell the updated rows from the new ones, where a tablet could resolve the conflicts otherwise.
-  package var separatesUpdates: Bool {
-    guard case .update(let assignments, _) = onConflict else { return updateMark != nil }
-    return updateMark != nil || table.hasKeyColumn(among: assignments)
-  }
-  package var returning: [Expression]?
-  /// Queries inside of VALUES and of ON CONFLICT DO UPDATE; only the latter can read the row that is written.
-  package var subqueries: [SubqueryPlan] = []
-
-  package init(
-    table: TableDescriptor, source: Source, onConflict: ConflictAction,
-    arbiter: ConflictArbiter = ConflictArbiter.primaryKey, returning: [Expression]? = nil,
-    subqueries: [SubqueryPlan] = []
-  ) {
-    self.table = table
-    self.source = source
-    self.onConflict = onConflict
-    self.arbiter = arbiter
-    self.returning = returning
-    self.subqueries = subqueries
-  }
-
-  package enum Source: Sendable {
-    /// A source for every column of each row.
-    case values([[ColumnSource]])
-    /// One for every column, over the query's rows.
-    case query(SelectPlan, [ColumnSource])
-  }
-}
-
-package struct UpdatePlan: Sendable {
-  package var table: TableDescriptor
-  package var rows: RowChoice
-  package var filter: Expression?
-  package var assignments: [Assignment]
-  package var returning: [Expression]?
-  /// Queries inside of its expressions; none of them reads the row that is written.
-  package var subqueries: [SubqueryPlan] = []
-  /// The same as a query that finds the rows: for subqueries that yield too much to be written out for the tablets.
-  package var joined: JoinedWritePlan?
-
-  package init(
-    table: TableDescriptor, rows: RowChoice, filter: Expression? = nil, assignments: [Assignment],
-    returning: [Expression]? = nil, subqueries: [SubqueryPlan] = [], joined: JoinedWritePlan? = nil
-  ) {
-    self.table = table
-    self.rows = rows
-    self.filter = filter
-    self.assignments = assignments
-    self.returning = returning
-    self.subqueries = subqueries
-    self.joined = joined
-  }
-}
-
-package struct DeletePlan: Sendable {
-  package var table: TableDescriptor
-  package var rows: RowChoice
-  package var filter: Expression?
-  package var returning: [Expression]?
-  /// Queries inside of its expressions; none of them reads the row that is written.
-  package var subqueries: [SubqueryPlan] = []
-  /// The same as a query that finds the rows: for subqueries that yield too much to be written out for the tablets.
-  package var joined: JoinedWritePlan?
-
-  package init(
-    table: TableDescriptor, rows: RowChoice, filter: Expression? = nil, returning: [Expression]? = nil,
-    subqueries: [SubqueryPlan] = [], joined: JoinedWritePlan? = nil
-  ) {
-    self.table = table
-    self.rows = rows
-    self.filter = filter
-    self.returning = returning
-    self.subqueries = subqueries
-    self.joined = joined
-  }
-}
-
-/// Which rows UPDATE and DELETE look at: by their keys, or by way of an index.
-package enum RowChoice: Sendable {
-  case keys(KeyPlan)
-  case index(IndexPath)
-}
-
 package struct ExplainPlan: Sendable {
   package enum Format: Sendable { case text, json, yaml, xml }
   package var statement: StatementPlan
@@ -533,11 +329,10 @@ extension StatementPlan.Body {
 
   fileprivate var rowAccess: StatementPlan.RowAccess {
     switch self {
-    case .joinedWrite: return .several
     case .select(let plan): return plan.rowAccess
     case .insert(let plan):
       switch (plan.source, plan.arbiter) {
-      case _ where plan.separatesUpdates || plan.checks.contains { $0.subject != .proposed || !$0.subqueries.isEmpty }:
+      case _ where !plan.fitsLeader || plan.checks.contains { !$0.subqueries.isEmpty }:
         return .several
       case _ where plan.subqueries.readTables || plan.subqueries.contains(where: \.isCorrelated): return .several
       case (.query(let query, _), _) where query.readsTable: return .several
@@ -545,8 +340,7 @@ extension StatementPlan.Body {
       case (_, let arbiter) where !arbiter.indexes.isEmpty: return .several
       default: return .single
       }
-    case .update(let plan): return plan.subqueries.readTables || plan.joined != nil ? .several : plan.rows.access
-    case .delete(let plan): return plan.subqueries.readTables || plan.joined != nil ? .several : plan.rows.access
+    case .change(let plan): return plan.subqueries.readTables ? .several : plan.direct?.rows.access ?? .several
     case .explain(let plan): return plan.isAnalyze ? plan.statement.rowAccess : .none
     // COPY, which is none without a table, asks for its transaction itself, as the statements of a function do.
     case .utility, .routine: return .none
@@ -555,7 +349,7 @@ extension StatementPlan.Body {
 
   fileprivate var writes: Bool {
     switch self {
-    case .insert, .update, .delete, .joinedWrite: true
+    case .insert, .change: true
     case .explain(let plan): plan.isAnalyze && plan.statement.writes
     case .select(let plan): plan.innermostLocking != nil
     case .utility, .routine: false

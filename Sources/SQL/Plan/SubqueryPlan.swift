@@ -118,8 +118,8 @@ package final class CommonTable: Sendable {
     case recursion(first: SelectPlan, next: SelectPlan, working: CommonTable, isAll: Bool)
     /// The rows of the recursion's last step; `Recursion` provides them.
     case working
-    /// What a statement that changes data returns. It runs before the rest.
-    case change(StatementPlan.Body, ReturnedQuery?)
+    /// What a statement that changes data returns. It runs as far as its rows are read, and to its end behind the statement.
+    case change(StatementPlan.Body)
   }
 
   package let name: String

@@ -3,47 +3,44 @@ import Keys
 import Schema
 import Values
 
-extension SubqueryPlan {
-  /// Whether it is a call that may see what its statement has written. Any other subquery sees the statement's snapshot.
-  package var isVolatileCall: Bool {
-    guard case .call(let source) = kind else { return false }
-    return switch source {
-    case .routine, .fold, .domain: source.isVolatile
-    default: true
+extension StatementPlan {
+  /// Whether each row has to be written before the next is computed, because a call could tell the difference.
+  package var writesRowByRow: Bool {
+    let parts = parts
+    if parts.count > 1, runsRoutines { return true }
+    return parts.contains { part in
+      var late = part.returning?.subqueries ?? []
+      // An upsert of several rows may compute them twice.
+      if case .insert(let plan) = part {
+        late += plan.subqueries.asked(by: plan.onConflict.columnsUsed).map { plan.subqueries[$0] }
+      }
+      if late.containsCall(where: \.isOrdered) { return true }
+      func shows(_ call: SlotSource) -> Bool { !call.onlyDraws && (parts.count > 1 ? call.isOrdered : call.isVolatile) }
+      return part.subqueries.containsCall(where: shows) || part.source?.containsCall(where: shows) == true
+    }
+  }
+}
+
+extension SlotSource {
+  /// Whether it takes the next number of a sequence, which no stored row depends on.
+  fileprivate var onlyDraws: Bool {
+    switch self {
+    case .nextValue, .seededRandom: true
+    case .within(_, let call): call.onlyDraws
+    default: false
     }
   }
 }
 
 extension [SubqueryPlan] {
-  /// The volatile calls that can wait for their row's turn, and the calls that read their values.
-  /// - Parameter early: those that have to run before the first row is written.
-  /// - Returns: nil where a query reads such a value. It would see the rows that the statement has written.
-  package func lateCalls(besides early: Set<Int> = []) -> Set<Int>? {
-    var late: Set<Int> = []
-    for (number, subquery) in enumerated() where !early.contains(number) {
-      let read = subquery.inputs.flatMap(\.columnsUsed)
-      guard subquery.isVolatileCall || read.contains(where: { late.contains($0 - SubqueryPlan.valueBase) }) else {
-        continue
-      }
-      guard case .call = subquery.kind else { return nil }
-      late.insert(number)
-    }
-    return late
+  package func containsCall(where test: (SlotSource) -> Bool) -> Bool {
+    contains { if case .call(let call) = $0.kind { test(call) } else { $0.query.containsCall(where: test) } }
   }
 }
 
 extension SelectPlan {
-  /// The subqueries that a statement which writes the rows of this query can run for one row after the other, when all are found.
-  package var lateCalls: Set<Int> {
-    guard case .plain(let output) = shape, !subqueries.isEmpty, !isDistinct, distinctOn.isEmpty, windows.isEmpty,
-      sets.isEmpty, groupingSets == nil, locking == nil
-    else { return [] }
-    var early = sort.map { output[$0.column] }
-    if let filter, !sort.isEmpty || limit != nil || offset != nil { early.append(filter) }
-    let first = subqueries.indices.filter { subqueries[$0].runsFirst }.map { SubqueryPlan.valueBase + $0 }
-    let late = subqueries.lateCalls(besides: subqueries.asked(by: Set(early.flatMap(\.columnsUsed) + first))) ?? []
-    let used = subqueries.asked(by: Set(ownExpressions.flatMap(\.columnsUsed)))
-    return late.intersection(used)
+  fileprivate func containsCall(where test: (SlotSource) -> Bool) -> Bool {
+    subqueries.containsCall(where: test) || source.queries.contains { $0.containsCall(where: test) }
   }
 }
 

@@ -114,19 +114,8 @@ package final class DatabasePlane: DataPlane {
     try await outer.run(read, deadline: deadline)
   }
 
-  package func mutate(
-    _ mutation: TableMutation, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    try await outer.mutate(mutation, options: options, deadline: deadline)
-  }
-
   package func begin(_ options: TransactionOptions) -> any Transaction {
     DatabaseTransaction(outer.begin(options), database, views)
-  }
-
-  package func insertInBatches(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
-  {
-    try await outer.insertInBatches(mutation, deadline: deadline)
   }
 
   package func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int {
@@ -262,38 +251,28 @@ private final class DatabaseTransaction: Transaction {
     try await cluster.run(read, deadline: deadline)
   }
 
-  func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    try await cluster.mutate(mutation, deadline: deadline)
-  }
-
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     try await cluster.run(write, deadline: deadline)
   }
 
   func attempt(_ write: LeaderWrite) -> MutationResult? { cluster.attempt(write) }
 
-  func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult] {
-    try await cluster.mutate(together: parts, deadline: deadline)
-  }
-
   func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     try await cluster.load(mutation, deadline: deadline)
   }
 
-  func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool) {
-    cluster.setConstraints(names, isDeferred: isDeferred)
+  func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult {
+    try await cluster.mutateAlone(mutation, early: early, deadline: deadline)
   }
 
-  func checkConstraints(deadline: Deadline?) async throws(SQLError) {
-    try await cluster.checkConstraints(deadline: deadline)
+  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+    try await cluster.mutateAlone(inOrder: mutations, deadline: deadline)
   }
 
-  func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError) {
-    try await cluster.checkWrites(to: tables, deadline: deadline)
-  }
-
-  func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    try await cluster.mutateAlone(mutation, deadline: deadline)
+  func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
+    cluster.hasWritten(to: relation, since: mark)
   }
 
   func readNewest(_ read: TableRead, locking: RowLocking, deadline: Deadline?) async throws(SQLError) -> any RowBatches

@@ -76,6 +76,8 @@ enum SettingCatalog {
         "apus.home_region_only", .boolean, "off", client,
         "Restricts new transactions to tablets in this node's region, so that they wait for no other region."),
       setting(
+        "apus.optimize", .boolean, "on", client, "Enables the rules that make statements faster and change no result."),
+      setting(
         "apus.read_staleness", milliseconds, "0", client,
         "Sets how old the rows may be that queries outside of blocks and read-only transactions see, so that the nearest replica can answer."
       ),

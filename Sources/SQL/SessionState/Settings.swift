@@ -39,6 +39,8 @@ package struct Settings: Sendable {
   private var followerStaleness = 0
   package var stalenessMilliseconds: Int { readStaleness > 0 ? readStaleness : isReadOnly ? followerStaleness : 0 }
   package private(set) var isHomeRegionOnly = false
+  /// `apus.optimize`.
+  package private(set) var optimizes = true
   /// Without it, a statement that policies would limit fails.
   package private(set) var appliesRowSecurity = true
   /// pg_dump sets it, so that it runs no query of a user's view.
@@ -484,6 +486,10 @@ package struct Settings: Sendable {
     defaultCharacteristics.set(.deferrable, to: current("default_transaction_deferrable"))
     if appliesRowSecurity == (current("row_security") == "off") {
       appliesRowSecurity.toggle()
+      generation += 1
+    }
+    if optimizes == (current("apus.optimize") == "off") {
+      optimizes.toggle()
       generation += 1
     }
     if forbidsViews != current("restrict_nonsystem_relation_kind").hasPrefix("view") {

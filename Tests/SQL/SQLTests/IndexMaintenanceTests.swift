@@ -1,8 +1,9 @@
+import Executor
 import Expressions
+import KeyValueLayer
 import Keys
 import Schema
 import Testing
-import Transactions
 import Values
 
 /// Changes of rows in, mutations of indexes out. That whole tables keep whole indexes is the business of
@@ -40,8 +41,13 @@ import Values
   /// What is asked of the index's relation, in words.
   private func story(_ changes: [RowChange], _ made: (CatalogSnapshot, TableDescriptor)) throws -> [String] {
     let relation = try #require(made.0.tables[TableID(8)])
-    let (removals, additions) = try IndexMaintenance.mutations(following: changes, of: made.1, in: made.0)
-    return try (removals + additions).map { mutation in
+    var (entries, batch) = (
+      EntryChanges(IndexEntries(of: made.1.indexes[0], on: made.1), relation: relation), WriteBatch()
+    )
+    for change in changes { try entries.add(change) }
+    entries.addRemovals(to: &batch)
+    entries.addAdditions(to: &batch)
+    return try batch.mutations.map { mutation in
       #expect(mutation.table == relation.id && mutation.schemaVersion == relation.version)
       switch mutation.mutation {
       case .delete(.points(let keys), nil):
@@ -115,16 +121,5 @@ import Values
     }
     #expect(try key(1, 5) == key(2, 5))
     #expect(try key(1, nil) != key(2, nil))
-  }
-
-  @Test("An index that is gone is a reason to run the statement again")
-  func goneIndex() throws {
-    let (snapshot, table) = catalog()
-    var tables = snapshot.tables
-    tables[TableID(8)] = nil
-    let rest = CatalogSnapshot(version: 2, tables: tables, tablets: [:], nodes: [:])
-    #expect {
-      try IndexMaintenance.mutations(following: [RowChange(old: nil, new: row(1, 5))], of: table, in: rest)
-    } throws: { ($0 as? SQLError)?.state == .serializationFailure }
   }
 }

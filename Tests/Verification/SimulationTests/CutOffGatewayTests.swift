@@ -1,3 +1,4 @@
+import Executor
 import Expressions
 import Keys
 import MVCC

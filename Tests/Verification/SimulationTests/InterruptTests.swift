@@ -1,3 +1,4 @@
+import Executor
 import Keys
 import Node
 import Schema

@@ -1,3 +1,4 @@
+import Executor
 import Node
 import Schema
 import Simulation

@@ -500,8 +500,13 @@ extension TabletLeader {
 }
 
 extension TableMutation {
-  /// How strongly it locks its rows.
-  var lockStrength: RowLockStrength { if case .update = mutation { .noKeyUpdate } else { .update } }
+  /// How strongly it locks its rows. A row that keeps its key may stay referenced.
+  var lockStrength: RowLockStrength {
+    switch mutation {
+    case .update, .insert(_, .update): .noKeyUpdate
+    case .insert, .delete: .update
+    }
+  }
 }
 
 extension WriteOperation {

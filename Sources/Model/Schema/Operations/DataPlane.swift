@@ -35,17 +35,8 @@ package protocol DataPlane: Sendable {
   /// Lets this node run the plans that other nodes send.
   func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder)
 
-  /// Carries out a mutation of rows of any number of tablets, as a transaction of its own: all of it or nothing, once.
-  /// - Parameter options: of that transaction, where one is needed.
-  func mutate(
-    _ mutation: TableMutation, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult
-
   /// A transaction of several statements. Nothing is sent anywhere before its first one.
   func begin(_ options: TransactionOptions) -> any Transaction
-
-  /// Inserts rows tablet by tablet: each tablet's share commits on its own, and stays where another fails.
-  func insertInBatches(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
 
   /// How many tablets hold rows of this selection.
   func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int
@@ -116,10 +107,6 @@ extension DataPlane {
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
   package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
-
-  package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    try await mutate(mutation, options: TransactionOptions(), deadline: deadline)
-  }
 
   // What a data plane of one node has to say.
   package func awaitUsers(

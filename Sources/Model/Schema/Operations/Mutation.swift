@@ -51,15 +51,6 @@ package struct TableMutation: Sendable {
   package var movesRows = false
   /// Whether the keys that it names were found, in an index, where the condition was true of their rows.
   package var hasFoundKeys = false
-  /// Whether foreign keys are neither checked nor acted on (`session_replication_role`). It stays at the gateway.
-  package var skipsForeignKeys = false
-  /// Set where a statement writes row by row or in several parts: it takes the actions of foreign keys, and runs them behind the
-  /// last write. It stays at the gateway.
-  package var postponeAction: (@Sendable (PostponedAction) -> Void)?
-  /// Whether it is the action of a foreign key. Then `postponeAction` also takes those that only check.
-  package var isAction = false
-  /// Executes the actions of foreign keys on tables whose writes need their session, as for triggers. It stays at the gateway.
-  package var actionWriter: (@Sendable (TableMutation) async throws(SQLError) -> MutationResult)?
   package init(
     table: TableID, schemaVersion: UInt32, mutation: Mutation, returning: [Expression]?, wantsChanges: Bool = false
   ) {
@@ -137,17 +128,14 @@ extension TableMutation {
   }
 }
 
-/// The action of a foreign key. It looks for the referring rows when it runs.
-package struct PostponedAction: Sendable {
-  package let key: String
-  /// Only its maker reads it.
-  package let work: any Sendable
-  /// Runs actions of its statement together, and then those that follow from them.
-  package let run: @Sendable ([PostponedAction]) async throws(SQLError) -> Void
+/// Takes the changes of a large mutation in parts, while that runs, so that they need not all be in memory.
+package struct EarlyChanges: Sendable {
+  /// A part has about so many rows of one tablet.
+  package var rowCount: Int
+  /// Gets one part at a time.
+  package var take: @Sendable ([RowChange]) async throws(SQLError) -> Void
 
-  package init(
-    of key: String, _ work: any Sendable, run: @escaping @Sendable ([PostponedAction]) async throws(SQLError) -> Void
-  ) {
-    (self.key, self.work, self.run) = (key, work, run)
+  package init(rowCount: Int, take: @escaping @Sendable ([RowChange]) async throws(SQLError) -> Void) {
+    (self.rowCount, self.take) = (rowCount, take)
   }
 }

@@ -113,10 +113,10 @@ package struct SavepointMark: Hashable, Comparable, Sendable {
   package static func < (a: Self, b: Self) -> Bool { a.sequence < b.sequence }
 }
 
-/// One transaction, from a gateway's point of view. Calls come one after the other; only calls of `mutate` that belong to
+/// One transaction, from a gateway's point of view. Calls come one after the other; only calls of `mutateAlone` that belong to
 /// one SQL statement may overlap.
 ///
-/// After an error of `read`, `mutate` or the rows of a read, the transaction can only go back to a mark taken before that
+/// After an error of `read`, `mutateAlone` or the rows of a read, the transaction can only go back to a mark taken before that
 /// statement, or be rolled back: the failed statement may have locked rows and written some.
 /// Errors: 40001 where another transaction won, 40P01 for the victim of a deadlock, 55P03 for locks that were not to be
 /// waited for or not for so long, 57014 when cancelled; after 40001 and 40P01 only `rollback()` helps.
@@ -183,9 +183,6 @@ package protocol Transaction: AnyObject, Sendable {
   /// As `DataPlane.run`.
   func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome
 
-  /// Carries out a mutation of rows of any number of tablets, as part of the transaction.
-  func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
-
   /// Carries a statement out in one call of its tablet's leader.
   /// - Returns: nil, with nothing done, where it takes several steps.
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult?
@@ -193,12 +190,17 @@ package protocol Transaction: AnyObject, Sendable {
   /// The same on the caller's loop; nil also where it would wait or fail.
   func attempt(_ write: LeaderWrite) -> MutationResult?
 
-  /// Carries out several mutations of one table as one: what follows from them in indexes and foreign keys is judged after
-  /// the last. No two of them change a common row.
-  func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult]
+  /// A mutation of one relation's rows, in any number of tablets. Neither indexes nor foreign keys follow it.
+  /// - Parameter early: the changes that it gets are not in the result.
+  func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult
 
-  /// A mutation of one relation's rows alone: neither indexes nor foreign keys follow it, and its rows take no memory here.
-  func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult
+  /// Several such mutations, in one request where their relations lie in one tablet.
+  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError)
+
+  /// Whether it may have written to a relation after a mark.
+  func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool
 
   /// Locks and yields the rows as they are committed now, whatever the snapshot is.
   func readNewest(
@@ -209,17 +211,6 @@ package protocol Transaction: AnyObject, Sendable {
   /// until the commit, however many they are. The transaction cannot go back to a mark before them any more.
   /// - Returns: nil, and nothing was done, where that is not so.
   func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult?
-
-  /// Says when deferrable constraints are judged from now on: these, or all of them (nil).
-  func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool)
-
-  /// Judges now what was left of constraints that are not deferred any more.
-  /// - Throws: 23503 for a key that is missing.
-  func checkConstraints(deadline: Deadline?) async throws(SQLError)
-
-  /// Judges now what writes to these tables have left to deferred constraints.
-  /// - Throws: 23503 or 23505 where a constraint does not hold yet.
-  func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError)
 
   /// Where `rollback(to:)` can go back to: before everything that comes after this call.
   func mark() -> SavepointMark
@@ -251,12 +242,7 @@ extension Transaction {
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
   package func attempt(_ write: LeaderWrite) -> MutationResult? { nil }
 
-  /// Inserts many rows, at once where that is possible (`load`).
-  /// - Parameter isFinal: whether nobody can go back to before these rows but by rolling back the whole transaction.
-  package func fill(
-    _ mutation: TableMutation, isFinal: Bool, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    if isFinal, let loaded = try await load(mutation, deadline: deadline) { return loaded }
-    return try await mutate(mutation, deadline: deadline)
+  package func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+    try await mutateAlone(mutation, early: nil, deadline: deadline)
   }
 }

@@ -1,5 +1,6 @@
 import Coding
 import Expressions
+import KeyValueLayer
 import Keys
 import MVCC
 import Runtime
@@ -41,7 +42,7 @@ package final class TableLoad: Sendable {
 
   /// - Returns: nil where the rows have to be written the ordinary way.
   package init?(into table: TableDescriptor, _ executor: Executor) async throws(SQLError) {
-    guard executor.triggers == nil, let permission = executor.loadPermission, let transaction = executor.transaction,
+    guard executor.settings.optimizes, let permission = executor.loadPermission, let transaction = executor.transaction,
       transaction.options.isolation == .readCommitted, !transaction.options.isHomeRegionOnly,
       let ingester = executor.dataPlane.ingester(for: transaction)
     else { return nil }
@@ -153,12 +154,8 @@ package final class TableLoad: Sendable {
   }
 
   private func insert(into table: TableDescriptor) async throws(SQLError) {
-    try await writer.takeBack { rows throws(SQLError) in
-      _ = try await executor.mutate(
-        TableMutation(
-          table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail),
-          returning: nil))
-    }
+    let inserter = try await RowInserter(into: table, [], executor)
+    try await writer.takeBack { rows throws(SQLError) in try await inserter.store(rows) }
   }
 
   private func fill(_ index: IndexDescriptor) async throws(SQLError) {
@@ -211,9 +208,7 @@ package final class TableLoad: Sendable {
       isLocked(key.referencedTable)
       ? try await transaction.read(read, locking: nil, deadline: executor.deadline)
       : try await transaction.readNewest(read, locking: ReferencedKeys.locking, deadline: executor.deadline)
-    var found: [Row] = []
-    while let batch = try await batches.next() { found += batch }
-    try keys.check(found)
+    try keys.check(try await batches.all())
   }
 }
 

@@ -43,12 +43,15 @@ package struct PlanDescriber {
         node.details.append(.init(name: "Conflict Arbiter Indexes", value: .text(names.joined(separator: ", "))))
       }
       return node
-    case .update(let update):
-      return modify("Update", update.table, scan(update.table, update.rows, filter: update.filter))
-    case .delete(let delete):
-      return modify("Delete", delete.table, scan(delete.table, delete.rows, filter: delete.filter))
-    case .joinedWrite(let plan):
-      return modify(plan.assigned == nil ? "Delete" : "Update", plan.table, describe(plan.query, nil))
+    case .change(let change):
+      let operation =
+        switch change.command {
+        case .update: "Update"
+        case .delete: "Delete"
+        case .merge: "Merge"
+        }
+      guard let direct = change.direct else { return modify(operation, change.table, describe(change.search, nil)) }
+      return modify(operation, change.table, scan(change.table, direct.rows, filter: direct.filter))
     case .explain, .utility, .routine: return node("Result", rows: 1, width: 0)
     }
   }

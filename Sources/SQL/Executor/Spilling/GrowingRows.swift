@@ -23,6 +23,9 @@ struct GrowingRows {
     newest = RowKeeper(what, limits)
   }
 
+  /// All of them, in order.
+  var pieces: [KeptRows] { files.map { .file($0.file) } + [.memory(newest.rows)] }
+
   /// At least one row, from a position below `count` on.
   func rows(from position: Int) async throws(SQLError) -> [Row] {
     guard let (start, file) = files.last(where: { $0.start <= position }), position < start + file.rowCount,

@@ -20,8 +20,10 @@ package struct BindingContext: Sendable {
   var commonTables: TextMap<CommonTable> = [:]
   /// The tables that earlier parts of the statement change.
   var changedTables: Set<TableID> = []
-  /// Those of which several parts of the statement update or delete rows (see `SharedWrites`).
-  var sharedTables: Set<TableID> = []
+  /// Whether the statement changes rows.
+  var isWriting = false
+  /// `apus.optimize`.
+  package var optimizes = true
   /// Where it is to be known what the names of the query stood for.
   package var names: NameLog?
   /// Whether relations may be named by their ids, as in the query of a view.
@@ -61,7 +63,6 @@ package struct BindingContext: Sendable {
   package var shapes: RowShapes
   package let sessionUse = SessionUse()
   let depth = BindingDepth()
-  let volatileReads = VolatileReads()
 
   package init(
     catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: [String], format: FormatSettings, now: Int64,

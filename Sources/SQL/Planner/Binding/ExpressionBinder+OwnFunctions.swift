@@ -39,13 +39,24 @@ extension ExpressionBinder {
       plain = try inlined(call, withCondition: true)
       if plain == nil { plain = try valueQuery(for: call) }
     }
-    if plain == nil, !isRoutine, !storesRoutines { plain = try subquery(for: call) }
+    if plain == nil, !isRoutine, !storesRoutines, mayInlineQuery(of: call) { plain = try subquery(for: call) }
     var value = if let plain { plain } else { try routineValue(call) }
     if plain != nil, let premise = call.premise {
       value = .when([WhenClause(condition: premise, result: value)], otherwise: nil, value.type)
     }
     guard call.function.returnsSet else { return call.needsPromise(value) ? value.promisedImmutable : value }
     return try self.call(try FunctionCatalog.resolveFunction("unnest", [value.type]), [value], syntax: [])
+  }
+
+  /// Whether a function's query may be part of the statement, and so read its snapshot. A volatile function has to see what the
+  /// statement has written so far. Policies are meant to say the same for all rows of a statement.
+  func mayInlineQuery(of call: OwnCall) -> Bool {
+    guard context.isWriting, call.function.volatility == .volatile, !context.roles.isInPolicy, subqueries != nil else {
+      return true
+    }
+    // Without a column among its arguments, a function in FROM runs once, before the first write.
+    return clause == "FROM" && context.changedTables.isEmpty
+      && !call.arguments.contains { $0.contains(where: parameters.isOuterColumn) }
   }
 
   private var isQueryOfDefinition: Bool { context.isForDefinition && subqueries != nil }
@@ -100,9 +111,6 @@ extension ExpressionBinder {
     }
     let function = call.function
     var (body, _, outer) = try query(of: context.isForDefinition ? call.withoutBody : call)
-    if clause != "FROM" || call.arguments.contains(where: { $0.contains(where: parameters.isOuterColumn) }) {
-      try context.noteReads(of: function, body, at: call.location)
-    }
     // A subquery that reads nothing of the row runs once. A volatile function has to run for each row.
     if outer.isEmpty, rowsAreMany, body.isVolatile,
       case .parameter(let parameter, _) = parameters.addSlot(.outerColumn, type: .boolean)

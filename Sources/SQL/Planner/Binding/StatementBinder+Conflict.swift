@@ -55,13 +55,6 @@ extension StatementBinder {
     return (.update(bound, filter: filter), arbiter)
   }
 
-  private func requireImmediate(_ indexes: [IndexDescriptor]) throws(SQLError) {
-    guard indexes.contains(where: \.deferral.isDeferrable) else { return }
-    throw SQLError(
-      .objectNotInPrerequisiteState,
-      "ON CONFLICT does not support deferrable unique constraints/exclusion constraints as arbiters")
-  }
-
   /// The keys that a conflict target means: all that are over just the named columns and expressions, as in PostgreSQL.
   private mutating func arbiter(
     of syntax: OnConflictSyntax, _ table: TableDescriptor, _ scope: Scope
@@ -84,7 +77,6 @@ extension StatementBinder {
         throw SQLError(
           .undefinedObject, "constraint \"\(name)\" for table \"\(table.name)\" does not exist", at: nil)
       }
-      try requireImmediate([index])
       guard syntax.assignments == nil || index.isUnique else {
         throw SQLError(.wrongObjectType, "ON CONFLICT DO UPDATE not supported with exclusion constraints")
       }
@@ -99,7 +91,6 @@ extension StatementBinder {
           .syntaxError, "ON CONFLICT DO UPDATE requires inference specification or constraint name",
           hint: "For example, ON CONFLICT (column_name).", at: syntax.location)
       }
-      try requireImmediate(indexes)
       return ConflictArbiter(hasPrimaryKey: table.hasUserKey, indexes: indexes, isNamed: false)
     }
 
@@ -125,7 +116,6 @@ extension StatementBinder {
           && planner.impliesPredicate(of: $0, condition)
       },
       isNamed: true)
-    try requireImmediate(arbiter.indexes)
     guard arbiter.hasPrimaryKey || !arbiter.indexes.isEmpty else {
       throw SQLError(
         .invalidColumnReference,

@@ -30,7 +30,7 @@ extension StatementBinder {
         if functions.count > 1 { column = own.function.name }
         if own.function.columns.count == 1 { column = own.function.columns[0].name }
         own.column = column
-        if functions.count == 1, own.function.returnsSet, !own.isRoutine {
+        if functions.count == 1, own.function.returnsSet, !own.isRoutine, binder.mayInlineQuery(of: own) {
           query = try binder.rows(of: own, named: column, hasOrdinality: hasOrdinality)
           break
         }
@@ -77,10 +77,6 @@ extension ExpressionBinder {
     var inner = context.isForDefinition ? call.withoutBody : call
     inner.arguments = call.arguments.enumerated().map { .column($0, $1.type) }
     let (body, _, lateral) = try query(of: inner)
-    // Without a column among its arguments it runs once, before the statement has changed a row.
-    if call.arguments.contains(where: { $0.contains(where: parameters.isOuterColumn) }) {
-      try context.noteReads(of: call.function, body, at: call.location)
-    }
     var scope = try StatementBinder.scope(named: call.function.name, [], over: body)
     scope.offset = call.arguments.count
     let left = JoinLeaf(.subquery(given), try StatementBinder.scope(named: "arguments", [], over: given))

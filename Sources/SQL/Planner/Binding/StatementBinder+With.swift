@@ -7,7 +7,7 @@ import Values
 extension StatementBinder {
   /// Brings the tables of WITH into reach of the query behind it.
   mutating func bindWith(_ with: WithSyntax) throws(SQLError) {
-    context.noteSharedTables(of: with.tables.compactMap(\.change))
+    if with.tables.contains(where: { $0.change != nil }) { context.isWriting = true }
     var names: TextSet = []
     for syntax in try with.tablesInOrder() {
       guard names.insert(syntax.name) else {
@@ -17,7 +17,6 @@ extension StatementBinder {
       let depth = context.depth
       let table = try depth.measuring { () throws(SQLError) in try bindTable(syntax, isRecursive: with.isRecursive) }
       context.commonTables[syntax.name] = table
-      declaredTables.append((table, changes.count))
     }
   }
 
@@ -41,14 +40,12 @@ extension StatementBinder {
     let around = subqueries
     let (body, columns) = try bindChange(statement)
     subqueries = around
-    if let refusal = context.secondRowRefusal(of: body, returning: returned) { throw refusal }
     var scope = Scope(name: syntax.name, columns: (columns ?? []).map { ScopeColumn(name: $0.name, type: $0.type) })
     try scope.rename(syntax.columnAliases, at: syntax.location)
     let table = CommonTable(
-      name: syntax.name, columns: scope.columns, rows: .change(body, returned), isMaterialized: true)
-    returned = nil
+      name: syntax.name, columns: scope.columns, rows: .change(body), isMaterialized: true)
     changes.append(table)
-    context.read(beforeChanging: body.changedTables(in: context.catalog))
+    if let changed = body.changedTable { context.changedTables.insert(changed.id) }
     return table
   }
 

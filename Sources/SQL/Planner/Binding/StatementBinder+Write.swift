@@ -35,16 +35,12 @@ extension StatementBinder {
     let checks = try checks(ofInsertInto: table, onConflict)
     let updateMark = markUpdates(for: syntax.returning, onConflict)
     defer { context.isUpdatedByConflict = nil }
-    let returning = try bindReturning(
-      syntax.returning, Scopes([scope]), over: table.columns.map(\.type),
-      changing: context.catalog.tablesChanged(byInsertInto: table, onConflict))
-    if updateMark != nil, returned != nil { throw .unsupported("xmax in a RETURNING with subqueries") }
+    let returning = try bindReturning(syntax.returning, Scopes([scope]), of: table)
     try context.requireNoCurrentValue(among: parameters.slots.dropFirst(slotCount), of: source)
     var plan = InsertPlan(
-      table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.expressions,
+      table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.plan,
       subqueries: subqueries)
     (plan.checks, plan.updateMark) = (checks, updateMark)
-    plan.isRowByRow = context.readsEarlierRows(plan)
     return (plan, returning?.columns)
   }
 
@@ -191,68 +187,12 @@ extension StatementBinder {
     return .query(plan, sources)
   }
 
-  // MARK: - UPDATE and DELETE
-
-  mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
-    let before = self
-    let table = try self.table(syntax.relation)
-    if !syntax.from.isEmpty || isChangedElsewhere(table) || !table.isStored { return try bindJoinedUpdate(syntax) }
-    let scopes = Scopes([try targetScope(table, syntax.relation)])
-    subqueries = []
-    var binder = self.binder(scopes, clause: "UPDATE")
-    binder.rowsAreMany = true
-    let assignments = try bindAssignments(syntax.assignments, table, &binder)
-    binder.clause = "WHERE"
-    let given = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
-    absorb(binder)
-    let condition = try restricted(given, of: table)
-    let subqueries = takeSubqueries()
-    let checks = try checks(ofUpdateOf: table, assignments)
-    let assigned = subqueries.asked(by: Set(assignments.flatMap(\.value.columnsUsed)))
-    // A subquery with effects runs only if there is a row.
-    if subqueries.contains(where: \.isCorrelated) || assigned.contains(where: { subqueries[$0].hasEffects })
-      || !checks.isEmpty || condition?.mustBeTestedOnce == true
-    {
-      self = before
-      return try bindJoinedUpdate(syntax)
-    }
-    let joined = joinedWrite(instead: subqueries) { binder throws(SQLError) in try binder.bindJoinedUpdate(syntax) }
-    let returning = try bindReturning(
-      syntax.returning, scopes, over: table.columns.map(\.type),
-      changing: context.catalog.tablesChanged(with: table, isDelete: false))
-    let (rows, filter) = choice(of: table, condition)
-    return (
-      .update(
-        UpdatePlan(
-          table: table, rows: rows, filter: filter, assignments: assignments, returning: returning?.expressions,
-          subqueries: subqueries, joined: joined)),
-      returning?.columns
-    )
-  }
+  // MARK: - Assignments
 
   /// What was bound since `subqueries` was last set; from here on none are allowed.
   mutating func takeSubqueries() -> [SubqueryPlan] {
     defer { subqueries = nil }
     return subqueries ?? []
-  }
-
-  /// Another plan for a statement with `IN (SELECT …)`, whose rows may turn out to be too many; nil where there is none.
-  private mutating func joinedWrite(
-    instead subqueries: [SubqueryPlan],
-    _ bind: (inout StatementBinder) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?)
-  ) -> JoinedWritePlan? {
-    guard subqueries.contains(where: \.isQuantified) else { return nil }
-    // One of the two plans runs, so each table of WITH is read as often as one of them says.
-    let references = context.commonTables.values.map { ($0, $0.references) }
-    defer { for (table, count) in references { table.references = count } }
-    var binder = self
-    guard case .joinedWrite(let plan)? = try? bind(&binder).0 else { return nil }
-    (parameters, dependsOnTime) = (binder.parameters, dependsOnTime || binder.dependsOnTime)
-    return plan
-  }
-
-  private func choice(of table: TableDescriptor, _ condition: Expression?) -> (RowChoice, filter: Expression?) {
-    RowChoice.choice(of: table, condition, in: context.catalog)
   }
 
   func bindAssignments(
@@ -341,35 +281,5 @@ extension StatementBinder {
     (own.clause, own.subqueries, own.rowsAreMany) = (binder.clause, binder.subqueries, binder.rowsAreMany)
     defer { (binder.parameters, binder.subqueries) = (own.parameters, own.subqueries) }
     return try own.bindAssignment(.call(call), to: column)
-  }
-
-  mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
-    let before = self
-    let table = try self.table(syntax.relation)
-    if !syntax.using.isEmpty || isChangedElsewhere(table) || !table.isStored { return try bindJoinedDelete(syntax) }
-    let scopes = Scopes([try targetScope(table, syntax.relation)])
-    subqueries = []
-    var binder = self.binder(scopes, clause: "WHERE")
-    binder.rowsAreMany = true
-    let given = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }
-    absorb(binder)
-    let condition = try restricted(given, of: table)
-    let subqueries = takeSubqueries()
-    if subqueries.contains(where: \.isCorrelated) || condition?.mustBeTestedOnce == true {
-      self = before
-      return try bindJoinedDelete(syntax)
-    }
-    let joined = joinedWrite(instead: subqueries) { binder throws(SQLError) in try binder.bindJoinedDelete(syntax) }
-    let returning = try bindReturning(
-      syntax.returning, scopes, over: table.columns.map(\.type),
-      changing: context.catalog.tablesChanged(with: table, isDelete: true))
-    let (rows, filter) = choice(of: table, condition)
-    return (
-      .delete(
-        DeletePlan(
-          table: table, rows: rows, filter: filter, returning: returning?.expressions, subqueries: subqueries,
-          joined: joined)),
-      returning?.columns
-    )
   }
 }

@@ -18,10 +18,6 @@ package struct StatementBinder {
   package var subqueries: [SubqueryPlan]?
   /// The tables of WITH that change data, in their order.
   package var changes: [CommonTable] = []
-  /// The tables of WITH, each with the number of changes that were declared before it.
-  var declaredTables: [(table: CommonTable, changeCount: Int)] = []
-  /// What RETURNING computes of the statement's rows, if it has subqueries.
-  package var returned: ReturnedQuery?
   /// The binder chooses no key or index for the next query, which is in a view, in FROM, in WITH or in an expression. The planner
   /// does that later, when it knows the conditions of the query around it.
   var leavesUnplanned = false
@@ -36,12 +32,10 @@ package struct StatementBinder {
   /// The view that the statement changes through an `INSTEAD OF` trigger.
   var triggeredView: TableID?
   var isExplaining = false
-  /// `StatementPlan.secondRowRefusal` of a `MERGE`.
-  var mergeRefusal: SQLError?
 
   package init(
     context: BindingContext, parameters: ParameterTypes, dependsOnTime: Bool = false, outer: [[Scope]] = [],
-    subqueries: [SubqueryPlan]? = nil, changes: [CommonTable] = [], returned: ReturnedQuery? = nil,
+    subqueries: [SubqueryPlan]? = nil, changes: [CommonTable] = [],
     leavesUnplanned: Bool = false, locksRows: Bool = false, updatedPartition: TableDescriptor? = nil
   ) {
     self.context = context
@@ -50,7 +44,6 @@ package struct StatementBinder {
     self.outer = outer
     self.subqueries = subqueries
     self.changes = changes
-    self.returned = returned
     self.leavesUnplanned = leavesUnplanned
     self.locksRows = locksRows
     self.updatedPartition = updatedPartition
@@ -85,8 +78,8 @@ package struct StatementBinder {
       let (body, columns) = try bindChange(syntax)
       return try finished(body, columns: columns)
     case .merge(let merge):
-      let changed = try bindMerge(merge)
-      return try finished(.select(changed), columns: nil)
+      let plan = try bindMerge(merge)
+      return try finished(.change(plan), columns: nil)
     case .call(let call):
       let (routine, columns) = try bindCall(call)
       return try finished(.routine(routine), columns: columns)
@@ -97,7 +90,7 @@ package struct StatementBinder {
       isExplaining = true
       let (plan, columns) = try bindExplain(inner, options)
       // These are the explained statement's: only ANALYZE makes the changes.
-      (changes, returned) = ([], nil)
+      changes = []
       return try finished(.explain(plan), columns: columns)
     case .show(let name):
       let columns = Settings.columns(ofShow: name)
@@ -120,7 +113,7 @@ package struct StatementBinder {
     let outerView = triggeredView
     triggeredView = context.triggeredView(of: syntax)
     defer { (context.commonTables, triggeredView, written) = (around, outerView, WrittenRelation()) }
-    context.noteSharedTables(of: syntax)
+    context.isWriting = true
     switch syntax {
     case .insert(var insert):
       if let with = insert.with { try bindWith(with) }
@@ -168,16 +161,11 @@ package struct StatementBinder {
     _ body: StatementPlan.Body, columns: [ResultColumn]?
   ) throws(SQLError) -> StatementPlan {
     try parameters.checkAllKnown()
-    let body = accountingForTriggers(body)
-    let steps = try steps(before: body)
-    let readsLater = !steps.isEmpty || returned != nil || isExplaining
+    noteTriggers(of: body)
     return StatementPlan(
       body: body, parameterTypes: parameters.types, userParameterCount: parameters.userCount,
-      slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps,
-      returned: returned,
-      secondRowRefusal: mergeRefusal ?? context.secondRowRefusal(of: body, returning: returned),
-      runsRoutines: context.routineUse.isNoted, parameterDomains: parameters.domains,
-      changedTables: readsLater ? context.changedTables : [])
+      slots: parameters.slots, columns: columns, isReusable: !dependsOnTime, changes: steps(before: body),
+      runsRoutines: context.routineUse.isNoted, parameterDomains: parameters.domains)
   }
 
   // MARK: - Shared by statements

@@ -21,7 +21,7 @@ package struct ReadScope {
     if case .explain(let plan) = statement.body { return keys(of: plan.statement, in: catalog, context) }
     var scope = ReadScope(catalog: catalog, context: context, knownParameterCount: statement.userParameterCount)
     for change in statement.changes { scope.add(change) }
-    scope.add(statement.body, returning: statement.returned)
+    scope.add(statement.body)
     return scope.ranges.merged
   }
 
@@ -31,25 +31,10 @@ package struct ReadScope {
     self.knownParameterCount = knownParameterCount
   }
 
-  private mutating func add(_ body: StatementPlan.Body, returning returned: ReturnedQuery?) {
-    if let returned { add(returned.query) }
-    switch body {
-    case .select(let query): add(query)
-    case .insert(let plan):
-      if case .query(let query, _) = plan.source { add(query) }
-      if !plan.arbiter.indexes.isEmpty { add(plan.table, .keys(.whole), filter: nil) }
-      add(plan.subqueries)
-    case .update(let plan):
-      add(plan.table, plan.rows, filter: plan.filter)
-      add(plan.subqueries)
-      if let joined = plan.joined { add(joined.query) }
-    case .delete(let plan):
-      add(plan.table, plan.rows, filter: plan.filter)
-      add(plan.subqueries)
-      if let joined = plan.joined { add(joined.query) }
-    case .joinedWrite(let plan): add(plan.query)
-    case .explain, .routine, .utility: break
-    }
+  private mutating func add(_ body: StatementPlan.Body) {
+    if let source = body.source { add(source) }
+    add(body.subqueries)
+    if case .insert(let plan) = body, !plan.arbiter.indexes.isEmpty { add(plan.table, .keys(.whole), filter: nil) }
   }
 
   private mutating func add(_ subqueries: [SubqueryPlan]) {
@@ -59,7 +44,7 @@ package struct ReadScope {
   private mutating func add(_ table: CommonTable) {
     guard commonTables.insert(ObjectIdentifier(table)).inserted else { return }
     for query in table.queries { add(query) }
-    if case .change(let body, let returned) = table.rows { add(body, returning: returned) }
+    if case .change(let body) = table.rows { add(body) }
   }
 
   private mutating func add(_ query: SelectPlan) {

@@ -7,15 +7,11 @@ import Syntax
 import Values
 
 extension StatementBinder {
-  /// Notes whether the session has to take part in the statement's writes.
-  /// - Returns: the body; an update has the work of its triggers among its assignments where expressions can do it.
-  func accountingForTriggers(_ body: StatementPlan.Body) -> StatementPlan.Body {
-    if context.skipsTriggers { return body }
-    if case .update(let plan) = body, changes.isEmpty, let inlined = inliningTriggers(plan) { return .update(inlined) }
-    let parts = changes.compactMap { if case .change(let part, _) = $0.rows { part } else { nil } } + [body]
-    let postpones = !StatementPlan.Body.tablesWithLateActions(among: parts, in: context.catalog).isEmpty
-    if postpones || parts.contains(where: needsSession) { context.routineUse.note() }
-    return body
+  /// Notes whether the session runs functions for the statement's writes.
+  func noteTriggers(of body: StatementPlan.Body) {
+    if context.skipsTriggers { return }
+    let parts = changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
+    if parts.contains(where: needsSession) { context.routineUse.note() }
   }
 
   private func needsSession(_ body: StatementPlan.Body) -> Bool {
@@ -27,12 +23,19 @@ extension StatementBinder {
         return true
       }
       return plan.table.hasRoutineDefaults || needsSession(plan.table, .insert)
-    case .update(let plan): return needsSession(plan.table, .update, plan.assignments.map(\.column))
-    case .delete(let plan): return needsSession(plan.table, .delete)
-    case .joinedWrite(let plan):
-      return needsSession(plan.table, plan.assigned == nil ? .delete : .update, plan.assigned ?? [])
-    default:
-      return body.changedTables(in: context.catalog).contains { context.isReplica || context.catalog.needsSession($0) }
+    case .change(let plan):
+      if let direct = plan.direct, direct.inlinesTriggers {
+        return actionsNeedSession(plan.table, direct.assignments?.map(\.column))
+      }
+      return plan.clauses.contains { clause in
+        switch clause.action {
+        case .nothing: false
+        case .insert: plan.table.hasRoutineDefaults || needsSession(plan.table, .insert)
+        case .update(let assignments): needsSession(plan.table, .update, assignments.map(\.column))
+        case .delete: needsSession(plan.table, .delete)
+        }
+      }
+    case .select, .explain, .routine, .utility: return false
     }
   }
 
@@ -67,11 +70,18 @@ extension StatementBinder {
     return false
   }
 
-  private func inliningTriggers(_ plan: UpdatePlan) -> UpdatePlan? {
+  /// The rule that turns `BEFORE UPDATE` triggers into assignments.
+  /// - Returns: nil where the session has to fire a trigger before a row is written.
+  func inliningTriggers(_ direct: ChangePlan.Direct, of plan: ChangePlan) -> ChangePlan.Direct? {
+    if context.skipsTriggers { return direct }
     let table = plan.table
-    let triggers = table.triggers(for: .update, assigned: plan.assignments.map(\.column), isReplica: false)
-    guard !triggers.isEmpty, triggers.allSatisfy({ $0.timing == .before && $0.isForEachRow }), !context.isReplica,
-      !context.routineUse.isNoted, plan.subqueries.isEmpty, table.partitioning == nil, !table.hasRoutineChecks
+    let triggers = context.catalog.withPartitionTriggers(table).triggers(
+      for: direct.assignments == nil ? .delete : .update, assigned: plan.assignments.map(\.column),
+      isReplica: context.isReplica)
+    func firesBefore(_ trigger: TriggerDescriptor) -> Bool { trigger.timing == .before && trigger.isForEachRow }
+    if !triggers.contains(where: firesBefore) { return direct }
+    guard direct.assignments != nil, triggers.allSatisfy(firesBefore), !context.isReplica, !context.routineUse.isNoted,
+      changes.isEmpty, plan.subqueries.isEmpty, table.partitioning == nil
     else { return nil }
     let old = table.columns.enumerated().map { Expression.column($0, $1.type) }
     var row = old
@@ -83,11 +93,12 @@ extension StatementBinder {
       row = next
     }
     let changed = row.indices.filter { !table.columns[$0].isGenerated && !row[$0].isSame(as: old[$0]) }
-    var inlined = plan
-    inlined.assignments = table.completing(changed.map { Assignment(column: $0, value: row[$0]) })
+    let assignments = table.completing(changed.map { Assignment(column: $0, value: row[$0]) })
     // A generated column would compute a volatile value again.
-    if inlined.assignments.dropFirst(changed.count).contains(where: \.value.isVolatile) { return nil }
-    return actionsNeedSession(table, inlined.assignments.map(\.column)) ? nil : inlined
+    if assignments.dropFirst(changed.count).contains(where: \.value.isVolatile) { return nil }
+    var inlined = direct
+    (inlined.assignments, inlined.inlinesTriggers) = (assignments, true)
+    return inlined
   }
 }
 
@@ -139,7 +150,7 @@ extension CatalogSnapshot {
 }
 
 extension ReferentialAction {
-  var changesRows: Bool { self != .noAction && self != .restrict }
+  package var changesRows: Bool { self != .noAction && self != .restrict }
 }
 
 extension FunctionContext {

@@ -147,49 +147,34 @@ extension SQLSession {
       try await dataPlane.ingester(for: data)?.willLoad(
         object.partition?.table ?? object.id, deadline: executor.deadline)
     }
-    let target = bindingContext().object(relation).flatMap { object in
-      catalog.tables[object.partition?.table ?? object.id]?.written(as: object.partition == nil ? nil : object)
-    }
-    if let table = target, catalog.needsSession(table) || settings.isReplica {
-      attachRoutines(to: &executor, sink: sink)
-      try await executor.triggers?.begin(.insert, on: table)
-    }
+    let target = try CopyTarget(copy, relation, bindingContext())
     let isOwn =
-      transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0 && executor.triggers == nil
+      transaction?.phase == .implicit && place.isAlone && transaction?.statementCount == 0
+      && !catalog.needsSession(target.table) && !settings.isReplica
     transaction?.statementCount += 1
-    let loader = try CopyLoader(
-      copy, relation, options, bindingContext(), executor, activity, loop: loop, queryLoop: queryLoop,
+    executor.beginning = data.mark()
+    let loader = try await CopyLoader(
+      target, options, writing(executor, sink: sink), activity, loop: loop, queryLoop: queryLoop,
       rowsPerTransaction: isOwn ? settings.copyRowsPerTransaction : 0, isFinal: hasNoSavepoint
-    ) { () throws(SQLError) in
-      let next = try await self.commitAndGoOn()
-      next.beginStatement()
-      return next
+    ) { [executor] () throws(SQLError) in
+      var next = executor
+      let data = try await self.commitAndGoOn()
+      data.beginStatement()
+      (next.transaction, next.beginning) = (data, data.mark())
+      return self.writing(next, sink: sink)
     }
     if options.freezes { try requireNew(relation, in: data) }
     try await sink.copyInBegin(format: options.dataFormat, columnCount: loader.columnCount)
-    let random = self.random
-    // A row may refer to one of a later batch.
-    let ownKeys = isOwn && settings.copyRowsPerTransaction > 0 ? [] : loader.table.immediateKeysToItself
-    if !ownKeys.isEmpty {
-      data.setConstraints(ownKeys, isDeferred: true)
-      _ = executor.triggers?.beginDeferringKeys(to: loader.table.id)
-    }
-    defer { if !ownKeys.isEmpty { data.setConstraints(ownKeys, isDeferred: false) } }
     do throws(SQLError) {
       while let piece = try await sink.copyData() {
         try loader.add(piece)
         activity.advance { $0.byteCount += piece.count }
-        try await loader.loadFullBatches(random: { random.next() })
+        try await loader.loadFullBatches()
       }
-      try await loader.finish(random: { random.next() })
+      try await loader.finish()
     } catch {
       throw await loader.failure(for: error)
     }
-    if !ownKeys.isEmpty {
-      data.setConstraints(ownKeys, isDeferred: false)
-      try await data.checkConstraints(deadline: executor.deadline)
-    }
-    try await finish(executor.triggers, sink: sink)
     if loader.committedCount > 0 {
       let rows = settings.copyRowsPerTransaction
       try await notice(
@@ -202,11 +187,6 @@ extension SQLSession {
 }
 
 extension TableDescriptor {
-  fileprivate var immediateKeysToItself: [DeferrableConstraint] {
-    foreignKeys.filter { $0.referencedTable == id && !$0.deferral.isDeferrable }
-      .map { DeferrableConstraint(table: id, name: $0.name) }
-  }
-
   /// The columns that COPY reads or writes: the named ones, or else all that are not generated.
   func positions(copying names: [String]) throws(SQLError) -> [Int] {
     if names.isEmpty { return columns.indices.filter { !columns[$0].isHidden && !columns[$0].isGenerated } }

@@ -1,34 +1,30 @@
 import Executor
 import Expressions
 import Plan
-import Planner
 import Runtime
 import Schema
 import SessionState
-import Syntax
 import Values
 
 /// Rows on their way from COPY input into a table, batch by batch: while one is written, the next is read. All of them
 /// belong to one transaction, or to one after the other if `rowsPerTransaction` says so. Lives on its session's loop.
 final class CopyLoader {
   /// Commits a transaction and begins the next one.
-  typealias NextTransaction = () async throws(SQLError) -> any Transaction
+  typealias NextTransaction = () async throws(SQLError) -> Executor
 
   let table: TableDescriptor
   /// Takes the rows where they are many and the table is empty.
   private var load: TableLoad?
   private let fields: CopyFields
   private let sources: [ColumnSource]
-  /// Whether a default calls a function that has to see the rows before its own.
-  private let isRowByRow: Bool
+  private var inserter: RowInserter
   private let filter: Expression?
-  private let executor: Executor
+  private var executor: Executor
   private let activity: SessionActivity
   /// Where rows are sent: the session's loop if its expressions are cheap, else its thread for queries.
   private let loop: any Loop
   /// Where rows are parsed, completed and checked, while the tablets of the loop write those before.
   private let queryLoop: any Loop
-  private let maker: RowMaker
   private var reader: CopyReader
   private var batch: [CopyRow] = []
   private var batchBytes = 0
@@ -36,7 +32,6 @@ final class CopyLoader {
   /// Rows of transactions that are over; the last transaction is the session's to commit.
   private(set) var committedCount = 0
   private var sentCount = 0
-  private var transaction: (any Transaction)?
   /// 0: all rows are of one transaction.
   private let rowsPerTransaction: Int
   /// Whether nobody can go back to before these rows but by rolling back the whole transaction.
@@ -47,9 +42,9 @@ final class CopyLoader {
   private var hasFailed = false
 
   private struct Sending {
-    var task: Task<Result<MutationResult, SQLError>, Never>
-    /// Where its rows came from.
-    var lines: String
+    var task: Task<Result<Int, SQLError>, Never>
+    /// Where its rows came from; nil where its errors say so themselves.
+    var lines: String?
   }
 
   /// Rows of a batch. Each tablet puts its share in key order, which is the cheaper the more neighbours there are.
@@ -61,54 +56,17 @@ final class CopyLoader {
   private static let sendingMax = 4
 
   init(
-    _ copy: CopySyntax, _ relation: RelationSyntax, _ options: CopyOptions, _ context: BindingContext,
-    _ executor: Executor, _ activity: SessionActivity, loop: any Loop, queryLoop: any Loop, rowsPerTransaction: Int,
-    isFinal: Bool,
-    nextTransaction: @escaping NextTransaction
-  ) throws(SQLError) {
-    transaction = executor.transaction
+    _ target: CopyTarget, _ options: CopyOptions, _ executor: Executor, _ activity: SessionActivity, loop: any Loop,
+    queryLoop: any Loop, rowsPerTransaction: Int, isFinal: Bool, nextTransaction: @escaping NextTransaction
+  ) async throws(SQLError) {
     self.rowsPerTransaction = rowsPerTransaction
     self.isFinal = isFinal
     self.nextTransaction = nextTransaction
-    let binder = StatementBinder(context: context, parameters: ParameterTypes(count: 0, given: []))
-    var relation = relation
-    let partition = context.replacePartition(&relation)
-    let view = context.object(relation).flatMap { $0.isWrittenByTrigger(.insert) ? $0 : nil }
-    var target = if let view { view } else { try binder.table(relation).written(as: partition) }
-    if let partition { target.requireRows(of: partition, context.numbers(of: partition)) }
-    table = target
+    (table, sources, filter) = (target.table, target.sources, target.filter)
     self.executor = executor
     self.activity = activity
-    let all = target.visiblePositions(in: partition).filter { [target] in !target.columns[$0].isGenerated }
-    let targets = copy.columns.isEmpty ? all : try target.positions(copying: copy.columns)
-    fields = CopyFields(targets, of: table, executor.evaluation, options.encoding)
+    fields = CopyFields(target.positions, of: table, executor.evaluation, options.encoding)
     try options.requireNamedColumns(among: fields.names)
-
-    var sources: [ColumnSource] = []
-    for (position, column) in table.columns.enumerated() {
-      if let index = targets.firstIndex(of: position) {
-        sources.append(.value(.column(index, column.type)))
-        continue
-      }
-      sources.append(ColumnSource(defaultOf: column))
-    }
-    self.sources = sources
-    isRowByRow = context.readEarlierRows(sources, of: target)
-    if let condition = copy.filter {
-      let scope = try Scope(table: table, alias: relation.alias, at: relation.location)
-      var binder = binder.binder(Scopes([scope]), clause: "WHERE")
-      let bound = try binder.bindCondition(condition)
-      for position in bound.columnsUsed.sorted() where table.columns.indices.contains(position) {
-        let column = table.columns[position]
-        guard column.isGenerated, !column.isHidden else { continue }
-        throw SQLError(
-          .invalidColumnReference, "generated columns are not supported in COPY FROM WHERE conditions",
-          detail: "Column \"\(column.name)\" is a generated column.")
-      }
-      filter = bound
-    } else {
-      filter = nil
-    }
     var budget = CostBudget()
     budget.charge(sources)
     budget.charge(filter)
@@ -116,27 +74,29 @@ final class CopyLoader {
     budget.charge(table.indexes)
     self.loop = budget.holds ? loop : queryLoop
     self.queryLoop = queryLoop
-    maker = RowMaker(table: table, executor: executor)
     reader = CopyReader(options, columns: fields.names, table: table.name)
+    inserter = try await RowInserter(into: target.table, target.sources, executor)
   }
 
   var columnCount: Int { fields.names.count }
   private var batchRowsMax: Int {
-    isRowByRow ? 1 : rowsPerTransaction > 0 ? min(rowsPerTransaction, Self.batchRowsLargest) : Self.batchRowsLargest
+    rowsPerTransaction > 0 ? min(rowsPerTransaction, Self.batchRowsLargest) : Self.batchRowsLargest
   }
 
   func add(_ piece: [UInt8]) throws(SQLError) { try reader.add(piece) }
 
   /// Reads the rows that are there, and sends each batch that is full.
-  func loadFullBatches(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
+  func loadFullBatches() async throws(SQLError) {
     while let row = try nextRow() {
       batch.append(row)
       batchBytes += row.raw.count
       // Tablets of the same loop answer in between.
       if batch.count.isMultiple(of: Self.rowsAtOnce) { try await Pace.breathe() }
       if batch.count >= batchRowsMax || batchBytes >= Self.batchBytesMax {
-        if sentCount == 0, rowsPerTransaction == 0 { load = try await TableLoad(into: table, executor) }
-        try await send(random: random)
+        if sentCount == 0, rowsPerTransaction == 0, inserter.isQuiet {
+          load = try await TableLoad(into: table, executor)
+        }
+        try await send()
       }
     }
   }
@@ -149,14 +109,23 @@ final class CopyLoader {
     }
   }
 
-  func finish(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
+  func finish() async throws(SQLError) {
     reader.end()
-    try await loadFullBatches(random: random)
-    try await send(random: random)
+    try await loadFullBatches()
+    try await send()
     try await settle()
-    guard let load, !load.isOver else { return }
-    try await queryLoop.compute { [name = table.name] () throws(SQLError) in
-      try await load.finish { error, line in error.in("COPY \(name), line \(line)") }
+    if let load, !load.isOver {
+      try await queryLoop.compute { [name = table.name] () throws(SQLError) in
+        try await load.finish { error, line in error.in("COPY \(name), line \(line)") }
+      }
+    }
+    try await endStatement()
+  }
+
+  private func endStatement() async throws(SQLError) {
+    try await queryLoop.compute { [inserter, executor] () throws(SQLError) in
+      try await inserter.finish()
+      try await executor.endStatement()
     }
   }
 
@@ -193,8 +162,8 @@ final class CopyLoader {
         task.cancel()
       }
       switch result {
-      case .success(let result): loadedCount += result.affectedCount
-      case .failure(let error): failure = failure ?? error.in("COPY \(table.name), \(lines)")
+      case .success(let count): loadedCount += count
+      case .failure(let error): failure = failure ?? lines.map { error.in("COPY \(table.name), \($0)") } ?? error
       }
     }
     guard let failure else { return }
@@ -202,79 +171,68 @@ final class CopyLoader {
     throw withCommittedCount(failure)
   }
 
-  private func send(random: @escaping @Sendable () -> UInt64) async throws(SQLError) {
+  private func send() async throws(SQLError) {
     guard let first = batch.first, let last = batch.last else { return }
-    let make: @Sendable () async throws(SQLError) -> (rows: [Row], lines: [Int]) = {
-      [batch, fields, maker, sources, filter, reader, activity] () throws(SQLError) in
-      let values = try batch.map { row throws(SQLError) in try fields.values(of: row, readBy: reader) }
-      let rows = try await maker.unchecked(from: values, sources, random: random)
-      try await Pace.breathe()
-      var (kept, lines): ([Row], [Int]) = ([], [])
-      kept.reserveCapacity(rows.count)
-      for (index, row) in rows.enumerated() {
-        do throws(SQLError) {
-          if let filter, try !filter.isTrue(row: row, maker.evaluation) { continue }
-          try maker.check(row)
-        } catch { throw error.in(reader.context(batch[index].raw, line: batch[index].line)) }
-        kept.append(row)
-        lines.append(batch[index].line)
-      }
-      activity.advance { progress in
-        progress.rowsWritten += kept.count
-        progress.rowsExcluded += rows.count - kept.count
-      }
-      return (kept, lines)
-    }
-    let lines =
-      first.line == last.line ? "line \(first.line)" : "lines \(first.line) to \(last.line)"
-    let count = batch.count
+    let lines = first.line == last.line ? "line \(first.line)" : "lines \(first.line) to \(last.line)"
+    if rowsPerTransaction > 0, sentCount - committedCount + batch.count > rowsPerTransaction { try await commit() }
+    let rows = CopyBatch(
+      batch[...], fields, reader, RowMaker(table: table, executor: executor), sources, filter, inserter,
+      executor.evaluation,
+      activity)
     (batch, batchBytes) = ([], 0)
+    sentCount += rows.count
+    guard inserter.isQuiet else {
+      // The session runs functions for the rows, so it reads no further meanwhile.
+      begin(inserter.isRowByRow ? nil : lines, on: queryLoop) { () throws(SQLError) in try await rows.insert() }
+      return try await settle()
+    }
     if let load {
       // It takes one batch at a time, while this loop cuts the next one into fields.
       try await settle()
       if !load.isOver {
-        sentCount += count
         return begin(lines, on: queryLoop) { () throws(SQLError) in
-          let made = try await make()
+          let made = try await rows.admitted()
+          if let failure = made.failure { throw failure }
           try await load.add(made.rows, ordinals: made.lines)
-          return MutationResult(affectedCount: made.rows.count, returned: [])
+          return made.rows.count
         }
       }
     }
-    let rows = try await queryLoop.compute(make).rows
-    if rows.isEmpty { return }
-    if executor.triggers != nil {
-      // The session runs the triggers, so one batch is written at a time.
-      let (executor, plan) = (executor, InsertPlan(table: table, source: .values([]), onConflict: .fail))
-      begin(lines, on: queryLoop) { () throws(SQLError) in
-        let written = try await executor.insert(rows, plan).affectedCount
-        // For a view PostgreSQL also counts the rows that the trigger skips.
-        return MutationResult(affectedCount: plan.table.isStored ? written : rows.count, returned: [])
+    let made = try await queryLoop.compute { () throws(SQLError) in try await rows.admitted() }
+    if !made.rows.isEmpty { try await write(made.rows, lines) }
+    if let failure = made.failure { throw failure }
+  }
+
+  private func write(_ rows: [Row], _ lines: String) async throws(SQLError) {
+    guard !executor.catalog.hasDependents(table), let transaction = executor.transaction else {
+      try await settle()
+      return begin(lines, on: loop) { [inserter] () throws(SQLError) in
+        try await inserter.store(rows)
+        return rows.count
       }
-      return try await settle()
     }
+    // Nothing follows from these rows, so several batches can be on their way.
+    try await settle(downTo: Self.sendingMax - 1)
     let mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
-    try await settle(downTo: Self.sendingMax - 1)
-    if rowsPerTransaction > 0, sentCount - committedCount + rows.count > rowsPerTransaction {
-      try await settle()
-      let reached = loadedCount
-      transaction = try await nextTransaction()
-      committedCount = reached
-      sentCount = reached
-    }
-    sentCount += rows.count
-    guard let transaction else { throw SQLError(.internalError, "COPY without a transaction") }
-    let (deadline, isFinal) = (executor.deadline, isFinal)
-    begin(lines, on: loop) { () throws(SQLError) in
-      try await transaction.fill(mutation, isFinal: isFinal, deadline: deadline)
+    begin(lines, on: loop) { [deadline = executor.deadline, isFinal] () throws(SQLError) in
+      try await transaction.fill(mutation, isFinal: isFinal, deadline: deadline).affectedCount
     }
   }
 
-  private func begin(
-    _ lines: String, on loop: any Loop, _ write: @escaping @Sendable () async throws(SQLError) -> MutationResult
-  ) {
-    let task = Task(executorPreference: loop) { () -> Result<MutationResult, SQLError> in
+  /// Ends a statement with the rows so far, and goes on in the next transaction.
+  private func commit() async throws(SQLError) {
+    try await settle()
+    try await endStatement()
+    let reached = loadedCount
+    executor = try await nextTransaction()
+    inserter = try await RowInserter(into: table, sources, executor)
+    (committedCount, sentCount) = (reached, reached)
+  }
+
+  private func begin(_ lines: String?, on loop: any Loop, _ write: @escaping @Sendable () async throws(SQLError) -> Int)
+  {
+    let task = Task(executorPreference: loop) { () -> Result<Int, SQLError> in
       do throws(SQLError) {
         return .success(try await write())
       } catch {

@@ -17,7 +17,7 @@ final class RoutineFrame {
   let routine: CompiledRoutine
   let sink: any ResultSink
   /// Of the calling statement, for a function that must not see what that has written.
-  var beginning: StatementBeginning?
+  var beginning: SavepointMark?
   /// These three by the numbers of the variables.
   var values: [Datum]
   var types: [SQLType]

@@ -54,7 +54,7 @@ extension SQLSession {
   }
 
   /// A call in the middle of a statement. A set is an array.
-  func value(of routine: RoutineCall, _ arguments: Row, since beginning: StatementBeginning?, sink: any ResultSink)
+  func value(of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, sink: any ResultSink)
     async throws(SQLError) -> Datum
   {
     var results = try await call(routine, arguments, since: beginning, mayEndTransaction: false, sink: sink)
@@ -72,7 +72,7 @@ extension SQLSession {
   }
 
   private func call(
-    _ call: RoutineCall, _ arguments: Row, since beginning: StatementBeginning?, mayEndTransaction: Bool,
+    _ call: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, mayEndTransaction: Bool,
     sink: any ResultSink
   ) async throws(SQLError) -> [Datum] {
     let function = call.function

@@ -120,9 +120,7 @@ extension SQLSession {
   private func requireOnlyReads(_ plan: StatementPlan) throws(SQLError) {
     let command: String
     switch plan.body {
-    case .insert: command = "INSERT"
-    case .update: command = "UPDATE"
-    case .delete: command = "DELETE"
+    case .insert, .change: command = plan.body.command
     case .utility(.show), .utility(.fetch): return
     case .utility: command = "this statement"
     default:

@@ -44,7 +44,7 @@ extension StatementPlan {
     if namesSequence || runsRoutines { return true }
     return switch body {
     case .select(let plan): plan.readsCatalog
-    case .insert, .update, .delete, .joinedWrite, .routine: true
+    case .insert, .change, .routine: true
     case .explain(let plan): plan.statement.readsCatalog
     case .utility(let syntax): syntax.readsCatalog
     }

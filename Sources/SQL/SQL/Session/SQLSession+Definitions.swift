@@ -92,8 +92,10 @@ private struct SessionOfDefinition: DefiningSession {
     return context
   }
 
-  func triggerQueue() -> TriggerQueue { session.assumeIsolated { $0.triggerQueue(sink: sink) } }
-  func finish(_ triggers: TriggerQueue) async throws(SQLError) { try await session.finish(triggers, sink: sink) }
+  func writing(_ executor: Executor) -> Executor { session.assumeIsolated { $0.writing(executor, sink: sink) } }
+  func runDeferredChecks(of table: TableID) async throws(SQLError) {
+    try await session.runDeferred(.checks(of: [table]))
+  }
 
   func requireWritable(_ command: String) throws(SQLError) {
     try ask { session throws(SQLError) in try session.requireWritable(command) }

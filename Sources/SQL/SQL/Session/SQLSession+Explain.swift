@@ -6,7 +6,7 @@ import Values
 
 extension SQLSession {
   /// The rows of EXPLAIN. With ANALYZE the statement runs, and what it yields is only counted.
-  func explain(_ plan: ExplainPlan, _ execution: Execution) async throws(SQLError) -> [Row] {
+  func explain(_ plan: ExplainPlan, _ execution: Execution, sink: any ResultSink) async throws(SQLError) -> [Row] {
     let executor = execution.executor
     func describe(_ executor: Executor, _ attempt: LeaderQuery.Attempt?) async throws(SQLError) -> ExplainNode {
       try await queryLoop.compute {
@@ -15,7 +15,8 @@ extension SQLSession {
       }
     }
     let mayUseLeader =
-      readTime == nil && settings.stalenessMilliseconds == 0 && transaction?.data?.seesOwnCatalog != true
+      settings.optimizes && readTime == nil && settings.stalenessMilliseconds == 0
+      && transaction?.data?.seesOwnCatalog != true
     let query = mayUseLeader ? LeaderQuery(plan.statement, isCounted: plan.isAnalyze) : nil
     var attempt = query?.attempt(executor.evaluation, in: executor.catalog)
     var root: ExplainNode
@@ -37,7 +38,7 @@ extension SQLSession {
         counters.add(figures.dropFirst(), returning: rows)
       } else {
         attempt = nil
-        rows = try await count(plan.statement, counted)
+        rows = try await count(plan.statement, counted, sink: sink)
       }
       let elapsed = Double(clock.monotonicNanoseconds() &- start) / 1e6
       root = try await describe(counted, attempt)
@@ -62,25 +63,19 @@ extension SQLSession {
     }
   }
 
-  private func count(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> Int {
-    if plan.changes.isEmpty { return try await countBody(plan, executor) }
-    return try await withChanges(of: plan, executor) { () throws(SQLError) in try await countBody(plan, executor) }
-  }
-
-  private func countBody(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> Int {
-    switch plan.body {
-    case .select(let select):
-      let cursor = QueryThreadCursor(select, executor, on: queryLoop)
-      var count = 0
-      while let rows = try await cursor.next() { count += rows.count }
-      return count
-    case .insert: try requireWritable("INSERT")
-    case .update: try requireWritable("UPDATE")
-    case .delete: try requireWritable("DELETE")
-    case .joinedWrite(let plan): try requireWritable(plan.assigned == nil ? "DELETE" : "UPDATE")
-    case .explain, .utility, .routine: return 0
+  private func count(_ plan: StatementPlan, _ executor: Executor, sink: any ResultSink) async throws(SQLError) -> Int {
+    let cursor: any RowCursor
+    if plan.changesRows {
+      try requireWritable(plan.body.command)
+      cursor = try await execute(plan, executor, isCheap: false, sink: sink).cursor
+    } else if case .select(let select) = plan.body {
+      cursor = QueryThreadCursor(select, executor, on: queryLoop)
+    } else {
+      return 0
     }
-    return try await computeChange(plan, executor).returned.count
+    var count = 0
+    while let rows = try await cursor.next() { count += rows.count }
+    return count
   }
 }
 

@@ -38,21 +38,17 @@ extension SQLSession {
         ReadScope.keys(of: plan, in: catalog, context)
       }
       execution.executor.transaction = data
-      if !execution.plan.changedTables.isEmpty || execution.plan.runsRoutines && execution.plan.writes {
-        execution.executor.beginning = mark.map { [plan = execution.plan] in
-          StatementBeginning(plan.changedTables, at: $0)
-        }
-      }
+      if execution.plan.writes { execution.executor.beginning = mark }
       execution.executor.joinPlans = execution.statement.joinPlans
       let catalogVersion = catalog.version
       // Functions change more than rows.
-      let effects =
-        execution.plan.runsRoutines ? transaction.map { ($0.channels, $0.triggers, $0.droppedAtCommit, settings) } : nil
+      let effects = execution.plan.runsRoutines ? transaction.map { ($0.channels, $0.droppedAtCommit, settings) } : nil
+      let deferred = transaction?.deferred?.events.mark ?? DeferredEvents.Mark()
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
         let result = try await carryOut(execution, sink: sink).withFirstRows()
-        if data != nil { try await finishStep(result) }
+        if data != nil || execution.plan.changesRows && transaction?.data != nil { try await finishStep(result) }
         return result
       } catch {
         // The statements of a function have had their own attempts. Only the client's statement gets more.
@@ -64,13 +60,14 @@ extension SQLSession {
           && (try? replanned(execution, of: runningPortal)) != nil
         guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone || isReplaced,
           restarts < RestartPolicy.restartsMax,
-          await undo(data, to: mark)
+          await undo(data, to: mark, wroteAlone: execution.plan.changesRows)
         else { throw error }
       }
       if let effects, let transaction {
-        (transaction.channels, transaction.triggers, transaction.droppedAtCommit) = (effects.0, effects.1, effects.2)
-        settings.restore(effects.3)
+        (transaction.channels, transaction.droppedAtCommit) = (effects.0, effects.1)
+        settings.restore(effects.2)
       }
+      transaction?.deferred?.events.rollBack(to: deferred)
       restarts += 1
       registry.countRestart()
       let pause = RestartPolicy.pauseNanoseconds(before: restarts, random: random.next())
@@ -94,7 +91,7 @@ extension SQLSession {
 
   /// Commits what the running statement has done, as no other belongs to its transaction.
   func commitStep() async throws(SQLError) {
-    try await fireDeferredTriggers(all: true)
+    try await runDeferred(.all)
     let data = transaction?.data
     transaction?.data = nil
     do throws(SQLError) {
@@ -106,9 +103,13 @@ extension SQLSession {
   }
 
   /// - Returns: whether the transaction is as it was before the statement.
-  private func undo(_ data: (any Transaction)?, to mark: SavepointMark?) async -> Bool {
-    // A read or write of its own that fails with 40001 has done nothing.
-    guard let data, let mark else { return true }
+  private func undo(_ data: (any Transaction)?, to mark: SavepointMark?, wroteAlone: Bool) async -> Bool {
+    guard let data, let mark else {
+      // A read or write of its own that fails with 40001 has done nothing. A write may have begun a transaction for its steps.
+      guard wroteAlone, let own = transaction?.data.take() else { return true }
+      await own.rollback()
+      return true
+    }
     // `finishStep` rolled it back.
     if transaction?.data == nil { return true }
     let isStale = transaction?.isStale ?? false

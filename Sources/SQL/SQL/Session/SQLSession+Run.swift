@@ -86,7 +86,7 @@ extension SQLSession {
       settings.appliesRowSecurity, settings.forbidsViews
     )
     (context.isReplica, context.skipsTriggers) = (settings.isReplica, place.isPart)
-    context.isSeeded = seededRandom != nil
+    (context.isSeeded, context.optimizes) = (seededRandom != nil, settings.optimizes)
     return context
   }
 
@@ -220,79 +220,21 @@ extension SQLSession {
 
   /// What has a plan, once.
   func carryOut(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
-    guard execution.plan.runsRoutines else { return try await carryOutParts(execution) }
+    if execution.plan.changesRows { return try await write(execution, sink: sink) }
     var execution = execution
-    attachRoutines(to: &execution.executor, of: execution.plan, sink: sink)
-    var result = try await carryOutParts(execution)
-    // The query behind WITH must not see what the triggers of its changes do.
-    if !execution.plan.changes.isEmpty, case .rows(let cursor, let columns, .select, let count) = result {
-      result = .rows(
-        ListCursor(try await execution.executor.all(of: cursor, "A query")), columns: columns, .select, count: count)
-    }
-    try await finish(execution.executor.triggers, sink: sink)
-    return result
-  }
-
-  private func carryOutParts(_ execution: Execution) async throws(SQLError) -> StatementResult {
-    if execution.plan.changes.isEmpty { return try await carryOutBody(execution) }
-    return try await withChanges(of: execution.plan, execution.executor) { () throws(SQLError) in
-      try await carryOutBody(execution)
-    }
-  }
-
-  /// Makes the changes of WITH, runs the statement behind it, and then does what their foreign keys ask for.
-  func withChanges<Result>(
-    of plan: StatementPlan, _ executor: Executor, _ body: () async throws(SQLError) -> Result
-  ) async throws(SQLError) -> Result {
-    let keys = plan.keysBetweenChanges(in: executor.catalog)
-    let deferring = keys.isEmpty ? nil : executor.transaction
-    deferring?.setConstraints(keys, isDeferred: true)
-    let waiting = executor.postponeActions(on: plan.tablesWithLateActions(in: executor.catalog))
-    try await makeChanges(before: plan, executor)
-    let result = try await body()
-    if !waiting.isEmpty {
-      try await queryLoop.compute { () throws(SQLError) in
-        try await executor.runPostponedActions(on: waiting, deferred: keys)
-      }
-    }
-    deferring?.setConstraints(keys, isDeferred: false)
-    try await deferring?.checkConstraints(deadline: executor.deadline)
-    return result
-  }
-
-  private func carryOutBody(_ execution: Execution) async throws(SQLError) -> StatementResult {
+    if execution.plan.runsRoutines { attachValues(to: &execution.executor, sink: sink) }
     switch execution.plan.body {
-    case .joinedWrite(let plan):
-      let isUpdate = plan.assigned != nil
-      try requireWritable(isUpdate ? "UPDATE" : "DELETE")
-      return try await write(plan.table.id, execution, isUpdate ? .update : .delete)
-    // That of MERGE has a row for each one that was changed.
-    case .select(let plan) where execution.plan.columns == nil:
-      let rows = QueryThreadCursor(plan, execution.executor, on: queryLoop)
-      var count = 0
-      while let more = try await rows.next() { count += more.count }
-      if let refusal = execution.plan.secondRowRefusal, count > 1 { throw refusal }
-      return .command(tag: "MERGE \(count)")
     case .select(let plan):
       if let locking = plan.innermostLocking { try requireWritable("SELECT \(locking.strength.clause)") }
       let rows: any RowCursor =
-        if let locked = try await send(execution) { ListCursor(locked.returned) } else {
+        if case .done(let locked) = try await send(execution) { ListCursor(locked.returned) } else {
           try await open(plan, of: execution)
         }
       return .rows(rows, columns: execution.plan.columns, .select, count: nil)
-    case .insert(let plan):
-      try requireWritable("INSERT")
-      return try await write(plan.table.id, execution, .insert)
-    case .update(let plan):
-      try requireWritable("UPDATE")
-      return try await write(plan.table.id, execution, .update)
-    case .delete(let plan):
-      try requireWritable("DELETE")
-      return try await write(plan.table.id, execution, .delete)
     case .explain(let plan):
-      let lines = try await explain(plan, execution)
+      let lines = try await explain(plan, execution, sink: sink)
       return .rows(ListCursor(lines), columns: execution.plan.columns, .explain, count: nil)
-    case .utility, .routine: throw SQLError(.internalError, "a plan for a statement that needs none")
+    case .insert, .change, .utility, .routine: throw SQLError(.internalError, "a statement that is no query")
     }
   }
 
@@ -305,7 +247,7 @@ extension SQLSession {
   /// The rows of a query from its tablet's leader; nil where the gateway has to run it.
   func rowsAtLeader(_ execution: Execution) async throws(SQLError) -> [Row]? {
     let executor = execution.executor
-    guard let query = execution.statement.leaderQuery,
+    guard settings.optimizes, let query = execution.statement.leaderQuery,
       let attempt = query.attempt(executor.evaluation, in: executor.catalog),
       executor.seesAllWrites(to: attempt.program.relations)
     else { return nil }
@@ -326,46 +268,9 @@ extension SQLSession {
     return QueryThreadCursor(plan, execution.executor, on: queryLoop)
   }
 
-  /// Runs the tables of WITH that change data.
-  private func makeChanges(before plan: StatementPlan, _ executor: Executor) async throws(SQLError) {
-    try requireWritable("WITH")
-    try await queryLoop.compute { [random] () throws(SQLError) in
-      try await executor.run(plan.changes, before: plan.body, random: { random.next() })
-    }
-  }
-
-  /// Carries out an INSERT, UPDATE or DELETE on the thread for queries.
-  func computeChange(_ plan: StatementPlan, _ executor: Executor) async throws(SQLError) -> WriteOutcome {
-    try await queryLoop.compute { [random] () throws(SQLError) in
-      var outcome = try await executor.change(plan.body, random: { random.next() })
-      if let refusal = plan.secondRowRefusal, outcome.affectedCount > 1 { throw refusal }
-      outcome.returned = try await executor.rows(outcome.returned, through: plan.returned)
-      return outcome
-    }
-  }
-
   /// The value of an expression that reads no row.
   func evaluate(_ expression: Expression, _ context: EvaluationContext) async throws(SQLError) -> Datum {
     try await queryLoop.value(of: expression, context)
-  }
-
-  private func write(_ table: TableID, _ execution: Execution, _ tag: CommandTag) async throws(SQLError)
-    -> StatementResult
-  {
-    let random = self.random
-    let outcome =
-      if let sent = try await send(execution) {
-        sent
-      } else if execution.statement.isCheap {
-        try await execution.executor.change(execution.plan.body, random: { random.next() })
-      } else {
-        try await computeChange(execution.plan, permittingLoad(execution))
-      }
-    transaction?.rowsChanged[table, default: RowChanges()].add(outcome.affectedCount, by: tag)
-    guard let columns = execution.plan.columns else {
-      return .command(tag: tag.tag(count: outcome.affectedCount))
-    }
-    return .rows(ListCursor(outcome.returned), columns: columns, tag, count: outcome.affectedCount)
   }
 
   /// `SELECT … AS OF SYSTEM TIME`: the read time of the statement's own transaction. What follows in a pipeline, whose

@@ -23,20 +23,17 @@ extension SQLSession {
     return executor
   }
 
-  /// - Parameter plan: of a statement that may write.
-  func attachValues(to executor: inout Executor, of plan: StatementPlan? = nil, sink: any ResultSink) {
+  /// Gives an executor what it needs to call functions.
+  func attachValues(to executor: inout Executor, sink: any ResultSink) {
     executor.sessionValue = { [weak self, beginning = executor.beginning] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
-      var beginning = beginning
-      if beginning != nil, !slot.isVolatile, let plan {
-        beginning?.changedTables.formUnion(plan.writtenTables(in: await self.catalog))
-      }
       return try await self.value(of: slot, context, since: beginning, sink: sink)
     }
+    executor.lockedVersion = { [versions = routines.lockedVersions] in versions.version(of: $0, planned: $1, in: $2) }
   }
 
   /// For stored expressions that call functions.
-  func callingExecutor(_ context: EvaluationContext, since beginning: StatementBeginning?, sink: any ResultSink)
+  func callingExecutor(_ context: EvaluationContext, since beginning: SavepointMark?, sink: any ResultSink)
     -> Executor
   {
     var executor = executor(parameters: context.parameters)
@@ -47,7 +44,7 @@ extension SQLSession {
 
   private func value(
     of slot: SlotSource, _ context: EvaluationContext, in function: FunctionContext = FunctionContext(),
-    since beginning: StatementBeginning?, sink: any ResultSink
+    since beginning: SavepointMark?, sink: any ResultSink
   ) async throws(SQLError) -> Datum {
     func text(_ expression: Expression) async throws(SQLError) -> String? {
       guard case .text(let text) = try await evaluate(expression, context) else { return nil }

@@ -1,3 +1,4 @@
+import Executor
 import Keys
 import Mutants
 import Plan
@@ -24,7 +25,7 @@ extension SQLSession {
   func commitTransaction() async throws(SQLError) {
     guard let ending = transaction else { return }
     do throws(SQLError) {
-      try await fireDeferredTriggers(all: true)
+      try await runDeferred(.all)
       try await holdCursors()
       if !ending.droppedAtCommit.isEmpty { try await dropAtCommit() }
       if !emptiedAtCommit.isEmpty { try await emptyAtCommit() }
@@ -190,8 +191,10 @@ extension SQLSession {
 
   /// Commits what there is so far, for a statement that goes on behind it.
   func commitAndGoOn() async throws(SQLError) -> any Transaction {
+    try await runDeferred(.all)
     let data = transaction?.data
     transaction?.data = nil
+    transaction?.deferred = nil
     do throws(SQLError) {
       try await data?.commit(deadline: statementDeadline())
     } catch {
@@ -297,7 +300,7 @@ extension SQLSession {
       name: name, mark: transaction?.data?.mark(), locksTaken: advisoryLocks.takenCount, settings: settings,
       portalNumber: nextPortalNumber, channels: transaction?.channels ?? ChannelChanges(),
       droppedAtCommit: transaction?.droppedAtCommit ?? [], savepointBytes: transaction?.savepointBytes ?? 0,
-      triggers: transaction?.triggers ?? DeferredTriggers())
+      deferred: transaction?.deferred?.events.mark ?? DeferredEvents.Mark())
     transaction?.savepoints.append(savepoint)
     transaction?.savepointBytes += SessionTransaction.bytesPerSavepoint
     return (transaction?.savepoints.count ?? 1) - 1
@@ -323,7 +326,7 @@ extension SQLSession {
     transaction.savepointBytes = savepoint.savepointBytes + SessionTransaction.bytesPerSavepoint
     self.transaction?.phase = .block
     self.transaction?.channels = savepoint.channels
-    self.transaction?.triggers = savepoint.triggers
+    self.transaction?.deferred?.events.rollBack(to: savepoint.deferred)
     self.transaction?.droppedAtCommit = savepoint.droppedAtCommit
     settings.restore(savepoint.settings)
     giveBackMemory()

@@ -257,12 +257,9 @@ extension SQLSession {
       }
       found = all
     }
-    let data = try beginData()
-    data.setConstraints(found, isDeferred: isDeferred)
-    transaction?.triggers.set(found, isDeferred: isDeferred)
-    if isDeferred { return }
-    try await data.checkConstraints(deadline: statementDeadline())
-    try await fireDeferredTriggers(all: false)
+    try beginData()
+    deferredEvents(sink: sink).set(found, isDeferred: isDeferred)
+    if !isDeferred { try await runDeferred(.immediate) }
   }
 
   // MARK: - PREPARE and EXECUTE

@@ -3,13 +3,99 @@ import Expressions
 import Keys
 import Mutants
 import Plan
+import Planner
 import Schema
 import SessionState
 import Values
 
-// A statement with a `WritePlan` becomes one request without waiting. The session then attempts it within the client's message,
-// or sends it and waits.
+/// Statements that change rows.
 extension SQLSession {
+  func write(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
+    let plan = execution.plan
+    try requireWritable(plan.body.command)
+    let (count, rows): (Int, any RowCursor)
+    switch try await send(execution) {
+    case .done(let result): (count, rows) = (result.affectedCount, ListCursor(result.returned))
+    case .declined(let declined):
+      var executor = execution.executor
+      // A load gives its table a new version, which the other parts of a statement would not know.
+      if plan.changes.isEmpty { executor.loadPermission = loadPermission }
+      let outcome = try await execute(
+        plan, executor, declined: declined, isCheap: execution.statement.isCheap, sink: sink)
+      (count, rows) = (outcome.affectedCount, outcome.cursor)
+    }
+    guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
+    guard let tag = plan.body.tag else { return .command(tag: "MERGE \(count)") }
+    transaction?.rowsChanged[table.id, default: RowChanges()].add(count, by: tag)
+    guard let columns = plan.columns else { return .command(tag: tag.tag(count: count)) }
+    return .rows(rows, columns: columns, tag, count: count)
+  }
+
+  /// - Parameter isCheap: whether it stays on the session's loop.
+  func execute(
+    _ plan: StatementPlan, _ given: Executor, declined: DeclinedWrite? = nil, isCheap: Bool, sink: any ResultSink
+  )
+    async throws(SQLError) -> WriteOutcome
+  {
+    let executor = writing(given, sink: sink) { [catalog] in ReadScope.keys(of: plan, in: catalog, given.evaluation) }
+    return try await queryLoop.compute(unless: isCheap) { () throws(SQLError) in
+      try await executor.execute(plan, declined: declined)
+    }
+  }
+
+  /// The executor of a new statement that changes rows.
+  /// - Parameter scope: the keys that it reads, if it has no transaction yet.
+  func writing(_ given: Executor, sink: any ResultSink, scope: @escaping @Sendable () -> [KeyRange] = { [] })
+    -> Executor
+  {
+    var executor = given
+    attachValues(to: &executor, sink: sink)
+    executor.writing = WritingStatement(
+      SessionOfWrites(session: self, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
+      firesTriggers: !place.isPart, for: executor)
+    return executor
+  }
+
+  fileprivate func beginWrites(reading scope: @escaping @Sendable () -> [KeyRange]) async throws(SQLError)
+    -> any Transaction
+  {
+    if let data = transaction?.data { return data }
+    let data = try beginData()
+    try await data.fixSnapshot()
+    data.beginStatement(reading: scope)
+    return data
+  }
+
+  // MARK: Deferred constraints
+
+  func deferredEvents(sink: any ResultSink) -> DeferredEvents {
+    let events = transaction?.deferred?.events ?? DeferredEvents(memory: limits.execution.memory)
+    transaction?.deferred = (events, sink)
+    return events
+  }
+
+  func runDeferred(_ which: Executor.DueEvents) async throws(SQLError) {
+    guard let (events, sink) = transaction?.deferred, !events.isEmpty, let data = transaction?.data else { return }
+    var own = executor(parameters: [])
+    own.transaction = data
+    let executor = writing(own, sink: sink)
+    let resume = data.suspendStatement()
+    defer { resume() }
+    data.beginStatement()
+    try await queryLoop.compute { () throws(SQLError) in try await executor.runDeferred(which) }
+  }
+
+  // MARK: At a leader
+
+  // A statement with a `WritePlan` becomes one request without waiting. The session then attempts it within the client's message,
+  // or sends it and waits.
+
+  enum Sent {
+    case done(MutationResult)
+    /// Nil where the statement was not sent.
+    case declined(DeclinedWrite?)
+  }
+
   func step(of plan: WritePlan, _ evaluation: EvaluationContext) -> Result<WritePlan.Step, SQLError> {
     Result { () throws(SQLError) in
       try plan.step(evaluation) { sequence, count in
@@ -27,18 +113,53 @@ extension SQLSession {
   }
 
   /// Carries out an execution by its statement's `WritePlan`.
-  /// - Returns: nil, with nothing done, where there is none, or it does not fit this execution.
-  func send(_ execution: Execution) async throws(SQLError) -> WriteOutcome? {
-    guard let plan = execution.statement.writePlan, execution.statement.plan === execution.plan,
+  func send(_ execution: Execution) async throws(SQLError) -> Sent {
+    guard settings.optimizes, let plan = execution.statement.writePlan, execution.statement.plan === execution.plan,
       mayUse(plan, in: execution.executor.transaction)
-    else { return nil }
+    else { return .declined(nil) }
     let begun = runningPortal?.begunWrite.take().flatMap { $0.plan === plan ? $0.step : nil }
     switch try (begun ?? step(of: plan, execution.executor.evaluation)).get() {
-    case .waits: return nil
-    case .nothing: return WriteOutcome(.none)
-    case .send(let write) where plan.tag == .select:
-      return try await execution.executor.runAtLeader(write, of: plan).map(WriteOutcome.init)
-    case .send(let write): return try await execution.executor.send(write, of: plan)
+    case .waits: return .declined(nil)
+    case .fails(let rows): return .declined(DeclinedWrite(rows: rows))
+    case .nothing: return .done(.none)
+    case .send(let write):
+      return try await execution.executor.runAtLeader(write, on: plan.table).map(Sent.done)
+        ?? .declined(DeclinedWrite(write))
+    }
+  }
+}
+
+private struct SessionOfWrites: WritingSession {
+  let session: SQLSession
+  let sink: any ResultSink
+  let scope: @Sendable () -> [KeyRange]
+
+  func transaction() async throws(SQLError) -> any Transaction { try await session.beginWrites(reading: scope) }
+
+  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool {
+    if event.trigger.condition == nil { return true }
+    return try await session.holds(event, sink: sink)
+  }
+
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? { try await session.fire(event, sink: sink) }
+}
+
+extension StatementPlan.Body {
+  /// Nil for MERGE, and for what changes no rows.
+  fileprivate var tag: CommandTag? {
+    switch self {
+    case .insert: .insert
+    case .change(let plan): plan.command == .merge ? nil : plan.command == .update ? .update : .delete
+    case .select, .explain, .routine, .utility: nil
+    }
+  }
+
+  /// Of a statement that changes rows, as errors name it.
+  var command: String {
+    switch self {
+    case .insert: "INSERT"
+    case .change(let plan): plan.command == .merge ? "MERGE" : plan.command == .update ? "UPDATE" : "DELETE"
+    case .select, .explain, .routine, .utility: "WITH"
     }
   }
 }

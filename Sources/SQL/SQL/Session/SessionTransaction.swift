@@ -1,3 +1,4 @@
+import Executor
 import Keys
 import Schema
 import SessionState
@@ -39,7 +40,7 @@ final class SessionTransaction {
     var droppedAtCommit: [TableID]
     /// Of the transaction, before this one.
     var savepointBytes: Int
-    var triggers: DeferredTriggers
+    var deferred: DeferredEvents.Mark
   }
 
   var phase = Phase.implicit
@@ -74,7 +75,8 @@ final class SessionTransaction {
   var savepointBytes = 0
   static let bytesPerSavepoint = 1_000
   var channels = ChannelChanges()
-  var triggers = DeferredTriggers()
+  /// Made by the first statement that may defer an event, with the sink for the notices of their triggers.
+  var deferred: (events: DeferredEvents, sink: any ResultSink)?
   /// Rows that it has written or deleted, for the tables' statistics.
   var rowsChanged: [TableID: RowChanges] = [:]
 

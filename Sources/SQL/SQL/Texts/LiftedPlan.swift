@@ -77,10 +77,10 @@ extension StatementPlan.Body {
   /// What it assigns to stored rows; nil for a statement whose literals are not lifted.
   fileprivate var assignments: [Assignment]? {
     switch self {
-    case .select, .delete: []
-    case .update(let plan): plan.assignments
+    case .select: []
+    case .change(let plan): plan.direct != nil || !plan.isJoined && plan.subqueries.isEmpty ? plan.assignments : nil
     case .insert(let plan): if case .update(let assignments, _) = plan.onConflict { assignments } else { [] }
-    case .joinedWrite, .explain, .routine, .utility: nil
+    case .explain, .routine, .utility: nil
     }
   }
 }

@@ -128,7 +128,7 @@ extension SQLSession {
   /// Whether names mean what they mean for every other session with these settings.
   var mayUseLiftedPlans: Bool {
     transaction?.phase != .failed && transaction?.data?.seesOwnCatalog != true && readTime == nil
-      && dataPlane.catalogIsCurrent
+      && dataPlane.catalogIsCurrent && settings.optimizes
   }
 
   /// Forgets the plans of another catalog or of other settings.

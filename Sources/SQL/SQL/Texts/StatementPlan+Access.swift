@@ -44,11 +44,10 @@ extension StatementPlan.Body {
     switch self {
     case .select(let plan): plan.accesses
     case .insert(let plan): if case .query(let query, _) = plan.source { query.accesses } else { [] }
-    case .update(let plan):
-      [Access(plan.table, plan.rows, filter: plan.filter)] + plan.subqueries.flatMap(\.query.accesses)
-    case .delete(let plan):
-      [Access(plan.table, plan.rows, filter: plan.filter)] + plan.subqueries.flatMap(\.query.accesses)
-    case .joinedWrite, .explain, .routine, .utility: []
+    case .change(let plan):
+      plan.direct.map { [Access(plan.table, $0.rows, filter: $0.filter)] + plan.subqueries.flatMap(\.query.accesses) }
+        ?? plan.search.accesses
+    case .explain, .routine, .utility: []
     }
   }
 }

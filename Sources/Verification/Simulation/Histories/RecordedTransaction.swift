@@ -1,4 +1,5 @@
 import Checkers
+import Executor
 import Expressions
 import Keys
 import Node

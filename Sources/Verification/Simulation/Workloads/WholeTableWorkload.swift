@@ -1,3 +1,4 @@
+import Executor
 import Runtime
 import Schema
 import Synchronization

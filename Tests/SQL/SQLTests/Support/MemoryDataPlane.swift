@@ -240,12 +240,6 @@ final class MemoryDataPlane: DataPlane {
     return error
   }
 
-  func insertInBatches(
-    _ mutation: TableMutation, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    try await mutate(mutation, deadline: deadline)
-  }
-
   func nextValues(of id: TableID, count: Int, for user: SequenceUser) async throws(SQLError) -> [Int64] {
     try state.withLock { (state) throws(SQLError) in
       guard let object = state.catalog.tables[id], let sequence = object.sequence else {

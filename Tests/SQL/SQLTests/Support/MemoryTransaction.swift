@@ -1,9 +1,7 @@
 import Coding
-import Expressions
 import Keys
 import Schema
 import Synchronization
-import Transactions
 import Values
 
 extension MemoryDataPlane {
@@ -12,23 +10,14 @@ extension MemoryDataPlane {
     return MemoryTransaction(on: self, options)
   }
 
-  func mutate(
-    _ mutation: TableMutation, options: TransactionOptions, deadline: Deadline?
-  ) async throws(SQLError) -> MutationResult {
-    note(options.isolation == .readCommitted ? "plain mutate" : "plain mutate at \(options.isolation)")
+  /// As a leader, it takes a statement from which nothing follows.
+  func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
+    guard case .change(let mutation) = write.action, write.lookup == nil, !mutation.needsCatalog,
+      let table = catalog.tables[mutation.table], !catalog.hasDependents(table)
+    else { return nil }
+    note("plain mutate")
     try failIfAsked(.mutate)
-    guard let table = catalog.tables[mutation.table], mutation.takesSteps(on: table, in: catalog) else {
-      return try await mutateAlone(mutation, deadline: deadline)
-    }
-    let transaction = MemoryTransaction(on: self, options)
-    do throws(SQLError) {
-      let result = try await transaction.mutate(mutation, deadline: deadline)
-      try await transaction.commit(deadline: deadline)
-      return result
-    } catch {
-      await transaction.rollback()
-      throw error
-    }
+    return try await mutateAlone(mutation, deadline: deadline)
   }
 
   /// Fails with 40001 if a test asked for it.
@@ -47,7 +36,7 @@ extension MemoryDataPlane {
 
 /// A transaction in the plainest way: a copy of all rows at its beginning (in `READ COMMITTED`, at that of each
 /// statement, with its own writes done again), and at the commit its writes are done to the real rows.
-final class MemoryTransaction: Transaction, RequestCarrier {
+final class MemoryTransaction: Transaction {
   private struct State {
     var rows: [StorageID: [[UInt8]: Row]]
     /// Rows as they are after its writes; nil for those that it deleted.
@@ -59,7 +48,8 @@ final class MemoryTransaction: Transaction, RequestCarrier {
     var before: Stored?
     var left: [StorageID: LeftRows] = [:]
     var isOver = false
-    var deferred = DeferredKeys()
+    /// How many marks there were at the last write to each relation.
+    var lastWrites: [TableID: Int] = [:]
     var lockTimeoutMilliseconds: UInt64 = 0
   }
 
@@ -70,7 +60,6 @@ final class MemoryTransaction: Transaction, RequestCarrier {
 
   let id: TransactionID
   let options: TransactionOptions
-  let evaluation = EvaluationContext(statementTime: 0, transactionTime: 0)
   let plane: MemoryDataPlane
   private let state: Mutex<State>
 
@@ -215,26 +204,30 @@ final class MemoryTransaction: Transaction, RequestCarrier {
     return view.readAtOnce(read)
   }
 
-  func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+  func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+
+  func mutateAlone(
+    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+  ) async throws(SQLError) -> MutationResult {
     plane.note("mutate")
-    let table = try plane.table(mutation.table)
-    let result = try await DependentWrites(in: plane.catalog, through: self, deadline: deadline)
-      .mutate(mutation, of: table)
+    let result = try await apply(mutation, deadline: deadline)
     // Behind the writes, so that what undoes the statement has something to undo.
     try plane.failIfAsked(.mutate)
     return result
   }
 
-  func mutate(together parts: [TableMutation], deadline: Deadline?) async throws(SQLError) -> [MutationResult] {
-    plane.note("mutate \(parts.count) together")
-    guard let first = parts.first else { return [] }
-    return try await DependentWrites(in: plane.catalog, through: self, deadline: deadline)
-      .mutate(together: parts, of: try plane.table(first.table))
+  func mutateAlone(inOrder mutations: [TableMutation], deadline: Deadline?) async throws(SQLError) {
+    plane.note("mutate")
+    for mutation in mutations { _ = try await apply(mutation, deadline: deadline) }
+    try plane.failIfAsked(.mutate)
   }
 
-  func load(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult? { nil }
+  func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
+    state.withLock { $0.lastWrites[relation] ?? 0 > mark.sequence }
+  }
 
-  func mutateAlone(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+  private func apply(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
+    state.withLock { $0.lastWrites[mutation.table] = $0.marks.count }
     let view = self.view
     let result = try await view.mutateAlone(mutation, deadline: deadline)
     let after = view.state.withLock { $0.rows }
@@ -290,51 +283,14 @@ final class MemoryTransaction: Transaction, RequestCarrier {
       let kept = state.marks[Int(mark.sequence)]
       (state.rows, state.writes) = (kept.rows, kept.writes)
       state.marks.removeSubrange((Int(mark.sequence) + 1)...)
-      state.deferred.rollBack(to: mark)
+      state.lastWrites = state.lastWrites.mapValues { min($0, state.marks.count) }
       return (kept.plane, state.before != nil)
     }
     if changesSchema { restore(kept) }
   }
 
-  // MARK: Deferred constraints
-
-  func `defer`(
-    _ values: [[Datum]], of key: ForeignKey, in table: TableID, isReferencedGone: Bool
-  ) throws(SQLError) -> Bool {
-    state.withLock { $0.deferred.add(values, of: key, in: table, isReferencedGone: isReferencedGone) }
-  }
-
-  func defersDuplicates(in index: IndexDescriptor, of table: TableID) -> Bool {
-    index.deferral.isDeferrable && state.withLock { $0.deferred.isDeferred(index, of: table) }
-  }
-
-  func deferDuplicates(among entries: [[UInt8]], in index: TableID, of table: TableID) throws(SQLError) {
-    state.withLock { $0.deferred.add(entries, of: index, in: table) }
-  }
-
-  func setConstraints(_ names: [DeferrableConstraint]?, isDeferred: Bool) {
-    state.withLock { $0.deferred.set(names, isDeferred: isDeferred, by: UInt32($0.marks.count)) }
-  }
-
-  func checkConstraints(deadline: Deadline?) async throws(SQLError) {
-    try await checkConstraints(all: false, deadline: deadline)
-  }
-
-  func checkWrites(to tables: Set<TableID>, deadline: Deadline?) async throws(SQLError) {
-    let catalog = plane.catalog
-    let taken = state.withLock { $0.deferred.take(writesTo: tables, in: catalog, by: UInt32($0.marks.count)) }
-    if !taken.isEmpty { try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken) }
-  }
-
-  private func checkConstraints(all: Bool, deadline: Deadline?) async throws(SQLError) {
-    let catalog = plane.catalog
-    let taken = state.withLock { $0.deferred.take(all: all, in: catalog, by: UInt32($0.marks.count)) }
-    if !taken.isEmpty { try await DependentWrites(in: catalog, through: self, deadline: deadline).check(taken) }
-  }
-
   func commit(deadline: Deadline?) async throws(SQLError) {
     plane.note("commit")
-    try await checkConstraints(all: true, deadline: deadline)
     try plane.failIfAsked(.commit)
     let (writes, originals) = state.withLock { state in
       precondition(!state.isOver, "a transaction ends once")
@@ -362,12 +318,5 @@ final class MemoryTransaction: Transaction, RequestCarrier {
       return state.before
     }
     if let before { restore(before) }
-  }
-}
-
-extension TableMutation {
-  fileprivate func takesSteps(on table: TableDescriptor, in catalog: CatalogSnapshot) -> Bool {
-    if case .update(_, _, let assignments) = mutation, table.hasKeyColumn(among: assignments) { return true }
-    return catalog.hasDependents(table)
   }
 }

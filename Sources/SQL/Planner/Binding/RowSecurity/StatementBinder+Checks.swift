@@ -83,24 +83,33 @@ extension StatementBinder {
     return source
   }
 
-  /// The condition of an UPDATE or DELETE, for the rows alone that it may change.
-  mutating func restricted(_ condition: Expression?, of table: TableDescriptor) throws(SQLError) -> Expression? {
-    var all: [Expression] = []
-    func add(_ conditions: [Expression], _ subqueries: [SubqueryPlan]) {
-      guard let barrier = Expression.conjunction(all) else { return all = conditions }
-      all += conditions.map { condition in
-        // The value of a subquery stands for a comparison with its rows.
-        ([condition] + subqueries.inputs(of: [condition])).allSatisfy(\.isLeakproof)
-          ? condition : condition.guarded(by: barrier)
-      }
-    }
+  /// The same as conditions over the table's row, layer by layer.
+  mutating func visibility(of table: TableDescriptor) throws(SQLError) -> [[Expression]] {
+    var bound: [[Expression]] = []
     for rules in try layers(of: table) {
       var own: [Expression] = []
       for rule in rules { own += try bind(rule).conjuncts }
-      add(own, subqueries ?? [])
+      bound.append(own)
     }
-    if all.isEmpty { return condition }
-    add(condition?.conjuncts ?? [], subqueries ?? [])
+    return bound
+  }
+
+  /// The condition of an UPDATE or DELETE, for the rows alone that it may change.
+  static func restricted(_ condition: Expression?, by layers: [[Expression]], _ subqueries: [SubqueryPlan])
+    -> Expression?
+  {
+    if layers.allSatisfy(\.isEmpty) { return condition }
+    var all: [Expression] = []
+    for conditions in layers + [condition?.conjuncts ?? []] {
+      let barrier = Expression.conjunction(all)
+      all += conditions.map { condition in
+        // The value of a subquery stands for a comparison with its rows.
+        guard let barrier, !([condition] + subqueries.inputs(of: [condition])).allSatisfy(\.isLeakproof) else {
+          return condition
+        }
+        return condition.guarded(by: barrier)
+      }
+    }
     return Expression.conjunction(all)
   }
 
@@ -108,7 +117,6 @@ extension StatementBinder {
 
   mutating func checks(ofInsertInto table: TableDescriptor, _ conflict: ConflictAction) throws(SQLError) -> [RowCheck] {
     var checks = try self.checks(.proposed, of: table, for: .insert)
-    if case .fail = conflict { return try checks + checkOptions(.proposed) }
     checks += try checkOptions(.inserted)
     guard case .update = conflict else { return checks }
     checks += try self.checks(.stored, of: table, for: .update)

@@ -1,0 +1,144 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// A transaction as operations on keys, in batches. It knows no index, foreign key or trigger.
+///
+/// After an error the caller rolls back to a mark from before the call, or rolls back the transaction.
+package struct KeyValueTransaction: Sendable {
+  /// Which rows a lock request looks for.
+  package enum Sight: Sendable {
+    /// Those of the snapshot. `READ COMMITTED` gets their newest versions; above it, a row that has changed since is error 40001.
+    case snapshot
+    /// Those that are committed now, at any isolation level.
+    case newest
+  }
+
+  package let base: any Transaction
+  package let deadline: Deadline?
+  private let version: @Sendable (TableID, UInt32) -> UInt32
+
+  /// - Parameter version: the schema version under which requests name a relation, if not the descriptor's own.
+  package init(
+    _ base: any Transaction, deadline: Deadline?,
+    version: @escaping @Sendable (TableID, UInt32) -> UInt32 = { _, own in own }
+  ) {
+    (self.base, self.deadline, self.version) = (base, deadline, version)
+  }
+
+  // MARK: Reads
+
+  /// The rows at some keys in the snapshot, with the transaction's own writes.
+  package func get(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> [[UInt8]: Row] {
+    if keys.isEmpty { return [:] }
+    let found = try await base.read(read(.points(keys.sortedOnce), of: relation), locking: nil, deadline: deadline)
+    return try Self.byKey(try await found.all(), of: relation)
+  }
+
+  /// The rows of a range in key order.
+  /// - Parameter mark: the scan does not see what the transaction has written since.
+  package func scan(
+    _ range: KeyRange, of relation: TableDescriptor, through mark: SavepointMark? = nil
+  ) async throws(SQLError) -> any RowBatches {
+    var read = read(.ranges([range]), of: relation)
+    (read.isOrdered, read.ownWritesThrough) = (true, mark)
+    return try await base.read(read, locking: nil, deadline: deadline)
+  }
+
+  // MARK: Locks
+
+  /// Locks the keys that have a row, until the transaction ends.
+  /// - Returns: these rows.
+  package func lock(
+    _ keys: [[UInt8]], in relation: TableDescriptor, _ locking: RowLocking, seeing sight: Sight
+  ) async throws(SQLError) -> [[UInt8]: Row] {
+    if keys.isEmpty { return [:] }
+    return try Self.byKey(try await lock(read(.points(keys.sortedOnce), of: relation), locking, sight), of: relation)
+  }
+
+  /// Keeps other transactions from deleting the rows that are at these keys now.
+  /// - Returns: the keys that have a row.
+  package func pin(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> Set<[UInt8]> {
+    if keys.isEmpty { return [] }
+    let selection = KeySelection.points(keys.sortedOnce)
+    let read = read(selection, of: relation, columns: relation.keyPositions)
+    var rows: [Row]
+    do throws(SQLError) {
+      rows = try await lock(read, RowLocking(strength: .keyShare, policy: .wait), .newest)
+    } catch {
+      // A leader keeps a limited number of locks in memory. Writing the rows again as they are also pins them, and can spill.
+      guard error.state == .outOfMemory, case .rows(let key, _) = read.pipeline.output else { throw error }
+      let rewrite = TableMutation(
+        table: read.table, schemaVersion: read.schemaVersion, mutation: .update(selection, filter: nil, []),
+        returning: key)
+      rows = try await base.mutateAlone(rewrite, deadline: deadline).returned
+    }
+    var found: Set<[UInt8]> = []
+    for row in rows { found.insert(try relation.documentKey(keyValues: row)) }
+    return found
+  }
+
+  // MARK: Writes
+
+  /// One request where the relations lie in one tablet.
+  package func write(_ batch: WriteBatch) async throws(SQLError) {
+    if batch.isEmpty { return }
+    var mutations = batch.mutations
+    for place in mutations.indices {
+      mutations[place].schemaVersion = version(mutations[place].table, mutations[place].schemaVersion)
+    }
+    try await base.mutateAlone(inOrder: mutations, deadline: deadline)
+  }
+
+  package func mark() -> SavepointMark { base.mark() }
+
+  /// Whether the transaction may have written to a relation after a mark.
+  package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
+    base.hasWritten(to: relation, since: mark)
+  }
+
+  package func rollback(to mark: SavepointMark) async throws(SQLError) { try await base.rollback(to: mark) }
+
+  package func commit() async throws(SQLError) { try await base.commit(deadline: deadline) }
+
+  // MARK: Requests
+
+  /// A read with a condition or an output of its own, under the version that this transaction's requests name.
+  package func current(_ read: TableRead) -> TableRead {
+    var read = read
+    read.schemaVersion = version(read.table, read.schemaVersion)
+    return read
+  }
+
+  private func read(_ selection: KeySelection, of relation: TableDescriptor, columns: [Int]? = nil) -> TableRead {
+    let all = relation.columns
+    let projection = (columns ?? Array(all.indices)).map { Expression.column($0, all[$0].type) }
+    return TableRead(
+      table: relation.id, schemaVersion: version(relation.id, relation.version), selection: selection,
+      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: false)
+  }
+
+  private func lock(_ read: TableRead, _ locking: RowLocking, _ sight: Sight) async throws(SQLError) -> [Row] {
+    switch sight {
+    case .snapshot: try await base.read(read, locking: locking, deadline: deadline).all()
+    case .newest: try await base.readNewest(read, locking: locking, deadline: deadline).all()
+    }
+  }
+
+  private static func byKey(_ rows: [Row], of relation: TableDescriptor) throws(SQLError) -> [[UInt8]: Row] {
+    var found: [[UInt8]: Row] = [:]
+    found.reserveCapacity(rows.count)
+    for row in rows { found[try relation.documentKey(for: row)] = row }
+    return found
+  }
+}
+
+extension RowBatches {
+  /// The rows that are left.
+  package func all() async throws(SQLError) -> [Row] {
+    var rows: [Row] = []
+    while let batch = try await next() { rows += batch }
+    return rows
+  }
+}

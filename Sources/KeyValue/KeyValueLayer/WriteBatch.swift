@@ -1,0 +1,84 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// Writes to keys of any relations, executed in the order in which they were added. A row holds its own key.
+package struct WriteBatch: Sendable {
+  package private(set) var mutations: [TableMutation] = []
+
+  package init() {}
+
+  package var isEmpty: Bool { mutations.isEmpty }
+
+  /// The batch fails with 23505 if one of the keys has a row.
+  package mutating func insert(_ rows: [Row], into relation: TableDescriptor) {
+    if !rows.isEmpty { add(.insert(rows: rows, onConflict: .fail), to: relation) }
+  }
+
+  /// Leaves a key that has a row as it is.
+  package mutating func putIfAbsent(_ rows: [Row], into relation: TableDescriptor) {
+    if !rows.isEmpty { add(.insert(rows: rows, onConflict: .doNothing), to: relation) }
+  }
+
+  /// Replaces the row of a key that has one. The key stays, so the write does not conflict with `FOR KEY SHARE`.
+  /// - Precondition: no two of the rows have the same key.
+  package mutating func put(_ rows: [Row], into relation: TableDescriptor) {
+    if rows.isEmpty { return }
+    let (columns, key) = (relation.columns, relation.keyPositions)
+    let values = columns.indices.filter { !key.contains($0) }.map {
+      Assignment(column: $0, value: .column(columns.count + $0, columns[$0].type))
+    }
+    add(.insert(rows: rows, onConflict: .update(values, filter: nil)), to: relation)
+  }
+
+  /// - Parameter areMoved: whether the rows come back under other keys. A transaction that waits for one of them then gets 40001.
+  package mutating func delete(_ keys: [[UInt8]], from relation: TableDescriptor, areMoved: Bool = false) {
+    if keys.isEmpty { return }
+    add(.delete(.points(keys.sortedOnce), filter: nil), to: relation)
+    mutations[mutations.count - 1].movesRows = areMoved
+  }
+
+  /// Deletes only the rows that agree with one of `expected` in some columns.
+  package mutating func delete(
+    _ keys: [[UInt8]], from relation: TableDescriptor, ifSameAs expected: [Row], in positions: [Int]
+  ) {
+    if keys.isEmpty { return }
+    let choices = expected.map { row -> Expression in
+      .and(
+        positions.map { position in
+          let type = relation.columns[position].type
+          return .not(.isDistinct(.column(position, type), .constant(row[position], type)))
+        })
+    }
+    add(.delete(.points(keys.sortedOnce), filter: .or(choices)), to: relation)
+  }
+
+  package mutating func append(_ other: WriteBatch) { mutations += other.mutations }
+
+  private mutating func add(_ mutation: Mutation, to relation: TableDescriptor) {
+    mutations.append(
+      TableMutation(table: relation.id, schemaVersion: relation.version, mutation: mutation, returning: nil))
+  }
+}
+
+extension [[UInt8]] {
+  /// The positions of the keys, in key order.
+  package var placesInKeyOrder: [Int] {
+    guard count > 1 else { return [Int](indices) }
+    let first = self[0]
+    let shared = reduce(first.count) { shared, key in
+      let end = Swift.min(shared, key.count)
+      return (0..<end).first { key[$0] != first[$0] } ?? end
+    }
+    return KeyOrder.places(of: self, sharedCount: shared)
+  }
+
+  /// In key order, without repetitions.
+  package var sortedOnce: Self {
+    var keys: Self = []
+    keys.reserveCapacity(count)
+    for place in placesInKeyOrder where self[place] != keys.last { keys.append(self[place]) }
+    return keys
+  }
+}

@@ -1,0 +1,88 @@
+import Expressions
+import Keys
+import Plan
+import Runtime
+import Schema
+import Values
+
+/// Calls of functions that the session runs.
+extension Executor {
+  /// The row of a query that `isRowOfValues`, without any operator.
+  package func row(of plan: SelectPlan, computingOn loop: any Loop) async throws(SQLError) -> Row {
+    var results: [Expression?] = []
+    for subquery in plan.subqueries {
+      let applied = subquery.mappingInputs { $0.putting(results) }
+      let value = try await loop.compute(unless: applied.inputs.allSatisfy(\.isCheap)) { () throws(SQLError) in
+        try await AppliedSubquery(applied, at: 0, self) { $0 }.value(for: [])
+      }
+      results.append(.constant(value, subquery.type))
+    }
+    var row: Row = []
+    for value in plan.shape.projection.prefix(plan.visibleCount) {
+      row.append(try await loop.value(of: results.isEmpty ? value : value.putting(results), evaluation))
+    }
+    return row
+  }
+
+  /// The value of a call that is the same for all rows; nil where each row has to ask for it.
+  func result(ofCall subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
+    guard !subquery.isOrderedCall, subquery.outer.allSatisfy({ $0.value.columnsUsed.isEmpty && !$0.value.isVolatile }),
+      subquery.guards.allSatisfy({ $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } })
+    else { return nil }
+    // The value may choose keys, so conditions on the row do not hold it back.
+    var call = subquery
+    call.guards.removeAll { !$0.columnsUsed.isEmpty }
+    return .constant(try await AppliedSubquery(call, at: 0, self) { $0 }.value(for: []), call.type)
+  }
+
+  /// The value of a default or a check that calls functions of the session (`FunctionID.routine`).
+  package func value(ofStored expression: Expression, _ row: Row) async throws(SQLError) -> Datum {
+    guard expression.callsRoutine else { return try expression.evaluate(row: row, evaluation) }
+    switch expression {
+    case .when(let clauses, let otherwise, _):
+      for clause in clauses {
+        if case .bool(true) = try await value(ofStored: clause.condition, row) {
+          return try await value(ofStored: clause.result, row)
+        }
+      }
+      guard let otherwise else { return .null }
+      return try await value(ofStored: otherwise, row)
+    default: break
+    }
+    var operands: [Expression] = []
+    for operand in expression.operands {
+      let value = try await self.value(ofStored: operand, row)
+      switch (expression, value) {
+      case (.and, .bool(false)), (.or, .bool(true)): return value
+      case (.coalesce, _) where !value.isNull: return value
+      default: operands.append(.constant(value, operand.type))
+      }
+    }
+    guard case .call(.routine, _, _) = expression else {
+      var rest = operands[...]
+      return try expression.mapOperands { rest.popFirst() ?? $0 }.evaluate(row: row, evaluation)
+    }
+    guard case .constant(.oid(let id), _)? = operands.first, let sessionValue,
+      let source = SlotSource(storedCallOf: id, Array(operands.dropFirst()), in: catalog)
+    else { throw SQLError(.internalError, "a stored call without its function or its session") }
+    return try await sessionValue(source, evaluation)
+  }
+}
+
+/// Reads all rows of its input before it yields the first: a function that is called for them may change the table.
+final class ReadAheadCursor: RowCursor {
+  private let input: any RowCursor
+  private let limits: ExecutionLimits
+  private var kept: (any RowCursor)?
+
+  init(_ input: any RowCursor, _ limits: ExecutionLimits) { (self.input, self.limits) = (input, limits) }
+
+  func next() async throws(SQLError) -> [Row]? {
+    if kept == nil {
+      var keeper = RowKeeper("A query that calls a volatile function", limits)
+      while let rows = try await input.next() { try await keeper.append(rows) }
+      kept = try await keeper.finish().cursor
+    }
+    return try await kept?.next()
+  }
+}

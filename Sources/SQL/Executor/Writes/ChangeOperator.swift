@@ -1,0 +1,289 @@
+import Expressions
+import KeyValueLayer
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// `UPDATE`, `DELETE` and `MERGE`.
+///
+/// A query finds the rows as of the statement's snapshot. For each, the operator chooses a clause, computes the new values and locks the
+/// row. If another transaction has changed it since, the operator evaluates that one row again, with the rows that it was joined to.
+final class ChangeOperator: WriteOperator {
+  private struct Clause {
+    enum Action {
+      case nothing
+      case insert(RowOperation, [ColumnSource])
+      /// The second program leaves out the values that the search has computed.
+      case update(RowOperation, AssignmentProgram, afterSearch: AssignmentProgram)
+      case delete(RowOperation)
+    }
+
+    var isMatched: Bool
+    var condition: RowProgram?
+    var action: Action
+
+    /// Nil where it changes no stored row.
+    var strength: RowLockStrength? {
+      switch action {
+      case .update: .noKeyUpdate
+      case .delete: .update
+      case .nothing, .insert: nil
+      }
+    }
+  }
+
+  /// What the operator has once the search is open.
+  private struct Run {
+    var search: any RowCursor
+    var clauses: [Clause]
+    var conditions: RowProgram
+    var maker: RowMaker
+    var writer: RowWriter
+    var locks: RowLocks?
+  }
+
+  private var plan: ChangePlan
+  private var executor: Executor
+  private let statement: WritingStatement
+  private let output: WriteOutput
+  private let isDeclined: Bool
+  private let columnCount: Int
+  /// A column that is NULL only where MERGE has found no row of the table.
+  private let keyColumn: Int?
+  private var run: Run?
+  private var waiting: ArraySlice<Row> = []
+
+  init(_ plan: ChangePlan, isDeclined: Bool, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
+    (self.plan, self.isDeclined, self.executor, self.output) = (plan, isDeclined, executor, output)
+    (statement, columnCount) = (try executor.writingStatement, plan.table.columns.count)
+    keyColumn = plan.command == .merge ? plan.table.keyPositions.first : nil
+  }
+
+  func advance() async throws(SQLError) -> Bool {
+    if run == nil { run = try await begin() }
+    guard let run else { return false }
+    do throws(SQLError) {
+      repeat {
+        if waiting.isEmpty {
+          try await Pace.breathe()
+          guard let rows = try await run.search.next() else {
+            try await run.writer.finish()
+            return false
+          }
+          waiting = rows[...]
+        }
+        try await change(waiting.removeFirst(), run)
+        // Reading on may run another part of the statement, which has to find these rows written.
+      } while !run.writer.isEmpty && !(waiting.isEmpty && statement.hasParts)
+      try await run.writer.flush()
+    } catch { throw await run.writer.firstError(before: error) }
+    return true
+  }
+
+  // MARK: One row
+
+  private func change(_ found: Row, _ run: Run) async throws(SQLError) {
+    try Pace.checkCancellation()
+    var (row, isMatched) = (found, isMatched(found))
+    var lockedAt: Int?
+    while let clause = try await clause(for: row, isMatched: isMatched, run) {
+      let old = row.count == columnCount ? row : Array(row[..<columnCount])
+      let (operation, new): (RowOperation, Row?)
+      switch clause.action {
+      case .nothing: return
+      case .insert(let insert, let sources):
+        let proposed = try await run.maker.rows(from: [row], sources)[0]
+        guard let admitted = try await insert.admit(RowChange(old: nil, new: proposed)) else { return }
+        run.writer.add(admitted, by: insert)
+        if run.writer.isFull { try await run.writer.flush() }
+        return
+      case .update(let update, let all, let rest):
+        try await update.requireChangeable(old)
+        var values = try await (lockedAt == nil ? rest : all).apply(to: old, seeing: row)
+        if lockedAt == nil {
+          for (offset, column) in plan.foundColumns.enumerated() { values[column] = row[plan.width + offset] }
+        }
+        (operation, new) = (update, values)
+      case .delete(let delete):
+        try await delete.requireChangeable(old)
+        (operation, new) = (delete, nil)
+      }
+
+      if lockedAt == nil, let locks = run.locks, let strength = clause.strength {
+        let key = try plan.table.documentKey(for: old)
+        if run.writer.changedKeys?.hasChanged(key) == true { return try refuseSecondChange() }
+        let current = try await locks.row(at: key, strength) { await self.keys(ahead: $0, lockedFor: strength, run) }
+        lockedAt = run.writer.foreignWriteCount
+        if current?.isIdentical(to: old) != true {
+          try await requireUnchangedByOwnTransaction(old, at: key, isDelete: new == nil, run)
+          row.replaceSubrange(..<columnCount, with: current ?? Row(repeating: .null, count: columnCount))
+          isMatched = false
+          if current != nil { isMatched = try await run.conditions.holds(for: row) }
+          continue
+        }
+      }
+      return try await run.writer.change(
+        RowChange(old: old, new: new), by: operation, lockedAt: lockedAt ?? 0, joined: row[columnCount..<plan.width])
+    }
+  }
+
+  private func isMatched(_ row: Row) -> Bool { keyColumn.map { !row[$0].isNull } ?? true }
+
+  private func clause(for row: Row, isMatched: Bool, _ run: Run) async throws(SQLError) -> Clause? {
+    for clause in run.clauses where clause.isMatched == isMatched {
+      if try await clause.condition?.holds(for: row) ?? true { return clause }
+    }
+    return nil
+  }
+
+  /// Of several partners of a row, UPDATE and DELETE take the first.
+  private func refuseSecondChange() throws(SQLError) {
+    guard plan.command == .merge else { return }
+    throw SQLError(
+      .cardinalityViolation, "MERGE command cannot affect row a second time",
+      hint: "Ensure that not more than one source row matches any one target row.")
+  }
+
+  /// A read of the snapshot shows the transaction's own writes, and no other change.
+  private func requireUnchangedByOwnTransaction(_ found: Row, at key: [UInt8], isDelete: Bool, _ run: Run)
+    async throws(SQLError)
+  {
+    guard run.writer.foreignWriteCount > 0, let store = run.writer.store else { return }
+    if try await store.keyValues.get([key], in: plan.table)[key]?.isIdentical(to: found) == true { return }
+    throw .changedByTrigger(plan.command == .merge ? "updated or deleted" : isDelete ? "deleted" : "updated")
+  }
+
+  /// The keys of the next rows that will be locked so, as far as that is known without an effect.
+  private func keys(ahead count: Int, lockedFor strength: RowLockStrength, _ run: Run) async -> [[UInt8]] {
+    let conditions = plan.clauses.compactMap(\.condition)
+    if !conditions.isEmpty,
+      statement.isRowByRow || conditions.contains(where: \.isVolatile) || plan.subqueries.contains(where: \.hasEffects)
+    {
+      return []
+    }
+    var (keys, bytes): ([[UInt8]], Int) = ([], 0)
+    for row in waiting.prefix(count) where isMatched(row) && bytes < RowLocks.aheadBytesMax {
+      let old = Array(row[..<columnCount])
+      guard let clause = try? await clause(for: row, isMatched: true, run), clause.strength == strength,
+        let key = try? plan.table.documentKey(for: old), run.writer.changedKeys?.hasChanged(key) != true
+      else { continue }
+      keys.append(key)
+      bytes += old.sizeEstimate
+    }
+    return keys
+  }
+
+  // MARK: The beginning
+
+  /// - Returns: nil where the tablets have made the change.
+  private func begin() async throws(SQLError) -> Run? {
+    var operations = try self.operations()
+    for operation in operations { try await operation.begin() }
+    if !plan.subqueries.isEmpty { try await resolveSubqueries() }
+    if !statement.hasParts, let first = operations.first, let change = try TabletChange(plan, first, executor),
+      try await change.execute(isDeclined: isDeclined, output)
+    {
+      return nil
+    }
+    if executor.transaction == nil {
+      executor = try await executor.inTransaction()
+      operations = try self.operations()
+    }
+    // The lock must find the rows that the search has found, to notice one that has moved since.
+    try await executor.transaction?.takeSnapshot()
+    let table = plan.table
+    let writer = try RowWriter(operations, of: table, output: output, holdsClaims: true, executor)
+    if table.isStored {
+      let mayMove = table.hasKeyColumn(among: plan.assignments) || operations.contains(where: \.callsBetweenRows)
+      writer.changedKeys = statement.changedKeys(in: table.id, isNeeded: plan.isJoined || mayMove)
+    }
+    return Run(
+      search: try await executor.open(plan.search), clauses: plan.clauses.map { clause(of: $0, operations) },
+      conditions: program(plan.conditions),
+      maker: RowMaker(table: table, subqueries: plan.subqueries, executor: executor),
+      writer: writer, locks: writer.store.map { RowLocks($0, writer, executor) })
+  }
+
+  /// One for each kind of change, in the order in which their statement triggers fire.
+  private func operations() throws(SQLError) -> [RowOperation] {
+    var operations: [RowOperation] = []
+    for kind in [TriggerDescriptor.Operation.insert, .update, .delete] {
+      guard let first = plan.clauses.first(where: { $0.action.operation == kind }) else { continue }
+      let assigned = kind == .update ? plan.assignments.map(\.column) : []
+      let operation = try RowOperation(kind, on: plan.table, assigned: assigned, checks: first.checks, executor)
+      operation.returning = plan.returning.map {
+        RowProgram($0.expressions, $0.subqueries, behind: plan.width, executor)
+      }
+      operations.append(operation)
+    }
+    return operations
+  }
+
+  private func clause(of planned: ChangePlan.Clause, _ operations: [RowOperation]) -> Clause {
+    var clause = Clause(
+      isMatched: planned.isMatched, condition: planned.condition.map { program([$0]) }, action: .nothing)
+    guard let operation = operations.first(where: { $0.kind == planned.action.operation }) else { return clause }
+    func assigning(_ assignments: [Assignment]) -> AssignmentProgram {
+      AssignmentProgram(assignments, of: plan.table, plan.subqueries, behind: plan.width, executor)
+    }
+    switch planned.action {
+    case .nothing: break
+    case .insert(let sources): clause.action = .insert(operation, sources)
+    case .delete: clause.action = .delete(operation)
+    case .update(let assignments):
+      let all = assigning(assignments)
+      let rest =
+        plan.foundColumns.isEmpty ? all : assigning(assignments.filter { !plan.foundColumns.contains($0.column) })
+      clause.action = .update(operation, all, afterSearch: rest)
+    }
+    return clause
+  }
+
+  private func program(_ expressions: [Expression]) -> RowProgram {
+    RowProgram(expressions, plan.subqueries, behind: plan.width, executor)
+  }
+
+  /// Computes the subqueries that are the same for all rows once, for the search and for a row that is evaluated again.
+  private func resolveSubqueries() async throws(SQLError) {
+    let conditions = plan.direct.map { $0.filter.map { [$0] } ?? [] } ?? Array(plan.conditions.suffix(1))
+    let choosing = plan.subqueries.asked(by: Set(conditions.flatMap(\.columnsUsed)))
+    let assigned = plan.subqueries.asked(by: Set((plan.direct?.assignments ?? []).flatMap(\.value.columnsUsed)))
+    var wanted = plan.subqueries
+    for number in wanted.indices where !choosing.contains(number) && !assigned.contains(number) {
+      wanted[number].isPruned = true
+    }
+    plan = plan.putting(try await executor.results(of: wanted, rowsCanAsk: true, choosing: choosing))
+  }
+}
+
+extension ChangePlan.Action {
+  fileprivate var operation: TriggerDescriptor.Operation? {
+    switch self {
+    case .nothing: nil
+    case .insert: .insert
+    case .update: .update
+    case .delete: .delete
+    }
+  }
+}
+
+extension ChangePlan {
+  /// With the values of some subqueries written into its expressions.
+  fileprivate func putting(_ results: [Expression?]) -> ChangePlan {
+    func put(_ assignments: [Assignment]) -> [Assignment] {
+      assignments.map { Assignment(column: $0.column, value: $0.value.putting(results)) }
+    }
+    var plan = self
+    (plan.search, plan.subqueries) = (search.putting(results), subqueries.putting(results))
+    plan.search.pruneUnaskedSubqueries()
+    plan.conditions = conditions.map { $0.putting(results) }
+    for place in clauses.indices {
+      if case .update(let own) = clauses[place].action { plan.clauses[place].action = .update(put(own)) }
+    }
+    plan.direct?.filter = direct?.filter?.putting(results)
+    plan.direct?.assignments = direct?.assignments.map(put)
+    return plan
+  }
+}

@@ -1,0 +1,165 @@
+import Expressions
+import KeyValueLayer
+import Keys
+import Schema
+import Values
+
+/// The checks of one foreign key. They look at the rows that are committed now, whatever the snapshot is, and lock what they rely on.
+struct ForeignKeyChecks {
+  private let key: ForeignKey
+  private let child: TableDescriptor
+  private let keyValues: KeyValueTransaction
+
+  /// Without an index each part of a search costs a scan.
+  private static let (indexedKeysMax, scannedKeysMax) = (128, 2_000)
+
+  init(_ key: ForeignKey, of child: TableDescriptor, _ keyValues: KeyValueTransaction) {
+    (self.key, self.child, self.keyValues) = (key, child, keyValues)
+  }
+
+  private var catalog: CatalogSnapshot { keyValues.base.catalog }
+
+  // MARK: The referring side
+
+  /// Locks the keys that rows refer to.
+  /// - Returns: the places of the rows whose keys are not there, with an error where no such key can be.
+  func missing(_ rows: [Row]) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
+    if rows.isEmpty { return [] }
+    let keys = try ReferencedKeys(of: key, on: child, in: catalog)
+    let wanted = rows.map { row in Result { () throws(SQLError) in try keys.documentKey(referredToBy: row) } }
+    let found = try await keyValues.pin(wanted.compactMap { try? $0.get() }, in: keys.target)
+    return wanted.enumerated().compactMap { index, result in
+      switch result {
+      case .failure(let error): (index, error)
+      case .success(let document): document.map(found.contains) == false ? (index, nil) : nil
+      }
+    }
+  }
+
+  /// A row that has been deleted or has got another value since it was written asks for nothing.
+  /// - Throws: 23503.
+  func requireReferenced(by rows: [Row]) async throws(SQLError) {
+    let suspects = try await missing(rows)
+    if suspects.isEmpty { return }
+    let keys = try ReferencedKeys(of: key, on: child, in: catalog)
+    let documents = try suspects.map { suspect throws(SQLError) in try child.documentKey(for: rows[suspect.index]) }
+    let current = try await keyValues.lock(
+      documents.filter { child.holds($0) }, in: child, ReferencedKeys.locking, seeing: .newest)
+    for (suspect, document) in zip(suspects, documents) {
+      let row = rows[suspect.index]
+      if current[document]?.isEqual(to: row, at: key.columns) == true { throw suspect.error ?? keys.missing(for: row) }
+    }
+    // It may have another primary key by now.
+    let gone = suspects.map { GoneKeys.Key(old: key.values(in: rows[$0.index]), new: nil) }.filter {
+      !$0.old.contains(where: \.isNull)
+    }
+    if let row = try await firstRow(referringTo: gone) { throw keys.missing(for: row) }
+  }
+
+  // MARK: The referenced side
+
+  /// - Parameter mayComeBack: whether it is enough that another row has the key now.
+  /// - Throws: 23503.
+  func requireUnreferenced(_ keys: [GoneKeys.Key], of table: TableDescriptor, mayComeBack: Bool) async throws(SQLError)
+  {
+    // Mostly no row refers to a deleted key, and keys that pass between rows are all there.
+    if mayComeBack, keys[0].new == nil, try await firstRow(referringTo: keys) == nil { return }
+    guard let row = try await firstRow(referringTo: mayComeBack ? try await absent(keys) : keys) else { return }
+    var error = SQLError(
+      .foreignKeyViolation,
+      "update or delete on table \"\(table.name)\" violates foreign key constraint \"\(key.name)\" on table \"\(child.name)\"",
+      detail:
+        "\(table.shownKey(key.referencedColumns, key.values(in: row))) is still referenced from table \"\(child.name)\"."
+    )
+    (error.schema, error.table, error.constraint) = (child.schema, child.name, key.name)
+    error.partition = key.scope?.numbers.first
+    throw error
+  }
+
+  private func absent(_ keys: [GoneKeys.Key]) async throws(SQLError) -> [GoneKeys.Key] {
+    // The values are known without the partitions of the rows that have them.
+    var unlimited = key
+    unlimited.scope = nil
+    let rows = keys.map { child.row(of: $0.old, at: key.columns) }
+    return try await ForeignKeyChecks(unlimited, of: child, keyValues).missing(rows).map { keys[$0.index] }
+  }
+
+  /// The row that refers to the earliest of the keys.
+  private func firstRow(referringTo keys: [GoneKeys.Key]) async throws(SQLError) -> Row? {
+    for part in try parts(of: keys) {
+      // All of them, as a first one may be gone when its lock is free; only of too many one is enough.
+      var rows: [Row]
+      do throws(SQLError) {
+        rows = try await newestRows(part, limit: nil)
+      } catch {
+        guard error.state == .programLimitExceeded || error.state == .outOfMemory else { throw error }
+        rows = try await newestRows(part, limit: 1)
+        if rows.isEmpty { throw error }
+      }
+      if rows.isEmpty { continue }
+      let byValue = Dictionary(rows.map { (comparable(key.values(in: $0)), $0) }) { first, _ in first }
+      return keys.lazy.compactMap { byValue[comparable($0.old)] }.first ?? rows[0]
+    }
+    return nil
+  }
+
+  // MARK: Searching
+
+  /// Values of the referring columns, equal where SQL says so.
+  func comparable(_ values: [Datum]) -> GroupKey {
+    GroupKey(zip(values, key.columns).map { $0.groupable(as: child.columns[$1].type.kind) })
+  }
+
+  /// Searches for some keys. A row is compared with one key of several columns after the other, so those go in parts.
+  func parts(of keys: [GoneKeys.Key]) throws(SQLError) -> [ReferencingRows] {
+    if keys.isEmpty { return [] }
+    guard keys.count > Self.indexedKeysMax, key.columns.count > 1 else { return [ReferencingRows(child, key, keys)] }
+    let size = try isUnindexed(keys[0]) ? Self.scannedKeysMax : Self.indexedKeysMax
+    return stride(from: 0, to: keys.count, by: size).map {
+      ReferencingRows(child, key, Array(keys[$0...].prefix(size)))
+    }
+  }
+
+  /// Whether a search reads the whole table.
+  func isUnindexed(_ gone: GoneKeys.Key) throws(SQLError) -> Bool {
+    guard case .ranges(let ranges) = try ReferencingRows(child, key, [gone]).path(in: catalog) else { return false }
+    return ranges == [child.range(of: key.scope)]
+  }
+
+  /// The referring rows, locked. They have only the columns of the foreign key and of the primary key.
+  func newestRows(_ rows: ReferencingRows, limit: Int?) async throws(SQLError) -> [Row] {
+    func newest(_ read: TableRead) async throws(SQLError) -> [Row] {
+      try await keyValues.base.readNewest(
+        keyValues.current(read), locking: ReferencedKeys.locking, deadline: keyValues.deadline
+      ).all()
+    }
+    let selection: KeySelection
+    switch try rows.path(in: catalog) {
+    case .ranges(let ranges): selection = .ranges(ranges)
+    case .index(let read, _):
+      let keys = try await newest(read).map { values throws(SQLError) in try child.documentKey(keyValues: values) }
+      if keys.isEmpty { return [] }
+      selection = .points(keys.sortedOnce)
+    }
+    let positions = key.columns + child.keyPositions
+    return try await newest(child.read(positions, of: selection, where: rows.condition, limit: limit)).map {
+      child.row(of: $0, at: positions)
+    }
+  }
+}
+
+extension TableDescriptor {
+  /// A row that has nothing but these values.
+  fileprivate func row(of values: [Datum], at positions: [Int]) -> Row {
+    var row = Row(repeating: .null, count: columns.count)
+    for (position, value) in zip(positions, values) { row[position] = value }
+    return row
+  }
+
+  func read(_ positions: [Int], of selection: KeySelection, where filter: Expression?, limit: Int? = nil) -> TableRead {
+    let output = RowPipeline.Output.rows(projection: positions.map { .column($0, columns[$0].type) }, limit: limit)
+    return TableRead(
+      table: id, schemaVersion: version, selection: selection, pipeline: RowPipeline(filter: filter, output: output),
+      isOrdered: true)
+  }
+}

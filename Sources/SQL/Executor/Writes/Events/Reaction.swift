@@ -1,0 +1,162 @@
+import Keys
+import Schema
+import Values
+
+/// One firing of a trigger.
+package struct TriggerEvent: Sendable {
+  package var table: TableDescriptor
+  package var trigger: TriggerDescriptor
+  package var operation: TriggerDescriptor.Operation
+  /// Has no rows for a statement's trigger.
+  package var change: RowChange
+  /// What its transition tables hold.
+  package var transitions: [RowChange] = []
+  /// Set where it fires inside of the action of a foreign key, which runs as this role and counts as a trigger itself.
+  package var actionOwner: RoleID?
+
+  init(
+    _ trigger: TriggerDescriptor, of table: TableDescriptor, _ operation: TriggerDescriptor.Operation,
+    _ change: RowChange
+  ) {
+    (self.trigger, self.table, self.operation, self.change) = (trigger, table, operation, change)
+  }
+}
+
+/// Something that follows a write at the end of its statement. PostgreSQL implements all of these as AFTER triggers.
+final class Reaction: Sendable {
+  indirect enum Kind: Sendable {
+    case trigger(TriggerDescriptor, TriggerDescriptor.Operation)
+    /// A key that rows of `child` may refer to goes away.
+    case referenced(ForeignKey, child: TableDescriptor)
+    /// A row refers to a key.
+    case referring(ForeignKey)
+    /// A row has a provisional entry of a deferrable unique or exclusion constraint.
+    case recheck(IndexDescriptor)
+  }
+
+  let kind: Kind
+  let table: TableDescriptor
+  let isTrigger: Bool
+  /// Nil unless it is of a deferrable constraint.
+  let deferrable: (name: DeferrableConstraint, isInitiallyDeferred: Bool)?
+  /// Those whose change calls for it.
+  private let columns: [Int]
+  private let partitionPosition: Int?
+  /// Of a trigger that follows an update: whether it fires for rows that move to another partition, or for the others.
+  private let isOfMoves: Bool?
+
+  init(_ kind: Kind, on table: TableDescriptor, isOfMoves: Bool? = nil) {
+    let (owner, name, deferral): (TableID, String, ConstraintDeferral?)
+    switch kind {
+    case .trigger(let trigger, _): (owner, name, deferral, columns) = (table.id, trigger.name, trigger.deferral, [])
+    case .referenced(let key, let child):
+      (owner, name, deferral, columns) = (child.id, key.name, key.deferral, key.referencedColumns)
+    case .referring(let key): (owner, name, deferral, columns) = (table.id, key.name, key.deferral, key.columns)
+    case .recheck(let index):
+      (owner, name, deferral, columns) = (table.id, index.name, index.deferral, index.columnsUsed(of: table).sorted())
+    }
+    isTrigger = if case .trigger = kind { true } else { false }
+    deferrable =
+      deferral?.isDeferrable == true ? (DeferrableConstraint(table: owner, name: name), deferral == .initially) : nil
+    (self.kind, self.table, self.isOfMoves, partitionPosition) = (kind, table, isOfMoves, table.partitionPosition)
+  }
+
+  /// What follows each row of an operation, in PostgreSQL's order: by the names of the triggers, where those of foreign keys begin with
+  /// `RI_ConstraintTrigger_a` on the referenced side and `RI_ConstraintTrigger_c` on the referring one.
+  /// - Parameter changed: the columns that may get new values.
+  static func all(
+    of operation: TriggerDescriptor.Operation, on table: TableDescriptor, changing changed: [Int],
+    triggers: [TriggerDescriptor],
+    ofMoves: [TriggerDescriptor], skipsForeignKeys: Bool, in catalog: CatalogSnapshot
+  ) -> [Reaction] {
+    var own: [Reaction] = []
+    if operation != .insert, !skipsForeignKeys, !table.skipsForeignKeys {
+      let keys = catalog.referencing(table.id).flatMap { child in
+        child.foreignKeys.filter { $0.referencedTable == table.id }.map { (key: $0, child: child) }
+      }
+      own += keys.sorted { $0.child.age(of: $0.key) < $1.child.age(of: $1.key) }.map {
+        Reaction(.referenced($0.key, child: $0.child), on: table)
+      }
+    }
+    if operation == .insert || operation == .update {
+      own += checks(of: table, skipsForeignKeys: skipsForeignKeys)
+      own += table.indexes.filter { $0.deferral.isDeferrable && $0.state.addsEntries }.map {
+        Reaction(.recheck($0), on: table)
+      }
+    }
+    if table.partitionPosition.map(changed.contains) != true {
+      own.removeAll { !$0.columns.contains(where: changed.contains) }
+    }
+
+    let after = triggers.filter { $0.isForEachRow && $0.timing == .after }
+    let earlyCount = after.count { $0.name.utf8.lexicographicallyPrecedes("RI_ConstraintTrigger".utf8) }
+    let fired = after.map {
+      Reaction(.trigger($0, operation), on: table, isOfMoves: operation == .update ? false : nil)
+    }
+    let moved = [TriggerDescriptor.Operation.delete, .insert].flatMap { step in
+      ofMoves.filter { $0.timing == .after && $0.operations.contains(step) }.map {
+        Reaction(.trigger($0, step), on: table, isOfMoves: true)
+      }
+    }
+    return Array(fired[..<earlyCount]) + own + Array(fired[earlyCount...]) + moved
+  }
+
+  /// Those of a table's own foreign keys.
+  static func checks(of table: TableDescriptor, skipsForeignKeys: Bool) -> [Reaction] {
+    if skipsForeignKeys || table.skipsForeignKeys { return [] }
+    return table.foreignKeys.sorted { table.age(of: $0) < table.age(of: $1) }.map {
+      Reaction(.referring($0), on: table)
+    }
+  }
+
+  func concerns(_ change: RowChange) -> Bool {
+    let moves = partitionPosition.map { change.old != nil && !change.keeps([$0]) } ?? false
+    switch kind {
+    case .trigger(let trigger, let operation):
+      guard isOfMoves == nil || isOfMoves == moves, let row = operation == .delete ? change.old : change.new else {
+        return false
+      }
+      return trigger.applies(to: row, of: table)
+    case .referenced:
+      guard let old = change.old, !columns.contains(where: { old[$0].isNull }) else { return false }
+      return moves || !change.keeps(columns)
+    case .referring(let key):
+      guard let new = change.new else { return false }
+      let nullCount = columns.count { new[$0].isNull }
+      if nullCount > 0 { return key.isMatchFull && nullCount < columns.count }
+      return moves || change.old?.isEqual(to: new, at: columns) != true
+    case .recheck: return change.new != nil && !change.keeps(columns)
+    }
+  }
+
+  /// Nil for anything but a trigger.
+  func triggerEvent(for change: RowChange) -> TriggerEvent? {
+    guard isTrigger, case .trigger(let trigger, let operation) = kind else { return nil }
+    let own = RowChange(old: operation == .insert ? nil : change.old, new: operation == .delete ? nil : change.new)
+    return TriggerEvent(trigger, of: table, operation, own)
+  }
+
+  /// Of a referenced key: what the foreign key does about this change. A row that leaves the referenced partition is deleted there.
+  func action(for change: RowChange) -> (kind: ReferentialAction, isOnDelete: Bool)? {
+    guard case .referenced(let key, _) = kind else { return nil }
+    return change.new.map { key.mayRefer(to: $0, of: table) } == true ? (key.onUpdate, false) : (key.onDelete, true)
+  }
+
+  /// The change without the values that the reaction does not read.
+  func essentials(of change: RowChange) -> RowChange {
+    if isTrigger { return change }
+    func narrowed(_ row: Row) -> Row {
+      var kept = Row(repeating: .null, count: row.count)
+      for position in columns { kept[position] = row[position] }
+      for position in table.keyPositions { kept[position] = row[position] }
+      return kept
+    }
+    if case .referenced = kind { return RowChange(old: change.old.map(narrowed), new: change.new.map(narrowed)) }
+    return RowChange(old: nil, new: change.new.map(narrowed))
+  }
+}
+
+extension TableDescriptor {
+  /// Older constraints have smaller ids.
+  fileprivate func age(of key: ForeignKey) -> UInt32 { partIDs[.constraint(key.name)] ?? 0 }
+}

@@ -1,0 +1,173 @@
+import Expressions
+import Keys
+import Plan
+import Runtime
+import Schema
+import SessionState
+import Values
+
+/// `INSERT`. It writes rows as it reads them, so their number is not bounded by the gateway's memory.
+final class InsertOperator: WriteOperator {
+  private var plan: InsertPlan
+  private var executor: Executor
+  private let statement: WritingStatement
+  private let output: WriteOutput
+  private let isDeclined: Bool
+  private var inserter: RowInserter?
+  private var maker: RowMaker?
+  /// Rows that are made and not admitted yet.
+  private var proposed: ArraySlice<Row> = []
+  private var values: ArraySlice<[ColumnSource]> = []
+  private var query: (any RowCursor)?
+  private var inputs: ArraySlice<Row> = []
+  private var isFirstWindow = true
+  private var isAtEnd = false
+  private var load: TableLoad?
+  private var loadedCount = 0
+  private var activity: SessionActivity?
+
+  private static let windowBytesMax = 4 << 20
+
+  init(_ plan: InsertPlan, declined: DeclinedWrite?, _ executor: Executor, _ output: WriteOutput) throws(SQLError) {
+    (self.plan, self.executor, self.output, statement) = (plan, executor, output, try executor.writingStatement)
+    isDeclined = declined != nil
+    proposed = (declined?.rows ?? [])[...]
+  }
+
+  deinit { activity?.begin(nil) }
+
+  func advance() async throws(SQLError) -> Bool {
+    let inserter = if let inserter { inserter } else { try await begin() }
+    guard !isAtEnd else {
+      try await inserter.finish()
+      return false
+    }
+    var (rows, failure): ([Row], SQLError?) = ([], nil)
+    do throws(SQLError) {
+      isAtEnd = try await admit(into: &rows, by: inserter)
+    } catch {
+      guard error.isOfRow, load == nil else { throw error }
+      failure = error
+    }
+    // The rows before one that fails come first, and may fail first.
+    if let failure {
+      try await inserter.store(rows)
+      throw failure
+    }
+    if isFirstWindow {
+      isFirstWindow = false
+      if isAtEnd, try await insertAtLeader(rows, inserter) { return false }
+      if !isAtEnd { try await beginMany(inserter) }
+    }
+    if let load, !load.isOver {
+      try await load.add(rows, ordinals: loadedCount...)
+      loadedCount += rows.count
+      if isAtEnd, !load.isOver { try await load.finish() }
+      try await output.append([], count: rows.count)
+    } else {
+      try await inserter.store(rows)
+    }
+    activity?.advance { [count = output.count] in $0.rowsWritten = count }
+    return true
+  }
+
+  private func begin() async throws(SQLError) -> RowInserter {
+    if !plan.subqueries.isEmpty, executor.settings.optimizes {
+      // The rule that computes early what is the same for all rows, so that a leader can take the statement.
+      let results = try await executor.results(of: plan.subqueries.waitingForTheirRows, rowsCanAsk: true)
+      if case .values(let rows) = plan.source { plan.source = .values(rows.map { $0.map { $0.putting(results) } }) }
+      plan.onConflict = plan.onConflict.mapped { $0.putting(results) }
+      plan.subqueries = plan.subqueries.putting(results)
+    }
+    let inserter = try await RowInserter(plan, executor, output)
+    self.inserter = inserter
+    switch plan.source {
+    case .values(let rows): if !isDeclined { values = rows[...] }
+    case .query(let source, _): query = try await executor.open(source)
+    }
+    return inserter
+  }
+
+  /// Admits the rows of one window.
+  /// - Returns: whether they are the last.
+  private func admit(into rows: inout [Row], by inserter: RowInserter) async throws(SQLError) -> Bool {
+    let rowsMax = inserter.isRowByRow ? 1 : executor.limits.queriedBatchRows
+    var bytes = 0
+    while rows.count < rowsMax, bytes < Self.windowBytesMax {
+      guard let row = proposed.popFirst() else {
+        // Reading on may run another part of the statement, which has to find these rows stored.
+        if statement.hasParts, !rows.isEmpty, inputs.isEmpty, query != nil { return false }
+        guard try await propose(upTo: rowsMax - rows.count) else { return true }
+        continue
+      }
+      guard let admitted = try await inserter.admit(row) else { continue }
+      rows.append(admitted)
+      bytes += admitted.sizeEstimate
+    }
+    try await Pace.breathe()
+    return proposed.isEmpty && values.isEmpty && query == nil
+  }
+
+  /// - Returns: false where the source has no more rows.
+  private func propose(upTo count: Int) async throws(SQLError) -> Bool {
+    let maker = self.maker ?? RowMaker(table: plan.table, subqueries: plan.subqueries, executor: executor)
+    self.maker = maker
+    guard case .query(_, let sources) = plan.source else {
+      // A call may read what the defaults of the rows before it have drawn.
+      let count = plan.subqueries.containsCall(where: \.isOrdered) ? 1 : count
+      proposed = try await maker.rows(values.prefix(count))[...]
+      values = values.dropFirst(count)
+      return !proposed.isEmpty
+    }
+    if inputs.isEmpty {
+      guard let rows = try await query?.next() else {
+        query = nil
+        return false
+      }
+      inputs = rows[...]
+    }
+    proposed = try await maker.rows(from: Array(inputs.prefix(count)), sources)[...]
+    inputs = inputs.dropFirst(count)
+    return true
+  }
+
+  /// The rule that sends a whole statement to the leader of its tablet.
+  private func insertAtLeader(_ rows: [Row], _ inserter: RowInserter) async throws(SQLError) -> Bool {
+    guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored, plan.fitsLeader else {
+      return false
+    }
+    let write = WritePlan.insert(rows, plan, executor.evaluation)
+    guard let result = try await executor.runAtLeader(write, on: plan.table) else { return false }
+    try await output.append(result.returned, count: result.affectedCount)
+    return true
+  }
+
+  /// Shows the progress of a statement with many rows. The rule that fills an empty table in bulk applies here.
+  private func beginMany(_ inserter: RowInserter) async throws(SQLError) {
+    guard case .query = plan.source, let shown = executor.loadPermission?.activity else { return }
+    if !shown.showsProgress {
+      activity = shown
+      shown.begin(WorkProgress(.copyFrom, table: plan.table.id))
+    }
+    guard inserter.isQuiet, case .fail = plan.onConflict, plan.returning == nil, plan.checks.isEmpty else { return }
+    load = try await TableLoad(into: plan.table, try await executor.inTransaction())
+  }
+}
+
+extension [SubqueryPlan] {
+  /// The same where those in VALUES need not run before the statement: each row can ask for its own.
+  fileprivate var waitingForTheirRows: [SubqueryPlan] {
+    map { given in
+      var subquery = given
+      subquery.runsFirst = false
+      if subquery.isOrderedCall { subquery.isPruned = true }
+      return subquery
+    }
+  }
+}
+
+extension ColumnSource {
+  fileprivate func putting(_ results: [Expression?]) -> ColumnSource {
+    if case .value(let expression) = self { .value(expression.putting(results)) } else { self }
+  }
+}

@@ -1,0 +1,171 @@
+import Expressions
+import Keys
+import Mutants
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// Makes the rows that a statement proposes: given values, defaults and numbers of sequences. Generated columns stay NULL.
+package struct RowMaker: Sendable {
+  package let table: TableDescriptor
+  private let executor: Executor
+  /// Those that the values read.
+  private let subqueries: [SubqueryPlan]
+  private let rowIDs = RowIDs()
+
+  package init(table: TableDescriptor, subqueries: [SubqueryPlan] = [], executor: Executor) {
+    (self.table, self.subqueries, self.executor) = (table, subqueries, executor)
+  }
+
+  /// Rows of VALUES.
+  func rows(_ sources: ArraySlice<[ColumnSource]>) async throws(SQLError) -> [Row] {
+    var rows: [Row] = []
+    rows.reserveCapacity(sources.count)
+    for own in sources { rows.append(try Self.plainValues(own, over: [], rowIDs, executor.evaluation)) }
+    for column in table.columns.indices {
+      var numbered: [Int] = []
+      for (index, own) in sources.enumerated() where own[column].waits {
+        if case .sequence = own[column] {
+          numbered.append(index)
+        } else {
+          rows[index][column] = try await values(of: own[column], in: column, over: [[]])[0]
+        }
+      }
+      guard let first = numbered.first else { continue }
+      let source = sources[sources.startIndex + first][column]
+      let values = try await values(of: source, in: column, over: numbered.map { _ in [] })
+      for (index, value) in zip(numbered, values) { rows[index][column] = value }
+    }
+    return rows
+  }
+
+  /// Rows over those of a query or a file.
+  package func rows(from inputs: [Row], _ sources: [ColumnSource]) async throws(SQLError) -> [Row] {
+    var rows: [Row] = []
+    rows.reserveCapacity(inputs.count)
+    let waiting = sources.indices.filter { sources[$0].waits }
+    var plain = sources
+    for column in waiting { plain[column] = .value(.constant(.null, table.columns[column].type)) }
+    for input in inputs { rows.append(try Self.values(plain, over: input, rowIDs, executor.evaluation)) }
+    for column in waiting {
+      for (index, value) in try await values(of: sources[column], in: column, over: inputs).enumerated() {
+        rows[index][column] = value
+      }
+    }
+    return rows
+  }
+
+  /// Rows of VALUES, without waiting.
+  /// - Returns: nil, with no value of a sequence taken, where `draw` has none, or several columns need some.
+  static func rows(
+    _ sources: [[ColumnSource]], of table: TableDescriptor, _ evaluation: EvaluationContext,
+    drawing draw: (TableID, Int) -> [Int64]?
+  ) throws(SQLError) -> [Row]? {
+    var rows: [Row] = []
+    rows.reserveCapacity(sources.count)
+    var drawn: (column: Int, sequence: TableID, rows: [Int])?
+    let rowIDs = RowIDs()
+    for (index, row) in sources.enumerated() {
+      rows.append(try values(row, over: [], rowIDs, evaluation))
+      for column in row.indices {
+        guard case .sequence(let sequence) = row[column] else { continue }
+        if drawn == nil { drawn = (column, sequence, []) }
+        guard drawn?.column == column else { return nil }
+        drawn?.rows.append(index)
+      }
+    }
+    guard let drawn else { return rows }
+    guard let numbers = draw(drawn.sequence, drawn.rows.count) else { return nil }
+    for (index, value) in zip(drawn.rows, try values(numbers, as: table.columns[drawn.column].type, evaluation)) {
+      rows[index][drawn.column] = value
+    }
+    return rows
+  }
+
+  /// With NULL for each value that has to be waited for.
+  private static func plainValues(
+    _ sources: [ColumnSource], over input: Row, _ rowIDs: RowIDs, _ evaluation: EvaluationContext
+  ) throws(SQLError) -> Row {
+    try values(sources.map { $0.waits ? .value(.constant(.null, .unknown)) : $0 }, over: input, rowIDs, evaluation)
+  }
+
+  private static func values(
+    _ sources: [ColumnSource], over input: Row, _ rowIDs: RowIDs, _ evaluation: EvaluationContext
+  ) throws(SQLError) -> Row {
+    var row: Row = []
+    row.reserveCapacity(sources.count)
+    for source in sources {
+      switch source {
+      case .value(.constant(let datum, _)): row.append(datum)
+      case .value(.column(let index, _)) where index < input.count: row.append(input[index])
+      case .value(let expression): row.append(try expression.evaluate(row: input, evaluation))
+      case .sequence, .numbered, .generated: row.append(.null)
+      case .rowID: row.append(.uuid(rowIDs.next(at: evaluation.clock(), random: evaluation.random)))
+      }
+    }
+    return row
+  }
+
+  /// The values of a column that need the session, a subquery or a sequence.
+  private func values(of source: ColumnSource, in column: Int, over inputs: [Row]) async throws(SQLError) -> [Datum] {
+    var values: [Datum] = []
+    switch source {
+    case .sequence(let sequence):
+      return try Self.values(
+        try await draw(inputs.count, from: sequence), as: table.columns[column].type, executor.evaluation)
+    case .numbered(let value, let sequences):
+      var drawn: [[Int64]] = []
+      for sequence in sequences { drawn.append(try await draw(inputs.count, from: sequence)) }
+      for index in inputs.indices {
+        values.append(try await executor.value(ofStored: value, drawn.map { .int8($0[index]) }))
+      }
+    case .value(let value) where value.callsRoutine:
+      for input in inputs { values.append(try await executor.value(ofStored: value, input)) }
+    case .value(let value):
+      let program = RowProgram([value], subqueries, behind: inputs.first?.count ?? 0, executor)
+      for input in inputs { values += try await program.values(over: input) }
+    case .generated, .rowID: throw SQLError(.internalError, "a value that needs no waiting")
+    }
+    return values
+  }
+
+  private func draw(_ count: Int, from sequence: TableID) async throws(SQLError) -> [Int64] {
+    if count == 0 { return [] }
+    let user = SequenceUser(
+      transaction: executor.transaction?.id,
+      lockTimeoutMilliseconds: UInt64(executor.settings.lockTimeoutMilliseconds), deadline: executor.deadline)
+    let numbers = try await executor.dataPlane.nextValues(of: sequence, count: count, for: user)
+    guard numbers.count == count else { throw SQLError(.internalError, "too few sequence values") }
+    if let last = numbers.last, Rule.defaultsSetLastValue.holds { executor.sequenceValues.took(last, of: sequence) }
+    return numbers
+  }
+
+  private static func values(_ numbers: [Int64], as type: SQLType, _ evaluation: EvaluationContext) throws(SQLError)
+    -> [Datum]
+  {
+    if type.kind == .int8 { return numbers.map { .int8($0) } }
+    let assigned = Expression.cast(.column(0, .int8), to: type, isExplicit: false)
+    return try numbers.map { number throws(SQLError) in try assigned.evaluate(row: [.int8(number)], evaluation) }
+  }
+}
+
+extension ColumnSource {
+  /// Whether its value needs the session, a subquery or a sequence.
+  fileprivate var waits: Bool {
+    switch self {
+    case .value(.constant), .generated, .rowID: false
+    case .sequence, .numbered: true
+    case .value(.column(let place, _)): place >= SubqueryPlan.valueBase
+    case .value(let value): value.callsRoutine || value.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
+    }
+  }
+
+  /// Whether it calls a function of a user.
+  package var callsRoutine: Bool {
+    switch self {
+    case .value(let value), .numbered(let value, _): value.callsRoutine
+    case .sequence, .generated, .rowID: false
+    }
+  }
+}

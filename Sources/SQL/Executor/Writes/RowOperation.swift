@@ -1,0 +1,225 @@
+import Expressions
+import Keys
+import MVCC
+import Plan
+import Planner
+import Schema
+import Values
+
+/// One kind of change of one table: what happens to each row before it is stored, in the order of PostgreSQL's `nodeModifyTable.c`.
+final class RowOperation {
+  let kind: TriggerDescriptor.Operation
+  let table: TableDescriptor
+  /// Those of the statement and of its rows, by name.
+  let triggers: [TriggerDescriptor]
+  /// What its rows queue, in the order in which that runs.
+  let reactions: [Reaction]
+  /// Whether a function may read or write the table between two rows.
+  let callsBetweenRows: Bool
+  var returning: RowProgram?
+
+  private let before: [TriggerDescriptor]
+  /// For row triggers, a row that moves to another partition is deleted and inserted.
+  private let beforeMoves: [TriggerDescriptor]
+  private let constraints: RowConstraints
+  private let checks: [(subject: RowCheck.Subject, program: RowProgram, error: SQLError)]
+  private let isStored: Bool
+  private let hasRoutineChecks: Bool
+  /// Set for the action of a foreign key, which runs as the table's owner.
+  private let actionOwner: RoleID?
+  private let executor: Executor
+  private let statement: WritingStatement
+
+  /// - Parameter assigned: the columns that an update sets.
+  init(
+    _ kind: TriggerDescriptor.Operation, on table: TableDescriptor, assigned: [Int] = [], checks: [RowCheck] = [],
+    isAction: Bool = false, _ executor: Executor
+  ) throws(SQLError) {
+    let (statement, catalog, isReplica) = (try executor.writingStatement, executor.catalog, executor.settings.isReplica)
+    let whole = catalog.withPartitionTriggers(table)
+    let triggers = statement.firesTriggers ? whole.triggers(for: kind, assigned: assigned, isReplica: isReplica) : []
+    let before = triggers.filter { $0.isForEachRow && $0.timing != .after }
+    // A trigger can change any column.
+    let changed = kind == .update && before.isEmpty ? assigned : Array(table.columns.indices)
+    let ofMoves =
+      kind == .update && statement.firesTriggers ? whole.triggers(ofMovesBy: changed, isReplica: isReplica) : []
+    let beforeMoves = ofMoves.filter { $0.timing == .before }
+    let hasRoutineChecks = statement.firesTriggers && kind != .delete && table.hasRoutineChecks
+    let called =
+      (hasRoutineChecks ? table.routineChecks.flatMap(\.routines) : []) + triggers.flatMap(\.functionsOfCondition)
+    let open = beforeMoves.isEmpty ? changed : Array(table.columns.indices)
+
+    (self.kind, self.table, self.executor, self.statement) = (kind, table, executor, statement)
+    (self.triggers, self.before, self.beforeMoves, self.hasRoutineChecks) = (
+      triggers, before, beforeMoves, hasRoutineChecks
+    )
+    (isStored, actionOwner) = (table.isStored, isAction ? table.access.owner : nil)
+    constraints = RowConstraints(table, assigned: open)
+    self.checks = checks.map { check in
+      (
+        check.subject, RowProgram([check.condition], check.subqueries, behind: table.columns.count, executor),
+        check.error
+      )
+    }
+    reactions = Reaction.all(
+      of: kind, on: table, changing: open, triggers: triggers, ofMoves: ofMoves, skipsForeignKeys: isReplica,
+      in: catalog)
+    callsBetweenRows =
+      !before.isEmpty || !beforeMoves.isEmpty
+      || called.contains { catalog.tables[$0]?.function?.volatility == .volatile }
+  }
+
+  /// Whether the session runs no function for it.
+  var isQuiet: Bool {
+    triggers.isEmpty && !callsBetweenRows && !hasRoutineChecks && !reactions.contains(where: \.isTrigger)
+  }
+
+  // MARK: The statement
+
+  /// Fires the `BEFORE` triggers of the statement, unless another of its parts has done so.
+  func begin() async throws(SQLError) {
+    guard let events = statementEvents, !events.hasBegun else { return }
+    events.hasBegun = true
+    for trigger in triggers where trigger.timing == .before && !trigger.isForEachRow {
+      let event = event(trigger, kind, RowChange(old: nil, new: nil))
+      if try await statement.session.holds(event) { _ = try await statement.session.fire(event) }
+    }
+  }
+
+  /// Queues the `AFTER` triggers of the statement, in place of those that an earlier part has queued.
+  func end() async throws(SQLError) {
+    guard let events = statementEvents else { return }
+    events.round += 1
+    for trigger in triggers where trigger.timing == .after && !trigger.isForEachRow {
+      let change = RowChange(old: nil, new: nil)
+      guard try await statement.session.holds(event(trigger, kind, change)) else { continue }
+      statement.queue.append(AfterEvent(Reaction(.trigger(trigger, kind), on: table), change, among: events))
+    }
+  }
+
+  /// Nil where no trigger looks at the statement as a whole.
+  var statementEvents: StatementEvents? {
+    guard triggers.contains(where: { !$0.isForEachRow || $0.hasTransitionTable }) else { return nil }
+    return statement.queue.events(of: kind, on: table.id)
+  }
+
+  // MARK: One row
+
+  /// Takes a row through triggers, generated columns, policies and constraints.
+  /// - Returns: what is to be stored; nil where a trigger skips the row.
+  func admit(_ given: RowChange) async throws(SQLError) -> RowChange? {
+    var change = given
+    if !before.isEmpty || !beforeMoves.isEmpty {
+      guard let fired = try await fireBefore(given) else { return nil }
+      change = fired
+    }
+    guard var new = change.new.take() else { return change }
+    if isStored {
+      try constraints.generate(in: &new, executor.evaluation)
+      if !checks.isEmpty { try await require(change.old == nil ? .proposed : .updated, of: new, isWritten: false) }
+      try constraints.check(new, replacing: change.old, executor.evaluation)
+      if hasRoutineChecks { try await requireRoutineChecks(of: new, replacing: change.old) }
+    }
+    change.new = new
+    return change
+  }
+
+  /// The policies for a row that `ON CONFLICT` or MERGE has found.
+  func requireChangeable(_ stored: Row) async throws(SQLError) {
+    if !checks.isEmpty { try await require(.stored, of: stored, isWritten: false) }
+  }
+
+  var hasCheckOptions: Bool { checks.contains { $0.error.state == .withCheckOptionViolation } }
+
+  /// `WITH CHECK OPTION` comes behind the write, so a broken constraint is reported first.
+  func requireCheckOptions(of written: Row) async throws(SQLError) {
+    try await require(kind == .insert ? .inserted : .updated, of: written, isWritten: true)
+  }
+
+  private func require(_ subject: RowCheck.Subject, of row: Row, isWritten: Bool) async throws(SQLError) {
+    for check in checks where check.subject == subject && (check.error.state == .withCheckOptionViolation) == isWritten
+    {
+      guard try await check.program.holds(for: row) else { throw check.error }
+    }
+  }
+
+  private func fireBefore(_ given: RowChange) async throws(SQLError) -> RowChange? {
+    var change = given
+    let (evaluation, place) = (executor.evaluation, table.partitionPosition)
+    if var new = change.new {
+      for position in new.indices where table.columns[position].isGenerated && !table.columns[position].isHidden {
+        new[position] = .null
+      }
+      if change.old == nil { try constraints.route(&new, replacing: nil, evaluation) }
+      change.new = new
+    }
+    guard let fired = try await fire(before, kind, change) else { return nil }
+    guard let place, var new = fired.new, let routed = change.new?[place] else { return fired }
+    guard let old = fired.old else { return try requireSamePartition(fired, routed) }
+    try constraints.route(&new, replacing: old, evaluation)
+    guard !new[place].isIdentical(to: old[place]) else { return fired }
+    guard try await fire(beforeMoves, .delete, RowChange(old: old, new: nil)) != nil else { return nil }
+    // As in PostgreSQL, the row has left its partition even if the next one does not take it.
+    guard let arrived = try await fire(beforeMoves, .insert, RowChange(old: nil, new: new)) else {
+      return RowChange(old: old, new: nil)
+    }
+    return RowChange(old: old, new: try requireSamePartition(arrived, new[place]).new)
+  }
+
+  private func requireSamePartition(_ change: RowChange, _ number: Datum) throws(SQLError) -> RowChange {
+    guard var new = change.new, let place = table.partitionPosition else { return change }
+    try? constraints.route(&new, replacing: nil, executor.evaluation)
+    guard new[place].isIdentical(to: number) else {
+      throw SQLError(
+        .featureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")
+    }
+    return change
+  }
+
+  private func fire(_ triggers: [TriggerDescriptor], _ operation: TriggerDescriptor.Operation, _ given: RowChange)
+    async throws(SQLError) -> RowChange?
+  {
+    var change = given
+    for trigger in triggers
+    where trigger.operations.contains(operation) && trigger.applies(to: given.old ?? given.new, of: table) {
+      let event = event(trigger, operation, change)
+      guard try await statement.session.holds(event) else { continue }
+      guard let row = try await statement.session.fire(event) else { return nil }
+      if change.new != nil { change.new = row }
+    }
+    return change
+  }
+
+  private func event(_ trigger: TriggerDescriptor, _ operation: TriggerDescriptor.Operation, _ change: RowChange)
+    -> TriggerEvent
+  {
+    var event = TriggerEvent(trigger, of: table, operation, change)
+    event.actionOwner = actionOwner
+    return event
+  }
+
+  private func requireRoutineChecks(of row: Row, replacing old: Row?) async throws(SQLError) {
+    for (position, column) in table.columns.enumerated() {
+      guard let domain = column.domain, domain.needsSession, old?[position].isIdentical(to: row[position]) != true
+      else {
+        continue
+      }
+      try await executor.require(domain, of: row[position])
+    }
+    for check in table.orderedChecks {
+      guard let condition = check.expression.conditionForSession else { continue }
+      if case .bool(false) = try await executor.value(ofStored: condition, row) {
+        throw table.checkViolation(of: check, in: row, executor.evaluation.settings)
+      }
+    }
+  }
+}
+
+extension TriggerDescriptor {
+  /// Those that its `WHEN` calls.
+  fileprivate var functionsOfCondition: [TableID] { functions.filter { $0 != function } }
+}
+
+extension SQLState {
+  fileprivate static let withCheckOptionViolation: SQLState = "44000"
+}

@@ -1,0 +1,95 @@
+import Expressions
+import Plan
+import Schema
+import Values
+
+/// Expressions of a write, evaluated for one row after the other. Each subquery and call runs at the first expression that reads it.
+struct RowProgram {
+  private var steps: [(subqueries: [AppliedSubquery], value: CompiledExpression)] = []
+  private let width: Int
+  private var subqueryCount = 0
+  private let evaluation: EvaluationContext
+
+  /// - Parameter width: of the rows. The values of the subqueries stand behind these columns.
+  init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int, _ executor: Executor) {
+    (self.width, evaluation) = (width, executor.evaluation)
+    var places: [Int: Int] = [:]
+    for expression in expressions {
+      let folded = expression.foldConstants(executor.evaluation)
+      guard !subqueries.isEmpty else {
+        steps.append(([], CompiledExpression(folded)))
+        continue
+      }
+      let applied = Self.apply(subqueries, readBy: [folded], at: &places, behind: width, executor)
+      steps.append((applied, CompiledExpression(folded.mapColumns { places[$0] ?? $0 })))
+    }
+    subqueryCount = places.count
+  }
+
+  /// The subqueries that have no place yet, each behind those whose values it reads.
+  private static func apply(
+    _ subqueries: [SubqueryPlan], readBy expressions: [Expression], at places: inout [Int: Int], behind width: Int,
+    _ executor: Executor
+  ) -> [AppliedSubquery] {
+    var applied: [AppliedSubquery] = []
+    for column in Set(expressions.flatMap(\.columnsUsed)).sorted() {
+      guard column >= SubqueryPlan.valueBase, column < SubqueryPlan.resultBase, places[column] == nil else { continue }
+      let subquery = subqueries[column - SubqueryPlan.valueBase]
+      applied += apply(subqueries, readBy: subquery.inputs, at: &places, behind: width, executor)
+      let place = width + places.count
+      places[column] = place
+      let known = places
+      applied.append(AppliedSubquery(subquery, at: place, executor) { $0.mapColumns { known[$0] ?? $0 } })
+    }
+    return applied
+  }
+
+  func values(over row: Row) async throws(SQLError) -> Row {
+    var (input, values) = (widened(row), Row())
+    values.reserveCapacity(steps.count)
+    for step in steps {
+      for subquery in step.subqueries { input[subquery.place] = try await subquery.value(for: input) }
+      values.append(try step.value.evaluate(input, evaluation))
+    }
+    return values
+  }
+
+  /// Whether all of them are true. None runs behind one that is not.
+  func holds(for row: Row) async throws(SQLError) -> Bool {
+    var input = widened(row)
+    for step in steps {
+      for subquery in step.subqueries { input[subquery.place] = try await subquery.value(for: input) }
+      guard try step.value.isTrue(input, evaluation) else { return false }
+    }
+    return true
+  }
+
+  private func widened(_ row: Row) -> Row {
+    if subqueryCount == 0 { return row }
+    // The computed columns of a view count towards the width, and no expression reads their places.
+    let own = row.prefix(width)
+    return Array(own) + Row(repeating: .null, count: width + subqueryCount - own.count)
+  }
+}
+
+/// `SET a = …, b = …`, without the generated columns. The values are computed in the order of the columns, as in PostgreSQL.
+struct AssignmentProgram {
+  private let columns: [Int]
+  private let values: RowProgram
+
+  init(
+    _ assignments: [Assignment], of table: TableDescriptor, _ subqueries: [SubqueryPlan], behind width: Int,
+    _ executor: Executor
+  ) {
+    let own = assignments.filter { !table.columns[$0.column].isGenerated }.sorted { $0.column < $1.column }
+    columns = own.map(\.column)
+    values = RowProgram(own.map(\.value), subqueries, behind: width, executor)
+  }
+
+  /// - Parameter input: what the expressions read.
+  func apply(to old: Row, seeing input: Row) async throws(SQLError) -> Row {
+    var new = old
+    for (column, value) in zip(columns, try await values.values(over: input)) { new[column] = value }
+    return new
+  }
+}

@@ -1,0 +1,307 @@
+import KeyValueLayer
+import Keys
+import Plan
+import Schema
+import Values
+
+/// Stores the admitted rows of one command, and does what follows for each: AFTER events, check options and RETURNING.
+///
+/// Rows wait in a window, so that one request writes many. The window has one row where a function could tell the difference.
+final class RowWriter {
+  private struct Entry {
+    var change: RowChange
+    var operation: RowOperation
+    /// The columns of the other relations, which RETURNING may read.
+    var joined: ArraySlice<Datum>
+  }
+
+  let table: TableDescriptor
+  /// Nil for a view, whose triggers do the writing.
+  let store: RowStore?
+  /// Set where the command may meet a row twice.
+  var changedKeys: ChangedKeys?
+  let windowRows: Int
+
+  private let executor: Executor
+  private let statement: WritingStatement
+  private let output: WriteOutput?
+  private let operations: [RowOperation]
+  /// Whether a refused claim may wait for the command's last row.
+  private let holdsClaims: Bool
+  /// Whether nothing but this command's rows changes until its events run.
+  private let standsAlone: Bool
+  private var window: [Entry] = []
+  private var windowBytes = 0
+  private var held: HeldClaims?
+  private var lastWrite: SavepointMark
+  private var foreignWrites = 0
+
+  private static let windowBytesMax = 4 << 20
+
+  /// - Parameters:
+  ///   - operations: all kinds of change that the command makes.
+  ///   - output: nil for the action of a foreign key.
+  ///   - holdsClaims: for rows that a search yields. They come in key order, which is not the order that PostgreSQL would take.
+  init(
+    _ operations: [RowOperation], of table: TableDescriptor, output: WriteOutput?, holdsClaims: Bool,
+    _ executor: Executor
+  ) throws(SQLError) {
+    let (statement, keyValues) = (try executor.writingStatement, try executor.keyValues)
+    (self.table, self.operations, self.output, self.executor, self.statement) = (
+      table, operations, output, executor, statement
+    )
+    store = table.isStored ? try RowStore(table, keyValues) : nil
+    let isRowByRow = statement.isRowByRow || operations.contains(where: \.callsBetweenRows)
+    windowRows = isRowByRow ? 1 : executor.limits.queriedBatchRows
+    self.holdsClaims = holdsClaims
+    standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)
+    lastWrite = output == nil ? keyValues.mark() : executor.beginning ?? keyValues.mark()
+  }
+
+  var isEmpty: Bool { window.isEmpty }
+
+  /// Grows when the table was written by something else than this command, such as a trigger.
+  var foreignWriteCount: Int {
+    if let keyValues = store?.keyValues, keyValues.hasWritten(to: table.id, since: lastWrite) {
+      (foreignWrites, lastWrite) = (foreignWrites + 1, keyValues.mark())
+    }
+    return foreignWrites
+  }
+
+  // MARK: Rows
+
+  /// Admits an update or a delete of a locked row, and adds it.
+  /// - Parameter lockedAt: `foreignWriteCount` when the row was read.
+  func change(_ given: RowChange, by operation: RowOperation, lockedAt: Int, joined: ArraySlice<Datum> = [])
+    async throws(SQLError)
+  {
+    guard let old = given.old, let change = try await operation.admit(given) else { return }
+    if let store, changedKeys != nil || foreignWriteCount != lockedAt {
+      let key = try table.documentKey(for: old)
+      if foreignWriteCount != lockedAt {
+        let locking = RowLocking(strength: .noKeyUpdate, policy: .wait)
+        let current = try await store.keyValues.lock([key], in: table, locking, seeing: .newest)[key]
+        guard current?.isIdentical(to: old) == true else {
+          throw .changedByTrigger(given.new == nil ? "deleted" : "updated")
+        }
+      }
+      try changedKeys?.note(former: key)
+    }
+    add(change, by: operation, joined: joined)
+    if isFull { try await flush() }
+  }
+
+  /// Adds a row that its operation has admitted.
+  func add(_ change: RowChange, by operation: RowOperation, joined: ArraySlice<Datum> = []) {
+    window.append(Entry(change: change, operation: operation, joined: joined))
+    windowBytes += (change.new ?? change.old)?.sizeEstimate ?? 0
+  }
+
+  var isFull: Bool { window.count >= windowRows || windowBytes >= Self.windowBytesMax }
+
+  func discard() { (window, windowBytes) = ([], 0) }
+
+  func flush() async throws(SQLError) {
+    let entries = window
+    discard()
+    if !entries.isEmpty { try await write(entries[...], .all) }
+  }
+
+  /// As `flush`, for a caller that has another use for a refused claim.
+  /// - Returns: the refusal. None of the rows is written then.
+  func attemptFlush() async throws(SQLError) -> SQLError? {
+    let entries = window
+    discard()
+    if let refusal = try await attempt(entries.map(\.change), .all) { return refusal }
+    try await follow(entries[...], areClaimed: true)
+    return nil
+  }
+
+  /// Takes rows that the tablets have changed by themselves.
+  /// - Parameter mayBeRefused: false where no claim follows from them.
+  func adopt(_ changes: [RowChange], of operation: RowOperation, mayBeRefused: Bool) async throws(SQLError) {
+    let entries = changes.map { Entry(change: $0, operation: operation, joined: []) }
+    if mayBeRefused { return try await write(entries[...], .indexes) }
+    try await send(changes, .indexes)
+    try await follow(entries[...], areClaimed: true)
+  }
+
+  /// Writes what is left, and queues the statement triggers.
+  func finish() async throws(SQLError) {
+    try await flush()
+    try await makeHeldClaims()
+    for operation in operations.reversed() { try await operation.end() }
+  }
+
+  /// The error to report when a row has failed: the rows before it come first.
+  func firstError(before error: SQLError) async -> SQLError {
+    guard error.isOfRow else { return error }
+    do throws(SQLError) { try await flush() } catch { return error }
+    return held?.refusal ?? error
+  }
+
+  // MARK: Claims
+
+  /// Rows that are written but for their claims, which a later row of the command may make possible.
+  private struct HeldClaims {
+    var rows: RowKeeper
+    let refusal: SQLError
+    let foreignWriteCount: Int
+  }
+
+  private func write(_ entries: ArraySlice<Entry>, _ parts: RowStore.Parts) async throws(SQLError) {
+    let changes = entries.map(\.change)
+    if held == nil {
+      guard let refusal = try await attempt(changes, parts) else { return try await follow(entries, areClaimed: true) }
+      guard holdsClaims else {
+        if entries.count == 1 { throw refusal }
+        // The first row that fails decides the error.
+        try await write(entries.prefix(entries.count / 2), parts)
+        return try await write(entries.dropFirst(entries.count / 2), parts)
+      }
+      held = HeldClaims(
+        rows: RowKeeper("The rows that change a unique key", executor.limits), refusal: refusal,
+        foreignWriteCount: foreignWriteCount)
+    }
+    try requireUndisturbed()
+    try await send(changes, parts.subtracting(.claims))
+    let width = table.columns.count
+    let rows = changes.compactMap { change -> Row? in
+      change.new.map { $0 + (change.old ?? Row(repeating: .null, count: width)) + [.bool(change.old != nil)] }
+    }
+    try await held?.rows.append(rows)
+    try await follow(entries, areClaimed: false)
+  }
+
+  /// Another command must not change a row whose claims wait: it would remove the entries of the row that has the key.
+  private func requireUndisturbed() throws(SQLError) {
+    if let held, held.foreignWriteCount != foreignWriteCount { throw held.refusal }
+  }
+
+  func makeHeldClaims() async throws(SQLError) {
+    try requireUndisturbed()
+    guard let cursor = try await held.take()?.rows.finish().cursor else { return }
+    let width = table.columns.count
+    let checks = Reaction.checks(of: table, skipsForeignKeys: executor.settings.isReplica)
+    while let rows = try await cursor.next() {
+      let changes = rows.map { row -> RowChange in
+        let isUpdate = if case .bool(true)? = row.last { true } else { false }
+        return RowChange(old: isUpdate ? Array(row[width..<2 * width]) : nil, new: Array(row[..<width]))
+      }
+      for start in stride(from: 0, to: changes.count, by: executor.limits.queriedBatchRows) {
+        try await claim(changes[start...].prefix(executor.limits.queriedBatchRows))
+      }
+      for change in changes where change.old == nil || store?.moves(change) == true {
+        try notePresent(change)
+        // While the row had no key, a referenced row could go without a look at it.
+        for check in checks { statement.queue.append(AfterEvent(check, RowChange(old: nil, new: change.new))) }
+      }
+      try await statement.queue.makeRoom()
+    }
+  }
+
+  private func claim(_ changes: ArraySlice<RowChange>) async throws(SQLError) {
+    guard let refusal = try await attempt(Array(changes), .claims) else { return }
+    if changes.count == 1 { throw refusal }
+    try await claim(changes.prefix(changes.count / 2))
+    try await claim(changes.dropFirst(changes.count / 2))
+  }
+
+  /// - Returns: the refusal of a claim. Nothing is written then.
+  private func attempt(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) -> SQLError? {
+    guard let keyValues = store?.keyValues else { return nil }
+    _ = foreignWriteCount
+    let mark = keyValues.mark()
+    do throws(SQLError) {
+      try await send(changes, parts)
+      return nil
+    } catch {
+      guard error.refusesClaim else { throw error }
+      try await keyValues.rollback(to: mark)
+      lastWrite = keyValues.mark()
+      return error
+    }
+  }
+
+  private func send(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) {
+    guard let store, !changes.isEmpty else { return }
+    _ = foreignWriteCount
+    if let sources = executor.limits.spillSpace?.sources {
+      let rows = changes.compactMap(\.old) + changes.compactMap(\.new)
+      sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
+    }
+    if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
+    try await store.write(changes, parts)
+    lastWrite = store.keyValues.mark()
+  }
+
+  private func notePresent(_ change: RowChange) throws(SQLError) {
+    if let changedKeys, let new = change.new { try changedKeys.note(present: try table.documentKey(for: new)) }
+  }
+
+  // MARK: Behind the write
+
+  /// - Parameter areClaimed: false where rows with new keys are not there yet.
+  private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool) async throws(SQLError) {
+    var (returned, count): ([Row], Int) = ([], 0)
+    var start = entries.startIndex
+    while start < entries.endIndex {
+      let operation = entries[start].operation
+      let run = entries[start...].prefix { $0.operation === operation }
+      start = run.endIndex
+      let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
+      let keepsRows = operation.triggers.contains(where: \.hasTransitionTable)
+      let unsettled = try await checkAhead(run, of: operation)
+      for (index, entry) in run.enumerated() {
+        let change = entry.change
+        if let store, areClaimed || change.old != nil && !store.moves(change) { try notePresent(change) }
+        if keepsRows, change.new != nil || operation.kind == .delete { try events?.keep(change) }
+        for (place, reaction) in operation.reactions.enumerated() where reaction.concerns(change) {
+          if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
+          if let event = reaction.triggerEvent(for: change), try await !statement.session.holds(event) { continue }
+          statement.queue.append(AfterEvent(reaction, change, among: events))
+        }
+        // A row that has left its partition and reached no other does not count.
+        guard let row = operation.kind == .delete ? change.old : change.new else { continue }
+        if hasCheckOptions { try await operation.requireCheckOptions(of: row) }
+        count += 1
+        if let returning = operation.returning { returned.append(try await returning.values(over: row + entry.joined)) }
+      }
+    }
+    try await output?.append(returned, count: count)
+    try await statement.queue.makeRoom()
+  }
+
+  /// The rule that checks foreign keys with the write, and queues only the rows whose keys are missing. The lock keeps a key that is
+  /// there from going, unless this transaction takes it away: then that change queues an event of its own.
+  /// - Returns: for each reaction, the rows that still need it; nil for all.
+  private func checkAhead(_ entries: ArraySlice<Entry>, of operation: RowOperation) async throws(SQLError) -> [Set<
+    Int
+  >?] {
+    var unsettled = [Set<Int>?](repeating: nil, count: operation.reactions.count)
+    guard executor.settings.optimizes, let store else { return unsettled }
+    for (place, reaction) in operation.reactions.enumerated() {
+      guard case .referring(let key) = reaction.kind else { continue }
+      let isSteady = standsAlone && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
+      guard isSteady || statement.deferred.defers(reaction) else { continue }
+      let concerned = entries.enumerated().compactMap { index, entry -> (index: Int, row: Row)? in
+        reaction.concerns(entry.change) ? entry.change.new.map { (index, $0) } : nil
+      }
+      let missing = try await ForeignKeyChecks(key, of: table, store.keyValues).missing(concerned.map(\.row))
+      unsettled[place] = Set(missing.map { concerned[$0.index].index })
+    }
+    return unsettled
+  }
+}
+
+extension Row {
+  func isIdentical(to other: Row) -> Bool { elementsEqual(other) { $0.isIdentical(to: $1) } }
+}
+
+extension SQLError {
+  static func changedByTrigger(_ change: String) -> SQLError {
+    SQLError(
+      "27000", "tuple to be \(change) was already modified by an operation triggered by the current command",
+      hint: "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")
+  }
+}

@@ -1,0 +1,120 @@
+import Expressions
+import KeyValueLayer
+import Keys
+import Plan
+import Planner
+import Schema
+import Values
+
+/// The rule that lets the tablets find, lock and change the rows of an UPDATE or a DELETE (`ChangePlan.Direct`).
+///
+/// Where one tablet has all that the statement touches, its leader does everything in one request. Otherwise the tablets report their
+/// changes, and the statement's `RowWriter` goes on from there.
+final class TabletChange: @unchecked Sendable {
+  // `@unchecked`: the transaction hands over the changes of several tablets one part at a time.
+
+  private let table: TableDescriptor
+  private let plan: WritePlan
+  private let operation: RowOperation
+  private let assigned: [Int]?
+  /// False where the session runs a function or a subquery for the changed rows.
+  private let mayUseLeader: Bool
+  private var executor: Executor
+  private var writer: RowWriter?
+
+  /// The gateway works on so many changed rows at a time.
+  private static let rowsPerPart = 20_000
+
+  /// - Returns: nil where the operator has to run.
+  init?(_ change: ChangePlan, _ operation: RowOperation, _ executor: Executor) throws(SQLError) {
+    guard var direct = change.direct else { return nil }
+    let expressions = (direct.assignments ?? []).map(\.value) + (direct.filter.map { [$0] } ?? [])
+    guard expressions.allSatisfy({ $0.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase } }) else { return nil }
+    // The tablets would see what a trigger or a function of the statement has written.
+    if let mark = executor.beginning, executor.transaction?.hasWritten(to: change.table.id, since: mark) == true {
+      return nil
+    }
+    if !change.subqueries.isEmpty, case .keys(let keys) = direct.rows, keys.isWhole {
+      (direct.rows, direct.filter) = RowChoice.choice(of: change.table, direct.filter, in: executor.catalog)
+    }
+    (table, self.operation, self.executor) = (change.table, operation, executor)
+    assigned = direct.assignments?.map(\.column)
+    mayUseLeader =
+      (operation.isQuiet || direct.inlinesTriggers) && !executor.settings.isReplica
+      && change.returning?.subqueries.isEmpty != false
+    plan = WritePlan(direct, of: change.table, returning: change.returning?.expressions)
+  }
+
+  /// - Returns: false, with nothing done, where the operator has to run.
+  func execute(isDeclined: Bool, _ output: WriteOutput) async throws(SQLError) -> Bool {
+    if let index = plan.index {
+      try executor.requireReadable(index.index)
+    } else {
+      try executor.requirePartitions(of: table)
+    }
+    var step = try plan.step(over: nil, executor.evaluation)
+    if !isDeclined, try await runAtLeader(step, output) { return true }
+    executor = try await executor.inTransaction()
+    if let index = plan.index, !step.isNothing {
+      step =
+        try await executor.keys(of: index).map { keys throws(SQLError) in try plan.step(over: keys, executor.evaluation)
+        } ?? .nothing
+    }
+    let writer = try RowWriter([operation], of: table, output: output, holdsClaims: true, executor)
+    self.writer = writer
+    if case .send(let write) = step, case .change(let mutation) = write.action {
+      guard try await send(mutation, writer, output) else { return false }
+    }
+    try await writer.finish()
+    return true
+  }
+
+  private func runAtLeader(_ step: WritePlan.Step, _ output: WriteOutput) async throws(SQLError) -> Bool {
+    guard mayUseLeader, case .send(let write) = step, let result = try await executor.runAtLeader(write, on: table)
+    else {
+      return false
+    }
+    try await output.append(result.returned, count: result.affectedCount)
+    return true
+  }
+
+  private func send(_ given: TableMutation, _ writer: RowWriter, _ output: WriteOutput) async throws(SQLError) -> Bool {
+    guard let store = writer.store else { return false }
+    let mayBeRefused = assigned.map(table.hasUniqueColumn) ?? false
+    let isFew =
+      if case .points(let keys) = given.keys(in: executor.catalog) { keys.count <= Self.rowsPerPart } else { false }
+    // The writer follows many rows while the tablets go on. It can neither roll back nor run a statement then.
+    guard isFew || !mayBeRefused && mayUseLeader else { return false }
+    var mutation = given
+    mutation.schemaVersion = executor.version(of: table.id, planned: given.schemaVersion)
+    mutation.returning = nil
+    if mutation.needsCatalog { return false }
+    mutation.wantsChanges =
+      operation.returning != nil || !operation.reactions.isEmpty
+      || operation.triggers.contains(where: \.hasTransitionTable)
+      || assigned.map(store.hasIndex) ?? !table.indexes.isEmpty
+    var early: EarlyChanges?
+    if mutation.wantsChanges, !isFew {
+      early = EarlyChanges(rowCount: Self.rowsPerPart) { changes throws(SQLError) in
+        try await self.writer?.adopt(changes, of: self.operation, mayBeRefused: false)
+      }
+    }
+    executor.counters?.countWrite()
+    let result = try await store.keyValues.base.mutateAlone(mutation, early: early, deadline: executor.deadline)
+    guard mutation.wantsChanges else {
+      try await output.append([], count: result.affectedCount)
+      return true
+    }
+    do throws(SQLError) {
+      for start in stride(from: 0, to: result.changes.count, by: Self.rowsPerPart) {
+        try await writer.adopt(
+          Array(result.changes[start...].prefix(Self.rowsPerPart)), of: operation, mayBeRefused: mayBeRefused)
+      }
+    } catch { throw await writer.firstError(before: error) }
+    return true
+  }
+}
+
+extension WritePlan.Step {
+  fileprivate var isNothing: Bool { if case .nothing = self { true } else { false } }
+}

@@ -1,0 +1,184 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import SessionState
+import Values
+
+/// A statement that changes or locks rows of one table and has no subqueries, ready for many executions. Each execution makes one
+/// `LeaderWrite` of it, without waiting.
+package final class WritePlan: Sendable {
+  /// What an execution has to do.
+  package enum Step {
+    case send(LeaderWrite)
+    /// No row can match.
+    case nothing
+    /// It needs something that has to be waited for. Nothing was done.
+    case waits
+    /// One of these rows breaks a constraint. The operator says which row fails first.
+    case fails([Row])
+  }
+
+  private enum Action {
+    case insert(InsertPlan, RowConstraints)
+    case update([Assignment])
+    case delete
+    /// - Parameter limit: the statement's. With a limit or an order, it has one row at most.
+    case lock(RowLocking, limit: Expression?, isOrdered: Bool)
+  }
+
+  package let table: TableDescriptor
+  package let tag: CommandTag
+  private let action: Action
+  /// Of the index, where one leads to the rows.
+  private let keys: KeyPlan
+  let index: IndexPath?
+  private let filter: Expression?
+  private let returning: [Expression]?
+  /// The primary key in the entries of `index`.
+  private let entryColumns: [Expression]
+
+  private init(
+    _ table: TableDescriptor, _ tag: CommandTag, _ action: Action, rows: RowChoice, filter: Expression?,
+    returning: [Expression]?
+  ) {
+    self.table = table
+    self.tag = tag
+    self.action = action
+    self.filter = filter
+    self.returning = returning
+    switch rows {
+    case .keys(let keys): (self.keys, index, entryColumns) = (keys, nil, [])
+    case .index(let path):
+      let layout = path.index.layout(of: table)
+      (keys, index) = (path.keys, path)
+      entryColumns = layout.primaryKeyPositions.map { .column($0, layout.columns[$0].type) }
+    }
+  }
+
+  convenience init(_ direct: ChangePlan.Direct, of table: TableDescriptor, returning: [Expression]?) {
+    self.init(
+      table, direct.assignments == nil ? .delete : .update, direct.assignments.map { .update($0) } ?? .delete,
+      rows: direct.rows, filter: direct.filter, returning: returning)
+  }
+
+  /// Nil for any other statement, and where the session's loop may not compute its expressions.
+  package static func of(_ plan: StatementPlan, isCheap: Bool) -> WritePlan? {
+    guard plan.slots.isEmpty, plan.changes.isEmpty, !plan.runsRoutines else { return nil }
+    switch plan.body {
+    case .insert(let insert) where isCheap && insert.checks.isEmpty && insert.fitsLeader:
+      return WritePlan(
+        insert.table, .insert, .insert(insert, RowConstraints(insert.table)), rows: .keys(.whole), filter: nil,
+        returning: nil)
+    case .change(let change) where isCheap && change.subqueries.isEmpty:
+      return change.direct.map { WritePlan($0, of: change.table, returning: change.returning?.expressions) }
+    case .select(let query): return locking(query)
+    default: return nil
+    }
+  }
+
+  private static func locking(_ query: SelectPlan) -> WritePlan? {
+    guard let locking = query.locking, case .plain(let output) = query.shape, !query.needsBlock, !query.isPlannedLate,
+      query.joinLocks.isEmpty, query.subqueries.isEmpty, !query.isDistinct, query.distinctOn.isEmpty,
+      query.offset == nil
+    else { return nil }
+    var budget = CostBudget()
+    budget.charge(query.ownExpressions)
+    let (table, rows): (TableDescriptor, RowChoice)
+    switch query.source {
+    case .table(let source, let keys):
+      (table, rows) = (source, .keys(keys))
+      budget.charge(keys.expressions)
+    case .index(let path): (table, rows) = (path.table, .index(path))
+    default: return nil
+    }
+    guard budget.holds else { return nil }
+    return WritePlan(
+      table, .select, .lock(locking, limit: query.limit, isOrdered: !query.sort.isEmpty), rows: rows,
+      filter: query.filter, returning: Array(output.prefix(query.visibleCount)))
+  }
+
+  /// Whether the snapshot of a transaction that began then has all entries of its index, and knows all partitions.
+  package func isReadable(at time: HybridTime) -> Bool {
+    (table.partitioning == nil || table.readableFrom <= time) && index?.index.readableFrom ?? .zero <= time
+  }
+
+  /// - Parameter draw: takes so many values of a sequence, if they are at hand.
+  package func step(_ evaluation: EvaluationContext, draw: (TableID, Int) -> [Int64]?) throws(SQLError) -> Step {
+    guard case .insert(let plan, let constraints) = action else { return try step(over: nil, evaluation) }
+    guard case .values(let sources) = plan.source,
+      var rows = try RowMaker.rows(sources, of: table, evaluation, drawing: draw)
+    else { return .waits }
+    do throws(SQLError) {
+      for index in rows.indices {
+        try constraints.generate(in: &rows[index], evaluation)
+        try constraints.check(rows[index], replacing: nil, evaluation)
+      }
+    } catch { return .fails(rows) }
+    return .send(Self.insert(rows, plan, evaluation))
+  }
+
+  /// Of all but an insert.
+  /// - Parameter found: the keys to which the index has led.
+  func step(over found: KeySelection?, _ evaluation: EvaluationContext) throws(SQLError) -> Step {
+    var (selection, lookup): (KeySelection, IndexLookup?) = (found ?? .points([]), nil)
+    var isOneRow = false
+    if found == nil {
+      guard index?.isOneRead ?? true else { return .waits }
+      guard
+        let own = try keys.selection(in: index?.relation ?? table, evaluation, isSearch: index == nil && tag != .select)
+      else { return .nothing }
+      if case .points(let keys) = own { isOneRow = keys.count == 1 }
+      if let index {
+        let entries = RowPipeline(
+          filter: index.entryFilter?.foldConstants(evaluation), output: .rows(projection: entryColumns, limit: nil))
+        lookup = .rows(read(of: index.relation, own, entries))
+      } else {
+        selection = own
+      }
+    }
+    let filter = filter?.foldConstants(evaluation)
+    if filter?.isNeverTrue ?? false { return .nothing }
+    switch action {
+    case .insert: throw SQLError(.internalError, "an insert without rows")
+    case .update(let assignments):
+      let folded = assignments.map { Assignment(column: $0.column, value: $0.value.foldConstants(evaluation)) }
+      return .send(change(.update(selection, filter: filter, folded), lookup, evaluation))
+    case .delete: return .send(change(.delete(selection, filter: filter), lookup, evaluation))
+    case .lock(let locking, let limit, let isOrdered):
+      guard isOneRow || limit == nil && !isOrdered else { return .waits }
+      if let limit {
+        guard case .int8(1...)? = try? limit.evaluate(row: [], evaluation) else { return .waits }
+      }
+      let output = RowPipeline.Output.rows(
+        projection: returning?.map { $0.foldConstants(evaluation) } ?? [], limit: nil)
+      return .send(
+        LeaderWrite(
+          .lock(read(of: table, selection, RowPipeline(filter: filter, output: output)), locking), lookup: lookup))
+    }
+  }
+
+  /// With a look-up where unique indexes are the arbiters.
+  static func insert(_ rows: [Row], _ plan: InsertPlan, _ evaluation: EvaluationContext) -> LeaderWrite {
+    let arbiters = plan.arbiter.indexes.map(\.relation)
+    let mutation = TableMutation(
+      table: plan.table.id, schemaVersion: plan.table.version,
+      mutation: .insert(rows: rows, onConflict: plan.onConflict.mapped { $0.foldConstants(evaluation) }),
+      returning: plan.returning?.expressions.map { $0.foldConstants(evaluation) })
+    return LeaderWrite(
+      .change(mutation), lookup: arbiters.isEmpty ? nil : .arbiters(arbiters, hasPrimaryKey: plan.arbiter.hasPrimaryKey))
+  }
+
+  private func change(_ change: Mutation, _ lookup: IndexLookup?, _ evaluation: EvaluationContext) -> LeaderWrite {
+    var mutation = TableMutation(
+      table: table.id, schemaVersion: table.version, mutation: change,
+      returning: returning?.map { $0.foldConstants(evaluation) })
+    mutation.hasFoundKeys = index != nil
+    return LeaderWrite(.change(mutation), lookup: lookup)
+  }
+
+  private func read(of relation: TableDescriptor, _ selection: KeySelection, _ pipeline: RowPipeline) -> TableRead {
+    TableRead(
+      table: relation.id, schemaVersion: relation.version, selection: selection, pipeline: pipeline, isOrdered: false)
+  }
+}

@@ -1,0 +1,101 @@
+import Plan
+import Runtime
+import Values
+
+/// INSERT, UPDATE, DELETE or MERGE under way.
+protocol WriteOperator: AnyObject {
+  /// Writes the next rows.
+  /// - Returns: false once it has written the last one, and queued its statement triggers.
+  func advance() async throws(SQLError) -> Bool
+}
+
+/// How many rows a write has changed, and what RETURNING has made of them.
+final class WriteOutput {
+  private(set) var count = 0
+  private(set) var rows: GrowingRows
+
+  init(_ what: String, _ limits: ExecutionLimits) { rows = GrowingRows(what, limits) }
+
+  func append(_ returned: [Row], count: Int) async throws(SQLError) {
+    self.count += count
+    if !returned.isEmpty { try await rows.append(returned) }
+  }
+}
+
+/// A table of WITH that changes data. The change runs as far as its readers need rows.
+final class WrittenRows {
+  private let output: WriteOutput
+  /// Nil at its end.
+  private var write: (any WriteOperator)?
+  /// A change cannot go on after an error, so later readers get the same one.
+  private var failure: SQLError?
+
+  init(_ body: StatementPlan.Body, named name: String, _ executor: Executor) throws(SQLError) {
+    output = WriteOutput("WITH \(name)", executor.limits)
+    write = try executor.writeOperator(body, declined: nil, output: output)
+  }
+
+  var cursor: any RowCursor { Reader(self) }
+
+  func complete() async throws(SQLError) {
+    while write != nil { try await advance() }
+  }
+
+  private func advance() async throws(SQLError) {
+    if let failure { throw failure }
+    do throws(SQLError) {
+      if try await write?.advance() == false { write = nil }
+    } catch {
+      failure = error
+      throw error
+    }
+  }
+
+  private final class Reader: RowCursor {
+    private let part: WrittenRows
+    private var position = 0
+
+    init(_ part: WrittenRows) { self.part = part }
+
+    func next() async throws(SQLError) -> [Row]? {
+      while position == part.output.rows.count, part.write != nil { try await part.advance() }
+      guard position < part.output.rows.count else { return nil }
+      let rows = try await part.output.rows.rows(from: position)
+      position += rows.count
+      return rows
+    }
+  }
+}
+
+/// The keys that one command has changed in a table. A command changes a row once.
+final class ChangedKeys {
+  /// Where the rows were that it has updated or deleted.
+  private var former: Set<[UInt8]> = []
+  /// Where the rows are that it has inserted or updated.
+  private var present: Set<[UInt8]> = []
+  private var byteCount = 0
+  private let memory: MemoryShare
+
+  private static let bytesPerKey = 64
+
+  init(_ limits: ExecutionLimits) { memory = MemoryShare(of: limits.memory) }
+
+  /// Whether a row that the command has found at this key is one that it has changed since.
+  func hasChanged(_ key: [UInt8]) -> Bool { former.contains(key) || present.contains(key) }
+
+  /// Whether the row that is at this key now is the command's own work.
+  func hasWritten(_ key: [UInt8]) -> Bool { present.contains(key) }
+
+  func note(former key: [UInt8]) throws(SQLError) {
+    if former.insert(key).inserted { try count(key) }
+  }
+
+  func note(present key: [UInt8]) throws(SQLError) {
+    if present.insert(key).inserted { try count(key) }
+  }
+
+  private func count(_ key: [UInt8]) throws(SQLError) {
+    byteCount += key.count + Self.bytesPerKey
+    guard memory.holds(byteCount) else { throw .tooMuchMemory("The keys that a statement has changed", memory) }
+  }
+}

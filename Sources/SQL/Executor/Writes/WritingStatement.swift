@@ -1,0 +1,167 @@
+import Keys
+import Plan
+import Runtime
+import Schema
+import Values
+
+/// The session, as a statement that changes rows needs it.
+package protocol WritingSession: Sendable {
+  /// The statement's transaction. A statement that is one request to a leader never asks for it.
+  func transaction() async throws(SQLError) -> any Transaction
+  /// Evaluates the trigger's `WHEN`.
+  func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool
+  /// - Returns: the row that the trigger's function returns, with all columns of the table.
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row?
+}
+
+/// What the parts of one attempt of a statement share: the queue of AFTER events, and the rows that they have changed.
+package final class WritingStatement: @unchecked Sendable {
+  // `@unchecked`: it belongs to one statement, whose parts run one at a time.
+
+  let session: any WritingSession
+  let queue: AfterQueue
+  let deferred: DeferredEvents
+  /// False for a step of a definition.
+  let firesTriggers: Bool
+  /// Whether each row is written before the next one is computed.
+  private(set) var isRowByRow: Bool
+  /// Whether it has several parts that read or write.
+  private(set) var hasParts = false
+  private var parts: [ObjectIdentifier: WrittenRows] = [:]
+  private var changedKeys: [TableID: ChangedKeys] = [:]
+  private var namedTwice: Set<TableID> = []
+  private let limits: ExecutionLimits
+
+  package init(_ session: any WritingSession, deferred: DeferredEvents, firesTriggers: Bool, for executor: Executor) {
+    (self.session, self.deferred, self.firesTriggers, limits) = (session, deferred, firesTriggers, executor.limits)
+    queue = AfterQueue(executor.limits)
+    isRowByRow = !executor.settings.optimizes
+  }
+
+  /// The keys that the statement has changed in a table; nil where no part can meet a row twice.
+  /// - Parameter isNeeded: whether the calling part can do so by itself.
+  func changedKeys(in table: TableID, isNeeded: Bool) -> ChangedKeys? {
+    guard isNeeded || namedTwice.contains(table) else { return nil }
+    if changedKeys[table] == nil { changedKeys[table] = ChangedKeys(limits) }
+    return changedKeys[table]
+  }
+
+  /// The rows of a table of WITH that changes data. Reading them runs the change.
+  func rows(of table: CommonTable) throws(SQLError) -> any RowCursor {
+    guard let part = parts[ObjectIdentifier(table)] else {
+      throw SQLError(.internalError, "WITH \(table.name) is read outside of its statement")
+    }
+    return part.cursor
+  }
+
+  /// Runs the statement in PostgreSQL's order: its body, which pulls rows from the changes of WITH; the rest of these, the last one
+  /// first; and then the AFTER events.
+  fileprivate func execute(_ plan: StatementPlan, declined: DeclinedWrite?, _ executor: Executor)
+    async throws(SQLError) -> WriteOutcome
+  {
+    isRowByRow = isRowByRow || plan.writesRowByRow
+    hasParts = !plan.changes.isEmpty
+    var named: Set<TableID> = []
+    for table in plan.parts.compactMap(\.changedTable) where !named.insert(table.id).inserted {
+      namedTwice.insert(table.id)
+    }
+    // Each part keeps the executor, which keeps the statement.
+    defer { parts = [:] }
+    for table in plan.changes {
+      guard case .change(let body) = table.rows else { continue }
+      parts[ObjectIdentifier(table)] = try WrittenRows(body, named: table.name, executor)
+    }
+    if hasParts || plan.body.subqueries.readTables { try await executor.transaction?.takeSnapshot() }
+    for table in plan.changes where parts[ObjectIdentifier(table)] == nil { try await executor.complete(table) }
+
+    let output = WriteOutput("RETURNING", limits)
+    if case .select(let query) = plan.body {
+      let cursor = try await executor.open(query)
+      while let rows = try await cursor.next() { try await output.append(rows, count: rows.count) }
+    } else {
+      let body = try executor.writeOperator(plan.body, declined: declined, output: output)
+      while try await body.advance() {}
+    }
+    for table in plan.changes.reversed() { try await parts[ObjectIdentifier(table)]?.complete() }
+    try await executor.endStatement()
+    return WriteOutcome(affectedCount: output.count, returned: output.rows.pieces)
+  }
+}
+
+/// What a statement that changes rows has done.
+package struct WriteOutcome: Sendable {
+  package var affectedCount: Int
+  package var returned: [KeptRows]
+
+  package init(affectedCount: Int, returned: [KeptRows]) {
+    (self.affectedCount, self.returned) = (affectedCount, returned)
+  }
+
+  package var cursor: any RowCursor { ChainedCursor(returned.map(\.cursor)) }
+}
+
+extension Executor {
+  /// Runs a statement that changes rows.
+  /// - Parameter declined: set where the session has sent the statement to a leader in vain.
+  package func execute(_ plan: StatementPlan, declined: DeclinedWrite? = nil) async throws(SQLError) -> WriteOutcome {
+    try await writingStatement.execute(plan, declined: declined, self)
+  }
+
+  /// Runs the AFTER events that the statement has queued, or leaves them to the transaction.
+  package func endStatement() async throws(SQLError) {
+    let statement = try writingStatement
+    if statement.queue.isEmpty { return }
+    try await EventRunner(try await inTransaction()).drain()
+  }
+
+  /// Fires the triggers of `TRUNCATE` around the work that empties the tables.
+  package func truncate(_ tables: [TableDescriptor], by work: () async throws(SQLError) -> Void) async throws(SQLError)
+  {
+    let operations = try tables.map { table throws(SQLError) in try RowOperation(.truncate, on: table, self) }
+    for operation in operations { try await operation.begin() }
+    try await work()
+    for operation in operations { try await operation.end() }
+    try await endStatement()
+  }
+
+  var writingStatement: WritingStatement {
+    get throws(SQLError) {
+      guard let writing else { throw SQLError(.internalError, "a write outside of a statement") }
+      return writing
+    }
+  }
+
+  /// The same execution with the statement's transaction, which begins here if the statement had none.
+  func inTransaction() async throws(SQLError) -> Executor {
+    if transaction != nil { return self }
+    let transaction = try await writingStatement.session.transaction()
+    var copy = self
+    (copy.transaction, copy.beginning) = (transaction, transaction.mark())
+    copy.loadPermission?.standsAlone = true
+    return copy
+  }
+
+  func writeOperator(_ body: StatementPlan.Body, declined: DeclinedWrite?, output: WriteOutput) throws(SQLError)
+    -> any WriteOperator
+  {
+    switch body {
+    case .insert(let plan): return try InsertOperator(plan, declined: declined, self, output)
+    case .change(let plan): return try ChangeOperator(plan, isDeclined: declined != nil, self, output)
+    case .select, .explain, .utility, .routine: throw SQLError(.internalError, "a statement that changes no rows")
+    }
+  }
+}
+
+private final class ChainedCursor: RowCursor {
+  private var cursors: ArraySlice<any RowCursor>
+
+  init(_ cursors: [any RowCursor]) { self.cursors = cursors[...] }
+
+  func next() async throws(SQLError) -> [Row]? {
+    while let first = cursors.first {
+      if let rows = try await first.next() { return rows }
+      cursors.removeFirst()
+    }
+    return nil
+  }
+}

@@ -1,0 +1,209 @@
+import Expressions
+import Keys
+import Schema
+import Values
+
+/// What a write yields for each of its rows.
+package struct Returning: Sendable {
+  /// Over the row as it is stored, or as it was before a delete. The columns of other relations stand behind it.
+  package var expressions: [Expression]
+  package var subqueries: [SubqueryPlan]
+
+  package init(_ expressions: [Expression], subqueries: [SubqueryPlan]) {
+    (self.expressions, self.subqueries) = (expressions, subqueries)
+  }
+}
+
+package struct InsertPlan: Sendable {
+  package enum Source: Sendable {
+    /// A source for every column of each row.
+    case values([[ColumnSource]])
+    /// One for every column, over the query's rows.
+    case query(SelectPlan, [ColumnSource])
+  }
+
+  package var table: TableDescriptor
+  package var source: Source
+  package var onConflict: ConflictAction
+  package var arbiter = ConflictArbiter.primaryKey
+  package var checks: [RowCheck] = []
+  /// The parameter that is true in RETURNING for a row that ON CONFLICT has updated: `xmax` reads it.
+  package var updateMark: Int?
+  package var returning: Returning?
+  /// Queries inside of VALUES and of ON CONFLICT DO UPDATE; only the latter can read the row that is written.
+  package var subqueries: [SubqueryPlan] = []
+
+  package init(
+    table: TableDescriptor, source: Source, onConflict: ConflictAction,
+    arbiter: ConflictArbiter = ConflictArbiter.primaryKey, returning: Returning? = nil, subqueries: [SubqueryPlan] = []
+  ) {
+    self.table = table
+    self.source = source
+    self.onConflict = onConflict
+    self.arbiter = arbiter
+    self.returning = returning
+    self.subqueries = subqueries
+  }
+
+  /// Whether a tablet's leader can do all that follows once the rows are made and have passed their policies.
+  package var fitsLeader: Bool {
+    guard updateMark == nil, returning?.subqueries.isEmpty != false, !onConflict.needsCatalog,
+      checks.allSatisfy({ $0.subject == .proposed }), !arbiter.indexes.contains(where: \.deferral.isDeferrable)
+    else { return false }
+    guard case .update(let assignments, _) = onConflict else { return true }
+    if table.hasKeyColumn(among: assignments)
+      || onConflict.columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
+    {
+      return false
+    }
+    // A leader judges the unique keys of all rows together, and an upsert judges them row by row.
+    if case .values(let rows) = source, rows.count == 1 { return true }
+    return !table.hasUniqueColumn(among: assignments.map(\.column))
+  }
+}
+
+/// UPDATE, DELETE or MERGE: a query finds rows, and the first clause that applies to a row changes it.
+package struct ChangePlan: Sendable {
+  package enum Command: Sendable { case update, delete, merge }
+
+  package enum Action: Sendable {
+    case nothing
+    case insert([ColumnSource])
+    /// With those of the generated columns that follow from the others.
+    case update([Assignment])
+    case delete
+  }
+
+  /// Its expressions are over the row of `search`.
+  package struct Clause: Sendable {
+    package var isMatched = true
+    package var condition: Expression?
+    package var action: Action
+    package var checks: [RowCheck] = []
+
+    package init(_ action: Action) { self.action = action }
+  }
+
+  /// The same change as a mutation that the tablets evaluate, once the subqueries have their values.
+  package struct Direct: Sendable {
+    package var rows: RowChoice
+    package var filter: Expression?
+    /// Nil deletes the rows.
+    package var assignments: [Assignment]?
+    /// Whether the assignments do the work of the table's triggers.
+    package var inlinesTriggers = false
+
+    package init(rows: RowChoice, filter: Expression?, assignments: [Assignment]?) {
+      (self.rows, self.filter, self.assignments) = (rows, filter, assignments)
+    }
+  }
+
+  package var table: TableDescriptor
+  package var command: Command
+  /// Yields the columns of its relations, those of the table first, and behind them the values of `foundColumns`. A row of MERGE
+  /// may lack the table's row.
+  package var search: SelectPlan
+  /// How many columns the relations have.
+  package var width: Int
+  /// Whether the search may find a row of the table several times.
+  package var isJoined = false
+  /// What a row that has changed since the search must still meet, in this order: policies and views, then the statement's condition.
+  package var conditions: [Expression] = []
+  package var clauses: [Clause]
+  /// Those of the search come first.
+  package var subqueries: [SubqueryPlan] = []
+  package var returning: Returning?
+  /// The columns whose new values the search computes, as it can run their subqueries for many rows at a time.
+  package var foundColumns: [Int] = []
+  package var direct: Direct?
+
+  package init(table: TableDescriptor, command: Command, search: SelectPlan, width: Int, clauses: [Clause]) {
+    (self.table, self.command, self.search, self.width, self.clauses) = (table, command, search, width, clauses)
+  }
+
+  /// Those of all its clauses.
+  package var assignments: [Assignment] {
+    clauses.flatMap { clause -> [Assignment] in if case .update(let own) = clause.action { own } else { [] } }
+  }
+}
+
+/// Which rows UPDATE and DELETE look at: by their keys, or by way of an index.
+package enum RowChoice: Sendable {
+  case keys(KeyPlan)
+  case index(IndexPath)
+}
+
+extension TableDescriptor {
+  /// Whether new values in these columns can break a unique or exclusion constraint other than the primary key.
+  package func hasUniqueColumn(among columns: [Int]) -> Bool {
+    indexes.contains { ($0.isUnique || $0.isExclusion) && !$0.columnsUsed(of: self).isDisjoint(with: columns) }
+  }
+}
+
+extension StatementPlan.Body {
+  /// The table whose rows it changes itself.
+  package var changedTable: TableDescriptor? {
+    switch self {
+    case .insert(let plan): plan.table
+    case .change(let plan): plan.table
+    case .select, .explain, .utility, .routine: nil
+    }
+  }
+
+  package var returning: Returning? {
+    switch self {
+    case .insert(let plan): plan.returning
+    case .change(let plan): plan.returning
+    case .select, .explain, .utility, .routine: nil
+    }
+  }
+
+  /// The subqueries of a write's own expressions.
+  package var subqueries: [SubqueryPlan] {
+    let returned = returning?.subqueries ?? []
+    switch self {
+    case .insert(let plan): return plan.subqueries + plan.checks.flatMap(\.subqueries) + returned
+    case .change(let plan): return plan.subqueries + plan.clauses.flatMap(\.checks).flatMap(\.subqueries) + returned
+    case .select, .explain, .utility, .routine: return []
+    }
+  }
+
+  /// The query that yields its rows.
+  package var source: SelectPlan? {
+    switch self {
+    case .select(let plan): plan
+    case .insert(let plan): if case .query(let query, _) = plan.source { query } else { nil }
+    case .change(let plan): plan.search
+    case .explain, .utility, .routine: nil
+    }
+  }
+}
+
+extension StatementPlan {
+  /// The changes of WITH, and then the statement behind it.
+  package var parts: [Body] {
+    changes.compactMap { if case .change(let part) = $0.rows { part } else { nil } } + [body]
+  }
+
+  /// Whether it is INSERT, UPDATE, DELETE or MERGE, or has one of these in WITH.
+  package var changesRows: Bool {
+    switch body {
+    case .insert, .change: true
+    case .select: !changes.isEmpty
+    case .explain, .utility, .routine: false
+    }
+  }
+}
+
+extension ConflictAction {
+  /// The columns that DO UPDATE reads: of the stored row, of the proposed one, and the values of subqueries.
+  package var columnsUsed: Set<Int> {
+    guard case .update(let assignments, let filter) = self else { return [] }
+    return assignments.reduce(into: filter?.columnsUsed ?? []) { $0.formUnion($1.value.columnsUsed) }
+  }
+
+  package func mapped(_ map: (Expression) -> Expression) -> ConflictAction {
+    guard case .update(let assignments, let filter) = self else { return self }
+    return .update(assignments.map { Assignment(column: $0.column, value: map($0.value)) }, filter: filter.map(map))
+  }
+}

@@ -1,0 +1,135 @@
+import Expressions
+import Plan
+import Schema
+import SessionState
+import Syntax
+import Values
+
+/// UPDATE and DELETE.
+extension StatementBinder {
+  mutating func bindUpdate(_ syntax: UpdateSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+    try bindChange(syntax.relation, syntax.from, syntax.assignments, syntax.filter, syntax.returning)
+  }
+
+  mutating func bindDelete(_ syntax: DeleteSyntax) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+    try bindChange(syntax.relation, syntax.using, nil, syntax.filter, syntax.returning)
+  }
+
+  /// - Parameter items: nil for DELETE.
+  private mutating func bindChange(
+    _ relation: RelationSyntax, _ others: [FromSyntax], _ items: [TargetSyntax]?, _ filter: ExpressionSyntax?,
+    _ returned: [TargetSyntax]
+  ) throws(SQLError) -> (StatementPlan.Body, [ResultColumn]?) {
+    let table = try self.table(relation)
+    // It may lock rows of its own table: it skips those that another part has changed.
+    let changed = context.changedTables
+    context.changedTables.remove(table.id)
+    subqueries = []
+    context.roles.isTargetNext = table.isStored
+    let (source, scopes) = try bindFrom([.relation(relation)] + others)
+    var binder = self.binder(scopes, clause: "UPDATE")
+    binder.rowsAreMany = true
+    var assignments: [Assignment]?
+    if let items { assignments = try bindAssignments(items, table, &binder) }
+    binder.clause = "WHERE"
+    var condition: Expression?
+    if let filter { condition = try binder.bindCondition(filter) }
+    absorb(binder)
+
+    var search = SelectPlan(allOf: source, [])
+    (search.filter, search.subqueries) = (condition, subqueries ?? [])
+    var clause = ChangePlan.Clause(assignments.map { .update($0) } ?? .delete)
+    let layers = table.isStored ? try visibility(of: table) : []
+    let all = takeSubqueries()
+    context.changedTables = changed
+    if let assignments { clause.checks = try checks(ofUpdateOf: table, assignments) }
+    let returning = try bindReturning(returned, scopes, of: table)
+
+    var plan = ChangePlan(
+      table: table, command: items == nil ? .delete : .update, search: search, width: source.types.count,
+      clauses: [clause])
+    if let updatedPartition, items != nil {
+      plan.table.requireRows(of: updatedPartition, context.numbers(of: updatedPartition))
+    }
+    (plan.isJoined, plan.subqueries, plan.returning) = (!others.isEmpty, all, returning?.plan)
+    plan.conditions = layers.compactMap(Expression.conjunction) + (condition.map { [$0] } ?? [])
+    if context.optimizes { plan.foundColumns = plan.columnsWithBatchedSubqueries }
+    plan.chooseOutput(of: source.types)
+
+    var choice: (rows: RowChoice, filter: Expression?)?
+    if others.isEmpty, table.isStored, !all.contains(where: \.isCorrelated) {
+      choice = RowChoice.choice(of: table, Self.restricted(condition, by: layers, all), in: context.catalog)
+    }
+    if let choice, all.isEmpty {
+      (plan.search.source, plan.search.filter) = (RowSource(choice.rows, of: table), choice.filter)
+    } else {
+      if table.isStored { listFewMatches(of: &plan.search) }
+      if search.subqueries.isEmpty, others.isEmpty { SelectPlanner.improve(&plan.search, in: context.catalog) }
+    }
+    if let choice {
+      plan.direct = direct(ChangePlan.Direct(rows: choice.rows, filter: choice.filter, assignments: assignments), plan)
+    }
+    return (.change(plan), returning?.columns)
+  }
+
+  /// The rule that lets the tablets evaluate a change.
+  /// - Returns: nil where something has to run at the gateway between finding a row and writing it.
+  private func direct(_ given: ChangePlan.Direct, _ plan: ChangePlan) -> ChangePlan.Direct? {
+    let table = plan.table
+    let assigned = plan.subqueries.asked(by: Set(plan.assignments.flatMap(\.value.columnsUsed)))
+    // A subquery with effects runs only if there is a row, and a tablet tests a condition twice.
+    guard context.optimizes, plan.clauses[0].checks.isEmpty,
+      !assigned.contains(where: { plan.subqueries[$0].hasEffects }),
+      given.filter?.mustBeTestedOnce != true, given.assignments == nil || !table.hasRoutineChecks,
+      let direct = inliningTriggers(given, of: plan), !table.hasKeyColumn(among: direct.assignments ?? [])
+    else { return nil }
+    return direct
+  }
+}
+
+extension ChangePlan {
+  /// The assigned columns whose values have a correlated subquery, and no call that could show when they are computed.
+  fileprivate var columnsWithBatchedSubqueries: [Int] {
+    let assignments = assignments.filter { !table.columns[$0.column].isGenerated }
+    let asked = subqueries.asked(by: Set(assignments.flatMap(\.value.columnsUsed))).map { subqueries[$0] }
+    if asked.containsCall(where: \.isOrdered) || asked.contains(where: \.isVolatile) { return [] }
+    return assignments.filter { assignment in
+      !assignment.value.isVolatile
+        && subqueries.asked(by: assignment.value.columnsUsed).contains { subqueries[$0].isCorrelated }
+    }.map(\.column)
+  }
+
+  /// Has the search yield the table's columns, and those of the other relations that an expression reads.
+  mutating func chooseOutput(of types: [SQLType]) {
+    var expressions = conditions + assignments.map(\.value) + clauses.compactMap(\.condition)
+    for case .insert(let sources) in clauses.map(\.action) {
+      for case .value(let value) in sources { expressions.append(value) }
+    }
+    expressions += returning?.expressions ?? []
+    expressions += (subqueries + (returning?.subqueries ?? [])).flatMap(\.inputs)
+    let read = Set(expressions.flatMap(\.columnsUsed)).union(table.columns.indices)
+    var output: [Expression] = types.enumerated().map { read.contains($0) ? .column($0, $1) : .constant(.null, $1) }
+    for column in foundColumns { output += assignments.filter { $0.column == column }.map(\.value) }
+    search.setOutput(output.map { ("", $0) })
+    search.pruneUnaskedSubqueries()
+  }
+}
+
+extension SelectPlan {
+  /// Keeps those of its subqueries from running whose values no expression reads.
+  package mutating func pruneUnaskedSubqueries() {
+    let asked = subqueriesAsked
+    for number in subqueries.indices where !asked.contains(number) && !subqueries[number].runsFirst {
+      subqueries[number].isPruned = true
+    }
+  }
+}
+
+extension RowSource {
+  fileprivate init(_ rows: RowChoice, of table: TableDescriptor) {
+    switch rows {
+    case .keys(let keys): self = .table(table, keys)
+    case .index(let path): self = .index(path)
+    }
+  }
+}

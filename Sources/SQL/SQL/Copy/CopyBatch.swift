@@ -1,0 +1,78 @@
+import Executor
+import Expressions
+import Plan
+import SessionState
+import Values
+
+/// Some lines of COPY input on their way to the table's `RowInserter`. It runs on a thread for queries.
+struct CopyBatch: Sendable {
+  private var input: ArraySlice<CopyRow>
+  private let fields: CopyFields
+  private let reader: CopyReader
+  private let maker: RowMaker
+  private let sources: [ColumnSource]
+  private let filter: Expression?
+  private let inserter: RowInserter
+  private let evaluation: EvaluationContext
+  private let activity: SessionActivity
+
+  init(
+    _ input: ArraySlice<CopyRow>, _ fields: CopyFields, _ reader: CopyReader, _ maker: RowMaker,
+    _ sources: [ColumnSource],
+    _ filter: Expression?, _ inserter: RowInserter, _ evaluation: EvaluationContext, _ activity: SessionActivity
+  ) {
+    (self.input, self.fields, self.reader, self.maker, self.sources) = (input, fields, reader, maker, sources)
+    (self.filter, self.inserter, self.evaluation, self.activity) = (filter, inserter, evaluation, activity)
+  }
+
+  var count: Int { input.count }
+
+  /// The rows that pass the condition and the table's constraints, up to the first that fails.
+  func admitted() async throws(SQLError) -> (rows: [Row], lines: [Int], excludedCount: Int, failure: SQLError?) {
+    var (values, failure): ([Row], SQLError?) = ([], nil)
+    values.reserveCapacity(input.count)
+    do throws(SQLError) {
+      for row in input { values.append(try fields.values(of: row, readBy: reader)) }
+    } catch { failure = error }
+    let proposed = try await maker.rows(from: values, sources)
+    try await Pace.breathe()
+    var (rows, lines, excludedCount): ([Row], [Int], Int) = ([], [], 0)
+    rows.reserveCapacity(proposed.count)
+    for (row, line) in zip(proposed, input) {
+      do throws(SQLError) {
+        if let filter, try !filter.isTrue(row: row, evaluation) {
+          excludedCount += 1
+        } else if let admitted = try await inserter.admit(row) {
+          rows.append(admitted)
+          lines.append(line.line)
+        }
+      } catch {
+        failure = error.in(reader.context(line.raw, line: line.line))
+        break
+      }
+    }
+    activity.advance { [count = rows.count, excludedCount] progress in
+      progress.rowsWritten += count
+      progress.rowsExcluded += excludedCount
+    }
+    return (rows, lines, excludedCount, failure)
+  }
+
+  /// Admits and stores the rows, one after the other where a function could tell the difference.
+  /// - Returns: how many count as copied. For a view, PostgreSQL also counts those that its trigger skips.
+  func insert() async throws(SQLError) -> Int {
+    let size = inserter.isRowByRow ? 1 : input.count
+    var count = 0
+    for start in stride(from: input.startIndex, to: input.endIndex, by: size) {
+      var part = self
+      part.input = input[start...].prefix(size)
+      let made = try await part.admitted()
+      do throws(SQLError) { try await inserter.store(made.rows) } catch {
+        throw inserter.isRowByRow ? error.in("COPY \(maker.table.name), line \(input[start].line)") : error
+      }
+      if let failure = made.failure { throw failure }
+      count += maker.table.isStored ? made.rows.count : part.count - made.excludedCount
+    }
+    return count
+  }
+}

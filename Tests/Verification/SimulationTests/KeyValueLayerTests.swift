@@ -1,0 +1,92 @@
+import KeyValueLayer
+import Node
+import Schema
+import Simulation
+import Testing
+import Values
+
+@Suite("The key-value layer")
+struct KeyValueLayerTests {
+  private static func row(_ key: Int64, _ value: Int64) -> Row { [.int8(key), .int8(value)] }
+
+  private static func pairs(_ rows: some Sequence<Row>) -> [[Int64]] { rows.map { $0.compactMap(PairTable.integer) } }
+
+  /// Runs work with the keys 0 to 9 of a table, through a node that does not lead it.
+  private func run(
+    _ work:
+      @escaping @Sendable (_ begin: () -> KeyValueTransaction, TableDescriptor, _ keys: [[UInt8]]) async throws -> Void
+  ) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 13)
+    let leader = try cluster.leaderOfTable()
+    try cluster.run(on: try #require(cluster.members.first { $0 != leader })) { core in
+      let table = try PairTable("t", at: core).table
+      let keys = try (0..<10).map { try table.documentKey(for: Self.row($0, 0)) }
+      try await work({ KeyValueTransaction(core.gateway.begin(TransactionOptions()), deadline: nil) }, table, keys)
+    }
+  }
+
+  @Test("executes a batch in order, and shows it to others at the commit")
+  func batch() throws {
+    try run { begin, table, keys in
+      let (writer, reader) = (begin(), begin())
+      var batch = WriteBatch()
+      batch.insert([Self.row(1, 1), Self.row(2, 2), Self.row(3, 3), Self.row(4, 4)], into: table)
+      batch.putIfAbsent([Self.row(1, 10), Self.row(5, 50)], into: table)
+      batch.put([Self.row(2, 20), Self.row(6, 60)], into: table)
+      batch.delete([keys[3], keys[9]], from: table)
+      batch.delete([keys[4], keys[5]], from: table, ifSameAs: [Self.row(0, 50)], in: [1])
+      try await writer.write(batch)
+      #expect(try await reader.get(keys, in: table).isEmpty)
+      try await writer.commit()
+      reader.base.beginStatement()
+      let found = try await reader.get(keys, in: table)
+      #expect(Self.pairs(keys.compactMap { found[$0] }) == [[1, 1], [2, 20], [4, 4], [6, 60]])
+    }
+  }
+
+  @Test("goes back to a mark after a refused insert, and scans as of a mark")
+  func marks() throws {
+    try run { begin, table, _ in
+      let transaction = begin()
+      var (first, second, refused) = (WriteBatch(), WriteBatch(), WriteBatch())
+      first.insert([Self.row(1, 1)], into: table)
+      second.put([Self.row(1, 2)], into: table)
+      refused.insert([Self.row(7, 7)], into: table)
+      refused.insert([Self.row(1, 3)], into: table)
+      try await transaction.write(first)
+      let mark = transaction.mark()
+      #expect(!transaction.hasWritten(to: table.id, since: mark))
+      try await transaction.write(second)
+      #expect(transaction.hasWritten(to: table.id, since: mark))
+      #expect(Self.pairs(try await transaction.scan(table.wholeRange, of: table, through: mark).all()) == [[1, 1]])
+
+      let later = transaction.mark()
+      let error = await #expect(throws: SQLError.self) { try await transaction.write(refused) }
+      #expect(error?.state == .uniqueViolation)
+      try await transaction.rollback(to: later)
+      #expect(Self.pairs(try await transaction.scan(table.wholeRange, of: table).all()) == [[1, 2]])
+    }
+  }
+
+  @Test("lets a pinned row get new values, and keeps it from being deleted")
+  func pins() throws {
+    try run { begin, table, keys in
+      let (filler, holder, writer) = (begin(), begin(), begin())
+      var (insert, put, delete) = (WriteBatch(), WriteBatch(), WriteBatch())
+      insert.insert([Self.row(1, 1)], into: table)
+      put.put([Self.row(1, 2)], into: table)
+      delete.delete([keys[1]], from: table)
+      try await filler.write(insert)
+      try await filler.commit()
+      #expect(try await holder.pin([keys[1], keys[2]], in: table) == [keys[1]])
+
+      writer.base.setLockTimeout(milliseconds: 100)
+      let locked = try await writer.lock(
+        keys, in: table, RowLocking(strength: .noKeyUpdate, policy: .wait), seeing: .snapshot)
+      #expect(Self.pairs(locked.values) == [[1, 1]])
+      try await writer.write(put)
+      let error = await #expect(throws: SQLError.self) { try await writer.write(delete) }
+      #expect(error?.state == .lockNotAvailable)
+    }
+  }
+}
