@@ -182,7 +182,7 @@ let modules: [Target] = [
       "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
       "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ]),
-  module("Cluster/S3Client", ["CCurl", "Passwords"]),
+  module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"]),
   module(
     "Cluster/BackupFiles",
     ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
@@ -259,7 +259,7 @@ let suites: [Target] = [
     "KeyValue/CatalogTests",
     ["Catalog", "Expressions", "Keys", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
   suite("KeyValue/TransactionsTests", ["Coding", "Keys", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
-  suite("Cluster/BackupFilesTests", ["BackupFiles", "Keys", "MVCC", "Schema", "TestSupport", "Values"]),
+  suite("Cluster/BackupFilesTests", ["BackupFiles", "Keys", "MVCC", "Runtime", "Schema", "TestSupport", "Values"]),
   suite("SQL/SyntaxTests", ["CPGQuery", "Syntax", "Values"], exclude: ["Trees"]),
   suite(
     "SQL/SQLTests",
@@ -277,9 +277,8 @@ let suites: [Target] = [
   suite(
     "Verification/SimulationTests",
     [
-      "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Runtime", "Schema", "Simulation",
-      "Tablet", "TestSupport",
-      "Values", logging,
+      "BackupFiles", "Backups", "Executor", "Expressions", "KeyValueLayer", "Keys", "MVCC", "Node", "Runtime", "Schema",
+      "Simulation", "Tablet", "TestSupport", "Values", logging,
     ]),
   suite("Verification/LiveWorkloadsTests", ["Checkers", "LiveWorkloads"]),
   suite(

@@ -15,13 +15,17 @@ struct StatusCommand: AsyncParsableCommand {
   @Flag(name: .long, help: "List every tablet.")
   var tablets = false
 
+  @Flag(name: .long, help: "End with status 1 if there is an alarm.")
+  var check = false
+
   func run() async throws {
     let bytes = try await server.get("status")
     if json {
       FileHandle.standardOutput.write(bytes)
-      return
+      if !check { return }
     }
     let status: StatusDocument = try server.document(in: bytes)
-    print(StatusText(status).text(withTablets: tablets), terminator: "")
+    if !json { print(StatusText(status).text(withTablets: tablets), terminator: "") }
+    if check, !ClusterDocument(status).alarms.isEmpty { throw ExitCode.failure }
   }
 }

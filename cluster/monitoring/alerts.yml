@@ -35,6 +35,33 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is full"
           description: The node leads nothing and acknowledges no writes until there is free space.
+      - alert: ApusDiskFills
+        expr: apus_disk_free_bytes < 2 * 2^30 or predict_linear(apus_disk_free_bytes[1h], 4 * 3600) < 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has under 2 GiB free, or will be full within four hours"
+          description: Add space or nodes. Below 2 GiB the cluster keeps less history.
+      - alert: ApusDiskStalled
+        expr: apus_log_stall_seconds > 10
+        labels: {severity: critical}
+        annotations:
+          summary: "A sync on {{ $labels.instance }} has not returned for {{ $value | humanizeDuration }}"
+          description: The node acknowledges no writes, so a further failure may stop tablets. Check its disk or volume.
+      - alert: ApusDataDamaged
+        expr: apus_replicas_damaged > 0 or increase(apus_stores_damaged_total[1h]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lost data of replicas"
+          description: The other nodes rebuild them. Its log names the files. Replace a disk that does this again.
+      - alert: ApusClockOff
+        expr: min by (job, instance) (abs(apus_peer_clock_offset_seconds)) > on (job, instance) 0.8 * apus_clock_skew_max_seconds
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is {{ $value | humanizeDuration }} off all others"
+          description: Beyond max_clock_skew_ms the node serves nothing. Check NTP on its machine.
       - alert: ApusDiskSlow
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(apus_log_sync_duration_seconds_bucket[5m]))) > 0.25
         for: 10m

@@ -4,13 +4,17 @@ import Schema
 
 /// Yields the rows that a set of files has, in key order: whole files with the changes of later increments laid over them.
 ///
-/// It keeps the changes of a window of keys in memory. Where they are too many, the window is narrowed, and the files of changes are
-/// read again for the next one.
+/// It keeps the changes of a window of keys in memory. Where they are too many, the window is narrowed, and the next ones read the
+/// changes from a `ChangeSpool`.
 package final class ChainReader: @unchecked Sendable {
   // `@unchecked`: one thread at a time uses it.
   private let files: FileSet
   private let content: (DataFile) throws -> [UInt8]
   private let changeBytesMax: Int
+  /// Nil where one window will have all changes.
+  private let spool: ChangeSpool?
+  /// By the name of their file.
+  private var spooled: [String: [ChangeSpool.Piece]] = [:]
   /// What is left, in key order, each range with the whole file that it begins from.
   private var segments: ArraySlice<(range: KeyRange, file: DataFile?)>
   /// The changes before `windowEnd` that are not yielded yet, sorted. An empty row is a deletion.
@@ -21,10 +25,13 @@ package final class ChainReader: @unchecked Sendable {
 
   /// - Parameter ranges: those that `files` was made for.
   package init(
-    _ files: FileSet, ranges: [KeyRange], changeBytesMax: Int = 128 << 20,
+    _ files: FileSet, ranges: [KeyRange], changeBytesMax: Int = 128 << 20, spool: ChangeSpool? = nil,
     content: @escaping (DataFile) throws -> [UInt8]
   ) {
     (self.files, self.content, self.changeBytesMax) = (files, content, changeBytesMax)
+    // In memory a small row takes several times its bytes.
+    let changeBytes = files.parts.reduce(0) { $0 + ($1.file.isWhole ? 0 : $1.file.contentBytes) }
+    self.spool = changeBytes > changeBytesMax / 4 ? spool : nil
     let whole = files.parts.filter(\.file.isWhole).flatMap { part in
       part.ranges.map { (range: $0, file: Optional(part.file)) }
     }
@@ -79,7 +86,7 @@ package final class ChainReader: @unchecked Sendable {
     for part in files.parts where !part.file.isWhole {
       var ranges = part.ranges.intersection(KeyRange(lower: start, upper: windowEnd))[...]
       if ranges.isEmpty { continue }
-      var entries = VersionRun.Entries(of: try content(part.file))
+      var entries = VersionRun.Entries(of: try versions(of: part.file, in: KeyRange(lower: start, upper: windowEnd)))
       while !ranges.isEmpty, try entries.next() {
         while let first = ranges.first, !KeyRange.isLess(entries.key, first.upper) { ranges.removeFirst() }
         guard ranges.first?.contains(entries.key) == true, entries.time <= files.time, newest[entries.key] == nil else {
@@ -95,6 +102,16 @@ package final class ChainReader: @unchecked Sendable {
       }
     }
     changes = newest.map { (key: $0.key, row: $0.value) }.sorted { KeyRange.isLess($0.key, $1.key) }[...]
+  }
+
+  /// A run with at least the versions that a file of changes has in a window.
+  private func versions(of file: DataFile, in window: KeyRange) throws -> [UInt8] {
+    if let spool, let pieces = spooled[file.name] {
+      return try spool.read(pieces.filter { !$0.keys.intersection(window).isEmpty })
+    }
+    let run = try content(file)
+    spooled[file.name] = try spool?.add(run)
+    return run
   }
 
   /// Of two arrays and their place in a dictionary.

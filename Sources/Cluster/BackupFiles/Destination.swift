@@ -32,10 +32,11 @@ package struct BackupAccess: Codable, Sendable, Equatable {
   package static func opener(files: any FileSystem) -> Opener {
     { location, given in
       if location.hasPrefix("/") { return DirectoryDestination(root: location, files: files) }
-      let own = try S3Settings(environment: ProcessInfo.processInfo.environment) { path in
-        (try? files.read(path)).map { String(decoding: $0, as: UTF8.self) }
-      }
-      return try BucketDestination(location, given.completed(by: own))
+      let environment = ProcessInfo.processInfo.environment
+      func read(_ path: String) -> String? { (try? files.read(path)).map { String(decoding: $0, as: UTF8.self) } }
+      return try BucketDestination(
+        location, given.completed(by: try S3Settings(environment: environment, read: read)),
+        CredentialSource(environment: environment, read: read))
     }
   }
 }
@@ -82,7 +83,7 @@ private final class BucketDestination: Destination {
   /// Empty, or with a slash at its end.
   private let prefix: String
 
-  init(_ location: String, _ settings: S3Settings) throws {
+  init(_ location: String, _ settings: S3Settings, _ source: CredentialSource) throws {
     let halves = location.dropFirst("s3://".count).split(separator: "?", maxSplits: 1)
     let path = halves.first?.split(separator: "/") ?? []
     var own = S3Settings()
@@ -104,7 +105,7 @@ private final class BucketDestination: Destination {
         .invalidParameterValue, "a destination is a directory, or s3://bucket/path with at most region and endpoint",
         hint: "Credentials come from the environment, or from ~/.aws/credentials.")
     }
-    bucket = try S3Bucket(String(name), own.completed(by: settings))
+    bucket = try S3Bucket(String(name), own.completed(by: settings), source: source)
     prefix = path.dropFirst().map { $0 + "/" }.joined()
   }
 

@@ -35,6 +35,22 @@ package struct RestorePoint: Sendable {
     }
   }
 
+  /// Takes the files of tablespaces from other destinations than the manifests record, where these have copies of them.
+  package mutating func preferCopies(at destinations: Set<String>, in repository: Repository) {
+    func isElsewhere(_ file: DataFile) -> Bool { file.location.map { !destinations.contains($0) } ?? false }
+    for destination in destinations.sorted() where manifests.contains(where: { $0.files.contains(where: isElsewhere) })
+    {
+      // One that cannot be listed has no copies to offer.
+      let names = Set(((try? repository.dataFiles(at: destination)) ?? [:]).values.joined())
+      for manifest in manifests.indices {
+        for (index, file) in manifests[manifest].files.enumerated() where isElsewhere(file) && names.contains(file.name)
+        {
+          manifests[manifest].files[index].location = destination
+        }
+      }
+    }
+  }
+
   /// The runs of the catalog's records that make up its state, newest first.
   package var catalogRuns: [[UInt8]] {
     manifests[...(manifests.firstIndex(where: \.isCatalogWhole) ?? manifests.count - 1)].map(\.catalog)

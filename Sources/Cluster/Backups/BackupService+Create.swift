@@ -112,7 +112,9 @@ extension BackupService {
       name: name, lineage: node.lineage, clusterVersion: gateway.catalog.clusterVersion, database: order.database)
     (manifest.catalog, manifest.isCatalogWhole) = try await gateway.exportCatalog(since: name.since, at: name.time)
     let catalog = try await node.catalog(asNewAs: name.time)
-    if order.database != nil { manifest.catalog = try catalog.records(manifest.catalog, where: isWanted) }
+    if order.database != nil {
+      manifest.catalog = try catalog.records(manifest.catalog, isIncrement: !manifest.isCatalogWhole, where: isWanted)
+    }
     let keys = BackedUpKeys(in: catalog, from: name.since ?? name.time, where: isWanted)
     if keys.byTablespace.keys.contains(where: { catalog.tablespaces[$0]?.backupDestination != nil }) {
       // Such a destination may serve other repositories, too. This empty file says which of its leftovers are ours.
@@ -254,7 +256,9 @@ extension BackupService {
 
 extension CatalogSnapshot {
   /// A run of records, without those of objects that are not wanted.
-  fileprivate func records(_ run: [UInt8], where isWanted: (TableDescriptor) -> Bool) throws -> [UInt8] {
+  fileprivate func records(
+    _ run: [UInt8], isIncrement: Bool, where isWanted: (TableDescriptor) -> Bool
+  ) throws -> [UInt8] {
     var (kept, entries) = (VersionRun(), VersionRun.Entries(of: run))
     while try entries.next() {
       guard let key = CatalogRecord.Key(decoding: entries.key) else { continue }
@@ -267,6 +271,9 @@ extension CatalogSnapshot {
         }
       if object.map({ $0.isShared || isWanted($0) }) ?? true {
         kept.append(entries.key, time: entries.time, row: entries.row)
+      } else if case .table = key, isIncrement {
+        // It may have left with a database that was renamed, and an earlier backup has it.
+        kept.append(entries.key, time: entries.time, row: [])
       }
     }
     return kept.bytes

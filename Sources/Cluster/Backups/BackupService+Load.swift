@@ -129,7 +129,9 @@ extension BackupService {
       }
     case .files(let access, let files):
       let reader = ChainReader(
-        files, ranges: task.ranges, changeBytesMax: settings.changeBytes, content: repository(access).content)
+        files, ranges: task.ranges, changeBytesMax: settings.changeBytes,
+        spool: ChangeSpool(in: spoolDirectory, name: "\(runtime.random.next())", files: runtime.files),
+        content: repository(access).content)
       return { try await job.perform { try reader.next() } }
     }
   }

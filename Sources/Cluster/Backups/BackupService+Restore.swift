@@ -14,8 +14,13 @@ extension BackupService {
     try await withJob { job in
       job.begin("reading the manifests")
       let repository = repository(access)
-      let point = try await job.perform { try RestorePoint(at: time, in: repository) }
-      let (newest, live) = (point.manifests[0], gateway.catalog)
+      let live = gateway.catalog
+      let point = try await job.perform {
+        var point = try RestorePoint(at: time, in: repository)
+        point.preferCopies(at: Set(live.tablespaces.values.compactMap(\.backupDestination)), in: repository)
+        return point
+      }
+      let newest = point.manifests[0]
       guard newest.clusterVersion <= live.clusterVersion else {
         throw SQLError(
           .objectNotInPrerequisiteState,

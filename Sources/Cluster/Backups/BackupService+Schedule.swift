@@ -13,8 +13,12 @@ extension BackupService {
   private static let lookNanoseconds: UInt64 = 1_000_000_000
   /// Between two looks for what has expired or was left over.
   private static let upkeepSeconds = 600
+  /// Begins the failures that no increment mends.
+  private static let upkeepFailure = "full backup or pruning: "
 
   package func start() {
+    // A restore that a crash has ended may have left it.
+    try? runtime.files.removeTree(spoolDirectory)
     scheduler.withLock { $0 = runtime.spawn { await self.keepSchedule() } }
   }
 
@@ -68,23 +72,29 @@ extension BackupService {
   /// Increments go on beside a full backup, which may take hours.
   private func follow(_ schedule: BackupSchedule) async {
     await withDiscardingTaskGroup { group in
-      group.addTask { await self.repeating(every: schedule.intervalSeconds) { try await self.increment(schedule) } }
+      group.addTask {
+        await self.repeating(every: schedule.intervalSeconds, failure: "") { try await self.increment(schedule) }
+      }
       group.addTask {
         let seconds = min(
           Self.upkeepSeconds, max(schedule.intervalSeconds, min(schedule.fullSeconds, schedule.keepSeconds) / 10))
         await self.runtime.sleep(nanoseconds: UInt64(seconds) * 1_000_000_000)
-        await self.repeating(every: seconds) { try await self.renew(schedule) }
+        await self.repeating(every: seconds, failure: Self.upkeepFailure) {
+          try await self.renew(schedule)
+          try await self.note { if $0.failure?.hasPrefix(Self.upkeepFailure) == true { $0.failure = nil } }
+        }
       }
     }
   }
 
-  private func repeating(every seconds: Int, _ work: () async throws -> Void) async {
+  /// - Parameter failure: how the status begins after an error.
+  private func repeating(every seconds: Int, failure: String, _ work: () async throws -> Void) async {
     while !Task.isCancelled {
       let start = runtime.clock.monotonicNanoseconds()
       var pause = UInt64(seconds) * 1_000_000_000
       do { try await work() } catch {
         if Task.isCancelled { return }
-        let message = SQLError(wrapping: error).message
+        let message = failure + SQLError(wrapping: error).message
         logger.warning("a scheduled backup has failed", metadata: ["reason": "\(message)"])
         try? await note { $0.failure = message }
         pause = min(pause, 30_000_000_000)
@@ -95,7 +105,10 @@ extension BackupService {
 
   private func increment(_ schedule: BackupSchedule) async throws {
     let made = try await create(schedule.order, cleansUp: false)
-    try await note { ($0.scheduled, $0.failure) = (made.time, nil) }
+    try await note { record in
+      record.scheduled = made.time
+      if record.failure?.hasPrefix(Self.upkeepFailure) == false { record.failure = nil }
+    }
   }
 
   /// Begins a new chain where the newest is old, lacks a file, or its increments have outgrown it. Then deletes what has expired.

@@ -38,6 +38,7 @@ package final class BackupService: BackupPlane {
 
   var gateway: Gateway { node.gateway }
   var runtime: Runtime { node.runtime }
+  var spoolDirectory: String { "\(node.configuration.dataDirectory)/restore" }
 
   package init(on node: NodeCore, settings: Settings, logger: Logger, open: @escaping BackupAccess.Opener) {
     (self.node, self.settings, self.logger, self.open) = (node, settings, logger, open)

@@ -12,6 +12,8 @@ struct CatalogImage: Sendable {
   let time: HybridTime
   private(set) var catalog: CatalogSnapshot
   let positions: [TableID: SequencePosition]
+  /// When each object's definition was written.
+  private(set) var changeTimes: [TableID: HybridTime] = [:]
   /// The greatest id that a tablet has ever had.
   private(set) var newestTablet = TabletID.catalog
 
@@ -29,7 +31,7 @@ struct CatalogImage: Sendable {
           !entries.row.isEmpty
         else { continue }
         switch try CatalogRecord.decode(key: key, value: entries.row) {
-        case .table(let table): tables[table.id] = table
+        case .table(let table): (tables[table.id], changeTimes[table.id]) = (table, entries.time)
         case .sequence(let id, let position): positions[id] = position
         case .tablet(let tablet): tablets[tablet.id] = tablet
         case .pending(let id, let states): pending[id] = states

@@ -191,10 +191,13 @@ struct Selection {
         throw needsDatabase(object, "it is another one now")
       }
       adoption.known[id] = own.id
-    } else if object.isStored || object.sequenceOwner != nil
-      || !object.isShared && live.schema(named: object.schema) == nil
-    {
+    } else if object.isStored || object.sequenceOwner != nil {
       throw needsDatabase(object, "it does not exist now")
+    } else if !object.isShared, live.schema(named: object.schema) == nil {
+      let schema = Self.plain(object.schema, in: moving?.1)
+      throw SQLError(
+        .objectNotInPrerequisiteState, "the table needs \"\(object.name)\", whose schema \"\(schema)\" does not exist",
+        hint: "Create that schema first, or restore the whole database under a new name.")
     } else {
       adoption.objects.append(object)
       if object.role != nil { warnings.append("role \"\(object.name)\" is restored, too") }

@@ -66,9 +66,10 @@ final class ClusterServices: Sendable {
     }
     transport.handle(NodeService.awaitCatalog.rawValue, on: loop) { _, bytes, _ in
       let version = try AwaitCatalogRequest(decoding: bytes).version
-      // Any byte says that it will not come for want of room.
-      if self.catalog.current.version < version, await self.tablets.isDiskFull, Rule.schemaChangesPassFullDisks.holds {
-        return [1]
+      // Any byte says that it will not come, as the disk does not take it.
+      if self.catalog.current.version < version {
+        if self.tablets.isDiskStalled { return [1] }
+        if await self.tablets.isDiskFull, Rule.schemaChangesPassFullDisks.holds { return [1] }
       }
       await commits.requireCatalog(version)
       return []

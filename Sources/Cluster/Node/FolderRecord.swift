@@ -71,6 +71,9 @@ package final class FolderRecord: Sendable {
     }
   }
 
+  /// The nodes that this one has ever talked to.
+  var nodes: Set<NodeID> { state.withLock { Set($0.heard.keys) } }
+
   /// What a crash of this node would leave of what it has heard, without the other's losses.
   func savedFrames(of node: NodeID) -> UInt64? {
     saved.withLock { $0.heard[node].map { $0.progress & (1 << 48 - 1) } }

@@ -78,6 +78,7 @@ package final class NodeCore: Sendable {
       members: configuration.members, versions: configuration.versions, runtime: runtime)
     let loop = runtime.loops[0]
     let folders = try FolderRecord(directory: configuration.dataDirectory, files: runtime.files)
+    try identity.requireAgreement(with: configuration, heardOf: folders.nodes)
     // A new folder counts as one that has lost its log. That does no harm: the other nodes do not know it yet.
     let opened = try await WriteAheadLog.open(
       directory: "\(configuration.dataDirectory)/wal", runtime: runtime, settings: configuration.log, loop: loop,
@@ -209,6 +210,7 @@ package final class NodeCore: Sendable {
       try? folder.mark(snapshot.clusterVersion)
       configuration.catalogObserver?(snapshot)
       members.follow(snapshot)
+      for host in hosts { host.loop.execute { host.assumeIsolated { $0.followDefinitions(in: snapshot) } } }
       loop.spawn { await assignments.follow(snapshot) }
     }
     catalogReplica = replica
@@ -218,7 +220,8 @@ package final class NodeCore: Sendable {
     let node = configuration.node
     catalogService = CatalogService(
       host: tablets.host(of: .catalog), replica: replica, box: catalog,
-      replicationFactor: configuration.replicationFactor, ids: ids, clock: runtime.clock, logger: logger,
+      replicationFactor: configuration.replicationFactor, ids: ids, clock: runtime.clock, blocking: runtime.blocking,
+      logger: logger,
       founderCount: configuration.members.count, members: { members.everyone },
       liveNodes: { live.nodes(within: clock.maxSkewMicroseconds) },
       awaitCatalog: { other, version, timeout in

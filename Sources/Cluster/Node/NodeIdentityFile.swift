@@ -99,6 +99,28 @@ package struct NodeIdentityFile: Sendable {
     self.path = path
   }
 
+  /// - Parameter peers: the nodes that this one has talked to.
+  /// - Throws: `NodeStartError` where `members` or `join` name another cluster than the directory's.
+  func requireAgreement(with configuration: NodeCoreConfiguration, heardOf peers: Set<NodeID>) throws {
+    let (directory, own) = (configuration.dataDirectory, identity.node)
+    func list(_ nodes: Set<NodeID>) -> String { nodes.sorted().map { "\($0.rawValue)" }.joined(separator: ", ") }
+    let founders = founders.map { Set($0.keys) }
+    if configuration.hasJoined {
+      guard (founders ?? Set(members.keys)).union(peers) == [own] else { return }
+      throw NodeStartError(
+        "join is set, but \(directory) belongs to a cluster of its own, which has no other node",
+        hint: "To join, start with an empty data directory. To go on with this data, leave join out.")
+    }
+    guard let founders else { return }
+    let known = founders.union(peers).union(founders.contains(own) ? [] : Array(members.keys))
+    let strangers = Set(configuration.members.keys).subtracting(known).subtracting([own])
+    guard !strangers.isEmpty else { return }
+    throw NodeStartError(
+      "members lists nodes that the cluster of \(directory) does not have: \(list(strangers)). It began with: \(list(founders))",
+      hint: "To keep the data, list only the nodes that it began with, and start the others with --join. "
+        + "To begin a new cluster, give every member an empty data directory.")
+  }
+
   /// From now on the folder belongs to the cluster that began with these; not yet where it throws.
   package mutating func join(_ founders: Folders, files: any FileSystem) throws {
     var joined = self

@@ -6,8 +6,9 @@ package final class S3Bucket {
   /// A larger object goes in parts of this size, so a failure repeats only one of them.
   private static let partBytes = 8 << 20
 
-  package init(_ name: String, _ settings: S3Settings) throws(S3Error) {
-    connection = try S3Connection(bucket: name, settings)
+  /// - Parameter source: asked where the settings have no credentials, or theirs have expired.
+  package init(_ name: String, _ settings: S3Settings, source: CredentialSource) throws(S3Error) {
+    connection = try S3Connection(bucket: name, settings, source: source)
   }
 
   /// - Returns: nil where there is no such object.

@@ -1,5 +1,6 @@
 import Glibc
 import NIOCore
+import SQL
 import Security
 import Synchronization
 
@@ -54,6 +55,29 @@ final class ChannelSocket: ClientSocket {
     // Fails only on a closed channel, which does not read either.
     try? channel.syncOptions?.setOption(.autoRead, value: isOn)
   }
+
+  func set(_ keepalive: Keepalive) {
+    guard let descriptor, channel.isActive else { return }
+    // Each with the most that Linux takes.
+    let options = [
+      (TCP_KEEPIDLE, min(keepalive.idleSeconds, 32_767)), (TCP_KEEPINTVL, min(keepalive.intervalSeconds, 32_767)),
+      (TCP_KEEPCNT, min(keepalive.count, 127)), (TCP_USER_TIMEOUT, keepalive.userTimeoutMilliseconds),
+    ]
+    for (option, wanted) in options {
+      var value = wanted > 0 ? CInt(wanted) : Self.systemDefaults[option] ?? 0
+      setsockopt(descriptor, CInt(IPPROTO_TCP), option, &value, socklen_t(MemoryLayout<CInt>.size))
+    }
+  }
+
+  /// What a new socket has.
+  private static let systemDefaults: [CInt: CInt] = {
+    let descriptor = socket(AF_INET, CInt(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+    defer { Glibc.close(descriptor) }
+    return [TCP_KEEPIDLE, TCP_KEEPINTVL, TCP_KEEPCNT].reduce(into: [:]) { defaults, option in
+      var (value, size): (CInt, socklen_t) = (0, socklen_t(MemoryLayout<CInt>.size))
+      if getsockopt(descriptor, CInt(IPPROTO_TCP), option, &value, &size) == 0 { defaults[option] = value }
+    }
+  }()
 
   func close() {
     // A client that does not read must not keep the channel for ever: what has not left by then is lost.

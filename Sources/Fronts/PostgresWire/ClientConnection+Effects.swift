@@ -225,6 +225,10 @@ extension ClientConnection {
 
   private func report(_ readiness: SessionReadiness) {
     for changed in readiness.changedSettings { send(.parameterStatus(name: changed.name, value: changed.value)) }
+    if readiness.keepalive != keepalive {
+      keepalive = readiness.keepalive
+      socket.set(keepalive)
+    }
     isBetweenTransactions = readiness.status == .idle
     if isBetweenTransactions { sendHeard() }
     send(.readyForQuery(readiness.status))

@@ -65,6 +65,8 @@ package actor ClientConnection {
   private var isEndingUrgent = false
   /// Runs while a transaction waits for the client's next message.
   private var idleTimer: (any ScheduledWork)?
+  /// As the socket has it.
+  var keepalive = Keepalive()
   var counters = WireCounters()
 
   package init(loop: any Loop, services: WireServices, socket: any ClientSocket, refusal: SQLError? = nil) {

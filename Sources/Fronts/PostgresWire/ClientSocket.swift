@@ -1,4 +1,5 @@
 import NIOCore
+import SQL
 
 /// The stream to one client, as a connection uses it, always on the connection's loop. What arrives goes the other way,
 /// through `ClientConnection.received`, `writabilityChanged` and `disconnected`.
@@ -12,6 +13,7 @@ package protocol ClientSocket: Sendable {
   var isWritable: Bool { get }
   /// Starts or stops reading.
   func setReading(_ isOn: Bool)
+  func set(_ keepalive: Keepalive)
   /// Closes when what was sent has left.
   func close()
   /// Closes without waiting for what was sent.
@@ -22,6 +24,7 @@ package protocol ClientSocket: Sendable {
 }
 
 extension ClientSocket {
+  package func set(_ keepalive: Keepalive) {}
   package func poll(until deadline: NIODeadline, takes: Bool) -> ByteBuffer? { nil }
 }
 

@@ -21,7 +21,7 @@ extension CatalogPlanner {
       plan.puts.append(
         .tablespace(try TablespaceDescriptor(id: ids[old.id] ?? old.id, name: old.name, options: old.options)))
     }
-    var objects: [TableDescriptor] = []
+    var (objects, positions): ([TableDescriptor], [CatalogRecord]) = ([], [])
     for old in adoption.objects {
       guard var object = try? old.renumbered(by: renumbering) else {
         throw SQLError(.dataCorrupted, "the definition of \"\(old.name)\" cannot be read")
@@ -32,7 +32,7 @@ extension CatalogPlanner {
       if let taken = catalog.relation(schema: object.schema, name: object.name), taken.id != object.id {
         throw Self.duplicate(object.name)
       }
-      if let position = adoption.positions[old.id] { plan.puts.append(.sequence(object.id, position)) }
+      if let position = adoption.positions[old.id] { positions.append(.sequence(object.id, position)) }
       objects.append(object)
     }
     // Tablets are placed by the new rules, and by the new partitions.
@@ -70,6 +70,8 @@ extension CatalogPlanner {
       }
       plan.puts.append(.table(object))
     }
+    // Last, as each relation searches the plan from its start for the shared tablet.
+    plan.puts += positions
     return plan
   }
 

@@ -6,7 +6,7 @@ import Values
 /// place, or dropped, when the transaction ends.
 extension CatalogPlanner {
   /// A plan, or who has to be waited for.
-  package enum Decision {
+  package enum Decision: Sendable {
     case plan(Plan)
     case blocked(CatalogChangeOutcome.Blocker)
   }

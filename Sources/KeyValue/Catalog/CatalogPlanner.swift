@@ -28,7 +28,7 @@ package struct CatalogPlanner: Sendable {
     self.replicationFactor = replicationFactor
   }
 
-  package struct Plan {
+  package struct Plan: Sendable {
     /// Nothing to do if empty.
     package var puts: [CatalogRecord] = []
     package var removals: [CatalogRecord.Key] = []
@@ -257,8 +257,8 @@ package struct CatalogPlanner: Sendable {
     throws(SQLError)
   {
     let isShared = { (tablet: TabletDescriptor) in tablet.home == tablespace && !tablet.isMerged }
-    let isMade = plan.puts.contains { if case .tablet(let tablet) = $0 { isShared(tablet) } else { false } }
-    if isMade || catalog.hasTablespace(tablespace) && catalog.tablets.values.contains(where: isShared) { return }
+    if catalog.hasTablespace(tablespace), catalog.tablets.values.contains(where: isShared) { return }
+    for case .tablet(let tablet) in plan.puts where isShared(tablet) { return }
     plan.puts += try makeTablets(for: nil, [StorageID.keys(of: tablespace)], in: tablespace, counters: &counters).map {
       .tablet($0)
     }

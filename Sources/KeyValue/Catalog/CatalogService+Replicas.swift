@@ -49,7 +49,7 @@ extension CatalogService {
     let records: [CatalogRecord] = [.tablet(changed), .counters(counters), .version(catalog.version + 1)]
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
-    _ = await write(records.map(\.document), id: ticket.id, floor: ticket.floor)
+    _ = await write(records.map(\.document), id: ticket.id, floor: ticket.loggedFloor)
   }
 }
 

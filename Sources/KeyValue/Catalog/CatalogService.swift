@@ -31,12 +31,13 @@ package actor CatalogService {
     @Sendable (NodeID, _ version: UInt64, _ timeoutNanoseconds: UInt64) async -> CatalogAnswer
   package enum CatalogAnswer: Sendable {
     case reached
-    /// Its disk is full, so it gets no version: to wait for it would keep everybody from changing the catalog.
+    /// Its disk is full or stalled, so it gets no version: to wait for it would hold up every change of the catalog.
     case noRoom
     /// Nothing was heard in time.
     case silent
   }
   private let clock: any Clock
+  private let blocking: any BlockingWorkers
   private var leases = CatalogLeases()
   private var unfinished = UnfinishedRelations()
   /// What is unfinished in the catalog's version that was looked through last: an idle cluster with very many tables does not
@@ -53,11 +54,13 @@ package actor CatalogService {
 
   package init(
     host: TabletHost, replica: CatalogReplica, box: CatalogBox, replicationFactor: Int, ids: RequestIDSource,
-    clock: any Clock, logger: Logger, founderCount: Int, members: @escaping @Sendable () -> [NodeID],
+    clock: any Clock, blocking: any BlockingWorkers, logger: Logger, founderCount: Int,
+    members: @escaping @Sendable () -> [NodeID],
     liveNodes: @escaping @Sendable () -> Set<NodeID>,
     awaitCatalog: @escaping AwaitCatalog
   ) {
     self.clock = clock
+    self.blocking = blocking
     self.founderCount = founderCount
     self.members = members
     loop = host.loop
@@ -112,7 +115,14 @@ package actor CatalogService {
     case .change(let change, let owner):
       do throws(SQLError) {
         if case .removeNode(let node) = change { try await requireNoVote(of: node) }
-        switch try planner.decide(change, owner: owner) {
+        let decision: CatalogPlanner.Decision?
+        if case .adopt(let adoption) = change.unwrapped, adoption.objects.count > Self.objectsOnLoopMax {
+          decision = try await offLoop { [planner] () throws(SQLError) in try planner.decide(change, owner: owner) }
+        } else {
+          decision = try planner.decide(change, owner: owner)
+        }
+        switch decision {
+        case nil: return .notReady
         case .plan(let made): plan = made
         case .blocked(let blocker):
           return .done(
@@ -141,6 +151,20 @@ package actor CatalogService {
     }
   }
 
+  /// A larger change is planned on a thread of its own: the loop has to renew this leader's lease meanwhile.
+  private static let objectsOnLoopMax = 500
+
+  /// - Returns: nil where another leader may have changed the catalog meanwhile.
+  private func offLoop<T: Sendable>(_ work: @escaping @Sendable () throws(SQLError) -> T) async throws(SQLError) -> T? {
+    let (version, worker) = (box.current.version, blocking.makeWorker(named: "plan"))
+    defer { worker.shutdown() }
+    let result: Result<T, any Error> = await withUnsafeContinuation { done in
+      worker.submit(on: loop, { try work() }) { done.resume(returning: $0) }
+    }
+    guard await host.isServing(.catalog), box.current.version == version else { return nil }
+    do { return try result.get() } catch { throw error as? SQLError ?? SQLError(.internalError, "\(error)") }
+  }
+
   /// A node that votes on the catalog must not leave: the group would go on counting its vote. One that is leaving is given no
   /// vote again, so what is true here stays true.
   private func requireNoVote(of node: NodeID) async throws(SQLError) {
@@ -158,7 +182,14 @@ package actor CatalogService {
     _ transaction: TransactionID, _ epoch: UInt64, _ commit: CommitStep, _ planner: CatalogPlanner
   ) async -> TabletAnswer<CatalogChangeOutcome> {
     do throws(SQLError) {
-      try planner.check(planner.publish(transaction, at: planner.time))
+      let check: @Sendable () throws(SQLError) -> Void = { () throws(SQLError) in
+        try planner.check(planner.publish(transaction, at: planner.time))
+      }
+      if planner.catalog.pending.count <= Self.objectsOnLoopMax {
+        try check()
+      } else if try await offLoop(check) == nil {
+        return .notReady
+      }
     } catch { return .failed(error) }
     var commit = commit
     commit.documents = { planner.publish(transaction, at: $0).documents }
@@ -208,7 +239,7 @@ package actor CatalogService {
     if number != nil {
       documents.append(DocumentWrite(documentKey: CatalogRecord.Key.nodeNumber(node.id).encoded, packedRow: nil))
     }
-    return await write(documents, id: ticket.id, floor: ticket.floor).map { _ in catalog.version + 1 }
+    return await write(documents, id: ticket.id, floor: ticket.loggedFloor).map { _ in catalog.version + 1 }
   }
 
   /// Takes at least `count` values of a sequence, or what the sequence's cache says if that is more; none if `count` is 0.
@@ -248,7 +279,7 @@ package actor CatalogService {
     let record = CatalogRecord.sequence(sequence, position)
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
-    return await write([record.document], id: ticket.id, floor: ticket.floor).map { _ in range }
+    return await write([record.document], id: ticket.id, floor: ticket.loggedFloor).map { _ in range }
   }
 
   // MARK: Tablets of dropped tables
@@ -332,7 +363,7 @@ package actor CatalogService {
       passesCheck(plan)
     else { return leave() }
     let ticket = ids.next()
-    let answer = await write(plan.documents, id: ticket.id, floor: ticket.floor)
+    let answer = await write(plan.documents, id: ticket.id, floor: ticket.loggedFloor)
     ids.finished(ticket.id)
     leave()
     if case .done = answer { await settle(planner.catalog.version + 1) }
@@ -352,7 +383,7 @@ package actor CatalogService {
   func changeInBackground(_ action: CatalogChangeRequest.Action) async {
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
-    _ = await change(CatalogChangeRequest(id: ticket.id, floor: ticket.floor, action: action))
+    _ = await change(CatalogChangeRequest(id: ticket.id, floor: ticket.loggedFloor, action: action))
   }
 
   /// Long enough for small tablets. Meanwhile no statement reads or writes what they have.
@@ -392,7 +423,7 @@ package actor CatalogService {
     let documents = keys.map { DocumentWrite(documentKey: $0.encoded, packedRow: nil) }
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
-    _ = await write([version] + documents, id: ticket.id, floor: ticket.floor)
+    _ = await write([version] + documents, id: ticket.id, floor: ticket.loggedFloor)
   }
 
   /// More are kept only for open snapshots: a later read of the past that needs one of the others is too old.
@@ -402,14 +433,7 @@ package actor CatalogService {
   private func forgetRetired() async {
     let history = host.neededHistory
     func due(_ catalog: CatalogSnapshot) -> [StorageID] {
-      let oldestFirst = catalog.retired.filter { !history.isHeld($0.value) }.sorted {
-        ($0.value.until, $0.key) < ($1.value.until, $1.key)
-      }
-      let surplus = max(0, oldestFirst.count - Self.retiredMax)
-      return oldestFirst.enumerated().filter {
-        $0.offset < surplus || $0.element.value.until < history.windowStart
-      }
-      .map(\.element.key)
+      history.needless(of: catalog.retired, keeping: Self.retiredMax)
     }
     if due(box.current).isEmpty { return }
     await enter()
@@ -422,7 +446,7 @@ package actor CatalogService {
     if documents.isEmpty { return }
     let ticket = ids.next()
     defer { ids.finished(ticket.id) }
-    _ = await write([version] + documents, id: ticket.id, floor: ticket.floor)
+    _ = await write([version] + documents, id: ticket.id, floor: ticket.loggedFloor)
   }
 
   // MARK: Who has it

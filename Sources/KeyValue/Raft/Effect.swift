@@ -68,6 +68,8 @@ package struct ReplicaProgress: Hashable, Sendable {
   package var id: ReplicaID
   package var match: LogIndex
   package var next: LogIndex
+  /// The last round that it has answered; of the leader, the last that it has begun.
+  package var round: UInt64
   package var state: State
   package var isLearner: Bool
   /// Whether it answered within the last election timeout.

@@ -270,7 +270,7 @@ extension RaftGroup {
         case .snapshot: .snapshot
         }
       return ReplicaProgress(
-        id: replication.id, match: replication.match, next: replication.next, state: state,
+        id: replication.id, match: replication.match, next: replication.next, round: replication.round, state: state,
         isLearner: !configuration.isVoter(replication.id),
         isActive: replication.isActive || replication.wasActive || replication.id == id)
     }

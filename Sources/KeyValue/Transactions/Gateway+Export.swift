@@ -1,6 +1,7 @@
 import Catalog
 import Coding
 import Keys
+import MVCC
 import Schema
 import Tablet
 import Values
@@ -51,7 +52,10 @@ extension Gateway {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ExportAnswer(from: &reader) }
         }
       }
-      if case .failed(let error) = answer { throw error }
+      if case .failed(let error) = answer {
+        guard error.state == .programLimitExceeded, let since, since.rawValue + 1 < time.rawValue else { throw error }
+        return try await exportInHalves(firstOf: &ranges, since: since, at: time)
+      }
       if case .done(let batch) = answer {
         let end = batch.resume ?? end
         ranges = ranges.intersection(KeyRange(lower: end, upper: KeyRange.everything.upper))
@@ -63,6 +67,44 @@ extension Gateway {
       if catalog.version != version { giveUp = router.now + router.settings.retryNanoseconds }
     }
     throw SQLError(.serializationFailure, "some rows are in no tablet any more", hint: "Try again.")
+  }
+
+  /// The same where the versions of one row are too many for one answer: asks for each half of the time, and merges them.
+  private func exportInHalves(
+    firstOf ranges: inout [KeyRange], since: HybridTime, at time: HybridTime
+  ) async throws(SQLError) -> Exported {
+    router.runtime.faults.probe("an export asks for each half of its time")
+    let middle = HybridTime(rawValue: since.rawValue + (time.rawValue - since.rawValue) / 2)
+    var rest = ranges
+    var newer = try await export(firstOf: &rest, since: middle, at: time)
+    var (missing, older): ([KeyRange], [UInt8]) = (newer.isWhole ? [] : newer.ranges, [])
+    while !missing.isEmpty {
+      let batch: Exported?
+      do throws(SQLError) { batch = try await export(firstOf: &missing, since: since, at: middle) } catch {
+        guard error.state == SQLError.snapshotTooOld.state else { throw error }
+        batch = nil
+      }
+      // The history is gone.
+      guard let batch, !batch.isWhole else { return try await export(firstOf: &ranges, since: nil, at: time) }
+      older += batch.bytes
+    }
+    do { newer.bytes = try Self.merged(newer.bytes, older: older) } catch {
+      throw SQLError(.dataCorrupted, "a tablet has exported what cannot be read: \(error)")
+    }
+    ranges = rest
+    return newer
+  }
+
+  /// One `VersionRun` of two.
+  private static func merged(_ newer: [UInt8], older: [UInt8]) throws(CodingError) -> [UInt8] {
+    var (run, sources) = (VersionRun(), [newer, older].map { VersionRun.Entries(of: $0) })
+    var isValid = [try sources[0].next(), try sources[1].next()]
+    while isValid[0] || isValid[1] {
+      let next = !isValid[0] || isValid[1] && KeyRange.isLess(sources[1].key, sources[0].key) ? 1 : 0
+      run.append(sources[next].key, time: sources[next].time, row: sources[next].row)
+      isValid[next] = try sources[next].next()
+    }
+    return run.bytes
   }
 
   /// The tablet of the first key, and the beginning of the ranges that it has without a gap.

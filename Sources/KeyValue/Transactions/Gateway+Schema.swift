@@ -55,7 +55,7 @@ extension Gateway {
   ) async throws(SQLError) -> CatalogChangeOutcome {
     let ticket = router.ids.next()
     defer { router.ids.finished(ticket.id) }
-    let request = CatalogChangeRequest(id: ticket.id, floor: ticket.floor, action: action)
+    let request = CatalogChangeRequest(id: ticket.id, floor: ticket.loggedFloor, action: action)
     let attempt: @Sendable (NodeID, UInt64) async -> Router.Attempt<CatalogChangeOutcome> = { node, timeout in
       await self.services.changeCatalog(node, request, timeout)
     }

@@ -1,5 +1,6 @@
 import Keys
 import Mutants
+import Schema
 import Synchronization
 import Tablet
 import Values
@@ -22,8 +23,9 @@ extension Gateway {
       if answers == others.count - silentMax { break }
       if answers > 0, Rule.snapshotsNeedNoDeadNode.holds {
         // This clock is near to that of another node, so it is no further behind than the limit.
-        router.runtime.faults.probe("a snapshot waits for the clocks of nodes that are silent")
         let latest = clock.latest().adding(microseconds: clock.maxSkewMicroseconds)
+        if await hearsEnoughOfEachTablet() { break }
+        router.runtime.faults.probe("a snapshot waits for the clocks of nodes that are silent")
         while clock.latest() < latest { try await pause() }
         break
       }
@@ -39,6 +41,28 @@ extension Gateway {
       try await pause()
     }
     return clock.now()
+  }
+
+  /// Asks the clocks of all live nodes, if the silent ones cannot be a majority of any single tablet. Gives up after the clocks' skew.
+  private func hearsEnoughOfEachTablet() async -> Bool {
+    let live = services.liveNodes()
+    guard catalog.hasMajorities(among: live) else { return false }
+    return await withCheckedContinuation { continuation in
+      let round = ClockRound(of: 1, needed: 1, continuation)
+      let timeout = clock.maxSkewMicroseconds * 1_000
+      let timer = router.loop.spawn {
+        if await self.router.loop.sleep(nanoseconds: timeout) { round.heard(false) }
+      }
+      router.loop.spawn {
+        defer { timer.cancel() }
+        // No node waits for a move of a replica, so a lease does not say that this catalog knows all voters.
+        guard await self.router.tablets.host(of: .catalog).catchUp(.catalog), self.catalog.hasMajorities(among: live)
+        else { return round.heard(false) }
+        let others = live.subtracting([self.router.node]).sorted()
+        guard !others.isEmpty else { return round.heard(false) }
+        round.heard(await self.hear(from: others, atLeast: others.count, within: timeout) == others.count)
+      }
+    } == 1
   }
 
   private func pause() async throws(SQLError) {
@@ -59,6 +83,16 @@ extension Gateway {
           round.heard(answer != nil)
         }
       }
+    }
+  }
+}
+
+extension CatalogSnapshot {
+  /// Whether every majority of every tablet's voters has one of these nodes.
+  fileprivate func hasMajorities(among nodes: Set<NodeID>) -> Bool {
+    let silentMax = max(0, fewestVoters - 1) / 2
+    return tablets.values.allSatisfy { tablet in
+      tablet.replicas.count { !nodes.contains($0.node) } <= silentMax || !holdsRows(tablet)
     }
   }
 }

@@ -203,7 +203,7 @@ extension GatewayTransaction {
     let ticket = router.ids.next()
     defer { router.ids.finished(ticket.id) }
     var step = CommitStep(
-      id: ticket.id, floor: ticket.floor, lastKept: anchor.lastKept, participants: others, after: .zero)
+      id: ticket.id, floor: ticket.loggedFloor, lastKept: anchor.lastKept, participants: others, after: .zero)
     switch timing {
     case .alone:
       if let read, let snapshot = state.withLock({ $0.snapshot }) {

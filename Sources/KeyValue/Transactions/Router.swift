@@ -189,10 +189,11 @@ package final class Router: Sendable {
     transaction: TransactionContext? = nil,
     deadline: Deadline?, waitsForLock: () -> Bool = { false }
   ) async throws(SQLError) -> TabletAnswer<MutateAnswer> {
-    let ticket = ids.next()
+    let ticket = ids.next(in: transaction?.id)
     defer { ids.finished(ticket.id) }
     let request = MutateRequest(
-      tablet: tablet.id, id: ticket.id, floor: ticket.floor, payload: payload, whole: whole, transaction: transaction)
+      tablet: tablet.id, id: ticket.id, floor: transaction == nil ? ticket.loggedFloor : ticket.floor, payload: payload,
+      whole: whole, transaction: transaction)
     let members = tablet.members
     let isLong = request.searchedSelection.map { $0.isRange || !payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in

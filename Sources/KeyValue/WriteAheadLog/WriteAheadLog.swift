@@ -31,6 +31,8 @@ package final class WriteAheadLog: Sendable {
     var isRetryDue = false
     /// See `limit(toBytes:)`.
     var limit: Limit?
+    /// Appends that are not completed, and since when none of them was, in monotonic nanoseconds.
+    var waiting: (count: Int, since: UInt64) = (0, 0)
   }
 
   private struct Limit {
@@ -125,6 +127,8 @@ package final class WriteAheadLog: Sendable {
       guard queue.state == .open else { return false }
       queue.appends.append(Append(records: records, byteCount: byteCount, loop: loop, completion: completion))
       queue.byteCount += byteCount
+      if queue.waiting.count == 0 { queue.waiting.since = runtime.clock.monotonicNanoseconds() }
+      queue.waiting.count += 1
       defer { queue.isScheduled = true }
       return !queue.isScheduled
     }
@@ -146,6 +150,8 @@ package final class WriteAheadLog: Sendable {
       switch result {
       case .success(let (appends, sequence)):
         synced.store(sequence, ordering: .relaxed)
+        let now = runtime.clock.monotonicNanoseconds()
+        queue.withLock { $0.waiting = ($0.waiting.count - appends.count, now) }
         complete(appends)
       case .failure(let error): fail(error)
       }
@@ -203,6 +209,12 @@ package final class WriteAheadLog: Sendable {
 
   /// The number of the newest frame that is on stable storage. It grows from run to run, unless the log has lost frames.
   package var syncedSequence: UInt64 { synced.load(ordering: .relaxed) }
+
+  /// How long appends have waited for the disk without any answer, in nanoseconds. A full disk answers.
+  package var stallNanoseconds: UInt64 {
+    let waiting = queue.withLock { $0.waiting }
+    return waiting.count == 0 ? 0 : max(runtime.clock.monotonicNanoseconds(), waiting.since) - waiting.since
+  }
 
   // MARK: A full disk
 

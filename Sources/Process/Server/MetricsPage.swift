@@ -35,6 +35,12 @@ struct MetricsPage {
     page.gauge(
       "apus_disk_full", "Whether the disk has no room for the write-ahead log or for a store.",
       await node.tablets.isDiskFull ? 1 : 0)
+    if let free = try? node.runtime.files.freeByteCount(node.configuration.dataDirectory) {
+      page.gauge("apus_disk_free_bytes", "Free space on the disk of the data directory.", Double(free))
+    }
+    page.gauge(
+      "apus_log_stall_seconds", "How long the write-ahead log has waited for its current sync.",
+      Double(node.log.stallNanoseconds) / 1e9)
     page.gauge("apus_log_segments", "Segments of the write-ahead log.", Double(log.segments))
     page.histogram(
       "apus_log_sync_duration_seconds", "Time to write and sync one frame of the log.", counts: log.histogram,
@@ -51,6 +57,18 @@ struct MetricsPage {
       "apus_raft_frames_total", "Frames of Raft messages to other nodes.", Double(tablets.reduce(0) { $0 + $1.frames }))
     page.counter(
       "apus_raft_messages_total", "Raft messages to other nodes.", Double(tablets.reduce(0) { $0 + $1.messages }))
+    page.gauge(
+      "apus_replicas_damaged", "Replicas here that wait for a copy from their peers.",
+      Double(await node.tablets.rebuildCount))
+    page.counter(
+      "apus_stores_damaged_total", "Stores that turned out damaged while they were in use.",
+      Double(tablets.reduce(0) { $0 + $1.damagedStores }))
+    page.counter(
+      "apus_replicas_rebuilt_total", "Replicas that got their data back from their peers.",
+      Double(tablets.reduce(0) { $0 + $1.rebuiltReplicas }))
+    page.counter(
+      "apus_scrubbed_bytes_total", "Bytes of stores that were read to find damage.",
+      Double(tablets.reduce(0) { $0 + $1.scrubbedBytes }))
     page.gauge(
       "apus_insecure_listeners", "Ports that listen beyond loopback and ask for no certificate.",
       Double(security.insecureListeners.count))
@@ -105,6 +123,15 @@ struct MetricsPage {
     for (peer, status) in peers {
       if let time = status.roundTripNanoseconds {
         page.sample("apus_peer_round_trip_seconds", Double(time) / 1e9, [("peer", "\(peer.rawValue)")])
+      }
+    }
+    page.gauge(
+      "apus_clock_skew_max_seconds", "How far two clocks may differ (max_clock_skew_ms).",
+      Double(node.clock.maxSkewMicroseconds) / 1e6)
+    page.begin("apus_peer_clock_offset_seconds", "Another node's clock minus this one's.", "gauge")
+    for (peer, status) in peers where status.isConnected {
+      if let offset = status.clockOffsetMicroseconds {
+        page.sample("apus_peer_clock_offset_seconds", Double(offset) / 1e6, [("peer", "\(peer.rawValue)")])
       }
     }
     page.begin("apus_peer_sent_bytes_total", "Bytes sent to another node.", "counter")

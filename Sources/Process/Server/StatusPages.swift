@@ -62,6 +62,8 @@ struct StatusPages: Sendable {
     let quorum = await catalogHasLeader()
     checks.append(("quorum", quorum, quorum ? "the catalog has a leader" : "the catalog has no leader that can serve"))
     checks.append(("clock", clock.isOK, clock.note))
+    let isStalled = node.tablets.isDiskStalled
+    checks.append(("syncs", !isStalled, isStalled ? stall : "the disk answers"))
     let isReady = checks.allSatisfy(\.isOK)
     var body = ""
     if verbose || !isReady {
@@ -104,6 +106,20 @@ struct StatusPages: Sendable {
     return (true, "near to the others")
   }
 
+  private var stall: String { "a sync of the log has not returned for \(node.log.stallNanoseconds / 1_000_000_000) s" }
+
+  /// What is wrong with this node's disk and with the clocks, as far as it sees them.
+  private func machineAlarms() async -> [String] {
+    var alarms: [String] = []
+    if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
+    if await node.tablets.isDiskFull { alarms.append("the disk is full") }
+    let offsets = node.transport.peerStatus().values.compactMap(\.clockOffsetMicroseconds)
+    if offsets.contains(where: { $0.magnitude > node.clock.maxSkewMicroseconds }) {
+      alarms.append("the clock is \(clock.note)")
+    }
+    return alarms
+  }
+
   private func catalogHasLeader() async -> Bool {
     let own = await node.tablets.host(of: .catalog).status().first { $0.tablet == .catalog }
     return own?.leader != nil
@@ -114,7 +130,8 @@ struct StatusPages: Sendable {
     var document = StatusDocument(
       cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
       replicationFactor: node.configuration.replicationFactor)
-    document.alarms = security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
+    document.alarms =
+      await machineAlarms() + security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
     document.backups = backups.status
     document.faultSwitches = faultSwitches.isEmpty ? nil : faultSwitches
     let (isReady, reason) = node.readiness

@@ -1,10 +1,11 @@
 import Keys
+import Runtime
 import Schema
 import SessionState
 import Syntax
 import Values
 
-/// `CREATE DATABASE` and `DROP DATABASE`. Neither is part of a transaction.
+/// Creates, renames and drops databases. None of this is part of a transaction block.
 extension Definer {
   package func createDatabase(_ name: String, _ options: [OptionSyntax]) async throws(SQLError) {
     try session.requireWritable("CREATE DATABASE")
@@ -22,10 +23,7 @@ extension Definer {
     }
     try requireMembership(of: owner)
     record.access.owner = owner.id
-    guard !databaseNames.contains(name) else { throw SQLError("42P04", "database \"\(name)\" already exists") }
-    guard name.utf8.count <= 63, !name.contains(DatabaseName.mark) else {
-      throw SQLError("42602", "invalid database name \"\(name)\"")
-    }
+    try requireFree(databaseName: name)
     if let template { return try await copy(template, as: record) }
     let database = DatabaseName(name: name)
     // The second one says that it is there.
@@ -34,6 +32,70 @@ extension Definer {
         .createObject(TableDescriptor(.schema, schema: "", name: schema)), deadline: executor.deadline)
     }
     _ = try await dataPlane.cluster.change(.createObject(record), deadline: executor.deadline)
+  }
+
+  private func requireFree(databaseName name: String) throws(SQLError) {
+    guard !databaseNames.contains(name) else { throw SQLError("42P04", "database \"\(name)\" already exists") }
+    guard name.utf8.count <= 63, !name.contains(DatabaseName.mark) else {
+      throw SQLError("42602", "invalid database name \"\(name)\"")
+    }
+  }
+
+  /// Gives all its schemas the new prefix, in one transaction.
+  func renameDatabase(_ name: String, to newName: String) async throws(SQLError) {
+    try rights.requireOwnership(of: shown(try database(named: name)))
+    guard rights.attributes.createsDatabases else { throw .denied("permission denied to rename database") }
+    try requireFree(databaseName: newName)
+    guard name != facts.database else { throw SQLError(.featureNotSupported, "current database cannot be renamed") }
+    guard !facts.clusterDatabases.contains(name) else {
+      throw .unsupported("renaming the database \"\(name)\"", hint: "It is the cluster's own.")
+    }
+    try session.requireNoBlock("ALTER DATABASE RENAME")
+    try await awaitNoSessions(in: name)
+    let (old, new) = (DatabaseName(name: name), DatabaseName(name: newName))
+    func moved(_ schema: String) -> String {
+      new.prefix + String(decoding: schema.utf8.dropFirst(old.prefix.utf8.count), as: UTF8.self)
+    }
+    let transaction = dataPlane.cluster.begin(TransactionOptions())
+    func next() -> TableDescriptor? {
+      let catalog = transaction.catalog
+      for var object in catalog.tables.values.filter({ $0.isSchema || $0.isShared }).sorted(by: { $0.id < $1.id }) {
+        if object.isSchema, object.name.utf8.starts(with: old.prefix.utf8) {
+          object.name = moved(object.name)
+        } else if object.database != nil, object.name == name {
+          object.name = newName
+        } else if object.database?.origin?.database == name {
+          object.database?.origin?.database = newName
+        } else {
+          continue
+        }
+        return object
+      }
+      guard var object = catalog.objects(in: old.outer("pg_catalog")).first else { return nil }
+      object.schema = moved(object.schema)
+      return object
+    }
+    do throws(SQLError) {
+      while let object = next() { _ = try await transaction.change(.redefine(object), deadline: executor.deadline) }
+      try await transaction.commit(deadline: executor.deadline)
+    } catch {
+      // In a task of its own: the statement's may be cancelled.
+      await session.loop.spawn { await transaction.rollback() }.value
+      throw error
+    }
+  }
+
+  /// Gives sessions that are ending five seconds, as PostgreSQL does.
+  /// - Throws: 55006 where some stay.
+  private func awaitNoSessions(in database: String) async throws(SQLError) {
+    for _ in 0..<50 {
+      let sessions = await dataPlane.otherSessions() + session.localSessions
+      guard sessions.contains(where: { $0.database == database }) else { return }
+      guard await session.loop.sleep(nanoseconds: 100_000_000) else {
+        throw SQLError(.queryCanceled, "canceling statement due to user request")
+      }
+    }
+    throw SQLError("55006", "database \"\(database)\" is being accessed by other users")
   }
 
   /// Unlike PostgreSQL's, the template may be in use.

@@ -25,6 +25,8 @@ package protocol DefiningSession {
   /// Microseconds since 2000-01-01 UTC.
   func now() -> Int64
   func bindingContext() -> BindingContext
+  /// Those of this node.
+  var localSessions: [SessionStatus] { get }
   /// - Throws: 25006 in a read-only transaction.
   func requireWritable(_ command: String) throws(SQLError)
   /// - Throws: 25001 inside a block, or among other statements of a query.

@@ -1,6 +1,18 @@
 /// PostgreSQL's settings that have no counterpart in Apus. Scripts, dumps and drivers set them.
 enum PostgresSettings {
-  static let definitions = tuning + semantics + ofServer
+  static let definitions = tuning + semantics + ofServer + ofSocket
+
+  private static let ofSocket =
+    ([
+      ("tcp_keepalives_idle", .seconds, "Time between issuing TCP keepalives."),
+      ("tcp_keepalives_interval", .seconds, "Time between TCP keepalive retransmits."),
+      ("tcp_keepalives_count", nil, "Maximum number of TCP keepalive retransmits."),
+      ("tcp_user_timeout", .milliseconds, "TCP user timeout."),
+    ] as [(String, SettingDefinition.Unit?, String)]).map { name, unit, summary in
+      SettingDefinition(
+        name: name, kind: .integer(0...Int(Int32.max), unit: unit), initial: "0",
+        category: "Connections and Authentication / Connection Settings", summary: summary)
+    }
 
   /// These steer PostgreSQL's planner, workers, memory and logs, and change no result. Any valid value can be set.
   private static let tuning: [SettingDefinition] = {
@@ -49,7 +61,7 @@ enum PostgresSettings {
     add(.real(1.5...2), "geqo_selection_bias=2")
     add(.real(1...1000), "hash_mem_multiplier=2")
     add(.real(0.001...1e6), "recursive_worktable_factor=10")
-    add(0...most, nil, "geqo_generations=0 geqo_pool_size=0 gin_fuzzy_search_limit=0 tcp_keepalives_count=0")
+    add(0...most, nil, "geqo_generations=0 geqo_pool_size=0 gin_fuzzy_search_limit=0")
     add(1...most, nil, "from_collapse_limit=8 join_collapse_limit=8")
     add(2...most, nil, "geqo_threshold=12")
     add(1...10, nil, "geqo_effort=5")
@@ -61,11 +73,10 @@ enum PostgresSettings {
     add(0...1_000_000_000, nil, "vacuum_freeze_min_age=50000000 vacuum_multixact_freeze_min_age=5000000")
     add(0...2_000_000_000, nil, "vacuum_freeze_table_age=150000000 vacuum_multixact_freeze_table_age=150000000")
     add(0...2_100_000_000, nil, "vacuum_failsafe_age=1600000000 vacuum_multixact_failsafe_age=1600000000")
-    add(0...most, .milliseconds, "client_connection_check_interval=0 tcp_user_timeout=0 wal_sender_timeout=1min")
+    add(0...most, .milliseconds, "client_connection_check_interval=0 wal_sender_timeout=1min")
     add(1...most, .milliseconds, "deadlock_timeout=1s")
     add(-1...most, .milliseconds, "log_min_duration_sample=-1")
     add(0...100, .milliseconds, "vacuum_cost_delay=0")
-    add(0...most, .seconds, "tcp_keepalives_idle=0 tcp_keepalives_interval=0")
     add(-1...most / 2, .bytes, "log_parameter_max_length=-1 log_parameter_max_length_on_error=0")
     add(-1...most, .kilobytes, "log_temp_files=-1")
     add(0...most, .kilobytes, "wal_skip_threshold=2MB")

@@ -505,6 +505,14 @@ package struct Settings: Sendable {
   }
 }
 
+extension Settings {
+  /// The value of an integer setting, in its own unit.
+  package func integer(_ name: String, in unit: SettingDefinition.Unit?) -> Int {
+    let text = values[name] ?? ""
+    return unit.map { Self.base(text, $0) } ?? Int(text) ?? 0
+  }
+}
+
 extension String {
   /// Without blanks and single quotes around it (some clients quote startup values).
   var trimmingBlanks: String {

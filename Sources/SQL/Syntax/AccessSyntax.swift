@@ -21,6 +21,7 @@ package enum AccessSyntax: Sendable {
   /// `ALTER ROLE … SET` and `ALTER DATABASE … SET`; at least one of the two is named.
   case setting(role: RoleSyntax?, database: String?, SetSyntax)
   case alterDatabase(String, [OptionSyntax])
+  case renameDatabase(String, to: String)
   /// `COMMENT ON ROLE` or `DATABASE`.
   case comment(name: String, isOfRole: Bool, String?)
   case privileges(PrivilegesSyntax, on: [AccessTargetSyntax])
@@ -37,7 +38,7 @@ package enum AccessSyntax: Sendable {
     case .dropRoles: "DROP ROLE"
     case .membership(_, let command), .changeOwner(_, _, let command): command
     case .setting(let role, _, _): role == nil ? "ALTER DATABASE" : "ALTER ROLE"
-    case .alterDatabase: "ALTER DATABASE"
+    case .alterDatabase, .renameDatabase: "ALTER DATABASE"
     case .comment: "COMMENT"
     case .privileges(let change, _): change.isGrant ? "GRANT" : "REVOKE"
     case .defaultPrivileges: "ALTER DEFAULT PRIVILEGES"

@@ -116,6 +116,9 @@ extension TreeReader {
     if body.string("renameType") == "OBJECT_ROLE" {
       return .access(.renameRole(body.string("subname") ?? "", to: body.string("newname") ?? ""))
     }
+    if body.string("renameType") == "OBJECT_DATABASE" {
+      return .access(.renameDatabase(body.string("subname") ?? "", to: body.string("newname") ?? ""))
+    }
     if body.string("renameType") == "OBJECT_DOMCONSTRAINT" {
       return .alterDomain(
         relation(named: names(of: body["object"])),

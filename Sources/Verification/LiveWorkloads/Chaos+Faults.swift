@@ -77,6 +77,19 @@ extension Chaos {
       say("there is room again")
     case .failingWrites: try failDisk(of: node, in: "pwrite64", workload)
     case .failingSyncs: try failDisk(of: node, in: "fsync,fdatasync", workload)
+    case .stalledDisk: try delaySyncs(of: node, by: .seconds(3_600), workload)
+    case .slowDisk: try delaySyncs(of: node, by: .milliseconds(500), workload)
+    case .flippedBits:
+      // A stop flushes the stores.
+      try cluster.node(node, "stop")
+      try cluster.node(node, "start")
+      for file in files(of: node, ending: ["sst"]) { try changeByte(of: file) }
+      say("a byte of each table file of node \(node) is another one")
+      let other = node % cluster.nodes + 1
+      try kill(other, workload)
+      try loseDisk(of: other)
+      try cluster.node(other, "start")
+      say("node \(other) has lost its disk, and is rebuilt")
     }
     try wait(workload, "round \(round) is over", limit: .seconds(30))
   }
@@ -167,11 +180,7 @@ extension Chaos {
       "/usr/bin/timeout",
       ["5", "strace", "-fy", "-e", "trace=\(calls)", "-e", "inject=\(calls):error=EIO", "-p", "\(process)"]
     ).text
-    guard trace.contains(" attached") else {
-      throw ChaosProfile.Mistake(
-        description: "a failing disk needs strace, and a user who may trace processes: \(trace)"
-          + "hint: tools/install-dependencies strace; sudo tools/faults …")
-    }
+    try requireAttached(trace)
     say("calls that failed: \(trace.ranges(of: "(INJECTED)").count)")
     try waitInTime(workload, profile.budget)
     if cluster.isRunning(node) {
@@ -180,6 +189,27 @@ extension Chaos {
     }
     try cluster.node(node, "start")
     say("node \(node) has ended itself, and is back")
+  }
+
+  /// Holds up each sync of a node for a while. Clients have to be served meanwhile.
+  private mutating func delaySyncs(of node: Int, by delay: Duration, _ workload: WorkloadRun) throws {
+    guard let process = cluster.processID(of: node) else { throw Stuck(description: "node \(node) does not run") }
+    say("each sync of node \(node) takes \(WorkloadReport.seconds(delay)) s")
+    _ = workload.takeLongestGap()
+    let injection = "inject=fsync,fdatasync:delay_enter=\(Int(delay / .microseconds(1)))"
+    let trace = try Program.run(
+      "/usr/bin/timeout", ["15", "strace", "-f", "-e", "trace=fsync,fdatasync", "-e", injection, "-p", "\(process)"]
+    ).text
+    try requireAttached(trace)
+    say("the disk of node \(node) is sound")
+    try waitInTime(workload, profile.budget)
+  }
+
+  private func requireAttached(_ trace: String) throws {
+    if trace.contains(" attached") { return }
+    throw ChaosProfile.Mistake(
+      description: "a failing disk needs strace, and a user who may trace processes: \(trace)"
+        + "hint: tools/install-dependencies strace; sudo tools/faults …")
   }
 
   /// What is left is what an operator writes: settings, and the log for people.
@@ -193,21 +223,30 @@ extension Chaos {
   /// Changes a byte in the middle of a file of the log or of a store.
   /// - Returns: the file's name.
   private mutating func damageFile(of node: Int) throws -> String {
+    guard let file = files(of: node, ending: ["wal", "sst"]).randomElement(using: &generator) else { return "no file" }
+    try changeByte(of: file)
+    return String(file.name.dropFirst(cluster.directory.appendingPathComponent("node\(node)").path.count + 1))
+  }
+
+  /// Those that are not empty, sorted.
+  private func files(of node: Int, ending extensions: [String]) -> [(name: String, size: Int)] {
     let folder = cluster.directory.appendingPathComponent("node\(node)")
     var files: [(name: String, size: Int)] = []
     let walker = FileManager.default.enumerator(at: folder, includingPropertiesForKeys: [.fileSizeKey])
     while let file = walker?.nextObject() as? URL {
       let size = (try? file.resourceValues(forKeys: [.fileSizeKey]).fileSize) ?? 0
-      if ["wal", "sst"].contains(file.pathExtension), size > 0 { files.append((file.path, size)) }
+      if extensions.contains(file.pathExtension), size > 0 { files.append((file.path, size)) }
     }
-    files.sort { $0.name < $1.name }
-    guard let file = files.randomElement(using: &generator) else { return "no file" }
-    let handle = try FileHandle(forUpdating: URL(fileURLWithPath: file.name))
+    return files.sorted { $0.name < $1.name }
+  }
+
+  private func changeByte(of file: (name: String, size: Int)) throws {
+    // A running node may have compacted it away.
+    guard let handle = FileHandle(forUpdatingAtPath: file.name) else { return }
     defer { try? handle.close() }
     try handle.seek(toOffset: UInt64(file.size / 2))
     let byte = try handle.read(upToCount: 1)?.first ?? 0
     try handle.seek(toOffset: UInt64(file.size / 2))
     try handle.write(contentsOf: Data([byte ^ 0x10]))
-    return String(file.name.dropFirst(folder.path.count + 1))
   }
 }

@@ -32,6 +32,12 @@ package enum ChaosFault: String, CaseIterable, Sendable, Codable {
   case failingWrites = "failing-writes"
   /// The same for its syncs.
   case failingSyncs = "failing-syncs"
+  /// The syncs of a running node do not return. Takes `strace`, too.
+  case stalledDisk = "stalled-disk"
+  /// Each of them takes half a second.
+  case slowDisk = "slow-disk"
+  /// A byte of each store of a running node changes, and another node loses its disk.
+  case flippedBits = "flipped-bits"
 }
 
 /// What a run of `Chaos` does: the files in `cluster/faults`.

@@ -1,3 +1,4 @@
+import Backups
 import Glibc
 import Keys
 import Logging
@@ -368,6 +369,28 @@ package final class SimulatedCluster {
     let disk = world.disk(of: node)
     disk.quotaBytes = bytes.map { disk.bytesUsed + $0 }
     engines[node]?.isFull = true
+  }
+
+  /// Bytes of one replica's store change.
+  package func damageStore(of tablet: TabletID, on node: Int) {
+    engines[node]?.damage("\(Self.dataDirectory)/tablets/\(tablet)")
+  }
+
+  /// What `apus recover` finds in the data directory of a node that is down. The node cannot start afterwards.
+  package func salvage(_ node: Int) throws -> Salvage {
+    let (runtime, engine) = (world.makeRuntime(node: node), engines[node] ?? MemoryStorageEngine())
+    let shared = Shared<Salvage>()
+    runtime.loops[0].spawn {
+      do {
+        let directories = [(name: "node\(node)", copy: Self.dataDirectory)]
+        shared.set(.success(try await Salvage(directories: directories, runtime: runtime, engine: engine)))
+      } catch {
+        shared.set(.failure(error))
+      }
+    }
+    world.run(until: { shared.value != nil }, limitNanoseconds: 60_000_000_000)
+    guard let result = shared.value else { throw failed("the salvage does not end") }
+    return try result.get()
   }
 
   /// Each of a node's stores finds no room on the disk at the next start, and a moment later it does.

@@ -73,6 +73,9 @@ struct BackupCommand: ParsableCommand {
           order: try options.order(to: $0, standardRate: 64), intervalSeconds: every.seconds,
           fullSeconds: fullEvery.seconds, keepSeconds: keep.seconds)
       }
+      if let access = schedule?.order.access, access.location.hasPrefix("s3://"), access.store.hasSessionToken {
+        print("warning: these credentials will expire; from then on the schedule needs the nodes' own")
+      }
       let status: BackupStatus = try BackupClient(server).ask(schedule != nil || off ? .schedule(schedule) : .status)
       guard let shown = status.schedule else { return print("there is no schedule") }
       print(

@@ -18,7 +18,7 @@ struct RecoverCommand: AsyncParsableCommand {
     abstract: "Make a working cluster from the nodes that are left after a majority is lost for good.",
     discussion: """
       Stop the nodes that are left, and bring their data directories to one machine. The command says what survives, and asks. Then \
-      it writes the first node of a new cluster, which refuses all nodes of the old one. The old directories keep their data.
+      it writes the first node of a new cluster, which refuses all nodes of the old one. It only reads the old directories.
       """)
 
   @Argument(help: "The data directories of the nodes that are left.") var directories: [String]
@@ -33,8 +33,12 @@ struct RecoverCommand: AsyncParsableCommand {
     FileDescriptors.raiseLimit()
     let (runtime, engine) = (RealRuntime.make(loops: 1), RocksDBEngine())
     do {
-      let salvage = try await Salvage(
-        directories: directories.map { URL(fileURLWithPath: $0).standardized.path }, runtime: runtime, engine: engine)
+      let copies = try ScratchCopies(
+        of: directories.map { URL(fileURLWithPath: $0).standardized.path },
+        in: target.map { URL(fileURLWithPath: $0).deletingLastPathComponent() }
+          ?? FileManager.default.temporaryDirectory)
+      defer { copies.remove() }
+      let salvage = try await Salvage(directories: copies.directories, runtime: runtime, engine: engine)
       defer { salvage.close() }
       show(salvage.report)
       guard let target else { return print("\nNothing is changed. Give --into DIRECTORY to make the new cluster.") }
@@ -60,7 +64,9 @@ struct RecoverCommand: AsyncParsableCommand {
     print("Nodes that are left: \(list(report.survivors.map(\.id))). Lost: \(list(report.lostNodes)).")
     print("What survives: \(report.tableCount) table\(report.tableCount == 1 ? "" : "s"), as of \(report.time.utc).")
     if report.time < report.newest {
-      print("Left out: what was written up to \(report.newest.utc), since a transaction of that time is incomplete.")
+      print(
+        "Left out: what was written up to \(report.newest.utc), since a replica lacks its part of a change of that time."
+      )
     }
     if !report.lostNodes.isEmpty {
       print("May be lost: what the lost nodes acknowledged after that time, or just before it without these nodes.")
@@ -79,7 +85,8 @@ struct RecoverCommand: AsyncParsableCommand {
       try files.removeTree(partial)
     }
     let cluster = ClusterID(high: runtime.random.next(), low: runtime.random.next())
-    try files.createDirectory(partial)
+    try FileManager.default.createDirectory(
+      atPath: partial, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
     try files.replace("\(partial)/apus.yaml", with: Array(settings(of: old, in: cluster, at: target).utf8))
     let nowhere = Address(host: "127.0.0.1", port: 0)
     let configuration = NodeCoreConfiguration(
@@ -105,6 +112,7 @@ struct RecoverCommand: AsyncParsableCommand {
       throw error
     }
     await node.stop()
+    try giveToOwnerOfSurvivor(partial)
     try files.rename(partial, to: target)
     try files.syncDirectory(URL(fileURLWithPath: target).deletingLastPathComponent().path)
     outcome.show("recovered")
@@ -117,6 +125,18 @@ struct RecoverCommand: AsyncParsableCommand {
         3. Add empty nodes: apus start --join HOST:RPC_PORT
         4. Set a backup schedule, with a new destination.
       """)
+  }
+
+  /// Root runs the command for the service's user, which has to open the files.
+  private func giveToOwnerOfSurvivor(_ directory: String) throws {
+    guard geteuid() == 0 else { return }
+    let files = FileManager.default
+    let owner = try files.attributesOfItem(atPath: "\(directories[0])/identity").filter {
+      [.ownerAccountID, .groupOwnerAccountID].contains($0.key)
+    }
+    for path in try [""] + files.subpathsOfDirectory(atPath: directory) {
+      try files.setAttributes(owner, ofItemAtPath: "\(directory)/\(path)")
+    }
   }
 
   private func settings(of old: NodeDescriptor, in cluster: ClusterID, at directory: String) -> String {

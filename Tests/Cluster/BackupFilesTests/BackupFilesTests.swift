@@ -1,6 +1,8 @@
 import BackupFiles
+import Foundation
 import Keys
 import MVCC
+import Runtime
 import Schema
 import Synchronization
 import TestSupport
@@ -82,9 +84,17 @@ struct BackupFilesTests {
         continue
       }
       let (point, wanted) = (try RestorePoint(at: time(second), in: repository()), [range(0..<15), range(17..<38)])
-      for memory in [1, 700, 1 << 20] {
+      for (memory, spools) in [(1, true), (1, false), (400, true), (700, false), (1 << 20, true)] {
+        let spool = ChangeSpool(
+          in: NSTemporaryDirectory(), name: "apus-\(UUID())", files: PosixFileSystem(), pieceBytes: 30)
+        var reads: [String: Int] = [:]
         let reader = ChainReader(
-          point.files(for: wanted), ranges: wanted, changeBytesMax: memory, content: repository().content)
+          point.files(for: wanted), ranges: wanted, changeBytesMax: memory, spool: spools ? spool : nil
+        ) { file in
+          if !file.isWhole { reads[file.name, default: 0] += 1 }
+          return try repository().content(of: file)
+        }
+        defer { #expect(memory != 1 || !spools || reads.values.allSatisfy { $0 == 1 }, "second \(second)") }
         var found: [[UInt8]] = []
         while let bytes = try reader.next() {
           var entries = VersionRun.Entries(of: bytes)
@@ -152,6 +162,27 @@ struct BackupFilesTests {
     #expect(try repository().prune(before: time(9)).map(\.time) == [4, 1].map(time))
     let verdict = try repository().verify()
     #expect(verdict.backupCount == 1 && verdict.problems == [] && verdict.notes == [])
+  }
+
+  @Test("of a tablespace are found where they were copied to")
+  func copies() throws {
+    let (old, new) = (Files(), Files())
+    let repository = Repository(BackupAccess(location: "/b")) { [files] location, _ in
+      ["/old": old, "/new": new][location] ?? files
+    }
+    let name = BackupName(time: time(1), since: nil, node: NodeID(1))
+    var manifest = Manifest(name: name, lineage: 1, clusterVersion: 11, database: nil)
+    manifest.files = [try repository.put([7], of: name, part: "0", at: "/old", ranges: [range(0..<9)], isWhole: true)]
+    try repository.put(manifest)
+    func content() throws -> [UInt8] {
+      var point = try RestorePoint(at: nil, in: repository)
+      point.preferCopies(at: ["/new"], in: repository)
+      return try repository.content(of: point.manifests[0].files[0])
+    }
+    #expect(try content() == [7])
+    let moved = old.all.withLock { exchange(&$0, with: [:]) }
+    new.all.withLock { $0 = moved }
+    #expect(try content() == [7])
   }
 
   @Test("take a key as editors save it")

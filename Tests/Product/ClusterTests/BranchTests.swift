@@ -12,6 +12,54 @@ struct BranchTests {
     return try PostgresConnection(target)
   }
 
+  @Test("A branch takes the name of its origin, and the backups of that name go on with it")
+  func swap() throws {
+    let cluster = try SharedCluster.running()
+    let admin = try Self.connect(to: "apus", of: cluster)
+    func rows(_ sql: String, in database: String) throws -> [[String?]] {
+      try Self.connect(to: database, of: cluster, node: 2).execute(sql).rows
+    }
+    func apus(_ arguments: String...) throws {
+      let output = try Program.run(cluster.binary.path, arguments + ["--port", "\(cluster.sqlPort)"])
+      #expect(output.status == 0, "\(arguments): \(output.text)")
+    }
+    defer {
+      for name in ["live", "copy", "broken", "back"] { _ = try? admin.execute("DROP DATABASE IF EXISTS swap_\(name)") }
+    }
+    try admin.execute("CREATE DATABASE swap_live")
+    _ = try rows(
+      """
+      CREATE EXTENSION citext; CREATE EXTENSION pgcrypto SCHEMA pg_catalog; CREATE SCHEMA s;
+      CREATE TABLE s.t (id serial PRIMARY KEY, v citext UNIQUE); INSERT INTO s.t (v) VALUES ('Good');
+      CREATE VIEW w AS SELECT v FROM s.t WHERE v = 'good'
+      """, in: "swap_live")
+    try admin.execute("CREATE DATABASE swap_copy TEMPLATE swap_live")
+    try admin.execute("ALTER DATABASE swap_copy SET work_mem = '3MB'")
+    _ = try rows("DELETE FROM s.t; CREATE TABLE bad ()", in: "swap_live")
+    let backups = cluster.directory.path + "/swap"
+    try apus("backup", "create", "--only", "swap_live", "--to", backups)
+    do {
+      let session = try Self.connect(to: "swap_live", of: cluster, node: 3)
+      for (connection, name, state) in [(session, "x", "0A000"), (admin, "swap_copy", "42P04"), (admin, "x", "55006")] {
+        let error = #expect(throws: PostgresError.self) {
+          try connection.execute("ALTER DATABASE swap_live RENAME TO \(name)", timeout: .seconds(60))
+        }
+        #expect(error?.sqlState == state)
+      }
+      #expect(session.isUsable)
+    }
+    try admin.execute("ALTER DATABASE swap_live RENAME TO swap_broken")
+    try admin.execute("ALTER DATABASE swap_copy RENAME TO swap_live")
+    try apus("backup", "create", "--only", "swap_live", "--to", backups)
+    try apus("restore", "--from", backups, "--only", "swap_live", "--as", "swap_back")
+    let query = """
+      SELECT v, to_regclass('bad'), (SELECT count(*) FROM pg_extension WHERE extname = 'pgcrypto'), current_setting('work_mem') FROM w
+      """
+    for name in ["swap_live", "swap_back"] { #expect(try rows(query, in: name) == [["Good", nil, "1", "3MB"]]) }
+    #expect(try rows("SELECT count(*) FROM bad", in: "swap_broken") == [["0"]])
+    #expect(throws: PostgresError.self) { try Self.connect(to: "swap_copy", of: cluster) }
+  }
+
   /// Files that are linked count once.
   private static func diskBytes(of cluster: LocalCluster) throws -> Int {
     let stores = (1...3).map { "\(cluster.directory.path)/node\($0)/tablets" }

@@ -1,9 +1,13 @@
+import BackupFiles
 import Backups
+import Keys
 import Logging
+import MVCC
 import Node
 import Runtime
 import Schema
 import Simulation
+import Synchronization
 import TestSupport
 import Testing
 import Values
@@ -20,6 +24,75 @@ struct BackupTests {
     #expect(reports.hits("a restore is compared") >= 4)
     #expect(reports.hits("a branch links files") >= 2)
     #expect(reports.hits("a copy is compared") > reports.hits("a restore is compared"))
+  }
+
+  @Test("an increment has all versions of a row, also where no message holds them")
+  func hotRow() throws {
+    let cluster = SimulatedCluster(seed: 1)
+    cluster.payloadBytesMax = 64 << 10
+    try cluster.startAll()
+    try ClusterWatch(cluster).settle()
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLE t (k bigint PRIMARY KEY, v bigint, body text)")
+    let since = try cluster.run(on: 1) { try await $0.gateway.timeForBackup() }
+    try session.run("INSERT INTO t SELECT g, 0, repeat('x', 4000) FROM generate_series(1, 3) g")
+    for _ in 0..<40 { try session.run("UPDATE t SET v = v + 1 WHERE k = 2") }
+    let runs = try cluster.members.map { node in
+      try cluster.run(on: node) { core in
+        let time = try await core.gateway.timeForBackup()
+        var (ranges, versions) = ([try PairTable("t", at: core).table.wholeRange], [String]())
+        while !ranges.isEmpty {
+          var entries = VersionRun.Entries(
+            of: try await core.gateway.export(firstOf: &ranges, since: since, at: time).bytes)
+          while try entries.next() { versions.append("\(entries.key) \(entries.time) \(entries.row.count)") }
+        }
+        return versions
+      }
+    }
+    // The leader's node reads them without a message.
+    #expect(runs[0].count == 43 && runs[0] == runs[1] && runs[0] == runs[2])
+    #expect(cluster.world.faults.probeCount("an export asks for each half of its time") > 0)
+  }
+
+  @Test("a schedule says that its full backups fail, although its increments succeed")
+  func failingFullBackups() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let store = FussyDestination()
+    let service = try cluster.run(on: 1) { core in
+      let service = BackupService(
+        on: core, settings: BackupService.Settings(), logger: Logger(label: "backups") { _ in SwiftLogNoOpLogHandler() }
+      ) { _, _ in store }
+      let order = BackupOrder(access: BackupAccess(location: "/backups"))
+      let schedule = BackupSchedule(order: order, intervalSeconds: 1, fullSeconds: 30, keepSeconds: 30)
+      _ = try await service.answer(try BackupRequest.schedule(schedule).json)
+      service.start()
+      return service
+    }
+    cluster.advance(seconds: 5)
+    store.refusesFull.store(true, ordering: .relaxed)
+    cluster.advance(seconds: 35)
+    for _ in 0..<8 {
+      #expect(service.status.isLate && service.status.ageSeconds ?? 9 < 3)
+      cluster.world.advance(nanoseconds: 700_000_000)
+    }
+    store.refusesFull.store(false, ordering: .relaxed)
+    cluster.advance(seconds: 8)
+    #expect(!service.status.isLate)
+  }
+
+  @Test("a branch of so many objects that it is planned off the loop has them all")
+  func manyObjects() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let columns = (1...130).map { "c\($0) serial" }.joined(separator: ", ")
+    for number in 1...4 { try OpenSession(on: 1, of: cluster).run("CREATE TABLE wide\(number) (\(columns))") }
+    let counts = try cluster.run(on: 1) { core in
+      let service = BackupService(on: core, settings: BackupService.Settings(), logger: Logger(label: "backups")) {
+        _, _ in MemoryDestination()
+      }
+      _ = try await service.branch("b", from: nil, at: nil, record: nil)
+      return ["public", "b\u{1f}public"].map { core.catalog.current.objects(in: $0).count }
+    }
+    #expect(counts[0] > 520 && counts[0] == counts[1])
   }
 
   @Test("a branch that too few replicas can link copies its rows, and leaves no tablet or file of the attempt")
@@ -47,4 +120,17 @@ struct BackupTests {
       #expect(Set(links).isSubset(of: catalog.tablets.keys.map { "\($0.rawValue)" }))
     }
   }
+}
+
+private final class FussyDestination: Destination, Sendable {
+  let refusesFull = Atomic(false)
+  private let files = MemoryDestination()
+
+  func put(_ name: String, _ bytes: [UInt8]) throws {
+    if refusesFull.load(ordering: .relaxed), name.contains("-full-") { throw SQLError(.ioError, "too large") }
+    files.put(name, bytes)
+  }
+  func get(_ name: String) -> [UInt8]? { files.get(name) }
+  func delete(_ name: String) { files.delete(name) }
+  func list(_ directory: String) -> [String] { files.list(directory) }
 }

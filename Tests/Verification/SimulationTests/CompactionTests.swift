@@ -93,6 +93,36 @@ struct CompactionTests {
     try watch.checkStores()
   }
 
+  @Test("The rows of dropped tables go from every part of a shared tablet that has split")
+  func droppedTables() throws {
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: 3, size: 1) { settings in
+      (settings.historyMicroseconds, settings.garbageBytesMin, settings.dropTicks) = (2_000_000, 1 << 10, 10)
+    }
+    let session = try OpenSession(on: 1, of: cluster)
+    for name in ["a", "b", "c", "d"] {
+      try session.run("CREATE TABLE \(name) (k bigint PRIMARY KEY, v bigint)")
+      try session.run(
+        "INSERT INTO \(name) SELECT g, g FROM generate_series(1, \(["a", "d"].contains(name) ? 200 : 1)) g")
+    }
+    try cluster.run(on: 1) { core in
+      let table = try PairTable("c", at: core)
+      _ = try await core.gateway.change(
+        .splitTablet(table.tablets[0], .plan(key: table.table.wholeRange.lower)), deadline: nil)
+    }
+    cluster.advance(seconds: 15)
+    try watch.settle()
+    try session.run("DROP TABLE a, d")
+    cluster.advance(seconds: 15)
+    let counts = try cluster.run(on: 1) { core in
+      var counts: [TabletID: Int] = [:]
+      for tablet in try ["b", "c"].map({ try PairTable($0, at: core).tablets[0] }) {
+        counts[tablet] = try await core.tablets.host(of: tablet).versions(of: tablet).count
+      }
+      return counts
+    }
+    #expect(counts.count == 2 && counts.values.allSatisfy { $0 < 20 }, "\(counts)")
+  }
+
   private func begin(seed: UInt64, historyMicroseconds: UInt64 = 2_000_000) throws -> (SimulatedCluster, ClusterWatch) {
     try SimulatedCluster.withTable(seed: seed) { tablets in
       tablets.historyMicroseconds = historyMicroseconds

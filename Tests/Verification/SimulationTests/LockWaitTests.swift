@@ -1,4 +1,6 @@
+import Node
 import Simulation
+import Tablet
 import Testing
 import Values
 
@@ -22,6 +24,27 @@ struct LockWaitTests {
     try holder.run("COMMIT")
     for waiter in waiters { _ = try waiter() }
     #expect(try holder.run("SELECT v FROM t") == "7", "SEED=\(seed)")
+  }
+
+  @Test("keep no answers of other sessions in the retry table")
+  func retryTable() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let (holder, writer) = (try OpenSession(on: 1, of: cluster), try OpenSession(on: 1, of: cluster))
+    try writer.run("INSERT INTO t VALUES (1, 0)")
+    try holder.run("SELECT FROM pg_advisory_lock(1)")
+    let waiter = try OpenSession(on: 1, of: cluster).start("SELECT FROM pg_advisory_lock(1)")
+    cluster.advance(seconds: 1)
+    for _ in 0..<30 {
+      try writer.run("UPDATE t SET v = v + 1 WHERE k = 1")
+      try writer.run("BEGIN; UPDATE t SET v = v + 1 WHERE k = 1; COMMIT")
+    }
+    let remembered = try cluster.run(on: try cluster.leaderOfTable()) { core in
+      let tablet = try PairTable("t", at: core).tablets[0]
+      return await core.tablets.host(of: tablet).rememberedRequests(of: tablet).count
+    }
+    #expect(remembered < 80, "bytes")
+    try holder.run("SELECT FROM pg_advisory_unlock(1)")
+    _ = try waiter()
   }
 
   @Test("have no end without lock_timeout, at the leader's node and elsewhere")

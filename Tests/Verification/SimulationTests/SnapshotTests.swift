@@ -80,6 +80,31 @@ struct SnapshotTests {
     #expect(count == 6)
   }
 
+  @Test("waits for no dead nodes that are a minority of each tablet", arguments: 1...2)
+  func deadNodes(seed: UInt64) throws {
+    let cluster = SimulatedCluster(seed: 2 * seed, size: 5)
+    try cluster.startAll()
+    let watch = ClusterWatch(cluster)
+    try watch.settle()
+    let session = try OpenSession(on: 1, of: cluster)
+    try session.run("CREATE TABLE t (k bigint, v bigint, PRIMARY KEY (k HASH)) SPLIT INTO 3 TABLETS")
+    // In these seeds the replicas of a dead node are replaced soon.
+    for node in [4, 5] {
+      cluster.crash(node, .kill)
+      cluster.advance(seconds: 15)
+    }
+    for (node, offset) in zip(1...3, [-230_000, 230_000, 0] as [Int64]) {
+      cluster.world.clock(of: node).wallOffsetMicroseconds = offset
+    }
+    cluster.advance(seconds: 1)
+    for count in 1...6 {
+      try OpenSession(on: 2, of: cluster).run("INSERT INTO t VALUES (\(count), 0)")
+      let began = cluster.world.nowNanoseconds
+      #expect(try session.run("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM t; COMMIT") == "\(count)")
+      #expect(cluster.world.nowNanoseconds - began < 250_000_000)
+    }
+  }
+
   private func begin(seed: UInt64) throws -> SimulatedCluster {
     let cluster = SimulatedCluster(seed: seed)
     // Across regions the leaders give the time of a read outside of transactions.

@@ -32,26 +32,25 @@ package final class Salvage: @unchecked Sendable {
   /// The replica that has the rows of each tablet.
   private var holders: [TabletID: SalvagedReplica] = [:]
   private var map = TabletMap([])
-  private var locks: [any FileLock] = []
-  private var scratches: [String] = []
   private let files: any FileSystem
   private let engine: any StorageEngine
 
-  package init(directories: [String], runtime: Runtime, engine: any StorageEngine) async throws {
+  /// - Parameter directories: each with its name for messages, and the path of a copy that may be changed.
+  package init(directories: [(name: String, copy: String)], runtime: Runtime, engine: any StorageEngine) async throws {
     (files, self.engine) = (runtime.files, engine)
     image = try CatalogImage(at: .zero, from: [])
     var replicas: [TabletID: SalvagedReplica] = [:]
     var identities: [NodeIdentityFile] = []
-    for directory in directories {
-      guard let identity = try NodeIdentityFile.read(from: directory, versions: ClusterVersion.known, files: files),
+    for (directory, copy) in directories {
+      guard let identity = try NodeIdentityFile.read(from: copy, versions: ClusterVersion.known, files: files),
         identity.founders != nil
       else { throw NodeStartError("\(directory) is not the data directory of a node that has run") }
       guard identities.allSatisfy({ $0.founders == identity.founders && $0.identity.node != identity.identity.node })
       else {
-        throw NodeStartError("\(directory) is not another node of the cluster of \(directories[0])")
+        throw NodeStartError("\(directory) is not another node of the cluster of \(directories[0].name)")
       }
       identities.append(identity)
-      for (id, replica) in try await read(directory, runtime)
+      for (id, replica) in try await read(copy, named: directory, runtime)
       where replicas[id].map({ $0.position < replica.position }) ?? true {
         replicas[id] = replica
       }
@@ -70,48 +69,40 @@ package final class Salvage: @unchecked Sendable {
     report.newest = replicas.values.map(\.time).max() ?? .zero
     let end = try ConsistentCut(replicas, newestTablet: last.newestTablet).settle(holders: holders)
     report.time = min(report.newest, end)
-    if let cutoff = ([catalog] + holders.values).map(\.historyCutoff).max(), cutoff > report.time {
+    map = newest.map
+    let cutoff = ([catalog] + holders.values).map(\.historyCutoff).max() ?? .zero
+    if cutoff > report.time {
       report.losses.append(
         "some replica is far behind the others: transactions after \(report.time.utc) may be incomplete")
       report.time = cutoff
     }
     image = try Self.image(in: catalog, at: report.time)
-    map = newest.map
+    while let changed = definitionsAhead(of: newest).values.filter({ $0 > cutoff }).min() {
+      report.time = changed.previous
+      image = try Self.image(in: catalog, at: report.time)
+    }
     leaveOutLosses(by: newest)
     report.tableCount = image.catalog.tables.values.count(where: \.isTable)
   }
 
-  deinit { close() }
+  /// Closes the stores.
+  package func close() { holders = [:] }
 
-  /// Removes the copies.
-  package func close() {
-    holders = [:]
-    for scratch in scratches { try? files.removeTree(scratch) }
-    locks = []
-  }
-
-  private func read(_ directory: String, _ runtime: Runtime) async throws -> [(TabletID, SalvagedReplica)] {
-    guard let lock = try files.lock("\(directory)/lock") else {
-      throw NodeStartError("a node runs in \(directory)", hint: "Stop it first.")
-    }
-    locks.append(lock)
+  private func read(
+    _ directory: String, named original: String, _ runtime: Runtime
+  ) async throws -> [(TabletID, SalvagedReplica)] {
     let (log, recovered) = try await WriteAheadLog.open(
       directory: "\(directory)/wal", runtime: runtime, loop: runtime.loops[0]
     ) { _ in }
     await withCheckedContinuation { done in log.close { done.resume() } }
-    let scratch = "\(directory)/salvage"
-    if files.exists(scratch) { try files.removeTree(scratch) }
-    try files.createDirectory(scratch)
-    scratches.append(scratch)
     return try files.list("\(directory)/tablets").compactMap { name in
       guard let id = UInt64(name.dropFirst()).map(TabletID.init), name == id.description else { return nil }
       do {
         return try SalvagedReplica(
-          directory: "\(directory)/tablets/\(name)", log: recovered.groups[id.rawValue], scratch: "\(scratch)/\(name)",
-          engine: engine, files: files
+          directory: "\(directory)/tablets/\(name)", log: recovered.groups[id.rawValue], engine: engine, files: files
         ).map { (id, $0) }
       } catch StorageError.corrupt(let reason) {
-        report.losses.append("the replica of \(id) in \(directory) is damaged: \(reason)")
+        report.losses.append("the replica of \(id) in \(original) is damaged: \(reason)")
         return nil
       }
     }
@@ -135,23 +126,47 @@ package final class Salvage: @unchecked Sendable {
     return own.flatMap { $0.position.index.raw == 0 || $0.isTakingOver ? nil : $0 }
   }
 
-  /// A table that has lost rows keeps the others. Its indexes go, and so do foreign keys to it and indexes that have lost entries.
-  private func leaveOutLosses(by newest: CatalogSnapshot) {
-    let catalog = image.catalog
-    let placed = catalog.tables.values.flatMap(catalog.placedRanges)
-    func isLost(_ range: KeyRange) -> Bool {
-      // Tablets of its own may have gone with a later drop. Their keys then fall to a shared one.
-      let hadOwn = catalog.map.parts(of: range).allSatisfy { catalog.tablets[$0.tablet]?.table != nil }
-      return map.parts(of: range).contains {
-        holders[$0.tablet] == nil || hadOwn && newest.tablets[$0.tablet]?.table == nil
+  /// Whether no surviving replica has some of these keys.
+  private func isLost(_ range: KeyRange, by newest: CatalogSnapshot) -> Bool {
+    // Tablets of its own may have gone with a later drop. Their keys then fall to a shared one.
+    let hadOwn = image.catalog.map.parts(of: range).allSatisfy { image.catalog.tablets[$0.tablet]?.table != nil }
+    return map.parts(of: range).contains {
+      holders[$0.tablet] == nil || hadOwn && newest.tablets[$0.tablet]?.table == nil
+    }
+  }
+
+  /// The relations of the image with a replica that ends before their definition, each with the time of that definition. Such a
+  /// replica may lack the rows that were loaded for it (I-DEFINED).
+  private func definitionsAhead(of newest: CatalogSnapshot) -> [TableID: HybridTime] {
+    var ahead: [TableID: HybridTime] = [:]
+    for object in image.catalog.tables.values {
+      guard let changed = image.changeTimes[object.id] else { continue }
+      for (relation, range) in image.catalog.ranges(definedBy: object)
+      where map.parts(of: range).contains(where: { holders[$0.tablet]?.time ?? .max < changed })
+        && !isLost(range, by: newest)
+      {
+        ahead[relation] = min(ahead[relation] ?? .max, changed)
       }
     }
-    let lost = Set(placed.filter { isLost($0.range) }.map(\.relation))
+    return ahead
+  }
+
+  /// A table that has lost rows keeps the others. Its indexes go, and so do foreign keys to it and indexes that have lost entries.
+  /// The same holds for a replica that is behind its definitions for longer than the others have history.
+  private func leaveOutLosses(by newest: CatalogSnapshot) {
+    let catalog = image.catalog
+    let gone = Set(
+      catalog.tables.values.flatMap(catalog.placedRanges).filter { isLost($0.range, by: newest) }.map(\.relation))
+    let lost = gone.union(definitionsAhead(of: newest).keys)
     var losses: [String] = []
     image.edit { tables in
       for var table in catalog.tables.values.sorted(by: { $0.id < $1.id }) where table.isTable {
         let name = "\(table.schema.replacing("\u{1f}", with: ".")).\(table.name)"
-        if lost.contains(table.id) { losses.append("table \(name) has lost rows, or all of them") }
+        if gone.contains(table.id) {
+          losses.append("table \(name) has lost rows, or all of them")
+        } else if lost.contains(table.id) {
+          losses.append("table \(name) may lack rows: its replica is older than its definition")
+        }
         for index in table.indexes where lost.contains(table.id) || lost.contains(index.relation) {
           losses.append("index \(index.name) of \(name) is left out")
           tables[index.relation] = nil

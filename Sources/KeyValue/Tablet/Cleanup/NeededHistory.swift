@@ -31,6 +31,15 @@ package struct NeededHistory: Sendable {
     let first = from.subtracting(microseconds: Self.marginMicroseconds)
     return backupStart < retired.until || holds.contains { first <= $0 && $0 < retired.until }
   }
+
+  /// The retired relations that are not held, and have left the window or are beyond a count. Temporary ones go first.
+  package func needless(of retired: [StorageID: RetiredRelation], keeping count: Int) -> [StorageID] {
+    let free = retired.filter { !isHeld($0.value) }.map { key, value in
+      (rank: TemporarySchema.processID(of: value.relation.schema) == nil ? 1 : 0, until: value.until, key: key)
+    }
+    let recent = free.filter { $0.until >= windowStart }.sorted { $0 < $1 }
+    return (free.filter { $0.until < windowStart } + recent.dropLast(count)).map(\.key).sorted()
+  }
 }
 
 /// What the gateway has last heard of the needed history. Until it has asked the other nodes, all history is needed.

@@ -52,48 +52,6 @@ extension TabletHost {
     flush(replica)
   }
 
-  /// Has the stores that relations share let go of the documents of those that the catalog has no more. Small ones stay
-  /// until they are in the way: nobody looks at them.
-  func dropRelations() {
-    let catalog = environment.catalog.current
-    guard catalog.version != relationsAsOf, !isDiskFull else { return }
-    let kept = KeptRelations(catalog)
-    if let last = relationsKept, !kept.drops(anyOf: last) {
-      (relationsAsOf, relationsKept) = (catalog.version, kept)
-      return
-    }
-    let bytesMin = environment.settings.garbageBytesMin
-    for id in replicas.keys.sorted() where id != .catalog {
-      guard let replica = replicas[id], replica.descriptor.table == nil, !replica.isInstalling else { continue }
-      let isBegun = compact(replica) { store in
-        store.setRelations(kept)
-        var runs: [ClosedRange<UInt64>] = []
-        for prefix in try store.dropped(by: kept) {
-          if let last = runs.last, kept.keepsNone(between: last.upperBound, and: prefix) {
-            runs[runs.count - 1] = last.lowerBound...prefix
-          } else {
-            runs.append(prefix...prefix)
-          }
-        }
-        for run in runs {
-          let (lower, upper) = (
-            KeptRelations.firstKey(of: run.lowerBound), KeptRelations.firstKey(of: run.upperBound + 1)
-          )
-          if store.approximateSize(lower: lower, upper: upper) >= bytesMin {
-            try store.compact(lower: lower, upper: upper)
-          }
-        }
-        for gap in try store.filledGaps(of: kept)
-        where store.approximateSize(lower: gap.lower, upper: gap.upper) >= bytesMin {
-          try store.compact(lower: gap.lower, upper: gap.upper)
-        }
-      }
-      // The next look finds the same.
-      guard isBegun else { return }
-    }
-    (relationsAsOf, relationsKept) = (catalog.version, kept)
-  }
-
   /// Has stores let go of what another tablet has since one was cut in two.
   ///
   /// All stores drop whole files before the first is rewritten. Under a load the rewrites fall behind the splits, and each new tablet
@@ -186,13 +144,5 @@ extension TabletReplica {
   fileprivate func deletedBytes(through cutoff: HybridTime) -> Int {
     max(garbage.deletedCount(through: cutoff), store?.rows.emptySpans.deadCount(through: cutoff) ?? 0)
       * GarbageMeter.tombstoneBytes
-  }
-}
-
-extension KeptRelations {
-  /// All that the catalog has, for everybody, for a transaction, or for readers of earlier times.
-  package init(_ catalog: CatalogSnapshot) {
-    let prefixes = Set(catalog.keptStorages.map(\.number))
-    self.init(prefixes: prefixes, newest: catalog.drawn.storage, gaps: catalog.erasableRanges)
   }
 }

@@ -119,6 +119,9 @@ package struct TabletDirectory: Sendable {
     }
   }
 
+  /// Whether the disk does not answer (see `TabletReplica.leaveIfUnfit`).
+  package var isDiskStalled: Bool { hosts[0].isDiskStalled }
+
   /// How many replicas of this node wait to be rebuilt.
   package var rebuildCount: Int {
     get async {

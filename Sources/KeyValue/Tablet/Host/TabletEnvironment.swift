@@ -121,6 +121,12 @@ package struct TabletSettings: Sendable {
   package var operationsMax = 20_000
   /// How long a leader tries to hand over what a full disk keeps it from writing before it refuses writes, in nanoseconds.
   package var fullDiskPatienceNanoseconds: UInt64 = 3_000_000_000
+  /// How long the log waits for a sync before the disk counts as stalled, in nanoseconds.
+  package var stallNanoseconds: UInt64 = 2_000_000_000
+  /// Bytes of its stores that a node reads in a second, to find damage.
+  package var scrubBytesPerSecond = 4 << 20
+  /// Ticks before the first pass over all stores, and between two passes.
+  package var scrubTicks = (first: 3_000, later: 432_000)
   /// Ticks between two attempts to flush a store that found no room.
   package var fullFlushTicks = 10
   /// Ticks between two attempts to hand over to somebody who shows that there is room, and to somebody who does not.

@@ -32,9 +32,10 @@ extension TabletHost {
     }
   }
 
-  /// Whether a message asks this node to lead when it cannot: it could not even write down its own vote, or is about to stop.
-  func mustDecline(_ message: Message) -> Bool {
-    if case .timeoutNow = message.body { isDiskFull || isLeaving } else { false }
+  /// Whether a message asks this node to lead when it cannot: it could not write its own vote, has no store, or is about to stop.
+  func mustDecline(_ message: Message, to replica: TabletReplica) -> Bool {
+    guard case .timeoutNow = message.body else { return false }
+    return isDiskFull || isDiskStalled || isLeaving || replica.isDamaged
   }
 }
 

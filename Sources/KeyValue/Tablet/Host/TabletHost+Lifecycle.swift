@@ -194,6 +194,7 @@ extension TabletHost {
 
   func install(_ replica: TabletReplica, leads: Bool) {
     replicas[replica.id] = replica
+    replica.definedAt = definitions.unopened.removeValue(forKey: replica.id) ?? .zero
     if leads { replica.campaign() }
     // Some may be for a replica that this node had before.
     for envelope in early.removeValue(forKey: replica.id) ?? [] where envelope.to == replica.replica {

@@ -36,9 +36,9 @@ package actor TabletHost {
   let flusher: any BlockingWorker
   /// Reads that may meet many rows, and costly expressions.
   var readers: ReaderPool
-  /// The catalog's version when the stores that relations share last let go of those that it has no more.
-  var relationsAsOf: UInt64 = 0
-  var relationsKept: KeptRelations?
+  var dropped = DroppedRelations()
+  var definitions = SeenDefinitions()
+  var scrub = Scrub()
   /// The replica whose store is being rewritten.
   var compacting: TabletReplica?
   /// The tasks that remove its files once that is over.
@@ -125,12 +125,14 @@ package actor TabletHost {
       flushWhatIsDue()
       compactWhatIsDue()
       eraseWhatIsDue()
+      dropRelationsFromNextStore()
     }
     ticksToDrop -= 1
     if ticksToDrop <= 0 {
       ticksToDrop = environment.settings.dropTicks
-      dropRelations()
+      findDroppedRelations()
     }
+    continueScrub()
     preferLeaders()
     if ticks % UInt64(environment.settings.workTicks) == 0 {
       measureLoad()
@@ -184,7 +186,7 @@ package actor TabletHost {
       case .answer(let token, let answer): waiting.removeValue(forKey: token)?.resume(returning: answer)
       case _ where isStopped: break
       case .sendCheckpoint(let tablet, let follower): sendCheckpoint(of: tablet, to: follower)
-      case .rebuild(let replica, let reason): rebuild(replica, because: reason)
+      case .repair(let replica, let reason): repair(replica, because: reason)
       case .fork(let replica): fork(replica)
       case .ingest(let replica): ingestRuns(of: replica)
       case .evaluate(let costly): evaluate(costly)
@@ -197,7 +199,7 @@ package actor TabletHost {
     if isStopped { return }
     for envelope in envelopes {
       if let replica = replicas[envelope.tablet] {
-        guard replica.replica == envelope.to, !mustDecline(envelope.message) else { continue }
+        guard replica.replica == envelope.to, !mustDecline(envelope.message, to: replica) else { continue }
         replica.receive(envelope)
       } else if rebuilds[envelope.tablet] == nil {
         keepEarly(envelope)

@@ -22,7 +22,7 @@ package enum ReplicaEffect {
   /// A follower is too far behind for the log.
   case sendCheckpoint(TabletID, to: ReplicaID)
   /// The replica's store is damaged.
-  case rebuild(TabletReplica, reason: String)
+  case repair(TabletReplica, reason: String)
   /// The replica has to make a replica of a new tablet before it goes on.
   case fork(TabletReplica)
   /// The replica has to put runs into its store before it goes on.

@@ -168,7 +168,7 @@ extension TabletLeader {
     return writer.bytes.count <= environment.settings.handedOverBytesMax ? writer.bytes : nil
   }
 
-  private func propose(_ records: [LoggedWrite]) -> LogIndex? {
+  func propose(_ records: [LoggedWrite]) -> LogIndex? {
     let result = tablet.raft.propose([LogCommand(writes: records).encoded()], effects: &tablet.effects)
     return if case .accepted(let index, _) = result { index } else { nil }
   }

@@ -63,6 +63,9 @@ final class TabletLeader {
   var late: [(index: UInt64, operation: WriteOperation, answer: TabletAnswer<MutateAnswer>)] = []
   var readWaiters: [ReadWaiter] = []
   var spares = SpareFollowers()
+  var disks = DiskLag()
+  /// The time of the last record of `markDefinitions`.
+  var lastMark = HybridTime.zero
   /// Since when each follower has answered without a break of its connection, in monotonic nanoseconds.
   var answersSince: [NodeID: UInt64] = [:]
 

@@ -13,6 +13,11 @@ package final class TabletCounters: Sendable {
     package var messages: UInt64 = 0
     /// Waits for row locks that have ended, with the lock or without.
     package var lockWaits = Histogram()
+    /// Stores that turned out damaged while they were in use.
+    package var damagedStores = 0
+    /// Replicas that got their data back from their peers.
+    package var rebuiltReplicas = 0
+    package var scrubbedBytes = 0
   }
   private let counted = Mutex(Values())
 
@@ -28,6 +33,10 @@ package final class TabletCounters: Sendable {
   }
 
   func waitedForLock(nanoseconds: UInt64) { counted.withLock { $0.lockWaits.add(nanoseconds: nanoseconds) } }
+
+  func foundDamage() { counted.withLock { $0.damagedStores += 1 } }
+  func rebuilt() { counted.withLock { $0.rebuiltReplicas += 1 } }
+  func scrubbed(bytes: Int) { counted.withLock { $0.scrubbedBytes += bytes } }
 
   func sent(messages: Int) {
     counted.withLock {

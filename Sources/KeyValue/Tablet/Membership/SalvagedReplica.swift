@@ -7,8 +7,8 @@ import Schema
 import Storage
 import WriteAheadLog
 
-/// A copy of a stopped node's replica, with its whole log applied, whether that was committed or not. It is for a tablet whose
-/// majority is lost for good. The replica itself stays as it is.
+/// A stopped node's replica, with its whole log applied, whether that was committed or not. It is for a tablet whose majority is lost
+/// for good.
 package final class SalvagedReplica {
   package let store: any Store
   package private(set) var position = LogPosition.zero
@@ -37,19 +37,12 @@ package final class SalvagedReplica {
     package var time: HybridTime
   }
 
-  /// - Parameters:
-  ///   - directory: the replica's.
-  ///   - scratch: where the copy is made, on the same disk.
+  /// - Parameter directory: a copy of the replica's, whose store is changed.
   /// - Returns: nil where the replica has no store.
-  package init?(
-    directory: String, log: RecoveredGroup?, scratch: String, engine: any StorageEngine, files: any FileSystem
-  ) throws {
+  package init?(directory: String, log: RecoveredGroup?, engine: any StorageEngine, files: any FileSystem) throws {
     let path = "\(directory)/\(try TabletHost.currentStoreName(in: directory, files: files))"
-    guard files.exists(path) else { return nil }
-    let original = try engine.openStore(at: path, options: StoreOptions())
-    defer { original.close() }
-    try original.checkpoint(to: scratch)
-    store = try engine.openStore(at: scratch, options: StoreOptions())
+    guard (try? engine.files(at: path)) != nil else { return nil }
+    store = try engine.openStore(at: path, options: StoreOptions())
     sharedCommits = try SharedCommits(decoding: try store.get(.regular, SharedCommits.key) ?? [])
     if let meta = try store.get(.regular, TabletMeta.key).map(TabletMeta.init(decoding:)) {
       (position, time, flushedTime, historyCutoff) = (meta.position, meta.time, meta.time, meta.historyCutoff)

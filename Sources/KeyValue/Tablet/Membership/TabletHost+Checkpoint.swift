@@ -89,6 +89,7 @@ extension TabletHost {
       environment.logger.warning(
         "a checkpoint did not arrive",
         metadata: ["tablet": "\(key.tablet)", "to": "\(node)", "error": "\(error)"])
+      await examineStore(of: key.tablet, after: error, wasFetched: checkpoints[key]?.lastRead != nil)
     }
     if let outgoing = checkpoints.removeValue(forKey: key) {
       let (engine, files) = (environment.engine, environment.runtime.files)
@@ -158,7 +159,9 @@ extension TabletHost {
   /// Fetches an offered checkpoint and puts it in the place of this replica's store.
   private func installCheckpoint(_ offer: CheckpointOffer) async throws {
     if rebuilds[offer.tablet] != nil { return try await rebuild(from: offer) }
-    guard let replica = replicas[offer.tablet], replica.replica == offer.replica, replica.store != nil else {
+    guard let replica = replicas[offer.tablet], replica.replica == offer.replica,
+      replica.store != nil || replica.isDamaged
+    else {
       throw CheckpointError(description: "no such replica here")
     }
     guard !replica.isCopying else { throw CheckpointError(description: "another checkpoint is being installed") }
@@ -231,6 +234,7 @@ extension TabletHost {
     environment.clock.raise(to: meta.time)
     replica.raft.snapshotInstalled(
       position: meta.position, configuration: meta.configuration, effects: &replica.effects)
+    if exchange(&replica.isDamaged, with: false) { noteRebuilt(replica) }
     do {
       try replica.observer?.reloaded(from: store)
     } catch {

@@ -87,17 +87,6 @@ package struct RebuildRequest: Sendable {
   }
 }
 
-extension TabletReplica {
-  /// Its store cannot do what it must. Where bytes on the disk are damaged, this concerns the replica alone, which is
-  /// rebuilt from its peers. After any other failure memory and disk may differ, and the node ends.
-  /// - Parameter what: what it cannot do.
-  func storeFailed(_ error: any Error, _ what: String) {
-    guard StoreDamage.isShown(by: error) else { return environment.fatal("tablet \(id) \(what): \(error)") }
-    isRemoved = true
-    turns.add(.rebuild(self, reason: "it \(what): \(error)"))
-  }
-}
-
 extension TabletHost {
   // MARK: At the leader
 
@@ -129,7 +118,7 @@ extension TabletHost {
   // MARK: At the damaged replica
 
   /// How many of this host's replicas wait to be rebuilt.
-  package var rebuildCount: Int { rebuilds.count }
+  package var rebuildCount: Int { rebuilds.count + replicas.values.count(where: \.isDamaged) }
 
   package func isRebuilding(_ tablet: TabletID) -> Bool { rebuilds[tablet] != nil }
 
@@ -152,25 +141,6 @@ extension TabletHost {
     loop.spawn { await self.askForRebuild(tablet, token: token) }
   }
 
-  /// A replica's store turned out to be damaged while it was in use.
-  func rebuild(_ replica: TabletReplica, because reason: String) {
-    guard replicas[replica.id] === replica,
-      let own = replica.descriptor.replicas.first(where: { $0.node == environment.node })
-    else { return }
-    replicas[replica.id] = nil
-    replica.close()
-    let store = replica.store
-    flusher.submit(on: loop) {
-      store?.close()
-    } completion: { _ in
-    }
-    do {
-      try beginRebuild(of: replica.descriptor, own: own, observer: replica.observer, because: reason)
-    } catch {
-      environment.logger.critical("a replica is closed", metadata: ["tablet": "\(replica.id)", "error": "\(error)"])
-    }
-  }
-
   /// Returns when the tablet's replica here is not damaged, or gone.
   package func rebuilt(_ tablet: TabletID) async {
     guard rebuilds[tablet] != nil else { return }
@@ -180,15 +150,18 @@ extension TabletHost {
   private func askForRebuild(_ tablet: TabletID, token: UInt64) async {
     while let rebuild = rebuilds[tablet], rebuild.token == token, !isStopped {
       if !rebuild.isFetching {
-        let request = RebuildRequest(tablet: tablet, replica: ReplicaID(rebuild.own.replica), token: token).encoded()
-        let replicas = (environment.catalog.current.tablets[tablet] ?? rebuild.descriptor).replicas
-        let peers = tablet == .catalog ? environment.nodes() : replicas.map(\.node)
-        for peer in peers where peer != environment.node {
-          let answer = try? await environment.call(peer, .rebuildReplica, request, 5_000_000_000)
-          if answer != nil { break }
-        }
+        await askForCheckpoint(of: rebuild.descriptor, for: ReplicaID(rebuild.own.replica), token: token)
       }
       await loop.sleep(nanoseconds: 500_000_000)
+    }
+  }
+
+  /// Asks the peers of a damaged replica in turn, until one of them leads.
+  func askForCheckpoint(of tablet: TabletDescriptor, for replica: ReplicaID, token: UInt64) async {
+    let request = RebuildRequest(tablet: tablet.id, replica: replica, token: token).encoded()
+    let replicas = (environment.catalog.current.tablets[tablet.id] ?? tablet).replicas
+    for peer in tablet.id == .catalog ? environment.nodes() : replicas.map(\.node) where peer != environment.node {
+      if (try? await environment.call(peer, .rebuildReplica, request, 5_000_000_000)) != nil { return }
     }
   }
 
@@ -260,12 +233,18 @@ extension TabletHost {
       replica.storeFailed(error, "cannot read its store")
     }
     install(replica, leads: false)
-    replica.probe("damaged replica rebuilt")
-    environment.logger.notice(
-      "a replica is rebuilt from its peers", metadata: ["tablet": "\(tablet)", "index": "\(meta.position.index.raw)"])
+    noteRebuilt(replica)
     for waiter in ended?.waiters ?? [] { waiter.resume() }
     let engine = environment.engine
     try? await work(on: flusher) { try Self.destroyStores(through: old, in: directory, engine) }
+  }
+
+  func noteRebuilt(_ replica: TabletReplica) {
+    replica.probe("damaged replica rebuilt")
+    environment.counters.rebuilt()
+    environment.logger.notice(
+      "a replica is rebuilt from its peers",
+      metadata: ["tablet": "\(replica.id)", "index": "\(replica.raft.appliedIndex.raw)"])
   }
 
   /// The catalog has taken away a tablet whose replica here is damaged.

@@ -13,7 +13,8 @@ extension TabletReplica {
   /// Brings the store up to what is committed, then answers the operations that were waiting for it. Where that is much,
   /// the rest is left for the next turn, so that the loop sees to everything else in between.
   func applyCommitted() {
-    guard let store, !isInstalling, !isRemoved, dueFork?.isRunning != true, dueRuns?.isRunning != true else { return }
+    guard let store, !isInstalling, !isRemoved, !isDamaged, dueFork?.isRunning != true, dueRuns?.isRunning != true
+    else { return }
     var batchCount = 0
     let begun = now
     while raft.appliedIndex < announced {

@@ -18,7 +18,7 @@ extension TabletReplica {
   /// Saves what has to survive beside the documents (see `TabletMeta`). Returns what a flush that starts after this call
   /// covers, or nil if nothing was ever applied.
   func saveMeta() throws -> FlushMark? {
-    guard let store, raft.appliedIndex.raw > 0, unwritten == nil else { return nil }
+    guard let store, !isDamaged, raft.appliedIndex.raw > 0, unwritten == nil else { return nil }
     if appliedTime > .zero {
       retries.expire(at: appliedTime)
       let windowStart = appliedTime.subtracting(microseconds: environment.settings.historyMicroseconds)

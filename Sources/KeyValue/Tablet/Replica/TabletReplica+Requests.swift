@@ -29,8 +29,7 @@ extension TabletReplica {
     leader?.beginRead(at: time, of: selection, for: transaction, token: token)
   }
 
-  /// How a failure of the document store looks from outside. A broken store ends the node: what it would answer from
-  /// now on cannot be trusted.
+  /// How a failure of the document store looks from outside. A broken store answers nothing from then on.
   func answer<Value>(for error: MVCCError) -> TabletAnswer<Value> {
     switch error {
     case .statement(let error): return .failed(error)

@@ -40,10 +40,11 @@ extension TabletReplica {
     if isRemoved { return }
     if isBehind || isDue, unwritten == nil { applyCommitted() }
     if isDue { leader?.queuePostponed() }
-    if let leader {
+    if let leader, !isDamaged {
       leader.evaluateNextSlices()
       leader.continueSplit()
       leader.proposeQueued()
+      leader.markDefinitions()
       leader.continueHandOver()
       if isDue || leader.handOver != nil { post(leader.spares.release(), into: &output) }
     }

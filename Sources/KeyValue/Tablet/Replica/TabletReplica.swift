@@ -33,6 +33,8 @@ package final class TabletReplica {
   /// Where the open store lies, below the tablet's directory.
   var storeName: String
   var isRemoved = false
+  /// Its store is damaged, and its log is not. It votes and acknowledges, and applies nothing until it has a checkpoint.
+  var isDamaged = false
   /// Whether it is in the turn queue.
   var isMarked = false
   /// Whether it waits for the end of a delay, and whether that has come (`TurnQueue.markLater`).
@@ -40,6 +42,8 @@ package final class TabletReplica {
   var isDue = false
 
   var appliedTime: HybridTime
+  /// When the definition of one of its relations changed last (I-DEFINED).
+  var definedAt = HybridTime.zero
   var retries: RetryTable
   /// What the log says of transactions that are not over.
   var ledger: TransactionLedger
@@ -83,6 +87,8 @@ package final class TabletReplica {
   var historyCutoff = HybridTime.zero
   /// What a compaction of the store could collect.
   var garbage = GarbageMeter()
+  /// `DroppedRelations.generation` when its store last let go of dropped relations.
+  var droppedThrough = 0
   /// Committed entries that the store had no room for. They come first, before anything else is written to it.
   var unwritten: AppliedEntries?
   /// More is committed than one turn should apply; the next one goes on. Until then it does not serve.
@@ -163,8 +169,8 @@ package final class TabletReplica {
     }
     // Where the store had no room for what is committed, the ledger is ahead of it: it would let reads through that miss
     // what was just resolved.
-    guard let leader, !leader.isSealed, store != nil, unwritten == nil, !isBehind, !isBeingCut, !awaitsEarlierRuns,
-      standing.hasLease
+    guard let leader, !leader.isSealed, store != nil, !isDamaged, unwritten == nil, !isBehind, !isBeingCut,
+      !awaitsEarlierRuns, standing.hasLease
     else {
       return refusesWrites ? .noRoom : .notReady
     }
@@ -228,6 +234,7 @@ package final class TabletReplica {
     }
     raft.tick(now: time, effects: &effects)
     leader?.expireWaiters(now: time)
+    if leads { leaveIfUnfit() }
     turns.mark(self)
   }
 

@@ -4,17 +4,20 @@ import Synchronization
 
 /// Names the requests of one gateway and knows which of them still run, so that tablets can forget the others.
 package final class RequestIDSource: Sendable {
-  /// A request's name, and the sequence below which this gateway will never ask again.
   package struct Ticket: Sendable {
     package var id: RequestID
+    /// The sequence below which this gateway will never ask again.
     package var floor: UInt64
+    /// The same without statements of transactions: the floor for a retry table. Those statements are in none, and they may wait for
+    /// a lock for days.
+    package var loggedFloor: UInt64
   }
 
+  /// Both lists ascend.
   private struct State {
     var next: UInt64 = 1
-    /// Whether each sequence from `floor` on is finished.
-    var floor: UInt64 = 1
-    var finished: Deque<Bool> = []
+    var running: Deque<UInt64> = []
+    var statements: Deque<(sequence: UInt64, transaction: TransactionID)> = []
   }
 
   package let client: UInt64
@@ -23,25 +26,27 @@ package final class RequestIDSource: Sendable {
   /// - Parameter client: drawn at random; tells this gateway's requests from all others.
   package init(client: UInt64) { self.client = client }
 
-  package func next() -> Ticket {
+  /// - Parameter transaction: of which the request is a statement. Its `floor` then leaves out the statements of other transactions.
+  package func next(in transaction: TransactionID? = nil) -> Ticket {
     state.withLock { state in
       let sequence = state.next
       state.next += 1
-      state.finished.append(false)
-      return Ticket(id: RequestID(client: client, sequence: sequence), floor: state.floor)
+      let logged = state.running.first ?? sequence
+      let statement = state.statements.first { $0.transaction == transaction ?? $0.transaction }?.sequence ?? sequence
+      if let transaction { state.statements.append((sequence, transaction)) } else { state.running.append(sequence) }
+      return Ticket(
+        id: RequestID(client: client, sequence: sequence), floor: min(logged, statement), loggedFloor: logged)
     }
   }
 
   /// The request has its answer, or is given up: it will not be sent again.
   package func finished(_ id: RequestID) {
+    guard id.client == client else { return }
     state.withLock { state in
-      guard id.client == client, id.sequence >= state.floor else { return }
-      let offset = Int(id.sequence - state.floor)
-      guard offset < state.finished.count else { return }
-      state.finished[offset] = true
-      while state.finished.first == true {
-        state.finished.removeFirst()
-        state.floor += 1
+      if let index = state.running.firstIndex(of: id.sequence) {
+        state.running.remove(at: index)
+      } else if let index = state.statements.lastIndex(where: { $0.sequence == id.sequence }) {
+        state.statements.remove(at: index)
       }
     }
   }

@@ -24,6 +24,7 @@ extension Definer {
     case .setting(let role, let database, let setting):
       try await store([try holder(of: setting, role: role, database: database)], by: command)
     case .alterDatabase(let name, let options): try await store([try altered(database: name, options)], by: command)
+    case .renameDatabase(let name, let new): try await renameDatabase(name, to: new)
     case .comment(let name, let isOfRole, let text): try await comment(onShared: name, isOfRole: isOfRole, text)
     case .privileges(let change, let targets):
       try await store(try await objects(after: change, on: targets), by: command)

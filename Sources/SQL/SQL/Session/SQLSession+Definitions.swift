@@ -77,6 +77,7 @@ private struct SessionOfDefinition: DefiningSession {
   }
 
   var loop: any Loop { session.loop }
+  var localSessions: [SessionStatus] { session.registry.statuses }
   var queryLoop: any Loop { session.queryLoop }
   var random: any RandomSource { session.random }
   var activity: SessionActivity { session.activity }

@@ -12,7 +12,10 @@ extension SQLSession {
       case .failed: .failed
       }
     activity.becameIdle(status, at: clock.wallMicroseconds(), counts)
-    return SessionReadiness(status: status, changedSettings: changedSettings(), idleLimit: idleLimit(status))
+    var readiness = SessionReadiness(status: status, changedSettings: changedSettings(), idleLimit: idleLimit(status))
+    if keepalive.generation != settings.changeCount { keepalive = (settings.changeCount, Keepalive(settings)) }
+    readiness.keepalive = keepalive.value
+    return readiness
   }
 
   /// How long the client may say nothing.
@@ -52,5 +55,15 @@ extension SQLSession {
     let changed = zip(reported.values, values).filter { $0.value != $1.value }.map(\.1)
     reported = (settings.changeCount, values)
     return changed
+  }
+}
+
+extension Keepalive {
+  fileprivate init(_ settings: Settings) {
+    self.init()
+    idleSeconds = settings.integer("tcp_keepalives_idle", in: .seconds)
+    intervalSeconds = settings.integer("tcp_keepalives_interval", in: .seconds)
+    count = settings.integer("tcp_keepalives_count", in: nil)
+    userTimeoutMilliseconds = settings.integer("tcp_user_timeout", in: .milliseconds)
   }
 }

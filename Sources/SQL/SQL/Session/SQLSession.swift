@@ -46,6 +46,8 @@ package actor SQLSession: Session {
   var statementTime: Int64 = 0
   /// What the client was last told of the settings that it is told.
   var reported: (generation: Int, values: [(name: String, value: String)])
+  /// As of the settings' `changeCount`.
+  var keepalive = (generation: -1, value: Keepalive())
   nonisolated let activity: SessionActivity
   let registry: SessionRegistry
   let meter: StatementMeter

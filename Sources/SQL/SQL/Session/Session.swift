@@ -103,6 +103,7 @@ package struct SessionReadiness: Sendable {
   /// Reported settings that changed without the client having been told, as a rollback changes them.
   package var changedSettings: [(name: String, value: String)]
   package var idleLimit: IdleLimit?
+  package var keepalive = Keepalive()
   package init(
     status: TransactionStatus, changedSettings: [(name: String, value: String)] = [], idleLimit: IdleLimit? = nil
   ) {
@@ -110,6 +111,15 @@ package struct SessionReadiness: Sendable {
     self.changedSettings = changedSettings
     self.idleLimit = idleLimit
   }
+}
+
+/// How TCP finds out that a client's machine is gone. 0 stands for the system's default.
+package struct Keepalive: Hashable, Sendable {
+  package var idleSeconds = 0
+  package var intervalSeconds = 0
+  package var count = 0
+  package var userTimeoutMilliseconds = 0
+  package init() {}
 }
 
 /// How long a client may say nothing, and what it hears as FATAL after that.

@@ -189,17 +189,3 @@ extension SQLError {
     [.serializationFailure, .objectNotInPrerequisiteState, .statementCompletionUnknown].contains(state)
   }
 }
-
-/// A store that no fault reaches.
-private final class MemoryDestination: Destination, Sendable {
-  private let files = Mutex<[String: [UInt8]]>([:])
-
-  func put(_ name: String, _ bytes: [UInt8]) { files.withLock { $0[name] = bytes } }
-  func get(_ name: String) -> [UInt8]? { files.withLock { $0[name] } }
-  func delete(_ name: String) { files.withLock { $0[name] = nil } }
-  func list(_ directory: String) -> [String] {
-    files.withLock {
-      $0.keys.filter { $0.hasPrefix(directory + "/") }.map { String($0.dropFirst(directory.count + 1)) }
-    }.sorted()
-  }
-}

@@ -60,10 +60,22 @@ tests:
       - {series: 'apus_backup_interval_seconds{job="apus", instance="good"}', values: '30x20'}
       - {series: 'apus_backup_age_seconds{job="apus", instance="bad"}', values: '0+60x20'}
       - {series: 'apus_backup_age_seconds{job="apus", instance="good"}', values: '20x20'}
+      - {series: 'apus_disk_free_bytes{job="apus", instance="bad"}', values: '100000000000-1000000000x20'}
+      - {series: 'apus_disk_free_bytes{job="apus", instance="good"}', values: '100000000000-1000x20'}
+      - {series: 'apus_log_stall_seconds{job="apus", instance="bad"}', values: '0+60x20'}
+      - {series: 'apus_log_stall_seconds{job="apus", instance="good"}', values: '0.002x20'}
+      - {series: 'apus_stores_damaged_total{job="apus", instance="bad"}', values: '0x5 1x15'}
+      - {series: 'apus_stores_damaged_total{job="apus", instance="good"}', values: '0x20'}
+      - {series: 'apus_clock_skew_max_seconds{job="apus", instance="bad"}', values: '0.5x20'}
+      - {series: 'apus_clock_skew_max_seconds{job="apus", instance="good"}', values: '0.5x20'}
+      - {series: 'apus_peer_clock_offset_seconds{job="apus", instance="bad", peer="1"}', values: '-2x20'}
+      - {series: 'apus_peer_clock_offset_seconds{job="apus", instance="good", peer="1"}', values: '2x20'}
+      - {series: 'apus_peer_clock_offset_seconds{job="apus", instance="bad", peer="2"}', values: '-2x20'}
+      - {series: 'apus_peer_clock_offset_seconds{job="apus", instance="good", peer="2"}', values: '0.001x20'}
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 20m
-        exp_samples: [{value: 21}]
+        exp_samples: [{value: 25}]
       - expr: ALERTS{instance="good"}
         eval_time: 20m
         exp_samples: []

@@ -1,0 +1,57 @@
+import Foundation
+import LiveWorkloads
+import PostgresClient
+import Testing
+
+extension ClusterTests {
+  @Test("A directory that has run alone refuses members and join, and apus recover only reads it")
+  func ranAlone() throws {
+    var cluster = try scratchCluster("alone", 27_000)
+    cluster.nodes = 1
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE kept AS SELECT 1 AS n")
+    #expect(try cluster.apus("status", "--check").status == 0)
+    try cluster.stop()
+    let directory = cluster.directory.appendingPathComponent("node1").path
+    func apus(_ arguments: String...) throws -> Program.Output {
+      try Program.run("/usr/bin/timeout", ["60", cluster.binary.path] + arguments)
+    }
+    let members = (1...3).map { "\($0)=127.0.0.1:\(cluster.nodePort(of: $0))" }.joined(separator: ",")
+    let grown = try apus("start", "--config", "\(directory)/apus.yaml", "--set", "members=\(members)")
+    #expect(grown.status == 1 && grown.text.contains("does not have: 2, 3"), "\(grown.text)")
+    let joined = try apus(
+      "start", "--config", "\(directory)/apus.yaml", "--set", "members=", "--join",
+      "127.0.0.1:\(cluster.nodePort(of: 2))")
+    #expect(joined.status == 1 && joined.text.contains("a cluster of its own"), "\(joined.text)")
+
+    func files() throws -> String { try Program.run("/usr/bin/find", [directory, "-printf", "%p %s %T@\n"]).text }
+    let (before, recovered) = (try files(), cluster.directory.appendingPathComponent("recovered").path)
+    defer { try? FileManager.default.removeItem(atPath: recovered) }
+    #expect(try apus("recover", directory).text.contains("What survives: 1 table"))
+    #expect(try apus("recover", directory, "--into", recovered, "--yes").status == 0)
+    #expect(try files() == before)
+    #expect(try FileManager.default.attributesOfItem(atPath: recovered)[.posixPermissions] as? Int == 0o700)
+
+    try cluster.start()
+    #expect(try PostgresConnection(cluster.targets[0]).execute("TABLE kept").rows == [["1"]])
+  }
+
+  @Test("tcp_keepalives_idle sets the timer of the session's socket")
+  func keepalive() throws {
+    let cluster = try SharedCluster.running()
+    let session = try PostgresConnection(cluster.targets[0])
+    let client = try #require(try session.execute("SELECT inet_client_port()").rows[0][0].flatMap { Int($0) })
+    let ends = String(format: ":%04X 0100007F:%04X 01", cluster.sqlPort, client)
+    /// Nil while another timer runs.
+    func seconds() throws -> Int? {
+      let lines = try String(contentsOfFile: "/proc/net/tcp", encoding: .utf8).split(separator: "\n")
+      let timer = lines.first { $0.contains(ends) }?.split(separator: " ")[5]
+      return timer.flatMap { $0.hasPrefix("02:") ? Int($0.dropFirst(3), radix: 16) : nil }.map { $0 / 100 }
+    }
+    try session.execute("SET tcp_keepalives_idle = 30")
+    try Wait.until("the first probe is due within 30 s") { try seconds() ?? .max <= 30 }
+    try session.execute("RESET tcp_keepalives_idle")
+    try Wait.until("the system's default holds again") { try seconds() ?? 0 > 30 }
+  }
+}
