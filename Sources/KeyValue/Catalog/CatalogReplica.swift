@@ -54,12 +54,18 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     let before = state.withLock { $0.version }
     state.withLock { state in
       for batch in batches {
-        for document in batch { apply(document.documentKey, document.packedRow, to: &state) }
-        // The version is among the last documents of a batch.
+        var replaced: [TableID: TableDescriptor?] = [:]
         for document in batch {
-          guard case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey) else { continue }
-          let revision = Revisions.Revision(version: state.version, time: clock.latest())
-          state.revisions.note(revision, of: id, isRemoval: state.tables[id] == nil)
+          if case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey), !replaced.keys.contains(id) {
+            replaced.updateValue(state.tables[id], forKey: id)
+          }
+          apply(document.documentKey, document.packedRow, to: &state)
+        }
+        // The version is among the last documents of a batch.
+        for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
+          let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
+          state.revisions.note(revision, of: id, isRemoval: new == nil)
+          state.revisions.rights.note(id, from: old, to: new, at: revision.time)
         }
       }
     }
@@ -87,8 +93,9 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       }
       // Any object may have been dropped lately: a compaction leaves no trace of it.
       for (id, time) in written + [(TableID(0), .zero)] {
-        let revision = Revisions.Revision(version: state.version, time: time)
-        state.revisions.note(revision, of: id, isRemoval: state.tables[id] == nil)
+        let (revision, object) = (Revisions.Revision(version: state.version, time: time), state.tables[id])
+        state.revisions.note(revision, of: id, isRemoval: object == nil)
+        state.revisions.rights.note(id, from: nil, to: object, at: time)
       }
     }
     publish(ifNewerThan: 0)

@@ -151,6 +151,25 @@ extension GatewayTransaction {
     return isSplit ? nil : latest
   }
 
+  /// The error of a write to a table or an index as the client gets it. A serializable transaction may have read a duplicate key as
+  /// absent. So where its reads of the table are out of date it gets 40001, which clients retry, and not 23505.
+  func reported(_ error: SQLError, of relation: TableDescriptor, deadline: Deadline?) async -> SQLError {
+    guard error.state == .uniqueViolation, options.isolation == .serializable else { return error }
+    let catalog = catalog
+    let table = relation.indexedTable.flatMap { catalog.tables[$0] } ?? relation
+    let relations = [table] + table.indexes.compactMap { catalog.tables[$0.relation] }
+    var reads = ReadSet(state.withLock { $0.readSet })
+    reads.keep(within: relations.flatMap { catalog.parts(of: $0).map(\.range) })
+    if reads.selections.isEmpty { return error }
+    do throws(SQLError) {
+      let now = try await gateway.snapshotTime()
+      while try await !validate(reads, through: now, deadline: deadline) { reads = try await moved(reads) }
+      return error
+    } catch let conflict {
+      return conflict
+    }
+  }
+
   /// Checks that all that a serializable transaction read is still so at its commit time.
   /// - Returns: false where a split or a merge has moved some of it.
   private func validate(_ readSet: ReadSet, through time: HybridTime, deadline: Deadline?) async throws(SQLError)

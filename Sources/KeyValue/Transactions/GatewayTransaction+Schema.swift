@@ -18,10 +18,11 @@ extension GatewayTransaction {
       // A statement relies on its own changes until its next request tells it that they are lost.
       if let view = state.view, state.phase == .active, !state.fenced.isEmpty, !hasChanges(in: newest) { return view }
       let isReadOnly = options.isReadOnly || options.readTime != nil
-      let view =
+      var view =
         if let time { newest.asOf(time, isReadOnly: isReadOnly, isPast: options.readTime != nil) } else {
           newest.view(of: id)
         }
+      if let past = options.readTime { view = view.limitingRights(to: past, by: newest.revisions.rights) }
       state.view = view
       return view
     }
@@ -33,9 +34,10 @@ extension GatewayTransaction {
   }
 
   /// The time that relations are looked up at which were dropped or emptied since: that of the snapshot. Not where the
-  /// transaction has to be as if it ran when it commits, nor where there are none.
+  /// transaction has to be as if it ran when it commits, nor where there are none. A read of the past also needs it where rights have changed.
   private func catalogTime(_ state: State, _ newest: CatalogSnapshot) -> HybridTime? {
     if state.changesSchema || !Rule.snapshotsKeepEmptiedTables.holds { return nil }
+    if let past = options.readTime, past < newest.revisions.rights.lastChange { return past }
     let isFixed =
       options.isolation == .repeatableRead || options.isReadOnly && options.isolation > .readCommitted
     return (options.readTime ?? (isFixed ? state.snapshot : nil)).flatMap { $0 < newest.lastRetired ? $0 : nil }

@@ -49,7 +49,7 @@ extension GatewayTransaction {
     for (part, answer) in zip(parts, received) {
       switch try answer.get() {
       case .done(let done): results.append(done.result)
-      case .failed(let error): throw error
+      case .failed(let error): throw await reported(error, of: table, deadline: deadline)
       case .schemaMismatch, .unknownTablet: throw await gateway.changed(table)
       case .moved: throw await gateway.moved(table, from: part.tablet)
       case .notLeader, .notReady, .noRoom, .outcomeUnknown:

@@ -35,7 +35,7 @@ extension GatewayTransaction {
     switch try received.get() {
     case .done(let done): return done.isDeclined ? nil : done.result
     case .moved: return nil
-    case .failed(let error): throw error
+    case .failed(let error): throw await reported(error, of: route.dependents.table, deadline: deadline)
     case .schemaMismatch, .unknownTablet: throw await gateway.changed(route.dependents.table)
     case .notLeader, .notReady, .noRoom, .outcomeUnknown:
       throw SQLError(.internalError, "the router passed on an answer that it must handle")

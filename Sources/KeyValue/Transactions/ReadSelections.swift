@@ -45,6 +45,14 @@ struct ReadSet {
 
   var tablets: [TabletID] { selections.keys.sorted() }
 
+  /// Forgets the reads that begin outside of these ranges.
+  mutating func keep(within ranges: [KeyRange]) {
+    selections = selections.compactMapValues { all in
+      let kept = all.filter { $0.firstKey.map { key in ranges.contains { $0.contains(key) } } ?? false }
+      return kept.isEmpty ? nil : kept
+    }
+  }
+
   /// Assigns the keys that splits and merges have moved to the tablets that have them now, with all their versions.
   /// - Returns: whether there were any.
   @discardableResult

@@ -23,6 +23,7 @@ package struct Revisions: Sendable {
   package private(set) var latest = HybridTime.zero
   /// The version of the catalog that last removed an object. It stands for all objects that are gone.
   fileprivate var lastRemoval: UInt64 = 0
+  package var rights = RightsHistory()
 
   package init() {}
 

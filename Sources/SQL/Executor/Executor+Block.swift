@@ -84,12 +84,11 @@ extension Executor {
       let second = applied.filter { !needed.contains($0.place) && !joined.contains($0.place) }
       let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
       // `WHERE pg_try_advisory_lock(id) LIMIT 1` must take no lock behind its row.
-      // And a call has to see the rows that its statement has written before it.
-      if mayEnd && first.contains(where: \.hasEffects)
-        || writing != nil && plan.subqueries.containsCall(where: \.isOrdered)
-      {
-        stages = RowByRowStage(stages)
-      }
+      // And a row makes all its calls before the next one makes any.
+      let interleaves = first.contains(where: \.hasEffects) && (mayEnd || applied.count(where: \.hasEffects) > 1)
+      // A call has to see the rows that its statement has written before it.
+      let seesWrites = writing != nil && plan.subqueries.containsCall(where: \.isOrdered)
+      if interleaves || seesWrites || applied.contains(where: \.isInPlace) { stages = RowByRowStage(stages) }
       // Each is computed for the rows only that those before it leave.
       var (known, untested) = (Set(0..<relations), late)
       for subquery in first {
@@ -120,7 +119,7 @@ extension Executor {
   ) -> any BatchCursor {
     var (stages, single) = (input, [AppliedSubquery]())
     for subquery in subqueries {
-      if single.contains(where: { subquery.columnsUsed.contains($0.place) }) {
+      if !subquery.isCall, single.contains(where: { subquery.columnsUsed.contains($0.place) }) {
         stages = SubqueryStage(stages, single, types)
         single = []
       }

@@ -1,6 +1,8 @@
 import Expressions
+import Keys
 import Plan
 import Planner
+import Schema
 import Values
 
 /// Subqueries that are the same for all rows.
@@ -13,12 +15,41 @@ extension Executor {
 
   /// Puts the results into the expressions.
   func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
+    plan.subqueries.isEmpty ? plan : try await withResults(plan).improved(in: catalog)
+  }
+
+  /// The same before a way to the rows is chosen. A subquery whose result it has does not run again.
+  func withResults(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
     guard !plan.subqueries.isEmpty else { return plan }
+    if let overRows = try await withRowsOfRoutine(plan) { return overRows }
     var conditions = plan.filter?.conjuncts ?? []
     if case .joined(let tree) = plan.source { conditions += tree.conditions }
     let choosing = plan.subqueries.asked(by: Set(conditions.flatMap(\.columnsUsed)))
-    return plan.putting(try await results(of: plan.subqueries, rowsCanAsk: true, choosing: choosing)).improved(
-      in: catalog)
+    let results = try await results(of: plan.subqueries, rowsCanAsk: true, choosing: choosing)
+    var settled = plan.putting(results)
+    for number in results.indices where results[number] != nil { settled.subqueries[number].isPruned = true }
+    return settled
+  }
+
+  /// Runs the function whose set is all that a query reads. Unlike an array, its rows can go to a file.
+  /// - Returns: the query over these rows; nil for any other query.
+  private func withRowsOfRoutine(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan? {
+    guard case .functions(let functions, hasOrdinality: false) = plan.source, functions.count == 1, let sessionRows,
+      let subquery = plan.subqueries.last, case .call(.routine(let call, let parameters)) = subquery.kind,
+      call.function.returnsSet, case .call(_, let operands, _) = functions[0].call, operands.count == 1,
+      case .column(SubqueryPlan.valueBase + plan.subqueries.count - 1, _) = operands[0]
+    else { return nil }
+    let known = try await results(of: Array(plan.subqueries.dropLast()))
+    var arguments: Row = []
+    for outer in subquery.outer.prefix(parameters.count) {
+      arguments.append(try outer.value.putting(known).evaluate(row: [], evaluation))
+    }
+    let columns = functions[0].types.map { ScopeColumn(name: functions[0].name, type: $0) }
+    let table = CommonTable(name: functions[0].name, columns: columns, rows: .working, isMaterialized: true)
+    commonRows[table] = try await sessionRows(call, arguments)
+    var overRows = plan
+    (overRows.source, overRows.subqueries) = (.common(table), [])
+    return overRows
   }
 
   /// What stands for the value of each subquery; nil where rows have to ask for it, or it is too large to be written out.
@@ -37,13 +68,23 @@ extension Executor {
       let mayWait = rowsCanAsk && !subquery.runsFirst
       let isLate = mayWait && !choosing.contains(number)
       do throws(SQLError) {
-        results.append(isLate && subquery.hasEffects ? nil : try await within(PlanStep.expression).result(of: subquery))
+        let waits = isLate && (subquery.hasEffects || subquery.query.hasOrderedCalls)
+        results.append(waits ? nil : try await within(PlanStep.expression).running(subquery).result(of: subquery))
       } catch {
-        guard isLate || mayWait && !subquery.guards.isEmpty, !subquery.hasEffects, error.isOfValues else { throw error }
+        let recurs = error.isOfValues || subquery.isReadingCall && error.state != .queryCanceled
+        guard isLate || mayWait && !subquery.guards.isEmpty, !subquery.hasEffects, recurs else { throw error }
         results.append(nil)
       }
     }
     return results
+  }
+
+  /// The executor of a subquery. A policy judges by the present, also where its statement reads the past.
+  func running(_ subquery: SubqueryPlan) -> Executor {
+    guard subquery.isOfPolicy, transaction?.options.readTime != nil else { return self }
+    var present = self
+    (present.transaction, present.commonRows) = (nil, CommonRows())
+    return present
   }
 
   private func result(of subquery: SubqueryPlan) async throws(SQLError) -> Expression? {
@@ -54,7 +95,7 @@ extension Executor {
     if !subquery.isCorrelated, subquery.guards.contains(where: { $0.foldConstants(evaluation).isNeverTrue }) {
       return .constant(subquery.skippedValue, subquery.type)
     }
-    if subquery.routineCall != nil { return try await result(ofCall: subquery) }
+    if subquery.routineCall != nil || subquery.isReadingCall { return try await result(ofCall: subquery) }
     if subquery.isCorrelated { return nil }
     guard case .quantified(let comparison, let isAll) = subquery.kind else {
       return .constant(try await run(subquery, with: []).value(for: [], evaluation), subquery.type)
@@ -75,7 +116,8 @@ extension SQLError {
   /// Whether it follows from the values that a query has met, or a function has raised it. A second attempt then gets the same.
   fileprivate var isOfValues: Bool {
     let kind = state.code.prefix(2)
-    return kind == "21" || kind == "22"
+    // `current_setting` and `currval` raise the last two.
+    return kind == "21" || kind == "22" || state == .undefinedObject || state == .objectNotInPrerequisiteState
       || context != nil && !["08", "25", "40", "53", "54", "55", "57", "58", "72", "XX"].contains(kind)
   }
 }

@@ -67,6 +67,8 @@ package struct Executor: Sendable {
   var budget: RowBudget?
   /// What the session gives for a function of its own that a query calls for each row.
   package var sessionValue: (@Sendable (SlotSource, EvaluationContext) async throws(SQLError) -> Datum)?
+  /// The same for a function in FROM that returns a set: one row for each of its values.
+  package var sessionRows: (@Sendable (RoutineCall, _ arguments: Row) async throws(SQLError) -> KeptRows)?
   /// Set for a statement that changes rows.
   package var writing: WritingStatement?
   /// Gives the version of a table that a function of the statement has locked since the plan was made.
@@ -171,19 +173,10 @@ package struct Executor: Sendable {
 
   package func open(_ bound: SelectPlan) async throws(SQLError) -> any RowCursor {
     if bound.isSingleRow { return ListCursor([try await singleRow(of: bound)]) }
-    if !bound.joinLocks.isEmpty { return try await openLocked(bound) }
+    if !bound.joinLocks.isEmpty { return try await openLocking(joined: try await withResults(bound)) }
     if bound.readsInSteps { try await transaction?.takeSnapshot() }
-    let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation)
-    // A list that is too long for the tablets may still reject rows.
-    if let locking = plan.locking, plan.filter?.columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase }) == true,
-      let table = bound.soleTable
-    {
-      var late = bound
-      late.locking = nil
-      late.lockAtGateway(table, locking)
-      return try await openLocked(late)
-    }
-    if plan.locking != nil, plan.limit != nil, let cursor = try await openLockingFirst(plan) { return cursor }
+    let plan = try await resolved(bound).pruningSource.plannedLate(in: catalog, evaluation).demandingLocks(evaluation)
+    if let locking = plan.locking, let cursor = try await open(plan, locking: locking) { return cursor }
     if let rows = try await firstRows(of: plan) { return ListCursor(rows) }
     return try run(plan)
   }

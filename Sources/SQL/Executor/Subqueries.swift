@@ -27,7 +27,7 @@ final class AppliedSubquery {
     isVolatile = plan.isVolatile
     self.plan = plan
     self.place = place
-    self.executor = executor
+    self.executor = executor.running(plan)
     memory = executor.limits.share()
     parameters = plan.outer.map { CompiledExpression($0.value) }
     let outer = Dictionary(plan.outer.map { ($0.parameter, $0.value) }) { first, _ in first }
@@ -43,6 +43,8 @@ final class AppliedSubquery {
 
   var type: TypeKind { plan.type.kind }
   var hasEffects: Bool { plan.hasEffects }
+  var isCall: Bool { plan.isCall }
+  var isInPlace: Bool { plan.isInPlace }
   var isExistenceTest: Bool { if case .exists = plan.kind { !isVolatile } else { false } }
 
   /// The query that answers for many rows at a time, if there is one.
@@ -194,8 +196,10 @@ extension Executor {
     var query = subquery.query
     if case .exists = subquery.kind {
       query = query.computing(only: [])
-      // Tablets test the rows of a locking read with a limit, and they cannot run subqueries.
-      if query.locking == nil || query.subqueries.isEmpty { query.limit = query.limit ?? .constant(.int8(1), .int8) }
+      query.limit = query.limit ?? .constant(.int8(1), .int8)
+    }
+    if case .scalar = subquery.kind, query.isRowOfValues, query.subqueries.isEmpty {
+      return .value(try query.shape.projection[0].evaluate(row: [], copy.evaluation))
     }
     let cursor = try await copy.open(query)
     switch subquery.kind {

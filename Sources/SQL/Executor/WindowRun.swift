@@ -31,6 +31,8 @@ struct WindowRun {
   private var state: AggregateState?
   private var covered = 0..<0
   private var value = Datum.null
+  /// The bytes that the aggregate's values have taken so far. Rows with the same frame share one value.
+  private(set) var valueBytes = 0
 
   init(_ call: WindowCall, _ rows: PartitionRows, _ context: EvaluationContext) {
     self.call = call
@@ -260,6 +262,7 @@ struct WindowRun {
     }
     covered = frame
     value = try state?.finish() ?? .null
+    valueBytes += value.heapSizeEstimate
     return value
   }
 }

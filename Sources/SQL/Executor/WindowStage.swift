@@ -52,17 +52,15 @@ final class WindowStage: RowCursor {
       for row in more { size += 2 * row.sizeEstimate }
       rows += more
       if memory.holds(size) { continue }
-      guard let space = limits.spillSpace else { throw .tooMuchMemory("A window function", memory) }
-      memory.hold(0)
-      return calls.enumerated().reduce(ResumedRows(rows, then: input) as any RowCursor) { rows, call in
-        SpilledWindow(rows, call.element, width: width + call.offset, context, in: space, limits.memoryBytesMax)
-      }
+      return try spilling(ResumedRows(rows, then: input), from: 0)
     }
     // Applications count on the order in which PostgreSQL's sort for the window leaves the rows.
     let leading = calls.firstIndex { !$0.order.isEmpty } ?? calls.firstIndex { !$0.partition.isEmpty }
     var places: [Int] = []
     for (number, call) in calls.enumerated() {
-      let result = try await values(of: call, over: rows, sortsPartitions: number == leading)
+      guard let result = try await values(of: call, over: rows, sortsPartitions: number == leading, size: &size) else {
+        return try spilling(ListCursor(rows), from: number)
+      }
       for (index, value) in result.values.enumerated() { rows[index].append(value) }
       if number == leading { places = result.places }
     }
@@ -70,11 +68,21 @@ final class WindowStage: RowCursor {
     return ListCursor(rows)
   }
 
+  /// - Parameter first: the rows have the values of the calls before this one.
+  private func spilling(_ rows: any RowCursor, from first: Int) throws(SQLError) -> any RowCursor {
+    guard let space = limits.spillSpace else { throw .tooMuchMemory("A window function", memory) }
+    memory.hold(0)
+    return (first..<calls.count).reduce(rows) { rows, number in
+      SpilledWindow(rows, calls[number], width: width + number, context, in: space, limits.memoryBytesMax)
+    }
+  }
+
   /// Over rows in memory.
-  /// - Returns: the value for each row, and the places of the rows in the window's order.
+  /// - Parameter size: the bytes that the stage holds. The values add to them.
+  /// - Returns: the value for each row, and the places of the rows in the window's order; nil where memory does not hold the values.
   private func values(
-    of call: WindowCall, over rows: [Row], sortsPartitions: Bool
-  ) async throws(SQLError) -> (values: [Datum], places: [Int]) {
+    of call: WindowCall, over rows: [Row], sortsPartitions: Bool, size: inout Int
+  ) async throws(SQLError) -> (values: [Datum], places: [Int])? {
     let (partition, order) = (
       call.partition.map { CompiledExpression($0) }, call.order.map { CompiledExpression($0.value) }
     )
@@ -121,7 +129,11 @@ final class WindowStage: RowCursor {
         return order != 0 ? order < 0 : a < b
       }
       var run = WindowRun(call, .memory(rows, orders, sorted), context)
-      for index in sorted { result[index] = try await run.next() }
+      for index in sorted {
+        result[index] = try await run.next()
+        guard run.valueBytes == 0 || memory.holds(size + run.valueBytes) else { return nil }
+      }
+      size += run.valueBytes
       places += sorted
     }
     return (result, places)

@@ -19,7 +19,11 @@ extension SelectPlan {
   }
 
   /// Whether it may yield other rows when it runs again on the same data.
-  package var isVolatile: Bool { contains(where: \.isVolatile) || callsVolatile }
+  package var isVolatile: Bool { contains(where: \.isVolatile) || hasOrderedCalls }
+
+  package var hasOrderedCalls: Bool {
+    subqueries.contains(where: \.isOrderedCall) || inner.contains(where: \.hasOrderedCalls)
+  }
 
   /// Whether it calls a function of the session that may change something.
   package var callsVolatile: Bool {

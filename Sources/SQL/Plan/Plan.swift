@@ -73,11 +73,9 @@ package final class StatementPlan: Sendable {
 /// Rows of one relation of a query that are to be locked.
 package struct JoinLock: Sendable {
   package var table: TableDescriptor
-  /// The output column that is the first of the table's: they are all there.
+  /// Where the table's columns begin in the row of the query's source.
   package var offset: Int
   package var locking: RowLocking
-  /// For the target of MERGE: a row of the query may lack the table's row, and no two may have the same.
-  package var isOfMerge = false
 
   package init(table: TableDescriptor, offset: Int, locking: RowLocking) {
     self.table = table
@@ -149,6 +147,8 @@ package struct SelectPlan: Sendable {
   package var locking: RowLocking?
   /// Where it has several relations, whose rows are locked.
   package var joinLocks: [JoinLock] = []
+  /// Set where the query around it may stop after this many of its rows. It locks each further row only when that is read.
+  package var rowsDemanded: Int?
   /// Queries inside of its expressions.
   package var subqueries: [SubqueryPlan] = []
   /// Window functions of its output, over the source's row or, where there are groups, over the group's.

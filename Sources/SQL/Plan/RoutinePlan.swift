@@ -13,6 +13,8 @@ package struct RoutineCall: Sendable {
   package var fields: [RecordValue.Field]?
   /// Of the function in whose body the call stands, where the binder has put that body in the place of its call.
   package var caller = FunctionContext()
+  /// Whether a policy makes the call, itself or in a subquery.
+  package var isOfPolicy = false
 
   package init(_ id: TableID, _ function: FunctionDescriptor) { (self.id, self.function) = (id, function) }
 }

@@ -38,8 +38,12 @@ package struct SubqueryPlan: Sendable {
   package var runsFirst = false
   /// Conditions over the row around it, under which CASE or COALESCE asks for its value. It does not run for other rows.
   package var guards: [Expression] = []
-  /// Whether it stood only in output columns that are not read. It does not run then.
+  /// Whether no expression reads its value any more. It does not run then.
   package var isPruned = false
+  /// Set for a call that reads what its statement changes in the session, or that changes what the statement reads. Each row makes
+  /// the call in its turn.
+  package var isInPlace = false
+  package var isOfPolicy = false
 
   package init(
     kind: Kind, query: SelectPlan, whole: SelectPlan? = nil, outer: [OuterValue], type: SQLType, isOverGroups: Bool,
@@ -96,7 +100,18 @@ package struct SubqueryPlan: Sendable {
   /// Its value where it does not run.
   package var skippedValue: Datum { if case .exists = kind { .bool(false) } else { .null } }
 
-  package var isOrderedCall: Bool { if case .call(let source) = kind { source.isOrdered } else { false } }
+  package var isCall: Bool { if case .call = kind { true } else { false } }
+
+  /// Whether it is a call whose place among the statement's other calls shows.
+  package var isOrderedCall: Bool { if case .call(let source) = kind { isInPlace || source.isVolatile } else { false } }
+
+  /// Whether it is a built-in function that only reads the session or the cluster, such as `current_setting`.
+  package var isReadingCall: Bool {
+    switch kind {
+    case .call(.routine), .call(.fold), .call(.domain), .exists, .array, .scalar, .quantified: false
+    case .call(let source): !source.isVolatile
+    }
+  }
 }
 
 /// A parameter of an inner query, and its value over the row of the outer one.

@@ -86,6 +86,9 @@ package struct Settings: Sendable {
     return value
   }
 
+  /// Whether every session has a setting of this name.
+  package static func isBuiltIn(_ name: String) -> Bool { SettingCatalog.byName[name.lowercased()] != nil }
+
   private func shown(_ key: String) -> String? {
     if let name = TransactionCharacteristics.Name(rawValue: key) { return currentCharacteristics.shown(name) }
     return values[key] ?? SettingCatalog.byName[key]?.initial

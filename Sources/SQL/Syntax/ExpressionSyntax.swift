@@ -70,6 +70,9 @@ package struct SubquerySyntax: Sendable {
   /// The same for two that are written alike.
   package var writing: [UInt8]
   package var location: Int?
+  /// Set for each column of `SET (a, b) = (SELECT …)`. Its query reads this column, from 1, of the written one, named `assignedRow`.
+  package var assignedColumn: Int?
+  package static let assignedRow = "source"
 }
 
 package enum ConstantSyntax: Hashable, Sendable {

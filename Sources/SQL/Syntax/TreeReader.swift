@@ -269,8 +269,8 @@ package struct TreeReader {
       let names = (1...max(1, count)).map { "column\($0)" }
       subquery.query = SelectSyntax(
         items: [TargetSyntax(value: .column(["column\(column)"], at: nil))],
-        from: [.subquery(subquery.query, alias: "source", columnAliases: names, isLateral: false)])
-      subquery.writing = []
+        from: [.subquery(subquery.query, alias: SubquerySyntax.assignedRow, columnAliases: names, isLateral: false)])
+      (subquery.writing, subquery.assignedColumn) = ([], column)
       return .subquery(subquery)
     }
     if values.count == 1, count > 1, case let star = try expression(values[0]), star.isStar {

@@ -4,12 +4,16 @@ import Values
 /// The names of the catalog, and the session's settings: a column's default is stored bound, and may call `current_setting`.
 package final class SessionNames: ObjectNames.Source {
   private let names: CatalogNames
-  private let settings: Settings
+  private let currentSettings: @Sendable () -> Settings
+  private var settings: Settings { currentSettings() }
 
-  package init(_ names: CatalogNames, settings: Settings) {
+  /// For a statement that may change settings while it runs.
+  package init(_ names: CatalogNames, following settings: @escaping @Sendable () -> Settings) {
     self.names = names
-    self.settings = settings
+    currentSettings = settings
   }
+
+  package convenience init(_ names: CatalogNames, settings: Settings) { self.init(names, following: { settings }) }
 
   package func name(of oid: UInt32, as type: TypeKind) -> String? { names.name(of: oid, as: type) }
   package func labels(of type: TypeKind) -> [EnumerationLabel] { names.labels(of: type) }

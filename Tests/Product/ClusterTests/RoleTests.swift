@@ -80,6 +80,44 @@ extension ClusterTests {
       }
     }
 
+    @Test("reads of the past also need the privileges of that time", arguments: ["rt_ann", "rt_bob"])
+    func grantedLater(grantee: String) throws {
+      func now() throws -> String {
+        try #require(try admin.execute("SELECT clock_timestamp() FROM pg_sleep(0.05)").rows[0][0])
+      }
+      if grantee == "rt_bob" { try admin.execute("GRANT SELECT ON rt.t TO rt_bob") }
+      let before = try now()
+      try admin.execute("UPDATE rt.t SET secret = 'masked'")
+      try admin.execute(grantee == "rt_ann" ? "GRANT SELECT ON rt.t TO rt_ann" : "GRANT rt_bob TO rt_ann")
+      let (after, ann) = (try now(), try connect("rt_ann"))
+      #expect(ann.state(of: "SELECT secret FROM rt.t AS OF SYSTEM TIME '\(before)'") == "42501")
+      #expect(try ann.execute("SELECT secret FROM rt.t AS OF SYSTEM TIME '\(after)'").rows == [["masked"]])
+      try ann.execute("SELECT secret FROM rt.t")
+      try ann.execute("BEGIN AS OF SYSTEM TIME '\(before)'")
+      #expect(ann.state(of: "SELECT secret FROM rt.t") == "42501")
+    }
+
+    @Test("a policy judges rows of the past by the present")
+    func pastUnderPolicy() throws {
+      try admin.execute(
+        """
+        CREATE TABLE rt.members (id int); INSERT INTO rt.members VALUES (1); GRANT SELECT ON rt.t, rt.members TO rt_ann;
+        ALTER TABLE rt.t ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON rt.t USING (id IN (SELECT id FROM rt.members));
+        CREATE FUNCTION rt.is_member(n int) RETURNS boolean LANGUAGE plpgsql STABLE
+          AS 'BEGIN RETURN EXISTS (SELECT FROM rt.members WHERE id = n); END'
+        """)
+      let time = try #require(try admin.execute("SELECT clock_timestamp() FROM pg_sleep(0.05)").rows[0][0])
+      let (ann, query) = (try connect("rt_ann"), "SELECT secret FROM rt.t AS OF SYSTEM TIME '\(time)'")
+      try admin.execute("UPDATE rt.t SET secret = 'masked'")
+      #expect(try ann.execute(query).rows == [["hidden"]])
+      try admin.execute("DELETE FROM rt.members")
+      #expect(try ann.execute(query).rows == [])
+      try admin.execute("ALTER POLICY own ON rt.t USING (EXISTS (SELECT FROM rt.members m WHERE m.id = t.id))")
+      #expect(try ann.execute(query).rows == [])
+      try admin.execute("ALTER POLICY own ON rt.t USING (rt.is_member(id))")
+      #expect(ann.state(of: query) == "42501")
+    }
+
     @Test("COPY, errors and system views show no value that the role may not read")
     func values() throws {
       try admin.execute("GRANT SELECT (a), UPDATE (a), INSERT (a) ON rt.t TO rt_ann; ANALYZE rt.t")

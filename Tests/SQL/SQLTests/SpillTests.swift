@@ -14,6 +14,12 @@ struct SpillTests {
     "SELECT g % 2801, count(*), sum(g), min(g::text), string_agg(g::text, ',' ORDER BY g DESC)"
       + " FROM generate_series(1, 6000) g GROUP BY 1",
     "SELECT nullif(g % 2000, 7), avg(g / 4.0), count(DISTINCT g % 3) FROM generate_series(1, 5000) g GROUP BY 1",
+    "SELECT count(DISTINCT g / 2), sum(DISTINCT g % 3000 / 2.0), count(*), max(DISTINCT g) FROM generate_series(1, 8000) g",
+    "SELECT nullif(g % 3, 0), count(DISTINCT nullif(g / 2, 5)::text), sum(g) FROM generate_series(1, 8000) g GROUP BY 1",
+    // The rows fit, and the values do not.
+    "SELECT g, md5(string_agg(md5(g::text), ',') OVER (ORDER BY g)) FROM generate_series(1, 120) g",
+    "SELECT count(*), sum(n), max(word) FROM numbers(3000)",
+    "SELECT * FROM numbers(3000)",
     "SELECT DISTINCT g / 2, (g / 2)::text FROM generate_series(1, 8000) g",
     "SELECT DISTINCT nullif(g, 5), g / 8.0, g::float8, date '2024-01-01' + g, ARRAY[g, NULL], g % 2 = 0, g::text::jsonb"
       + " FROM generate_series(1, 2000) g",
@@ -76,6 +82,11 @@ struct SpillTests {
     let refused = try await TestSession(limits: Self.limits(nil))
     let small = try await space.session()
     let large = try await TestSession()
+    let numbers = """
+      CREATE FUNCTION numbers(last int) RETURNS TABLE (n int, word text) LANGUAGE plpgsql
+      AS 'BEGIN RETURN QUERY SELECT g, md5(g::text) FROM generate_series(1, last) g; END'
+      """
+    for session in [refused, small, large] { #expect(await !session.transcript(numbers).contains("ERROR")) }
     for query in Self.queries {
       #expect(await refused.transcript(query).contains("ERROR: 53200"), "\(query)")
       let said = await small.transcript(query).split(separator: "\n")

@@ -108,6 +108,9 @@ package struct AggregateState: Sendable {
     return rows
   }
 
+  /// Of an aggregate with DISTINCT: each pair of arguments that it has seen, with its sort keys, in any order.
+  package var distinctRows: [Row]? { if case .distinct(let rows) = kept { Array(rows.values) } else { nil } }
+
   /// Bytes that it holds in memory, roughly.
   package var sizeEstimate: Int {
     var size = MemoryLayout<AggregateState>.size

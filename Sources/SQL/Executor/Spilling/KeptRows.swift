@@ -23,7 +23,7 @@ package enum KeptRows: Sendable {
 }
 
 /// Takes rows to be kept.
-struct RowKeeper {
+package struct RowKeeper {
   private let what: String
   private let limits: ExecutionLimits
   private let memory: MemoryShare
@@ -33,13 +33,13 @@ struct RowKeeper {
   private var spilled: SpilledRows?
 
   /// - Parameter what: takes them, for the error where there is no room for files.
-  init(_ what: String, _ limits: ExecutionLimits) {
+  package init(_ what: String, _ limits: ExecutionLimits) {
     self.what = what
     self.limits = limits
     memory = limits.share()
   }
 
-  mutating func append(_ more: [Row]) async throws(SQLError) {
+  package mutating func append(_ more: [Row]) async throws(SQLError) {
     if let spilled { return try await spilled.append(more) }
     for row in more { size += row.sizeEstimate }
     rows += more
@@ -52,7 +52,7 @@ struct RowKeeper {
     memory.hold(0)
   }
 
-  func finish() async throws(SQLError) -> KeptRows {
+  package func finish() async throws(SQLError) -> KeptRows {
     if let spilled { return .file(try await spilled.finish()) }
     return .memory(rows)
   }

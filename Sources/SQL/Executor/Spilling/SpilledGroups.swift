@@ -8,16 +8,22 @@ final class SpilledGroups: RowCursor {
   private let aggregates: [AggregateCall]
   private let sorter: RowSorter
   private let runs: SortedRuns
+  private let distinct: [SpilledDistinct]
   private let memoryMax: Int
   private var merged: (any RowCursor)?
   /// The key of the group that may go on.
   private var latest: Row?
   private var waiting: ArraySlice<Row> = []
 
-  /// - Throws: 53200 where there is one group, or no room for files.
+  /// - Throws: 53200 where there is no room for files, or one group whose size they cannot lessen.
   init(by keys: [Expression], aggregates: [AggregateCall], _ limits: ExecutionLimits) throws(SQLError) {
-    memoryMax = limits.memoryBytesMax
-    guard let space = limits.spillSpace, !keys.isEmpty else { throw .tooMuchMemory("Grouping", memoryMax) }
+    let memoryMax = limits.memoryBytesMax
+    guard let space = limits.spillSpace else { throw .tooMuchMemory("Grouping", memoryMax) }
+    let distinct = aggregates.enumerated().compactMap {
+      SpilledDistinct($0.element, at: keys.count + $0.offset, by: keys, in: space, memoryMax: memoryMax)
+    }
+    guard !keys.isEmpty || !distinct.isEmpty else { throw .tooMuchMemory("Grouping", memoryMax) }
+    (self.distinct, self.memoryMax) = (distinct, memoryMax)
     self.keys = keys
     self.aggregates = aggregates
     sorter = RowSorter(
@@ -26,10 +32,24 @@ final class SpilledGroups: RowCursor {
   }
 
   /// Takes partial groups, as `GroupMerger` merges them.
-  func add(_ partialRows: [Row]) async throws(SQLError) { try await runs.add(partialRows) }
+  func add(_ partialRows: [Row]) async throws(SQLError) {
+    var rows = partialRows
+    for aggregate in distinct { try await aggregate.take(from: &rows) }
+    try await runs.add(rows)
+  }
 
   /// The next groups: each one's key, then its results.
   func next() async throws(SQLError) -> [Row]? {
+    guard var groups = try await nextMerged() else { return nil }
+    if distinct.isEmpty { return groups }
+    sorter.sort(&groups)
+    for place in groups.indices {
+      for aggregate in distinct { groups[place][aggregate.column] = try await aggregate.result(of: groups[place]) }
+    }
+    return groups
+  }
+
+  private func nextMerged() async throws(SQLError) -> [Row]? {
     let merged = self.merged ?? runs.merged()
     self.merged = merged
     var merger = try GroupMerger(by: keys, aggregates: aggregates)

@@ -45,10 +45,11 @@ final class SpilledWindow: RowCursor {
         // Of what the run has seen there is one copy then.
         partition = nil
         var run = current
-        let end = min(rows.count, first + Self.rowsAtOnce)
-        var output: [Row] = []
-        for place in first..<end {
-          output.append(Array(try await rows.row(place).prefix(width)) + [try await run.next()])
+        var (output, end, size): ([Row], Int, Int) = ([], first, 0)
+        while end < rows.count, output.count < Self.rowsAtOnce, size <= memoryMax / 4 {
+          let row = Array(try await rows.row(end).prefix(width)) + [try await run.next()]
+          output.append(row)
+          (end, size) = (end + 1, size + row.sizeEstimate)
         }
         if end < rows.count { partition = (rows, run, end) }
         return output

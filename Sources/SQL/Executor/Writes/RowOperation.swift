@@ -106,11 +106,12 @@ final class RowOperation {
   // MARK: One row
 
   /// Takes a row through triggers, generated columns, policies and constraints.
+  /// - Parameter leave: deletes a row that moves, so that the triggers of its next partition do not find it.
   /// - Returns: what is to be stored; nil where a trigger skips the row.
-  func admit(_ given: RowChange) async throws(SQLError) -> RowChange? {
+  func admit(_ given: RowChange, leave: () async throws(SQLError) -> Void = {}) async throws(SQLError) -> RowChange? {
     var change = given
     if !before.isEmpty || !beforeMoves.isEmpty {
-      guard let fired = try await fireBefore(given) else { return nil }
+      guard let fired = try await fireBefore(given, leave) else { return nil }
       change = fired
     }
     guard var new = change.new.take() else { return change }
@@ -143,7 +144,9 @@ final class RowOperation {
     }
   }
 
-  private func fireBefore(_ given: RowChange) async throws(SQLError) -> RowChange? {
+  private func fireBefore(_ given: RowChange, _ leave: () async throws(SQLError) -> Void) async throws(SQLError)
+    -> RowChange?
+  {
     var change = given
     let (evaluation, place) = (executor.evaluation, table.partitionPosition)
     if var new = change.new {
@@ -159,6 +162,7 @@ final class RowOperation {
     try constraints.route(&new, replacing: old, evaluation)
     guard !new[place].isIdentical(to: old[place]) else { return fired }
     guard try await fire(beforeMoves, .delete, RowChange(old: old, new: nil)) != nil else { return nil }
+    try await leave()
     // As in PostgreSQL, the row has left its partition even if the next one does not take it.
     guard let arrived = try await fire(beforeMoves, .insert, RowChange(old: nil, new: new)) else {
       return RowChange(old: old, new: nil)

@@ -13,6 +13,11 @@ final class RowWriter {
     var operation: RowOperation
     /// The columns of the other relations, which RETURNING may read.
     var joined: ArraySlice<Datum>
+    /// Whether the old row is deleted already, on its way to another partition.
+    var hasLeft = false
+
+    /// What is still to be written.
+    var unwritten: RowChange? { hasLeft ? change.new.map { RowChange(old: nil, new: $0) } : change }
   }
 
   let table: TableDescriptor
@@ -75,20 +80,31 @@ final class RowWriter {
   func change(_ given: RowChange, by operation: RowOperation, lockedAt: Int, joined: ArraySlice<Datum> = [])
     async throws(SQLError)
   {
-    guard let old = given.old, let change = try await operation.admit(given) else { return }
-    if let store, changedKeys != nil || foreignWriteCount != lockedAt {
-      let key = try table.documentKey(for: old)
-      if foreignWriteCount != lockedAt {
-        let locking = RowLocking(strength: .noKeyUpdate, policy: .wait)
-        let current = try await store.keyValues.lock([key], in: table, locking, seeing: .newest)[key]
-        guard current?.isIdentical(to: old) == true else {
-          throw .changedByTrigger(given.new == nil ? "deleted" : "updated")
-        }
-      }
-      try changedKeys?.note(former: key)
+    guard let old = given.old else { return }
+    var hasLeft = false
+    let admitted = try await operation.admit(given) { () throws(SQLError) in
+      try await giveUp(old, lockedAt: lockedAt, as: "deleted")
+      try requireUndisturbed()
+      try await send([RowChange(old: old, new: nil)], .all)
+      hasLeft = true
     }
-    add(change, by: operation, joined: joined)
+    guard let admitted else { return }
+    if !hasLeft { try await giveUp(old, lockedAt: lockedAt, as: given.new == nil ? "deleted" : "updated") }
+    add(admitted, by: operation, joined: joined)
+    window[window.count - 1].hasLeft = hasLeft
     if isFull { try await flush() }
+  }
+
+  /// Notes that a version of a row ends, unless a trigger has ended it since it was locked.
+  private func giveUp(_ old: Row, lockedAt: Int, as change: String) async throws(SQLError) {
+    guard let store, changedKeys != nil || foreignWriteCount != lockedAt else { return }
+    let key = try table.documentKey(for: old)
+    if foreignWriteCount != lockedAt {
+      let locking = RowLocking(strength: .noKeyUpdate, policy: .wait)
+      let current = try await store.keyValues.lock([key], in: table, locking, seeing: .newest)[key]
+      guard current?.isIdentical(to: old) == true else { throw .changedByTrigger(change) }
+    }
+    try changedKeys?.note(former: key)
   }
 
   /// Adds a row that its operation has admitted.
@@ -112,7 +128,7 @@ final class RowWriter {
   func attemptFlush() async throws(SQLError) -> SQLError? {
     let entries = window
     discard()
-    if let refusal = try await attempt(entries.map(\.change), .all) { return refusal }
+    if let refusal = try await attempt(entries.compactMap(\.unwritten), .all) { return refusal }
     try await follow(entries[...], areClaimed: true)
     return nil
   }
@@ -150,7 +166,7 @@ final class RowWriter {
   }
 
   private func write(_ entries: ArraySlice<Entry>, _ parts: RowStore.Parts) async throws(SQLError) {
-    let changes = entries.map(\.change)
+    let changes = entries.compactMap(\.unwritten)
     if held == nil {
       guard let refusal = try await attempt(changes, parts) else { return try await follow(entries, areClaimed: true) }
       guard holdsClaims else {

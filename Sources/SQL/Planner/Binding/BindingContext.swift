@@ -63,6 +63,11 @@ package struct BindingContext: Sendable {
   package var shapes: RowShapes
   package let sessionUse = SessionUse()
   let depth = BindingDepth()
+  let sessionLog = SessionAccessLog()
+  /// Set while a statement is bound a second time, because its calls have to run where they stand.
+  var sessionAccess: SessionAccess?
+  /// Of the subquery or the function whose body is being bound.
+  var position = CallPosition()
 
   package init(
     catalog: CatalogSnapshot, virtualTables: VirtualTables, searchPath: [String], format: FormatSettings, now: Int64,

@@ -11,10 +11,13 @@ final class BindingDepth: Sendable {
   /// Half of a thread's stack. What a level takes depends on the build and on the kind of node, so binding measures it, too.
   private static let stackBytesMax = 16 << 20
   static let levelsOfQuery = 2
+  /// Nested expressions that are bound twice would take exponential time.
+  private static let rewindsMax = 5_000
 
   private struct State {
     var level = 0
     var deepest = 0
+    var rewindCount = 0
     /// An address in the stack at the first level.
     var stackStart = 0
     /// The levels of each table of WITH.
@@ -39,6 +42,15 @@ final class BindingDepth: Sendable {
   }
 
   func leave(_ levels: Int) { state.withLock { $0.level -= levels } }
+
+  /// Counts an expression that is bound again.
+  func rewind() throws(SQLError) {
+    let count = state.withLock { state in
+      state.rewindCount += 1
+      return state.rewindCount
+    }
+    guard count <= Self.rewindsMax else { throw Nesting.tooDeep }
+  }
 
   /// Binds a table of WITH, and keeps its depth for the places that read it.
   func measuring(_ bind: () throws(SQLError) -> CommonTable) throws(SQLError) -> CommonTable {

@@ -25,8 +25,15 @@ extension ExpressionBinder {
   }
 
   /// The function's value. For a set it is a call of `unnest`, over an array in which a subquery gathers the set.
-  package mutating func value(of call: OwnCall) throws(SQLError) -> Expression {
+  package mutating func value(of given: OwnCall) throws(SQLError) -> Expression {
+    var call = given
     let isRoutine = call.isRoutine
+    // The test for NULL and the body have to see the same value.
+    if call.function.isStrict, !isRoutine {
+      for place in call.arguments.indices where call.arguments[place].isVolatile {
+        call.arguments[place] = computedOnce(call.arguments[place])
+      }
+    }
     var plain: Expression?
     do throws(SQLError) {
       if !isRoutine { plain = try inlined(call) }
@@ -71,7 +78,9 @@ extension ExpressionBinder {
       !syntax.hasSubquery,
       !scopes.findAggregate(in: syntax)
     else { return nil }
-    var binder = ExpressionBinder(context: call.context, scopes: scopes, parameters: parameters)
+    var inner = call.context
+    inner.position = position
+    var binder = ExpressionBinder(context: inner, scopes: scopes, parameters: parameters)
     (binder.subqueries, binder.windowCalls, binder.setCalls, binder.rowsAreMany) = ([], [], [], rowsAreMany)
     let value: Expression
     do throws(SQLError) {
@@ -123,32 +132,13 @@ extension ExpressionBinder {
     converted.setOutput([(function.name, value)])
     if !value.isSame(as: .column(0, value.type)) { body = converted }
     let type = function.returnsSet ? SQLType(value.type.kind.array ?? .textArray, value.type.modifier) : value.type
-    let id = Expression.constant(.oid(call.id.rawValue), .oid)
-    let written = [id] + call.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
+    let written = writing(of: [.constant(.oid(call.id.rawValue), .oid)] + call.arguments)
     subqueries?.append(
       SubqueryPlan(
         kind: function.returnsSet ? .array : .scalar, query: body, outer: outer, type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate, writing: written.fingerprint, runsFirst: hasNoRow,
+        isOverGroups: grouping != nil && !isInsideAggregate, writing: written, runsFirst: hasNoRow,
         guards: call.premise.map { $0.isVolatile ? [] : [$0] } ?? []))
     return .column(SubqueryPlan.valueBase + number, type)
-  }
-
-  /// A volatile value as a subquery for each row, so that all its readers get the same.
-  mutating func computedOnce(_ value: Expression) -> Expression {
-    guard let number = subqueries?.count else { return value }
-    var outer: [OuterValue] = []
-    func passed(_ input: Expression) -> Expression {
-      let slot = parameters.addSlot(.outerColumn, type: input.type)
-      if case .parameter(let parameter, _) = slot { outer.append(OuterValue(parameter: parameter, value: input)) }
-      return slot
-    }
-    let inner = value.replacing { node -> Expression? in if case .column = node { passed(node) } else { nil } }
-    // A subquery that reads nothing of the row runs once.
-    if outer.isEmpty { _ = passed(.constant(.bool(true), .boolean)) }
-    var query = SelectPlan(allOf: .nothing, [])
-    query.setOutput([("", inner)])
-    subqueries?.append(SubqueryPlan(kind: .scalar, query: query, outer: outer, type: value.type, isOverGroups: false))
-    return .column(SubqueryPlan.valueBase + number, value.type)
   }
 
   /// The function's result, made of the columns that its last statement yields.

@@ -18,8 +18,32 @@ extension ExpressionBinder {
     guard operands.count == 2, case .row(let left, _) = operands[0], case .row(let right, _) = operands[1] else {
       return nil
     }
-    return try compared(
-      name, RowOperand(try unsettled(left), left), RowOperand(try unsettled(right), right), at: location)
+    guard left.count == right.count else {
+      _ = try unsettled(left + right)
+      throw Self.unequalRows(at: location)
+    }
+    // PostgreSQL computes pair after pair, until one decides.
+    var (first, second) = (RowOperand([], left), RowOperand([], right))
+    for place in left.indices {
+      let pair = try skippable(place > 0, isBranch: false) { binder throws(SQLError) in
+        try binder.unsettled([left[place], right[place]])
+      }
+      first.values.append(pair[0])
+      second.values.append(pair[1])
+    }
+    let comparison = try compared(name, first, second, at: location)
+    guard (first.values.dropFirst() + second.values.dropFirst()).contains(where: readsVolatileCall) else {
+      return comparison
+    }
+    var deciding: [Expression] = []
+    for place in left.indices {
+      for value in [first.values[place], second.values[place]] { guardSubqueries(in: value, skipped: deciding[...]) }
+      let isEqual = try operation(
+        "=", left: first.values[place], right: second.values[place], operands: [left[place], right[place]], at: location
+      )
+      deciding.append(name == "=" || name == "<>" ? .not(isEqual) : .not(.isBool(isEqual, expected: true)))
+    }
+    return comparison
   }
 
   /// `(a, b) IN ((1, 2), (3, 4))`.
@@ -28,6 +52,7 @@ extension ExpressionBinder {
     _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], at location: Int?
   ) throws(SQLError) -> Expression? {
     guard case .row(let columns, _) = operand, !elements.isEmpty else { return nil }
+    let before = mark
     let row = RowOperand(try unsettled(columns), columns)
     var tests: [Expression] = []
     var rows: [[ExpressionSyntax]] = []
@@ -35,6 +60,12 @@ extension ExpressionBinder {
       guard case .row(let values, _) = element else { return nil }
       rows.append(values)
       tests.append(try compared("=", row, RowOperand(try unsettled(values), values), at: location))
+    }
+    if tests.contains(where: { $0.isVolatile || readsVolatileCall($0) }) {
+      // As in PostgreSQL, each comparison computes both rows.
+      try rewind(to: before)
+      let each = elements.map { ExpressionSyntax.operation("=", [operand, $0], at: location) }
+      return each.count == 1 ? try bindUnsettled(each[0]) : try connective(each, isOr: true)
     }
     guard tests.count > 1 else { return tests[0] }
     // What follows for each column alone can choose keys; more combinations than these are not worth a look.
@@ -69,11 +100,10 @@ extension ExpressionBinder {
     return .or(tests)
   }
 
-  /// `(a, b) BETWEEN (1, 2) AND (3, 4)`; nil unless the operand is a row.
-  mutating func rowsBetween(
-    _ operands: [ExpressionSyntax], isSymmetric: Bool, at location: Int?
-  ) throws(SQLError) -> Expression? {
-    guard case .row = operands[0] else { return nil }
+  /// BETWEEN as the comparisons that it stands for, each of which binds its operands.
+  mutating func comparingEach(
+    between operands: [ExpressionSyntax], isSymmetric: Bool, at location: Int?
+  ) throws(SQLError) -> Expression {
     func test(_ low: Int, _ high: Int) -> ExpressionSyntax {
       .and(
         [
@@ -107,6 +137,19 @@ extension ExpressionBinder {
       throw SQLError(
         .featureNotSupported, "could not determine interpretation of row comparison operator \(name)", at: location)
     }
+    let count = left.values.count
+    guard count > 1, name != "=", name != "<>" else { return try byColumns(name, left, right, at: location) }
+    return try naming(left.values + right.values, of: "row comparison", at: location) {
+      binder, named throws(SQLError) in
+      try binder.byColumns(
+        name, RowOperand(Array(named[..<count]), left.syntax), RowOperand(Array(named[count...]), right.syntax),
+        at: location)
+    }
+  }
+
+  private mutating func byColumns(
+    _ name: String, _ left: RowOperand, _ right: RowOperand, at location: Int?
+  ) throws(SQLError) -> Expression {
     func test(_ name: String, _ place: Int) throws(SQLError) -> Expression {
       try operation(
         name, left: left.values[place], right: right.values[place],

@@ -217,47 +217,6 @@ extension ExpressionBinder {
     }
     return try coerce(bound, to: type, .implicit, at: call.arguments[index].location)
   }
-
-  mutating func slot(
-    _ source: SlotSource, _ type: SQLType, _ call: FunctionCallSyntax
-  ) throws(SQLError) -> Expression {
-    let name = call.name.last ?? ""
-    let source = context.function == FunctionContext() ? source : .within(context.function, source)
-    let arguments = source.arguments
-    let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
-    // It must not run before a call that is written before it.
-    let followsCall = source.isOrdered && subqueries?.contains(where: \.isOrderedCall) == true
-    guard readsRow || followsCall || source.isVolatile && rowsAreMany else {
-      return parameters.addSlot(source, type: type)
-    }
-    guard subqueries != nil else {
-      throw .unsupported(
-        "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
-    }
-    return callForEachRow(source, arguments, type)
-  }
-
-  /// The session computes the value for one row after the other, as if it were that of a subquery.
-  mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
-    var outer: [OuterValue] = []
-    var given: [Expression] = []
-    // A call that reads nothing of the row would run once.
-    for argument in arguments.isEmpty ? [.constant(.bool(true), .boolean)] : arguments {
-      guard case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: argument.type) else { continue }
-      outer.append(OuterValue(parameter: number, value: argument))
-      given.append(.parameter(number, argument.type))
-    }
-    let nothing = SelectPlan(
-      source: .nothing, filter: nil, shape: .plain([]), sort: [], isDistinct: false, limit: nil, offset: nil,
-      visibleCount: 0, columns: [])
-    let number = subqueries?.count ?? 0
-    subqueries?.append(
-      SubqueryPlan(
-        kind: .call(arguments.isEmpty ? source : source.with(arguments: given)), query: nothing, outer: outer,
-        type: type,
-        isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow))
-    return .column(SubqueryPlan.valueBase + number, type)
-  }
 }
 
 extension BindingContext {

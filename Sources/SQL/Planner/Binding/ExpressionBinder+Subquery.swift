@@ -10,6 +10,7 @@ extension ExpressionBinder {
     guard subqueries != nil else {
       throw SQLError(.featureNotSupported, "cannot use subquery in \(clause)", at: syntax.location)
     }
+    if let column = syntax.assignedColumn { return try assigned(column, of: syntax) }
     var tests: [Expression] = []
     if case .quantified(_, let test, _) = syntax.kind {
       if case .row(let elements, _) = test {
@@ -65,6 +66,26 @@ extension ExpressionBinder {
     return .column(SubqueryPlan.valueBase + number, type)
   }
 
+  /// One column of `SET (a, b) = (SELECT …)`. Where two runs of the query could differ, all columns read the row of one run.
+  private mutating func assigned(_ column: Int, of syntax: SubquerySyntax) throws(SQLError) -> Expression {
+    var own = syntax
+    own.assignedColumn = nil
+    let (before, writing) = (mark, Array("assigned row at \(syntax.location ?? 0)".utf8))
+    if subqueries?.contains(where: { $0.writing == writing }) != true {
+      let value = try subquery(own)
+      guard let query = subqueries?.last?.query, query.isVolatile || query.innermostLocking != nil else { return value }
+      try rewind(to: before)
+      own.query.items = [TargetSyntax(value: .row([.star([SubquerySyntax.assignedRow], at: nil)], at: nil))]
+      own.writing = writing
+      _ = try subquery(own)
+    }
+    guard let subqueries, let number = subqueries.firstIndex(where: { $0.writing == writing }),
+      let fields = fields(of: .column(SubqueryPlan.valueBase + number, subqueries[number].type)),
+      fields.indices.contains(column - 1)
+    else { throw SQLError(.internalError, "an assigned row lacks the column \(column)") }
+    return fields[column - 1].value
+  }
+
   /// The expression with the first of those subqueries in it that are written alike: to find it among others.
   func withFirstSubqueries(_ expression: Expression) -> Expression {
     guard let subqueries, subqueries.count > 1 else { return expression }
@@ -85,7 +106,8 @@ extension ExpressionBinder {
   ) throws(SQLError) -> (SelectPlan, whole: SelectPlan?, [OuterValue]) {
     let around = parameters.exchangeOuterReferences([])
     let arguments = call.map { (scope: FunctionBody.scope(of: $0.function), values: $0.arguments) }
-    let context = call?.context ?? context
+    var context = call?.context ?? context
+    context.position = position
     var binder = StatementBinder(context: context, parameters: parameters)
     binder.outer = arguments.map { [[$0.scope]] } ?? [scopes.list] + scopes.outer
     binder.leavesUnplanned = true
@@ -136,17 +158,21 @@ extension ExpressionBinder {
   /// - Parameters:
   ///   - skipped: the conditions of the branches before it.
   ///   - taken: its own condition, if it has one.
-  mutating func guardSubqueries(in branch: Expression, skipped: ArraySlice<Expression>, taken: Expression? = nil) {
+  /// - Returns: false where a condition is volatile. A guard would compute it a second time.
+  @discardableResult
+  mutating func guardSubqueries(in branch: Expression, skipped: ArraySlice<Expression>, taken: Expression? = nil)
+    -> Bool
+  {
     guard subqueries?.isEmpty == false, let asked = subqueries?.asked(by: branch.columnsUsed), !asked.isEmpty else {
-      return
+      return true
     }
     let guards = skipped.map { Expression.not(.isBool($0, expected: true)) } + (taken.map { [$0] } ?? [])
-    // A guard is computed twice.
-    guard !guards.contains(where: \.isVolatile) else { return }
+    guard !guards.contains(where: \.isVolatile) else { return false }
     let last = guards.flatMap(\.columnsUsed).filter { $0 < WindowCall.valueBase }.max() ?? 0
     for number in asked where last < SubqueryPlan.valueBase + number {
       subqueries?[number].guards.insert(contentsOf: guards, at: 0)
     }
+    return true
   }
 }
 

@@ -21,7 +21,8 @@ extension ExpressionBinder {
     }
   }
 
-  /// Rows lie in their keys, so the key is their address.
+  /// Rows lie in their keys, so the address is the key. A hash of the values follows it: in PostgreSQL an update gives a row another
+  /// address, and so a statement that has waited for the row no longer finds it by the old one.
   private mutating func rowAddress(_ names: [String], at location: Int?) -> Expression? {
     if (try? Scopes(scopes.list).resolve(names, at: nil)) != nil { return nil }
     guard let source = tableSource(of: "ctid", names) else {
@@ -33,7 +34,9 @@ extension ExpressionBinder {
       return nil
     }
     for position in source.table.keyPositions { context.authorize(reading: source.scope.columns[position]) }
-    let address = Expression.call(.rowAddress, source.table.keyPositions.map(source.scope.value), .text)
+    let readable = source.table.columns.indices.filter { !source.scope.columns[$0].isForbidden }
+    let version = Expression.call(.rowVersion, readable.map(source.scope.value), SQLType(.xid))
+    let address = Expression.call(.rowAddress, source.table.keyPositions.map(source.scope.value) + [version], .text)
     return seen(address, named: "ctid", at: location)
   }
 }
@@ -74,7 +77,8 @@ extension Expression {
       (operand, listed) = (operands[0], [value])
     default: return []
     }
-    guard case .call(.rowAddress, let columns, _) = operand else { return [] }
+    guard case .call(.rowAddress, let parts, _) = operand else { return [] }
+    let columns = parts.dropLast()
     var keys: [[Datum]] = []
     for case .text(let text) in listed {
       guard let key = RowAddress.key(of: text, types: columns.map(\.type)) else { return [] }

@@ -25,6 +25,8 @@ package struct ExpressionBinder {
   package var rowsAreMany = false
   /// Whether the expression is computed before its query has a row (`SubqueryPlan.runsFirst`).
   var hasNoRow = false
+  /// Whether `CASE` or `COALESCE` may skip what is being bound.
+  var isInBranch = false
   /// The queries inside of the expressions that were bound; nil where none are allowed.
   package var subqueries: [SubqueryPlan]?
   /// The window functions that were bound; nil where none are allowed.
@@ -180,8 +182,8 @@ package struct ExpressionBinder {
       }
       return parameters.expression(number)
     case .operation(let name, let operands, let at): return try operation(name, operands, at: at)
-    case .and(let operands, _): return .and(try conditions(operands, of: "AND"))
-    case .or(let operands, _): return .or(try conditions(operands, of: "OR"))
+    case .and(let operands, _): return try connective(operands, isOr: false)
+    case .or(let operands, _): return try connective(operands, isOr: true)
     case .not(let operand, _): return .not(try condition(operand, of: "NOT"))
     case .isNull(let operand, let isNegated, let at): return try nullTest(operand, isNegated: isNegated, at: at)
     case .isBool(let operand, let test, _): return try booleanTest(operand, test)
@@ -207,13 +209,7 @@ package struct ExpressionBinder {
       let (bound, type) = try unified(operands, isGreatest ? "GREATEST" : "LEAST", at: at)
       try context.shapes.requireComparable(bound.map(\.type))
       return isGreatest ? .greatest(bound, type) : .least(bound, type)
-    case .nullIf(let left, let right, let at):
-      let equality = try builtInEquality(left, right, in: "NULLIF", at: at)
-      guard case .call(_, let operands, _) = equality, operands.count == 2 else { return equality }
-      let value = operands[0]
-      return try bounded(
-        .when([WhenClause(condition: equality, result: .constant(.null, value.type))], otherwise: value, value.type),
-        at: at)
+    case .nullIf(let left, let right, let at): return try nullIf(left, right, at: at)
     case .cast(let operand, let type, let at): return try cast(operand, to: type, at: at)
     case .call(let call): return try function(call)
     case .valueFunction(let name, let precision, let at): return try valueFunction(name, precision: precision, at: at)
@@ -400,18 +396,6 @@ package struct ExpressionBinder {
     return try coerce(bound, to: .boolean, .implicit, at: operand.location)
   }
 
-  private mutating func conditions(_ operands: [ExpressionSyntax], of what: String) throws(SQLError) -> [Expression] {
-    var bound: [Expression] = []
-    for operand in operands { bound.append(try condition(operand, of: what)) }
-    guard subqueries?.contains(where: { !$0.guards.isEmpty }) == true else { return bound }
-    // The guards within an operand may fail for rows that the operands before it decide.
-    let deciding = what == "OR" ? bound : bound.map { Expression.not($0) }
-    for place in bound.indices.dropFirst() where hasGuardedSubquery(bound[place]) {
-      guardSubqueries(in: bound[place], skipped: deciding[..<place])
-    }
-    return bound
-  }
-
   private mutating func booleanTest(
     _ operand: ExpressionSyntax, _ test: ExpressionSyntax.BooleanTest
   ) throws(SQLError) -> Expression {
@@ -424,15 +408,6 @@ package struct ExpressionBinder {
     case .isUnknown: .isNull(bound)
     case .isNotUnknown: .not(.isNull(bound))
     }
-  }
-
-  private mutating func builtInEquality(
-    _ left: ExpressionSyntax, _ right: ExpressionSyntax, in construct: String, at location: Int?
-  ) throws(SQLError) -> Expression {
-    if let comparison = try rowComparison("=", [left, right], at: location) { return comparison }
-    let operands = try unsettled([left, right])
-    try context.requireBuiltInOperator("=", operands.map(\.type), in: construct, at: location)
-    return try operation("=", left: operands[0], right: operands[1], operands: [left, right], at: location)
   }
 
   /// Both operands in the type in which `=` compares them.
@@ -464,11 +439,16 @@ package struct ExpressionBinder {
       }
       return test
     }
+    let before = mark
     let bound = try bindUnsettled(operand)
     var values = try unsettled(elements)
     guard let first = values.first else { return .constant(.bool(false), .boolean) }
     if values.count == 1 {
       return try operation("=", left: bound, right: first, operands: [operand] + elements, at: location)
+    }
+    if bound.isVolatile || readsVolatileCall(bound), let tests = comparisons(operand, elements, values, at: location) {
+      try rewind(to: before)
+      return try connective(tests, isOr: true)
     }
     guard let type = try? FunctionCatalog.commonType(of: [bound.type] + values.map(\.type), context: "IN"),
       FunctionCatalog.equality(of: type.kind) != nil
@@ -492,18 +472,44 @@ package struct ExpressionBinder {
     return .inList(try coerce(bound, to: plain, .implicit, at: operand.location), values)
   }
 
+  /// PostgreSQL computes the operand of IN again for each element that reads the row (`transformAExprIn`).
+  /// - Returns: the operands of an OR; nil where no element does.
+  private func comparisons(
+    _ operand: ExpressionSyntax, _ elements: [ExpressionSyntax], _ values: [Expression], at location: Int?
+  ) -> [ExpressionSyntax]? {
+    // The arguments of a function are no row.
+    guard scopes.list.first?.argumentCount == nil else { return nil }
+    var (fixed, varying): ([ExpressionSyntax], [ExpressionSyntax]) = ([], [])
+    for (element, value) in zip(elements, values) {
+      let read = ([value] + (subqueries?.inputs(of: [value]) ?? [])).flatMap(\.columnsUsed)
+      if read.contains(where: { $0 < SubqueryPlan.valueBase }) {
+        varying.append(element)
+      } else {
+        fixed.append(element)
+      }
+    }
+    if varying.isEmpty { return nil }
+    let list: [ExpressionSyntax] = fixed.count > 1 ? [.inList(operand, fixed, isNegated: false, at: location)] : []
+    return list + (list.isEmpty ? elements : varying).map { .operation("=", [operand, $0], at: location) }
+  }
+
   /// An expression that holds an operand several times: nested, it doubles with each level.
   func bounded(_ expression: Expression, at location: Int?) throws(SQLError) -> Expression {
     guard !expression.isLarger(than: 200_000), !expression.isTooDeep else { throw Nesting.tooDeep.at(location) }
     return expression
   }
 
-  /// Each operand is bound once, however often the result holds it.
+  /// As in PostgreSQL, each comparison computes its operands. They are bound once where that does not show.
   private mutating func between(
     _ operands: [ExpressionSyntax], isSymmetric: Bool, at location: Int?
   ) throws(SQLError) -> Expression {
-    if let test = try rowsBetween(operands, isSymmetric: isSymmetric, at: location) { return test }
+    if case .row = operands[0] { return try comparingEach(between: operands, isSymmetric: isSymmetric, at: location) }
+    let before = mark
     let bound = try unsettled(operands)
+    if bound.contains(where: readsVolatileCall) {
+      try rewind(to: before)
+      return try comparingEach(between: operands, isSymmetric: isSymmetric, at: location)
+    }
     func test(_ low: Int, _ high: Int) throws(SQLError) -> [Expression] {
       [
         try operation(">=", left: bound[0], right: bound[low], operands: [operands[0], operands[low]], at: location),

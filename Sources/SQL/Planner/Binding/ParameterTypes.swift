@@ -56,6 +56,11 @@ package struct ParameterTypes {
     return true
   }
 
+  func isVolatileSlot(_ expression: Expression) -> Bool {
+    guard case .parameter(let index, _) = expression, slots.indices.contains(index - userCount) else { return false }
+    return slots[index - userCount].isVolatile
+  }
+
   /// Takes the references of a query that is bound, and puts back those of the one around it.
   mutating func exchangeOuterReferences(_ references: [OuterReference]) -> [OuterReference] {
     let taken = outerReferences

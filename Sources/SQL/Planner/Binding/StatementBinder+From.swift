@@ -109,6 +109,12 @@ extension StatementBinder {
       }
       try context.depth.read(table)
       table.references += 1
+      // A subquery or a recursion reads it again and again, and a volatile query has to run once.
+      if table.references == 1, !outer.isEmpty || context.commonTables.values.contains(where: \.varies),
+        table.inlined?.isVolatile == true
+      {
+        table.references += 1
+      }
       var scope = Scope(name: relation.alias ?? table.name, columns: table.columns)
       try scope.rename(relation.columnAliases, at: relation.location)
       return (.common(table), scope)

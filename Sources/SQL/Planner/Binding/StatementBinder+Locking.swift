@@ -21,6 +21,10 @@ extension StatementBinder {
       } else {
         try lock(&plan, locking)
       }
+      // A row that is evaluated again would have a window of its own.
+      if !plan.joinLocks.isEmpty, !plan.windows.isEmpty {
+        throw SQLError(.featureNotSupported, "\(clause.strength.clause) is not allowed with window functions")
+      }
     }
   }
 
@@ -62,11 +66,10 @@ extension StatementBinder {
     }
   }
 
-  /// Locks the rows of some relations of a join, or of all: their columns go behind the output.
+  /// Locks the rows of some relations of a join, or of all.
   private func lock(
     _ plan: inout SelectPlan, _ tree: JoinTree, _ clause: LockingSyntax, _ locking: RowLocking
   ) throws(SQLError) {
-    guard case .plain(var output) = plan.shape else { return }
     let names = clause.relations.map(\.name)
     for leaf in tree.leaves where names.isEmpty || names.contains(leaf.name) {
       if let table = leaf.query.source.lockableTable {
@@ -75,9 +78,7 @@ extension StatementBinder {
           throw SQLError(
             .featureNotSupported, "\(clause.strength.clause) cannot be applied to the nullable side of an outer join")
         }
-        plan.joinLocks.append(JoinLock(table: table, offset: output.count, locking: locking))
-        let start = leaf.offset + leaf.types.count - table.columns.count
-        output += table.types.enumerated().map { .column(start + $0, $1) }
+        plan.lockAtGateway(table, at: leaf.range.upperBound - table.columns.count, locking)
         continue
       }
       switch leaf.query.source {
@@ -91,7 +92,6 @@ extension StatementBinder {
           hint: "Name the tables whose rows are to be locked: \(locking.strength.clause) OF …")
       }
     }
-    plan.shape = .plain(output)
   }
 
   private func lock(_ plan: inout SelectPlan, _ locking: RowLocking) throws(SQLError) {
@@ -151,9 +151,13 @@ extension RowSource {
   /// Of a relation in a join that locks rows: the table whose columns are its last ones.
   fileprivate var lockableTable: TableDescriptor? {
     switch self {
-    case .table(let table, _): table
-    case .subquery(let query): query.securedTable ?? query.soleTable
-    default: nil
+    case .table(let table, _): return table
+    case .subquery(let query):
+      guard let table = query.securedTable ?? query.soleTable else { return nil }
+      let last = query.shape.projection.prefix(query.visibleCount).suffix(table.columns.count)
+      let hasRow = last.elementsEqual(table.columns.indices) { $0.isSame(as: .column($1, $0.type)) }
+      return hasRow || query.securedTable != nil ? table : nil
+    default: return nil
     }
   }
 }

@@ -56,10 +56,15 @@ package struct StatementBinder {
     if let other = statement.databases.first(where: { $0 != context.facts.database }) {
       throw .unsupported("a reference to the database \"\(other)\" from another", hint: "Connect to that database.")
     }
-    var binder = StatementBinder(
-      context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
-    try binder.bindTransitionTables()
-    let plan = try binder.plan(statement.syntax)
+    func bind(_ access: SessionAccess?) throws(SQLError) -> StatementPlan {
+      var binder = StatementBinder(
+        context: context, parameters: ParameterTypes(count: statement.parameterCount, given: given))
+      binder.context.sessionAccess = access
+      try binder.bindTransitionTables()
+      return try binder.plan(statement.syntax)
+    }
+    var plan = try bind(nil)
+    if let access = context.accessNeedingOrder(in: statement.syntax, boundAs: plan) { plan = try bind(access) }
     guard let refusal = context.refusal else { return plan }
     return StatementPlan(
       body: .utility(.refused(refusal)), parameterTypes: Array(plan.parameterTypes.prefix(plan.userParameterCount)),

@@ -71,6 +71,10 @@ package struct WrittenView {
     for (place, target) in targets.enumerated() {
       let action = privilege == .insert ? "insert into" : "update"
       targets[place].name = try sourceName(of: target.name ?? "", action: action, at: target.location)
+      // The default of a view's column is NULL. Only an insert goes on to the table's default.
+      if privilege == .update, case .defaultValue(let at) = target.value {
+        targets[place].value = .constant(.null, at: at)
+      }
     }
     context.authorize(privilege, on: targets.compactMap(\.name), of: source)
   }

@@ -233,7 +233,7 @@ extension SelectPlan {
   fileprivate func merged(with view: SelectPlan) -> SelectPlan? {
     guard case .plain(let output) = view.shape, !view.isDistinct, view.distinctOn.isEmpty, view.sort.isEmpty,
       view.limit == nil, view.offset == nil, view.windows.isEmpty, view.sets.isEmpty, view.subqueries.isEmpty,
-      view.locking == nil,
+      view.locking == nil, view.joinLocks.isEmpty,
       subqueries.isEmpty, !output.contains(where: \.isVolatile)
     else { return nil }
     var hasOutgrown = false

@@ -23,9 +23,8 @@ extension ExpressionBinder {
     context.routineUse.note()
     let number = subqueries?.count ?? 0
     let value = callForEachRow(source, source.arguments, type)
-    let id = Expression.constant(.oid(object.rawValue), .oid)
-    let written = [id] + source.arguments.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }
-    subqueries?[number].writing = written.fingerprint
+    let written = writing(of: [.constant(.oid(object.rawValue), .oid)] + source.arguments)
+    subqueries?[number].writing = written
     // With a guard of its own it gets those of AND and OR, too.
     subqueries?[number].guards = [.constant(.bool(true), .boolean)]
     return value
@@ -33,7 +32,7 @@ extension ExpressionBinder {
 
   func routine(of call: OwnCall) -> RoutineCall {
     var routine = RoutineCall(call.id, call.function)
-    routine.caller = context.function
+    (routine.caller, routine.isOfPolicy) = (context.function, context.roles.isInPolicy)
     if call.function.columns.isEmpty, call.function.declaredResult == nil {
       routine.fields = context.shapes.fields(of: call.function.result)
     }

@@ -31,6 +31,9 @@ final class RoutineFrame {
   private(set) var results: [Datum] = []
   private var resultBytes = 0
   private let memory: MemoryShare
+  /// Set where the caller reads the set as rows. Its values go there, and not into `results`.
+  var rows: (keeper: RowKeeper, make: (Datum) -> Row)?
+  var isOfPolicy = false
 
   var current: Program.Statement?
   /// `ROW_COUNT`.
@@ -67,6 +70,13 @@ final class RoutineFrame {
     guard function.returnsSet else { return }
     resultBytes += MemoryLayout<Datum>.stride + result.heapSizeEstimate
     guard memory.holds(resultBytes) else { throw .tooMuchMemory("The result of function \(function.name)", memory) }
+  }
+
+  /// `RETURN` and `RETURN NEXT`.
+  func yield(_ result: Datum) async throws(SQLError) {
+    guard var taken = rows.take() else { return try add(result: result) }
+    defer { rows = taken }
+    try await taken.keeper.append([taken.make(result)])
   }
 
   /// The value of its OUT parameters.

@@ -31,15 +31,16 @@ extension SQLSession {
       arguments =
         try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
     }
-    let results = try await call(
-      plan.call, arguments, since: executor.beginning, mayEndTransaction: mayEndTransaction, sink: sink)
+    let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
+    let rows = try await rows(
+      of: plan.call, arguments, since: executor.beginning, mayEndTransaction: mayEndTransaction, sink: sink
+    ) { result in
+      guard yieldsFields else { return [result] }
+      return if case .record(let row) = result { row.values } else { Row(repeating: .null, count: width) }
+    }
     if transaction?.data != nil { transaction?.statementCount += 1 }
     guard let columns = execution.plan.columns else { return .command(tag: "CALL") }
-    let rows = results.map { result -> Row in
-      guard plan.yieldsFields else { return [result] }
-      return if case .record(let row) = result { row.values } else { columns.map { _ in .null } }
-    }
-    return .rows(ListCursor(rows), columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
+    return .rows(rows.cursor, columns: columns, function.traits.isProcedure ? .call : .select, count: nil)
   }
 
   /// `DO`.
@@ -57,13 +58,38 @@ extension SQLSession {
   func value(of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, sink: any ResultSink)
     async throws(SQLError) -> Datum
   {
-    var results = try await call(routine, arguments, since: beginning, mayEndTransaction: false, sink: sink)
     let function = routine.function
+    let results =
+      try await call(routine, arguments, since: beginning, mayEndTransaction: false, sink: sink)?.results ?? []
     guard function.returnsSet else { return results.first ?? .null }
-    guard function.gathersInRows else { return .array(ArrayValue(results, of: function.result.kind)) }
-    let fields = [RecordValue.Field(name: function.name, type: function.result)]
-    results = results.map { .record(RecordValue([$0], fields: fields)) }
-    return .array(ArrayValue(results, of: .record))
+    let kind = function.gathersInRows ? .record : function.result.kind
+    return .array(ArrayValue(results.map(function.element), of: kind))
+  }
+
+  /// A call in FROM: the elements of that array, each in a row.
+  func rows(of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, sink: any ResultSink)
+    async throws(SQLError) -> KeptRows
+  {
+    defer { publishedSettings.current = settings }
+    return try await rows(of: routine, arguments, since: beginning, mayEndTransaction: false, sink: sink) {
+      [routine.function.element($0)]
+    }
+  }
+
+  /// What `work_mem` does not hold of a set goes to a file.
+  private func rows(
+    of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, mayEndTransaction: Bool,
+    sink: any ResultSink, _ make: @escaping (Datum) -> Row
+  ) async throws(SQLError) -> KeptRows {
+    let frame = try await call(routine, arguments, since: beginning, mayEndTransaction: mayEndTransaction, sink: sink) {
+      guard routine.function.returnsSet else { return }
+      var limits = self.executor(parameters: []).limits
+      // A placement rule may forbid this node's disk, and nothing tells which tables the values have come from.
+      if !self.dataPlane.catalog.tablespaces.isEmpty { limits.spillSpace = nil }
+      $0.rows = (RowKeeper("The result of function \(routine.function.name)", limits), make)
+    }
+    guard routine.function.returnsSet else { return .memory([make(frame?.results.first ?? .null)]) }
+    return try await frame?.rows?.keeper.finish() ?? .memory([])
   }
 
   /// Whether the `CALL` or `DO` that is starting may commit and roll back.
@@ -71,12 +97,13 @@ extension SQLSession {
     routines.frames.isEmpty ? transaction?.phase == .implicit && place.isAlone : routines.allowsTransactionEnd
   }
 
+  /// - Returns: the frame with its results; nil where a strict function does not run.
   private func call(
     _ call: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, mayEndTransaction: Bool,
-    sink: any ResultSink
-  ) async throws(SQLError) -> [Datum] {
+    sink: any ResultSink, prepare: (RoutineFrame) -> Void = { _ in }
+  ) async throws(SQLError) -> RoutineFrame? {
     let function = call.function
-    if function.isStrict, arguments.contains(where: \.isNull) { return function.returnsSet ? [] : [.null] }
+    if function.isStrict, arguments.contains(where: \.isNull) { return nil }
     let key = CompiledRoutine.Key(id: call.id, types: function.parameters.map(\.type.kind), fields: call.fields)
     let routine = try routines.routine(key, in: catalog) { () throws(SQLError) in
       // The plan of a cursor may be older than the catalog.
@@ -91,8 +118,10 @@ extension SQLSession {
     frame.mayEndTransaction =
       mayEndTransaction && !function.hasOwnContext && function.traits.settings.isEmpty
       && function.traits.language == .plpgsql
+    frame.isOfPolicy = call.isOfPolicy || routines.frames.last?.isOfPolicy == true
+    prepare(frame)
     try await run(frame, of: catalog.tables[call.id], within: call.caller)
-    return frame.results.isEmpty && !function.returnsSet ? [.null] : frame.results
+    return frame
   }
 
   func frame(of routine: CompiledRoutine, _ arguments: Row, sink: any ResultSink) throws(SQLError) -> RoutineFrame {
@@ -174,5 +203,12 @@ extension SQLSession {
   func step() async throws(SQLError) {
     routines.stepCount &+= 1
     if routines.stepCount.isMultiple(of: 32) { try await Pace.breathe() }
+  }
+}
+
+extension FunctionDescriptor {
+  /// A value of its set as an array holds it.
+  fileprivate func element(_ value: Datum) -> Datum {
+    gathersInRows ? .record(RecordValue([value], fields: [RecordValue.Field(name: name, type: result)])) : value
   }
 }

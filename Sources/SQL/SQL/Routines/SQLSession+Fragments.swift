@@ -109,6 +109,11 @@ extension SQLSession {
     do throws(SQLError) {
       let execution = try begin(statement, parameters: parameters)
       if frame.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
+      if frame.isOfPolicy, execution.plan.rowAccess != .none, transaction?.data?.options.readTime != nil {
+        throw SQLError(
+          .insufficientPrivilege, "a policy whose function reads a table cannot judge rows of the past",
+          hint: "Read the present, or write the function as one query in SQL.")
+      }
       routines.allowsTransactionEnd = mayEndTransaction
       return try await start(execution, sink: frame.sink)
     } catch {

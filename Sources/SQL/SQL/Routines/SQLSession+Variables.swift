@@ -187,7 +187,7 @@ extension SQLSession {
 
   /// `RETURN` and `RETURN NEXT`.
   func addResult(_ expression: Fragment?, _ frame: RoutineFrame) async throws(SQLError) {
-    guard let expression else { return try frame.add(result: frame.outputs) }
+    guard let expression else { return try await frame.yield(frame.outputs) }
     try await addResult(try await evaluate(expression, frame), frame)
   }
 
@@ -206,7 +206,7 @@ extension SQLSession {
           detail: "Number of returned columns (\(row.values.count)) does not match expected column count (\(count)).")
       }
     }
-    try frame.add(result: try await converted(value, to: function.result, function.declaredResult, frame))
+    try await frame.yield(try await converted(value, to: function.result, function.declaredResult, frame))
   }
 
   /// `RETURN QUERY`.

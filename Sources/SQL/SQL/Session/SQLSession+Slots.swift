@@ -6,6 +6,7 @@ import Planner
 import Runtime
 import Schema
 import SessionState
+import SystemCatalog
 import Values
 
 /// The values that a statement takes from its session (`SlotSource`).
@@ -19,15 +20,33 @@ extension SQLSession {
       parameters.append(value)
       executor = executor.with(parameters: parameters)
     }
+    if execution.plan.writes { executor.evaluation = followingSettings(executor.evaluation) }
     attachValues(to: &executor, sink: sink)
     return executor
   }
 
+  /// The same context, in which the `current_setting` of a stored default sees what the statement's calls have set.
+  private func followingSettings(_ context: EvaluationContext) -> EvaluationContext {
+    publishedSettings.current = settings
+    let live = SessionNames(
+      names, following: { [publishedSettings, settings] in publishedSettings.current ?? settings })
+    var format = context.settings
+    format.names = ObjectNames(live)
+    return EvaluationContext(
+      statementTime: context.statementTime, transactionTime: context.transactionTime, settings: format,
+      parameters: context.parameters, random: context.random, clock: context.clock, isCanceled: { Task.isCancelled })
+  }
+
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    executor.sessionValue = { [weak self, beginning = executor.beginning] slot, context async throws(SQLError) in
+    let beginning = executor.beginning
+    executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
       return try await self.value(of: slot, context, since: beginning, sink: sink)
+    }
+    executor.sessionRows = { [weak self] call, arguments async throws(SQLError) in
+      guard let self else { throw RunningStatement.Reason.userRequest.error }
+      return try await self.rows(of: call, arguments, since: beginning, sink: sink)
     }
     executor.lockedVersion = { [versions = routines.lockedVersions] in versions.version(of: $0, planned: $1, in: $2) }
   }
@@ -59,6 +78,8 @@ extension SQLSession {
     case .routine(let call, let arguments):
       var values: Row = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
+      // The function's own settings end with it.
+      defer { publishedSettings.current = settings }
       return try await value(of: call, values, since: beginning, sink: sink)
     case .fold(let step, let operands, let inputs, let first):
       var state = FoldState(try await evaluate(first, context), isStrict: step.function.isStrict)
@@ -210,6 +231,7 @@ extension SQLSession {
     let size = key.utf8.count + (value?.utf8.count ?? 0)
     try requireRoom(for: "The setting", size)
     let stored = try settings.set(name, to: value, isLocal: isLocal)
+    publishedSettings.current = settings
     // A savepoint keeps the value that was there before.
     if let transaction, !transaction.savepoints.isEmpty { transaction.savepointBytes += size }
     try await report(sink)

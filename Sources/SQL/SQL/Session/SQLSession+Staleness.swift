@@ -12,7 +12,7 @@ extension SQLSession {
       return nil
     }
     let milliseconds = settings.stalenessMilliseconds
-    guard milliseconds > 0 else { return nil }
+    guard milliseconds > 0, query?.callsRoutineInPolicy != true else { return nil }
     let now = clock.wallMicroseconds()
     let oldest = HybridTime(microseconds: now - min(now, UInt64(milliseconds) * 1000))
     return lastDefinition(after: oldest, for: isAlone ? query : nil) ?? oldest
@@ -29,11 +29,11 @@ extension SQLSession {
     for (id, revision) in catalog.revisions.objects where revision.time > last ?? time {
       guard let object = catalog.tables[id], !object.isTemporary || object.schema == temporarySchema else { continue }
       let hasRows = object.isStored || object.partition != nil
-      // A plan does not say which views and functions it has come from.
+      // A plan does not say which views, functions and roles it has come from.
       let isUsed =
         hasRows
         ? read?.contains(object.indexedTable ?? object.partition?.table ?? id) ?? true
-        : object.view != nil || object.function != nil
+        : object.view != nil || object.function != nil || object.role != nil
       if isUsed { last = revision.time }
     }
     return last
@@ -41,6 +41,11 @@ extension SQLSession {
 }
 
 extension SelectPlan {
+  /// Such a function has to read the present.
+  fileprivate var callsRoutineInPolicy: Bool {
+    subqueries.contains { $0.routineCall?.isOfPolicy == true } || inner.contains(where: \.callsRoutineInPolicy)
+  }
+
   fileprivate var tableIDs: [TableID] {
     let own: [TableID] =
       switch source {

@@ -163,7 +163,7 @@ extension SQLSession {
       sequenceValues.removeAll()
       return "DISCARD SEQUENCES"
     case .temp:
-      await dropTemporaryTables()
+      try await discardTemporaryTables()
       return "DISCARD TEMP"
     case .all:
       try requireNoBlock("DISCARD ALL")
@@ -328,7 +328,7 @@ extension StatementSyntax {
 
   var changesSchema: Bool {
     switch self {
-    case .policy, .createAggregate, .typeDefinition: true
+    case .policy, .createAggregate, .typeDefinition, .discard(.temp): true
     case .lockTables, .createTable, .createTableAs, .refreshView, .dropTables, .createIndex, .dropIndexes, .alterTable,
       .truncate,
       .tablespace, .createDatabase, .dropDatabase, .createSchema, .createView, .createSequence, .alterSequence,

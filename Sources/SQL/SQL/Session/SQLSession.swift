@@ -24,6 +24,7 @@ package actor SQLSession: Session {
   nonisolated let running = RunningStatement()
 
   var settings: Settings
+  let publishedSettings = PublishedSettings()
   var prepared = PreparedStatements()
   var portals: TextMap<Portal> = [:]
   /// What `roundAtOnce` has tried in vain. The Execute that follows does not try it again.
@@ -100,7 +101,7 @@ package actor SQLSession: Session {
     self.registry = registry
     meter = registry.statements.meter(of: loop)
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
-    advisoryLocks = AdvisoryLocks(shownIn: activity)
+    advisoryLocks = AdvisoryLocks(shownIn: activity, of: facts)
     registry.add(activity, cancel: { [running] in running.cancel($0) })
   }
 

@@ -1,3 +1,4 @@
+import Keys
 import Schema
 import Syntax
 import Values
@@ -38,7 +39,15 @@ extension SQLSession {
     return name
   }
 
-  /// At the end of the session, and for DISCARD.
+  /// `DISCARD TEMP`, which a rollback undoes. The schema stays.
+  func discardTemporaryTables() async throws(SQLError) {
+    guard let temporarySchema, !isAlone else { return await dropTemporaryTables() }
+    let ids = catalog.tables.values.filter { $0.schema == temporarySchema && !$0.isIndex }.map(\.id)
+    if ids.isEmpty { return }
+    _ = try await beginData().change(.dropObjects(ids.sorted(), cascade: true), deadline: statementDeadline())
+  }
+
+  /// At the end of the session, and for a `DISCARD` that is a transaction of its own.
   func dropTemporaryTables() async {
     guard let name = temporarySchema else { return }
     temporarySchema = nil

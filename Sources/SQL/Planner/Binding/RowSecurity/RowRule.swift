@@ -113,6 +113,7 @@ extension StatementBinder {
       throw error
     }
     absorb(binder)
+    for number in (subqueries ?? []).indices.dropFirst(first) { subqueries?[number].isOfPolicy = true }
     // With `(SELECT auth.uid())` as a plain value, the condition merges into the query, which keeps its order and limit.
     let values = (subqueries ?? []).dropFirst(first).map(\.plainValue)
     guard !values.isEmpty, values.allSatisfy({ $0 != nil }) else { return bound }

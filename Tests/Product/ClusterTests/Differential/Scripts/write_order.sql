@@ -80,3 +80,16 @@ UPDATE seats SET place = 30 - place WHERE id >= 10
 DELETE FROM seats USING people WHERE people.id = seats.holder AND seats.place > 15 RETURNING seats.id
 RESET apus.optimize
 SELECT * FROM seats
+CREATE TABLE movers (id int, k int, note text DEFAULT 'none', PRIMARY KEY (id, k)) PARTITION BY RANGE (k)
+CREATE TABLE movers_low PARTITION OF movers FOR VALUES FROM (0) TO (10)
+CREATE TABLE movers_high PARTITION OF movers FOR VALUES FROM (10) TO (20)
+INSERT INTO movers VALUES (1, 1, 'a'), (2, 2, 'b'), (3, 3, 'c')
+CREATE FUNCTION count_movers() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.note = (SELECT count(*) FROM movers); RETURN CASE WHEN NEW.id <> 3 THEN NEW END; END $$
+CREATE TRIGGER b BEFORE INSERT ON movers FOR EACH ROW EXECUTE FUNCTION count_movers()
+UPDATE movers SET k = k + 10 RETURNING *
+SELECT * FROM movers
+CREATE TABLE noted (id int PRIMARY KEY, note text DEFAULT 'none')
+CREATE VIEW shown AS SELECT * FROM noted
+INSERT INTO shown VALUES (1, DEFAULT), (2, 'b'), (3, 'c') RETURNING *
+UPDATE shown SET note = DEFAULT WHERE id = 2 RETURNING *
+INSERT INTO shown VALUES (3, 'd') ON CONFLICT (id) DO UPDATE SET note = DEFAULT RETURNING *

@@ -1,0 +1,75 @@
+import Expressions
+import Keys
+import Plan
+import Schema
+import Values
+
+/// Locks the first rows of a query that a tablet can evaluate alone. The gateway reads only keys. The leader tests the newest
+/// version of each row that it locks, and computes the output from it.
+final class TableLocker: RowLocker {
+  private let executor: Executor
+  private let table: TableDescriptor
+  private let locking: RowLocking
+  private let filter: Expression?
+  /// The query's output, and behind it the primary key.
+  private let output: [Expression]
+  private let keys: LockCandidates
+  /// Whether it takes more candidates than are wanted (`RowLocking.order`).
+  let leaderChooses: Bool
+  /// A row whose sort key has changed may be a candidate twice.
+  private var taken: Set<[UInt8]> = []
+
+  /// Nil where no row can match.
+  init?(
+    _ plan: SelectPlan, of table: TableDescriptor, _ locking: RowLocking, _ executor: Executor
+  ) async throws(SQLError) {
+    let filter = plan.filter?.foldConstants(executor.evaluation)
+    if filter?.isNeverTrue == true { return nil }
+    let output =
+      plan.shape.projection.map { $0.foldConstants(executor.evaluation) }
+      + table.keyPositions.map { Expression.column($0, table.columns[$0].type) }
+    let pipeline = RowPipeline(filter: filter, output: .rows(projection: output, limit: nil))
+    let leaderChooses =
+      locking.policy == .skipLocked && pipeline.isCheap
+      && executor.catalog.clusterVersion >= ClusterVersion.orderedLocks
+    guard let keys = try await executor.lockCandidates(of: plan, in: table, pipeline, mayIncludeOthers: leaderChooses)
+    else { return nil }
+    self.executor = executor
+    self.table = table
+    self.locking = locking
+    self.filter = filter
+    self.output = output
+    self.keys = keys
+    self.leaderChooses = leaderChooses
+  }
+
+  func candidates(_ count: Int) async throws(SQLError) -> [LockCandidate]? {
+    try await keys(count)?.compactMap { taken.contains($0) ? nil : LockCandidate(key: $0) }
+  }
+
+  func lock(_ candidates: [LockCandidate], limit: Int) async throws(SQLError) -> (rows: [Row], triedCount: Int) {
+    let keys = candidates.map(\.key)
+    let batches = try await lockNewest(keys, limit: limit)
+    var found: [[UInt8]: Row] = [:]
+    while let rows = try await batches.next() {
+      for row in rows { found[try table.documentKey(keyValues: Array(row.suffix(table.keyPositions.count)))] = row }
+    }
+    taken.formUnion(found.keys)
+    // A leader that chooses stops at the limit.
+    let last = found.count < limit ? nil : keys.lastIndex { found[$0] != nil }
+    return (keys.compactMap { found[$0] }, last.map { $0 + 1 } ?? keys.count)
+  }
+
+  /// In READ COMMITTED the rows may be newer than the snapshot that found them. A queue's workers would otherwise fail whenever
+  /// another one took a row.
+  private func lockNewest(_ keys: [[UInt8]], limit: Int) async throws(SQLError) -> any RowBatches {
+    let resume = executor.transaction?.suspendStatement()
+    defer { resume?() }
+    executor.transaction?.beginStatement()
+    var locking = locking
+    if leaderChooses { locking.order = keys }
+    let pipeline = RowPipeline(filter: filter, output: .rows(projection: output, limit: leaderChooses ? limit : nil))
+    let read = executor.tableRead(table, .points(keys.sorted(by: KeyRange.isLess)), pipeline, direction: nil)
+    return try await executor.read(read, locking: locking)
+  }
+}

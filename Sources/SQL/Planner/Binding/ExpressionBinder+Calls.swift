@@ -1,0 +1,94 @@
+import Expressions
+import Plan
+import SessionState
+import Syntax
+import Values
+
+/// Where an expression stands, as far as that decides when its calls may run.
+struct CallPosition: Sendable {
+  /// Whether `CASE` or `COALESCE` may skip it.
+  var isInBranch = false
+  /// Whether it chooses rows. PostgreSQL computes the stable parts of such a condition before a scan, for its estimates and keys.
+  var isInCondition = false
+}
+
+/// When the session computes its functions: before the statement (a slot), when a query opens, or for each row.
+extension ExpressionBinder {
+  var position: CallPosition {
+    CallPosition(
+      isInBranch: isInBranch || context.position.isInBranch,
+      isInCondition: context.position.isInCondition || clause == "WHERE" || clause == "POLICY" || clause == "JOIN/ON")
+  }
+
+  /// The value of a function of the session.
+  mutating func slot(
+    _ source: SlotSource, _ type: SQLType, _ call: FunctionCallSyntax
+  ) throws(SQLError) -> Expression {
+    let name = call.name.last ?? ""
+    let source = context.function == FunctionContext() ? source : .within(context.function, source)
+    let arguments = source.arguments
+    let readsRow = arguments.contains { $0.readsColumns || $0.contains(where: parameters.isOuterColumn) }
+    guard readsRow || source.isVolatile && rowsAreMany || subqueries != nil && !mayPrecedeStatement(source) else {
+      context.sessionLog.note(source)
+      return parameters.addSlot(source, type: type)
+    }
+    guard let number = subqueries?.count else {
+      throw .unsupported(
+        "\(name) for each row in \(clause)", hint: "Call it in a statement of its own.", at: call.location)
+    }
+    let value = callForEachRow(source, arguments, type)
+    // With a guard of its own it gets those of AND and OR, too.
+    subqueries?[number].guards = [.constant(.bool(true), .boolean)]
+    if !source.isVolatile {
+      let written = writing(of: [.constant(.text(name), .text)] + arguments)
+      subqueries?[number].writing = written
+    }
+    return value
+  }
+
+  /// Whether a call that reads no row gives the same value, effect and error before the statement as in its place.
+  private func mayPrecedeStatement(_ source: SlotSource) -> Bool {
+    if source.isVolatile { return context.sessionAccess == nil && !followsCall }
+    let mayBeSkipped = position.isInBranch || rowsAreMany && !position.isInCondition
+    return !readsChanges(source) && !(mayBeSkipped && source.mayFail)
+  }
+
+  private var followsCall: Bool { subqueries?.contains(where: \.isOrderedCall) == true }
+
+  private func readsChanges(_ source: SlotSource) -> Bool {
+    if let access = context.sessionAccess { return access.changes.overlaps(source.reads) }
+    return followsCall && context.sessionLog.access.changes.overlaps(source.reads)
+  }
+
+  /// `SubqueryPlan.isInPlace`. A condition's value is otherwise computed when its query opens, so that it can choose a key.
+  private func isInPlace(_ source: SlotSource) -> Bool {
+    if source.isVolatile { return context.sessionAccess?.readsOwnChanges == true }
+    guard readsChanges(source), !context.roles.isInPolicy else { return false }
+    return followsCall || !position.isInCondition || context.sessionAccess?.directChanges.overlaps(source.reads) == true
+  }
+
+  /// The session computes the value for one row after the other, as if it were that of a subquery.
+  mutating func callForEachRow(_ source: SlotSource, _ arguments: [Expression], _ type: SQLType) -> Expression {
+    var outer: [OuterValue] = []
+    var given: [Expression] = []
+    // A call that reads nothing of the row would run once.
+    for argument in arguments.isEmpty ? [.constant(.bool(true), .boolean)] : arguments {
+      guard case .parameter(let number, _) = parameters.addSlot(.outerColumn, type: argument.type) else { continue }
+      outer.append(OuterValue(parameter: number, value: argument))
+      given.append(.parameter(number, argument.type))
+    }
+    var call = SubqueryPlan(
+      kind: .call(arguments.isEmpty ? source : source.with(arguments: given)), query: SelectPlan(allOf: .nothing, []),
+      outer: outer, type: type, isOverGroups: grouping != nil && !isInsideAggregate, runsFirst: hasNoRow)
+    call.isInPlace = isInPlace(source)
+    context.sessionLog.note(source)
+    let number = subqueries?.count ?? 0
+    subqueries?.append(call)
+    return .column(SubqueryPlan.valueBase + number, type)
+  }
+
+  /// `SubqueryPlan.writing` of a value that these expressions make.
+  func writing(of parts: [Expression]) -> [UInt8] {
+    parts.map { withFirstSubqueries(grouping?.overInput($0) ?? $0) }.fingerprint
+  }
+}

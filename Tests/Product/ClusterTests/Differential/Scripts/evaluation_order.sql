@@ -1,0 +1,113 @@
+CREATE SEQUENCE s
+CREATE TABLE u (k int PRIMARY KEY, a int, b int)
+INSERT INTO u SELECT g, g, g FROM generate_series(1, 3) g
+CREATE TABLE calls (n serial, what text)
+CREATE FUNCTION f(what text, x int) RETURNS int LANGUAGE plpgsql AS $$BEGIN INSERT INTO calls (what) VALUES (what); RETURN x; END$$
+CREATE FUNCTION made() RETURNS text LANGUAGE sql AS $$WITH gone AS (DELETE FROM calls RETURNING *) SELECT string_agg(what, ' ' ORDER BY n) FROM gone$$
+-- CASE, NULLIF and row comparisons compute an operand once
+CREATE TYPE side AS ENUM ('left', 'right')
+CREATE TABLE visitors (id int PRIMARY KEY, variant text DEFAULT CASE floor(random() * 2) WHEN 0 THEN 'a' WHEN 1 THEN 'b' END, one float8 DEFAULT nullif(floor(random() * 2), 0), hand side DEFAULT CASE floor(random() * 2) WHEN 0 THEN 'left'::side WHEN 1 THEN 'right' END, parity text DEFAULT CASE nextval('s') % 2 WHEN 0 THEN 'even' WHEN 1 THEN 'odd' END)
+INSERT INTO visitors (id) SELECT generate_series(1, 200)
+SELECT count(variant), count(DISTINCT variant), min(one), count(hand), count(*) FILTER (WHERE parity = 'odd'), currval('s') FROM visitors
+UPDATE visitors SET variant = CASE floor(random() * 3) WHEN 0 THEN 'a' WHEN 1 THEN 'b' WHEN 2 THEN 'c' END
+SELECT count(variant), min(nullif(floor(random() * 2), 0)) FROM visitors
+UPDATE visitors SET variant = DEFAULT
+SELECT count(variant) FROM visitors
+SELECT count(*) FROM visitors WHERE CASE floor(random() * 2) WHEN 0 THEN true WHEN 1 THEN true END
+SELECT CASE floor(random() * 2) WHEN 0 THEN 'a' WHEN 1 THEN 'b' END FROM visitors GROUP BY CASE floor(random() * 2) WHEN 0 THEN 'a' WHEN 1 THEN 'b' END
+SELECT count(v) FROM (SELECT CASE floor(random() * 2) + count(*) WHEN 1 THEN 'a' WHEN 2 THEN 'b' END v FROM visitors GROUP BY id) x
+SELECT count(*) FROM visitors WHERE (floor(random() * 2), 0) < (1, 1)
+CREATE FUNCTION side() RETURNS text LANGUAGE plpgsql AS $$BEGIN RETURN CASE floor(random() * 2) WHEN 0 THEN 'a' WHEN 1 THEN 'b' END; END$$
+CREATE FUNCTION known(x float8) RETURNS boolean STRICT LANGUAGE sql AS 'SELECT x IS NOT NULL'
+SELECT count(side()), bool_and(known(CASE WHEN random() < 0.5 THEN 1 END)) FROM visitors
+SELECT CASE f('x', k) WHEN f('one', 1) THEN f('first', 0) WHEN f('two', 2) THEN f('second', 0) ELSE f('else', 0) END, nullif(f('l', k), f('r', 2)) FROM u
+SELECT made()
+SELECT (f('a', k), f('b', 1)) < (f('c', 2), f('d', 2)), (f('e', k), f('f', 1)) = (f('g', 2), f('h', 2)) FROM u
+SELECT made()
+-- BETWEEN and IN compute one for each comparison
+SELECT f('x', k) BETWEEN f('low', 2) AND f('high', 2), f('y', k) NOT BETWEEN SYMMETRIC 3 AND 2 FROM u
+SELECT made()
+SELECT f('x', k) IN (1, 2), f('y', 2) IN (a, b), f('z', k) IN (a + 1, 1, 2), (f('r', k), 1) IN ((1, 1), (2, 1)) FROM u
+SELECT made()
+SELECT nextval('s') BETWEEN 1 AND 1000, currval('s')
+-- A branch that is not taken makes no call, whatever its condition is
+SELECT count(v) BETWEEN 1 AND 199 FROM (SELECT CASE WHEN random() < 0.5 THEN f('taken', 1) END v FROM visitors) x
+CREATE TABLE outcomes AS SELECT coalesce(CASE WHEN random() < 0.5 THEN 0 END, f('second', 1)) v, random() < 0.5 AND f('and', 1) = 1 w FROM visitors
+SELECT sum(v) = (SELECT count(*) FROM calls WHERE what = 'second'), count(*) FILTER (WHERE w) = (SELECT count(*) FROM calls WHERE what = 'and'), (SELECT count(*) < 200 FROM calls WHERE what = 'taken') FROM outcomes
+TRUNCATE calls
+SELECT currval('s') < 0 AND nextval('s') > 0, currval('s') > 0 OR nextval('s') > 0, currval('s')
+WITH unread AS (SELECT nextval('s')) SELECT currval('s')
+WITH once AS (SELECT nextval('s') n) SELECT (SELECT n FROM once WHERE u.k > 0) FROM u
+-- A row makes all its calls before the next one
+SELECT f('outer', f('inner', k)) FROM u WHERE f('where', k) <> 2
+SELECT made()
+-- The columns of an assigned row come from one run of its query
+UPDATE u SET (a, b) = (SELECT n, -n FROM (SELECT f('row', u.k) n) x)
+SELECT made()
+UPDATE visitors SET (variant, parity) = (SELECT r::text, r::text FROM (SELECT random() + id r) x)
+SELECT count(*) FROM visitors WHERE variant = parity
+UPDATE u SET (a, b) = (SELECT nextval('s'), 1 WHERE false) RETURNING *
+-- currval, lastval and current_setting see what their statement has done
+CREATE TABLE orders (id serial PRIMARY KEY, code text)
+CREATE TABLE lines (order_id int REFERENCES orders)
+INSERT INTO orders (code) VALUES ('first')
+WITH o AS (INSERT INTO orders (code) VALUES ('second') RETURNING id) INSERT INTO lines SELECT currval('orders_id_seq') FROM o RETURNING order_id
+WITH o AS (INSERT INTO orders (code) VALUES ('third') RETURNING id) SELECT id, lastval() FROM o
+INSERT INTO orders (code) VALUES ('fourth') RETURNING id, currval(pg_get_serial_sequence('orders', 'id'))
+SELECT n, currval('s') FROM (SELECT nextval('s') n FROM u) x
+CREATE FUNCTION handle(status text) RETURNS int LANGUAGE plpgsql AS $$BEGIN PERFORM set_config('reply.status', status, true); RETURN 1; END$$
+CREATE FUNCTION status() RETURNS text STABLE LANGUAGE sql AS $$SELECT current_setting('reply.status', true)$$
+CREATE FUNCTION kept_status() RETURNS text STABLE LANGUAGE plpgsql AS $$BEGIN RETURN current_setting('reply.status', true); END$$
+WITH r AS (SELECT handle('201')) SELECT count(*), current_setting('reply.status', true) FROM r
+WITH r AS (SELECT handle('202')) SELECT status(), kept_status(), (SELECT current_setting('reply.status', true)) FROM r
+SELECT handle(k::text), current_setting('reply.status'), status(), kept_status() FROM u
+SELECT current_setting('reply.status', true) FROM u WHERE set_config('reply.status', 'row ' || k, true) <> ''
+SELECT k FROM u WHERE set_config('my.count', (coalesce(nullif(current_setting('my.count', true), '')::int, 0) + 1)::text, true) = k::text
+CREATE TABLE notes (id int PRIMARY KEY, author text DEFAULT current_setting('app.author', true))
+SET app.author = 'before'
+WITH s AS (SELECT set_config('app.author', 'now', true)) INSERT INTO notes (id) SELECT 1 FROM s RETURNING author
+INSERT INTO notes SELECT * FROM (VALUES (1, 'new')) s WHERE set_config('my.n', (coalesce(nullif(current_setting('my.n', true), '')::int, 0) + 1)::text, true) <> '0' ON CONFLICT (id) DO UPDATE SET author = excluded.author WHERE set_config('my.n', (coalesce(nullif(current_setting('my.n', true), '')::int, 0) - 1)::text, true) <> '-1' RETURNING *
+-- They fail only where a row reaches them
+UPDATE notes SET author = current_setting('app.unset') WHERE id = 0
+UPDATE notes SET author = current_setting('app.unset') WHERE id = 1 -- fails
+SELECT current_setting('app.unset') FROM notes WHERE id = 0
+SELECT current_setting('app.unset') FROM notes -- fails
+SELECT CASE WHEN current_setting('app.unset', true) IS NULL THEN 'none' ELSE current_setting('app.unset') END
+SELECT current_setting('app.author'), count(*) FROM u GROUP BY current_setting('app.author')
+CREATE SEQUENCE unused
+SELECT coalesce(id, currval('unused')) FROM notes
+SELECT CASE WHEN to_regclass('absent') IS NULL THEN 0 ELSE pg_relation_size('absent'::text::regclass) END
+CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.author := coalesce(NEW.author, current_setting('app.unset')); RETURN NEW; END$$
+CREATE TRIGGER fill BEFORE INSERT ON notes FOR EACH ROW EXECUTE FUNCTION fill()
+INSERT INTO notes VALUES (2, 'bo') RETURNING author
+INSERT INTO notes VALUES (3, NULL) -- fails
+BEGIN
+CREATE ROLE evaluation_clerk
+GRANT USAGE ON SCHEMA feature_evaluation_order TO evaluation_clerk
+GRANT SELECT ON notes TO evaluation_clerk
+ALTER TABLE notes ENABLE ROW LEVEL SECURITY
+CREATE POLICY own ON notes USING (CASE WHEN current_setting('app.admin', true) = 'on' THEN true ELSE author = current_setting('app.unset') END)
+SET app.admin = on
+SET ROLE evaluation_clerk
+SELECT count(*) FROM notes
+ROLLBACK
+-- Locking queries
+SELECT k FROM u WHERE f('tested', k) > 1 LIMIT 1 FOR UPDATE
+SELECT made()
+SELECT k FROM u ORDER BY k DESC OFFSET 1 FOR UPDATE -- ordered
+-- DISCARD TEMP belongs to its transaction
+CREATE TEMP TABLE basket (id serial PRIMARY KEY, item int UNIQUE)
+CREATE TEMP VIEW items AS SELECT item FROM basket
+INSERT INTO basket (item) VALUES (7)
+BEGIN
+DISCARD TEMP
+SELECT to_regclass('basket'), to_regclass('items')
+ROLLBACK
+SELECT item FROM items
+BEGIN
+DISCARD TEMP
+CREATE TEMP TABLE basket (other int)
+COMMIT
+SELECT * FROM basket
+DISCARD TEMP
+SELECT * FROM basket -- fails
