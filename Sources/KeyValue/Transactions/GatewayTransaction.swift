@@ -296,7 +296,7 @@ package final class GatewayTransaction: Transaction {
         state.participants[tablet.id, default: Participant(tablet: tablet)].touch(table.id, writes: true)
       }
     }
-    let changes = mutations.map { MutateRequest.EntryChange(id: router.ids.next().id, mutation: $0) }
+    let changes = mutations.map { MutateRequest.EntryChange(id: router.ids.next(in: id).id, mutation: $0) }
     defer { for change in changes { router.ids.finished(change.id) } }
     _ = try await statement(on: [(tablet, .entries(changes))], searches: false, table: tables[0], deadline: deadline)
   }

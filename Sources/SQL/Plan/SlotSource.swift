@@ -97,6 +97,15 @@ package enum SlotSource: Sendable {
     }
   }
 
+  /// Whether it changes the session, or reads what other calls change.
+  package var isOrdered: Bool {
+    switch self {
+    case .currentValue, .lastValue, .currentSetting: true
+    case .within(_, let call): call.isOrdered
+    default: isVolatile
+    }
+  }
+
   /// Whether it must not be computed once for many rows.
   package var isVolatile: Bool {
     switch self {

@@ -83,14 +83,14 @@ import Values
     #expect(test.plane.takeCalls() == "lock timeout 0, statement, mutate")
   }
 
-  @Test("A write on its own has the session's isolation level")
+  @Test("A write on its own that takes several steps has the session's isolation level")
   func levelOfSingleWrites() async throws {
     let test = try await filled()
-    for level in ["repeatable read", "serializable"] {
-      _ = await test.transcript("SET default_transaction_isolation = '\(level)'")
-      _ = test.plane.takeCalls()
+    _ = await test.transcript("CREATE INDEX ON t (n)")
+    for (name, level) in [("repeatable read", IsolationLevel.repeatableRead), ("serializable", .serializable)] {
+      _ = await test.transcript("SET default_transaction_isolation = '\(name)'")
       _ = await test.transcript("INSERT INTO t VALUES (20, 1), (21, 2) ON CONFLICT (id) DO UPDATE SET n = 2")
-      #expect(test.plane.takeCalls() == "plain mutate at \(level)")
+      #expect(test.plane.state.withLock { $0.begun.last?.isolation } == level)
     }
   }
 

@@ -21,7 +21,10 @@ struct SalvageTests {
   @Test("pairs no definition with a replica that lacks its rows", arguments: bulkWork.indices, [false, true])
   func besideBulkWork(work: Int, lags: Bool) throws {
     let (statement, query) = Self.bulkWork[work]
-    let (cluster, watch) = try SimulatedCluster.withTable(seed: UInt64(work) + 1) { $0.logTailBytes = 24 << 10 }
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: UInt64(work) + 1) { settings in
+      // The first piece of a checkpoint never waits, so it has to be a small part.
+      (settings.logTailBytes, settings.chunkBytes) = (24 << 10, 256)
+    }
     let session = try OpenSession(on: 1, of: cluster)
     try session.run("CREATE TABLE filler (v text)")
     try session.run("INSERT INTO t SELECT g, g FROM generate_series(1, 60) g")
@@ -30,7 +33,7 @@ struct SalvageTests {
       // Node 3 misses so much that it needs checkpoints. It is lost while it has the catalog's log, and is still copying the rest.
       cluster.crash(3, .kill)
       for _ in 0..<12 {
-        try session.run("UPDATE t SET v = k")
+        for _ in 0..<3 { try session.run("UPDATE t SET v = k") }
         try session.run("INSERT INTO filler SELECT repeat('x', 4000)")
         cluster.world.advance(nanoseconds: 200_000_000)
       }

@@ -115,7 +115,8 @@ final class InsertOperator: WriteOperator {
     guard case .query(_, let sources) = plan.source else {
       // A call may read what the defaults of the rows before it have drawn.
       let count = plan.subqueries.containsCall(where: \.isOrdered) ? 1 : count
-      proposed = try await maker.rows(values.prefix(count))[...]
+      // The slice keeps the indices of the whole list.
+      proposed = try await maker.rows(values.prefix(count), areOfList: values.endIndex > 1)[...]
       values = values.dropFirst(count)
       return !proposed.isEmpty
     }
@@ -136,6 +137,9 @@ final class InsertOperator: WriteOperator {
     guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored, plan.fitsLeader else {
       return false
     }
+    // A leader does not ask whether the transaction's snapshot has a referenced key.
+    let isolation = executor.transaction?.options.isolation ?? .readCommitted
+    guard isolation == .readCommitted || plan.table.foreignKeys.isEmpty else { return false }
     let write = WritePlan.insert(rows, plan, executor.evaluation)
     guard let result = try await executor.runAtLeader(write, on: plan.table) else { return false }
     try await output.append(result.returned, count: result.affectedCount)

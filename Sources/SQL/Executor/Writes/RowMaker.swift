@@ -19,11 +19,16 @@ package struct RowMaker: Sendable {
   }
 
   /// Rows of VALUES.
-  func rows(_ sources: ArraySlice<[ColumnSource]>) async throws(SQLError) -> [Row] {
+  /// - Parameter areOfList: PostgreSQL computes a row of a list before its defaults, and a single row column by column.
+  func rows(_ sources: ArraySlice<[ColumnSource]>, areOfList: Bool) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
     rows.reserveCapacity(sources.count)
     for own in sources { rows.append(try Self.plainValues(own, over: [], rowIDs, executor.evaluation)) }
-    for column in table.columns.indices {
+    var columns = Array(table.columns.indices)
+    if areOfList, let first = sources.first {
+      columns = columns.filter { first[$0].readsSubquery } + columns.filter { !first[$0].readsSubquery }
+    }
+    for column in columns {
       var numbered: [Int] = []
       for (index, own) in sources.enumerated() where own[column].waits {
         if case .sequence = own[column] {
@@ -157,8 +162,12 @@ extension ColumnSource {
     case .value(.constant), .generated, .rowID: false
     case .sequence, .numbered: true
     case .value(.column(let place, _)): place >= SubqueryPlan.valueBase
-    case .value(let value): value.callsRoutine || value.columnsUsed.contains { $0 >= SubqueryPlan.valueBase }
+    case .value(let value): value.callsRoutine || readsSubquery
     }
+  }
+
+  fileprivate var readsSubquery: Bool {
+    if case .value(let value) = self { value.columnsUsed.contains { $0 >= SubqueryPlan.valueBase } } else { false }
   }
 
   /// Whether it calls a function of a user.

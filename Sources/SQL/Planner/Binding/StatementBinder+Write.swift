@@ -14,7 +14,6 @@ extension StatementBinder {
   mutating func bindInsert(_ syntax: InsertSyntax) throws(SQLError) -> (InsertPlan, [ResultColumn]?) {
     let table = try self.table(syntax.relation)
     let targets = try insertTargets(syntax, table)
-    let slotCount = parameters.slots.count
     let source: InsertPlan.Source
     if var select = syntax.source {
       if select.values.count == 1, select.values[0].contains(where: context.yieldsSet) {
@@ -36,7 +35,6 @@ extension StatementBinder {
     let updateMark = markUpdates(for: syntax.returning, onConflict)
     defer { context.isUpdatedByConflict = nil }
     let returning = try bindReturning(syntax.returning, Scopes([scope]), of: table)
-    try context.requireNoCurrentValue(among: parameters.slots.dropFirst(slotCount), of: source)
     var plan = InsertPlan(
       table: table, source: source, onConflict: onConflict, arbiter: arbiter, returning: returning?.plan,
       subqueries: subqueries)

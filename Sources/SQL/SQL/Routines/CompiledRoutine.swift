@@ -1,3 +1,4 @@
+import Executor
 import Expressions
 import Keys
 import Plan
@@ -77,8 +78,19 @@ final class RoutineState {
   var loopPortals: [Portal] = []
   var unnamedPortalCount = 0
   var stepCount = 0
+  /// How many statements have read the snapshot of a function's caller.
+  var sharedReadCount = 0
 
   private static let countMax = 1_000
+
+  /// Whether the running statement belongs to a function whose statements all read one snapshot.
+  var keepsSnapshot: Bool { frames.last.map { $0.snapshot != .forEachStatement } ?? false }
+
+  /// Counts a step of a function. Now and then the loop gets a turn, and a cancelled statement ends.
+  func step() async throws(SQLError) {
+    stepCount &+= 1
+    if stepCount.isMultiple(of: 32) { try await Pace.breathe() }
+  }
 
   func routine(
     _ key: CompiledRoutine.Key, in current: CatalogSnapshot, _ compile: () throws(SQLError) -> CompiledRoutine

@@ -14,10 +14,14 @@ struct TypedValue {
 
 /// One call of a function: its variables, and where it stands. Lives on its session's loop.
 final class RoutineFrame {
+  /// What its statements read in `READ COMMITTED`.
+  enum Snapshot { case forEachStatement, own, ofCaller }
+
   let routine: CompiledRoutine
   let sink: any ResultSink
   /// Of the calling statement, for a function that must not see what that has written.
   var beginning: SavepointMark?
+  var snapshot = Snapshot.forEachStatement
   /// These three by the numbers of the variables.
   var values: [Datum]
   var types: [SQLType]

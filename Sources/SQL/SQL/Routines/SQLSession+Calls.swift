@@ -26,14 +26,15 @@ extension SQLSession {
     } else {
       let data = try beginData()
       try await data.fixSnapshot()
-      data.beginStatement()
+      if !routines.keepsSnapshot { data.beginStatement() }
       executor.transaction = data
       arguments =
         try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
+    let caller = CallingStatement(beginning: executor.beginning, hasSnapshot: executor.transaction != nil)
     let rows = try await rows(
-      of: plan.call, arguments, since: executor.beginning, mayEndTransaction: mayEndTransaction, sink: sink
+      of: plan.call, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink
     ) { result in
       guard yieldsFields else { return [result] }
       return if case .record(let row) = result { row.values } else { Row(repeating: .null, count: width) }
@@ -55,33 +56,33 @@ extension SQLSession {
   }
 
   /// A call in the middle of a statement. A set is an array.
-  func value(of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, sink: any ResultSink)
+  func value(of routine: RoutineCall, _ arguments: Row, from caller: CallingStatement, sink: any ResultSink)
     async throws(SQLError) -> Datum
   {
     let function = routine.function
     let results =
-      try await call(routine, arguments, since: beginning, mayEndTransaction: false, sink: sink)?.results ?? []
+      try await call(routine, arguments, from: caller, mayEndTransaction: false, sink: sink)?.results ?? []
     guard function.returnsSet else { return results.first ?? .null }
     let kind = function.gathersInRows ? .record : function.result.kind
     return .array(ArrayValue(results.map(function.element), of: kind))
   }
 
   /// A call in FROM: the elements of that array, each in a row.
-  func rows(of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, sink: any ResultSink)
+  func rows(of routine: RoutineCall, _ arguments: Row, from caller: CallingStatement, sink: any ResultSink)
     async throws(SQLError) -> KeptRows
   {
     defer { publishedSettings.current = settings }
-    return try await rows(of: routine, arguments, since: beginning, mayEndTransaction: false, sink: sink) {
+    return try await rows(of: routine, arguments, from: caller, mayEndTransaction: false, sink: sink) {
       [routine.function.element($0)]
     }
   }
 
   /// What `work_mem` does not hold of a set goes to a file.
   private func rows(
-    of routine: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, mayEndTransaction: Bool,
+    of routine: RoutineCall, _ arguments: Row, from caller: CallingStatement, mayEndTransaction: Bool,
     sink: any ResultSink, _ make: @escaping (Datum) -> Row
   ) async throws(SQLError) -> KeptRows {
-    let frame = try await call(routine, arguments, since: beginning, mayEndTransaction: mayEndTransaction, sink: sink) {
+    let frame = try await call(routine, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink) {
       guard routine.function.returnsSet else { return }
       var limits = self.executor(parameters: []).limits
       // A placement rule may forbid this node's disk, and nothing tells which tables the values have come from.
@@ -99,7 +100,7 @@ extension SQLSession {
 
   /// - Returns: the frame with its results; nil where a strict function does not run.
   private func call(
-    _ call: RoutineCall, _ arguments: Row, since beginning: SavepointMark?, mayEndTransaction: Bool,
+    _ call: RoutineCall, _ arguments: Row, from caller: CallingStatement, mayEndTransaction: Bool,
     sink: any ResultSink, prepare: (RoutineFrame) -> Void = { _ in }
   ) async throws(SQLError) -> RoutineFrame? {
     let function = call.function
@@ -114,7 +115,10 @@ extension SQLSession {
       return try CompiledRoutine(current, fields: call.fields, in: bindingContext())
     }
     let frame = try self.frame(of: routine, arguments, sink: sink)
-    if function.volatility != .volatile { frame.beginning = beginning }
+    if function.volatility != .volatile {
+      frame.beginning = caller.beginning
+      frame.snapshot = caller.hasSnapshot || routines.keepsSnapshot ? .ofCaller : .own
+    }
     frame.mayEndTransaction =
       mayEndTransaction && !function.hasOwnContext && function.traits.settings.isEmpty
       && function.traits.language == .plpgsql
@@ -156,7 +160,8 @@ extension SQLSession {
   {
     let (outerPlace, outerFunction, outer) = (place, settings.function, transaction)
     let (data, count) = (outer?.data, outer?.statementCount ?? 0)
-    let resume = data?.suspendStatement()
+    let resume = frame.snapshot == .ofCaller ? nil : data?.suspendStatement()
+    if frame.snapshot == .own { data?.beginStatement() }
     // No statement of the function is the first or the last of its transaction.
     place = StatementPlace(isAlone: false, isLast: false)
     if data != nil { outer?.statementCount += 1 }
@@ -183,26 +188,23 @@ extension SQLSession {
     for setting in frame.function.traits.settings {
       replaced.append(.init(name: setting.name, value: try settings.exchange(setting.name, for: setting.value)))
     }
-    do throws(SQLError) {
-      try await step()
-      if case .returned = try await execute(frame.program.block, frame) { return }
-      frame.current = nil
-      try returnAtEnd(frame)
-    } catch { throw frame.isRepeatingError ? error : error.leaving(frame.location) }
+    try await Interpreter(frame: frame).run(in: self)
   }
 
-  private func returnAtEnd(_ frame: RoutineFrame) throws(SQLError) {
-    let function = frame.function
-    if function.returnsSet || function.traits.language == .sql { return }
-    if function.result.kind == .void || !function.columns.isEmpty { return try frame.add(result: frame.outputs) }
-    let kind = frame.program.firstOfTrigger == nil ? "function" : "trigger procedure"
-    throw SQLError("2F005", "control reached end of \(kind) without RETURN")
-  }
-
-  /// Counts a step of a function. Now and then the loop gets a turn, and a cancelled statement ends.
-  func step() async throws(SQLError) {
-    routines.stepCount &+= 1
-    if routines.stepCount.isMultiple(of: 32) { try await Pace.breathe() }
+  /// `COMMIT` and `ROLLBACK` in a procedure.
+  func endTransactionOfRoutine(commits: Bool, chains: Bool) async throws(SQLError) {
+    for portal in routines.loopPortals where portal.hold == .none { portal.hold = .wanted }
+    let characteristics = settings.currentCharacteristics
+    // The rest of the procedure needs a transaction, also to handle an error of this one.
+    defer {
+      let began = exchange(&statementTime, with: now())
+      beginImplicitTransaction()
+      statementTime = began
+      if chains { settings.setCharacteristics(characteristics) }
+    }
+    if commits { return try await commitTransaction() }
+    try await holdCursors()
+    await rollBackTransaction()
   }
 }
 

@@ -5,7 +5,7 @@ import Schema
 import SessionState
 import Values
 
-/// The advisory locks of a session, which hold in its database on all nodes.
+/// The advisory locks of a session, which hold in the whole cluster.
 ///
 /// Each is the lock of a row that stands for the key, in a transaction of its own that never writes. So waiting, `NOWAIT`
 /// and the end of a node that dies are those of row locks. But it is kept when its tablet gets another leader.
@@ -28,15 +28,7 @@ final class AdvisoryLocks {
 
   private let activity: SessionActivity
 
-  /// A hash of the database's name; nil in the cluster's own database.
-  private let databaseHash: Int64?
-
-  init(shownIn activity: SessionActivity, of facts: SessionFacts) {
-    self.activity = activity
-    // FNV-1a, which all nodes and releases compute alike.
-    let hash = facts.database.utf8.reduce(0xcbf2_9ce4_8422_2325 as UInt64) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
-    databaseHash = facts.clusterDatabases.contains(facts.database) ? nil : Int64(bitPattern: hash)
-  }
+  init(shownIn activity: SessionActivity) { self.activity = activity }
 
   var isEmpty: Bool { holds.isEmpty }
 
@@ -57,9 +49,7 @@ final class AdvisoryLocks {
       if call.action == .lock { activity.has(AdvisoryLock(key, isShared: call.isShared, isGranted: false), on: key) }
       defer { activity.has(holds[key].map { AdvisoryLock(key, isShared: !$0.isExclusive, isGranted: true) }, on: key) }
       do throws(SQLError) {
-        for row in rows(of: key, at: dataPlane.catalog.clusterVersion) {
-          try await Self.lock(row, call, transaction, dataPlane, deadline: deadline)
-        }
+        try await Self.lock(key, call, transaction, dataPlane, deadline: deadline)
         try await transaction.keepLocks(deadline: deadline)
       } catch {
         await transaction.rollback()
@@ -120,17 +110,6 @@ final class AdvisoryLocks {
   // MARK: The rows
 
   private static let name = TableName(schema: "sys", name: "advisory_locks")
-
-  /// The rows that stand for a key of this database. Other databases use two further spaces, in which each has its own
-  /// permutation of the numbers.
-  private func rows(of key: Key, at clusterVersion: UInt32) -> [Key] {
-    guard let databaseHash else { return [key] }
-    let own = Key(space: key.space + 2, number: key.number ^ databaseHash)
-    // Nodes of the former release lock the plain key in each database. With both rows, a lock also holds behind the upgrade.
-    return clusterVersion < Self.versionOfDatabases ? [key, own] : [own]
-  }
-
-  private static let versionOfDatabases: UInt32 = 12
 
   private static func table(in dataPlane: any DataPlane) async throws(SQLError) -> TableDescriptor {
     func found() -> TableDescriptor? { dataPlane.catalog.table(schema: name.schema, name: name.name) }

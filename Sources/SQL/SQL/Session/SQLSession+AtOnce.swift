@@ -186,7 +186,7 @@ extension SQLSession {
   private func attempt(_ plan: WritePlan, _ portal: Portal) throws(SQLError) -> ImmediateResult? {
     guard let transaction, !settings.isReadOnly, portal.begunWrite == nil else { return nil }
     try requireNotFailed(portal.statement)
-    guard try beginStatement(), let data = transaction.data, mayUse(plan, in: data) else { return nil }
+    guard try beginStatement(), let data = transaction.data, plan.fits(data) else { return nil }
     let step = step(of: plan, evaluation(parameters: portal.parameters))
     guard case .success(.send(let write)) = step, let result = data.attempt(write) else {
       portal.begunWrite = (plan, step)

@@ -21,7 +21,10 @@ extension SQLSession {
   /// Carries a statement out up to its first rows. If it fails with 40001 it is undone and runs again, as long as the
   /// client cannot tell: none of its rows were sent, and no statement before it relied on the same snapshot. So does one that
   /// was part of a deadlock where no statement before it can hold locks: its own are free then.
-  func startRestarting(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
+  /// - Parameter hasSnapshot: whether a function has taken the snapshot of its first attempt.
+  func startRestarting(_ begun: Execution, hasSnapshot: Bool, sink: any ResultSink) async throws(SQLError)
+    -> StatementResult
+  {
     var execution = begun
     var restarts = 0
     try await keepOpenRows(from: execution.plan)
@@ -34,9 +37,7 @@ extension SQLSession {
       // Also by a statement that finds no reason to look at a row.
       try await data?.fixSnapshot()
       let mark = data?.mark()
-      data?.beginStatement { [plan = execution.plan, catalog, context = execution.executor.evaluation] in
-        ReadScope.keys(of: plan, in: catalog, context)
-      }
+      if let data, !hasSnapshot || restarts > 0 { try await chooseSnapshot(for: execution, in: data) }
       execution.executor.transaction = data
       if execution.plan.writes { execution.executor.beginning = mark }
       execution.executor.joinPlans = execution.statement.joinPlans
@@ -76,6 +77,21 @@ extension SQLSession {
       let wasLifted = execution.statement.lifted != nil && runningPortal?.sentText != nil
       execution = try replanned(execution, of: runningPortal)
       if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
+    }
+  }
+
+  private func chooseSnapshot(for execution: Execution, in data: any Transaction) async throws(SQLError) {
+    if routines.keepsSnapshot {
+      routines.sharedReadCount &+= 1
+      try await data.takeSnapshot()
+    } else if execution.plan.callsStableFunctionForRows {
+      // No plan tells which tables the function will read.
+      data.beginStatement()
+      try await data.takeSnapshot()
+    } else {
+      data.beginStatement { [plan = execution.plan, catalog, context = execution.executor.evaluation] in
+        ReadScope.keys(of: plan, in: catalog, context)
+      }
     }
   }
 

@@ -195,7 +195,16 @@ extension SQLSession {
   func start(_ begun: Execution, sink: any ResultSink) async throws(SQLError) -> StatementResult {
     var execution = begun
     passOnLockTimeout()
-    if !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
+    var hasSnapshot = false
+    if !execution.plan.slots.isEmpty {
+      let (lends, reads) = (!routines.keepsSnapshot && execution.plan.beginsWithStableCalls, routines.sharedReadCount)
+      if lends {
+        try await keepOpenRows(from: execution.plan)
+        transaction?.data?.beginStatement()
+      }
+      execution.executor = try await filled(execution, hasSnapshot: lends, sink: sink)
+      hasSnapshot = lends && routines.sharedReadCount != reads
+    }
     if case .utility(let syntax) = execution.plan.body {
       if !syntax.isFreeOfSnapshots {
         transaction?.hasQueried = true
@@ -215,7 +224,7 @@ extension SQLSession {
       if isAlone, mayCommitByItself { try await commitStep() }
       return result
     }
-    return try await startRestarting(execution, sink: sink)
+    return try await startRestarting(execution, hasSnapshot: hasSnapshot, sink: sink)
   }
 
   /// What has a plan, once.

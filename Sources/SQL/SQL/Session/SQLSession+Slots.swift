@@ -12,11 +12,14 @@ import Values
 /// The values that a statement takes from its session (`SlotSource`).
 extension SQLSession {
   /// Computes the values that the statement takes from the session, in order.
-  func filled(_ execution: Execution, sink: any ResultSink) async throws(SQLError) -> Executor {
+  func filled(_ execution: Execution, hasSnapshot: Bool = false, sink: any ResultSink) async throws(SQLError)
+    -> Executor
+  {
+    let caller = CallingStatement(beginning: execution.executor.beginning, hasSnapshot: hasSnapshot)
     var parameters = execution.executor.evaluation.parameters
     var executor = execution.executor
     for slot in execution.plan.slots {
-      let value = try await self.value(of: slot, executor.evaluation, since: executor.beginning, sink: sink)
+      let value = try await self.value(of: slot, executor.evaluation, from: caller, sink: sink)
       parameters.append(value)
       executor = executor.with(parameters: parameters)
     }
@@ -39,31 +42,31 @@ extension SQLSession {
 
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    let beginning = executor.beginning
+    let caller = CallingStatement(beginning: executor.beginning, hasSnapshot: executor.transaction != nil)
     executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
-      return try await self.value(of: slot, context, since: beginning, sink: sink)
+      return try await self.value(of: slot, context, from: caller, sink: sink)
     }
     executor.sessionRows = { [weak self] call, arguments async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
-      return try await self.rows(of: call, arguments, since: beginning, sink: sink)
+      return try await self.rows(of: call, arguments, from: caller, sink: sink)
     }
     executor.lockedVersion = { [versions = routines.lockedVersions] in versions.version(of: $0, planned: $1, in: $2) }
   }
 
   /// For stored expressions that call functions.
-  func callingExecutor(_ context: EvaluationContext, since beginning: SavepointMark?, sink: any ResultSink)
+  func callingExecutor(_ context: EvaluationContext, from caller: CallingStatement, sink: any ResultSink)
     -> Executor
   {
     var executor = executor(parameters: context.parameters)
-    executor.beginning = beginning
+    executor.beginning = caller.beginning
     attachValues(to: &executor, sink: sink)
     return executor
   }
 
   private func value(
     of slot: SlotSource, _ context: EvaluationContext, in function: FunctionContext = FunctionContext(),
-    since beginning: SavepointMark?, sink: any ResultSink
+    from caller: CallingStatement, sink: any ResultSink
   ) async throws(SQLError) -> Datum {
     func text(_ expression: Expression) async throws(SQLError) -> String? {
       guard case .text(let text) = try await evaluate(expression, context) else { return nil }
@@ -74,29 +77,29 @@ extension SQLSession {
     }
     switch slot {
     case .within(let function, let call):
-      return try await value(of: call, context, in: function, since: beginning, sink: sink)
+      return try await value(of: call, context, in: function, from: caller, sink: sink)
     case .routine(let call, let arguments):
       var values: Row = []
       for argument in arguments { values.append(try await evaluate(argument, context)) }
       // The function's own settings end with it.
       defer { publishedSettings.current = settings }
-      return try await value(of: call, values, since: beginning, sink: sink)
+      return try await value(of: call, values, from: caller, sink: sink)
     case .fold(let step, let operands, let inputs, let first):
       var state = FoldState(try await evaluate(first, context), isStrict: step.function.isStrict)
       guard case .array(let inputs) = try await evaluate(inputs, context) else { return state.value }
-      let executor = callingExecutor(context, since: beginning, sink: sink)
+      let executor = callingExecutor(context, from: caller, sink: sink)
       for input in inputs.elements {
         guard let row = state.row(for: input) else { continue }
         var values: Row = []
         for operand in operands { values.append(try await executor.value(ofStored: operand, row)) }
-        state.value = try await value(of: step, values, since: beginning, sink: sink)
+        state.value = try await value(of: step, values, from: caller, sink: sink)
       }
       return state.value
     case .domain(let id, let given):
       let value = try await evaluate(given, context)
       let isArray = given.type.kind.element != nil && catalog.tables[id]?.domain?.type.kind.element == nil
       if let domain = catalog.columnDomain(DeclaredType(id, isArray: isArray)) {
-        try await callingExecutor(context, since: beginning, sink: sink).require(domain, of: value)
+        try await callingExecutor(context, from: caller, sink: sink).require(domain, of: value)
       }
       return value
     case .nextValue(let name):
@@ -160,7 +163,8 @@ extension SQLSession {
       guard case .oid(let oid) = try await evaluate(table, context) else { return .null }
       return .bool(isLocalTable(oid))
     case .cursorKey(let cursor, let table, let place):
-      return try currentKey(of: portalName(ofVariable: cursor) ?? cursor, in: table, place)
+      let named = routines.frames.last.flatMap { Interpreter(frame: $0).portalName(ofVariable: cursor) }
+      return try currentKey(of: named ?? cursor, in: table, place)
     case .sequenceState(let sequence, let lastAlone):
       guard case .oid(let oid) = try await evaluate(sequence, context) else { return .null }
       if let object = catalog.tables[TableID(oid)], object.sequence != nil {

@@ -106,16 +106,10 @@ extension SQLSession {
     }
   }
 
-  /// False where the transaction's snapshot is too old for the plan. The executor then says so.
-  func mayUse(_ plan: WritePlan, in data: (any Transaction)?) -> Bool {
-    guard let data, data.options.isolation > .readCommitted else { return true }
-    return plan.isReadable(at: data.id.start)
-  }
-
   /// Carries out an execution by its statement's `WritePlan`.
   func send(_ execution: Execution) async throws(SQLError) -> Sent {
     guard settings.optimizes, let plan = execution.statement.writePlan, execution.statement.plan === execution.plan,
-      mayUse(plan, in: execution.executor.transaction)
+      plan.fits(execution.executor.transaction)
     else { return .declined(nil) }
     let begun = runningPortal?.begunWrite.take().flatMap { $0.plan === plan ? $0.step : nil }
     switch try (begun ?? step(of: plan, execution.executor.evaluation)).get() {

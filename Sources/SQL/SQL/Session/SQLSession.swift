@@ -101,7 +101,7 @@ package actor SQLSession: Session {
     self.registry = registry
     meter = registry.statements.meter(of: loop)
     activity = SessionActivity(facts: facts, startMicroseconds: clock.wallMicroseconds())
-    advisoryLocks = AdvisoryLocks(shownIn: activity, of: facts)
+    advisoryLocks = AdvisoryLocks(shownIn: activity)
     registry.add(activity, cancel: { [running] in running.cancel($0) })
   }
 

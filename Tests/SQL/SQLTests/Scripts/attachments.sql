@@ -160,13 +160,14 @@ CREATE OR REPLACE FUNCTION twice(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SEL
 ----
 CREATE FUNCTION
 
-# An INSERT would see the value that the statement before it has taken.
+# An INSERT sees the value that its default has taken.
 CREATE TABLE numbered (id serial, other int);
 ----
 CREATE TABLE
 
 INSERT INTO numbered DEFAULT VALUES RETURNING currval('numbered_id_seq');
 ----
-ERROR: 0A000: currval or lastval in an INSERT whose defaults advance the sequence is not supported
-HINT: Use RETURNING with the column, or call nextval in the statement.
+currval:bigint
+1
+INSERT 0 1
 

@@ -4,7 +4,7 @@ import Keys
 import Schema
 import Values
 
-/// The checks of one foreign key. They look at the rows that are committed now, whatever the snapshot is, and lock what they rely on.
+/// The checks of one foreign key. They look at the rows that are committed now, and lock what they rely on.
 struct ForeignKeyChecks {
   private let key: ForeignKey
   private let child: TableDescriptor
@@ -21,17 +21,36 @@ struct ForeignKeyChecks {
 
   // MARK: The referring side
 
-  /// Locks the keys that rows refer to.
+  /// Locks the keys that rows refer to. Above `READ COMMITTED` a key has to be in the snapshot too.
   /// - Returns: the places of the rows whose keys are not there, with an error where no such key can be.
   func missing(_ rows: [Row]) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
+    try await missing(rows, asksSnapshot: snapshotCounts)
+  }
+
+  /// False also where the snapshot is older than the table or an index, and so has none of its keys.
+  private var snapshotCounts: Bool {
+    guard keyValues.base.options.isolation > .readCommitted, let parent = catalog.tables[key.referencedTable] else {
+      return false
+    }
+    let start = keyValues.base.id.start
+    return parent.readableFrom <= start && parent.indexes.allSatisfy { $0.readableFrom <= start }
+  }
+
+  private func missing(_ rows: [Row], asksSnapshot: Bool) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
     if rows.isEmpty { return [] }
     let keys = try ReferencedKeys(of: key, on: child, in: catalog)
     let wanted = rows.map { row in Result { () throws(SQLError) in try keys.documentKey(referredToBy: row) } }
-    let found = try await keyValues.pin(wanted.compactMap { try? $0.get() }, in: keys.target)
+    var documents = wanted.compactMap { try? $0.get() }
+    if asksSnapshot { documents = Array(try await keyValues.get(documents, in: keys.target).keys) }
+    let found = try await keyValues.pin(documents, in: keys.target)
+    let gone = asksSnapshot ? Set(documents).subtracting(found) : []
     return wanted.enumerated().compactMap { index, result in
       switch result {
-      case .failure(let error): (index, error)
-      case .success(let document): document.map(found.contains) == false ? (index, nil) : nil
+      case .failure(let error): return (index, error)
+      case .success(let document):
+        guard let document, !found.contains(document) else { return nil }
+        let conflict = "could not serialize access due to concurrent update"
+        return (index, gone.contains(document) ? SQLError(.serializationFailure, conflict) : nil)
       }
     }
   }
@@ -81,7 +100,8 @@ struct ForeignKeyChecks {
     var unlimited = key
     unlimited.scope = nil
     let rows = keys.map { child.row(of: $0.old, at: key.columns) }
-    return try await ForeignKeyChecks(unlimited, of: child, keyValues).missing(rows).map { keys[$0.index] }
+    let checks = ForeignKeyChecks(unlimited, of: child, keyValues)
+    return try await checks.missing(rows, asksSnapshot: false).map { keys[$0.index] }
   }
 
   /// The row that refers to the earliest of the keys.

@@ -70,10 +70,9 @@ final class TabletChange: @unchecked Sendable {
   }
 
   private func runAtLeader(_ step: WritePlan.Step, _ output: WriteOutput) async throws(SQLError) -> Bool {
-    guard mayUseLeader, case .send(let write) = step, let result = try await executor.runAtLeader(write, on: table)
-    else {
-      return false
-    }
+    guard mayUseLeader, plan.fits(executor.transaction), case .send(let write) = step,
+      let result = try await executor.runAtLeader(write, on: table)
+    else { return false }
     try await output.append(result.returned, count: result.affectedCount)
     return true
   }

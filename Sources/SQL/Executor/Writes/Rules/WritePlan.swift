@@ -98,9 +98,21 @@ package final class WritePlan: Sendable {
       filter: query.filter, returning: Array(output.prefix(query.visibleCount)))
   }
 
-  /// Whether the snapshot of a transaction that began then has all entries of its index, and knows all partitions.
-  package func isReadable(at time: HybridTime) -> Bool {
-    (table.partitioning == nil || table.readableFrom <= time) && index?.index.readableFrom ?? .zero <= time
+  /// Whether a leader can run it in a transaction. Above `READ COMMITTED` the snapshot has to have all entries of the index and know all
+  /// partitions. And it decides which referenced keys count, which a leader does not ask.
+  package func fits(_ transaction: (any Transaction)?) -> Bool {
+    guard let transaction, transaction.options.isolation > .readCommitted else { return true }
+    let time = transaction.id.start
+    return (table.partitioning == nil || table.readableFrom <= time) && index?.index.readableFrom ?? .zero <= time
+      && !setsReference
+  }
+
+  private var setsReference: Bool {
+    switch action {
+    case .insert: !table.foreignKeys.isEmpty
+    case .update(let set): table.foreignKeys.contains { key in set.contains { key.columns.contains($0.column) } }
+    case .delete, .lock: false
+    }
   }
 
   /// - Parameter draw: takes so many values of a sequence, if they are at hand.
@@ -166,7 +178,8 @@ package final class WritePlan: Sendable {
       mutation: .insert(rows: rows, onConflict: plan.onConflict.mapped { $0.foldConstants(evaluation) }),
       returning: plan.returning?.expressions.map { $0.foldConstants(evaluation) })
     return LeaderWrite(
-      .change(mutation), lookup: arbiters.isEmpty ? nil : .arbiters(arbiters, hasPrimaryKey: plan.arbiter.hasPrimaryKey))
+      .change(mutation), lookup: arbiters.isEmpty ? nil : .arbiters(arbiters, hasPrimaryKey: plan.arbiter.hasPrimaryKey)
+    )
   }
 
   private func change(_ change: Mutation, _ lookup: IndexLookup?, _ evaluation: EvaluationContext) -> LeaderWrite {

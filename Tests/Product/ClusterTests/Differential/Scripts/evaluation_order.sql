@@ -54,6 +54,8 @@ INSERT INTO orders (code) VALUES ('first')
 WITH o AS (INSERT INTO orders (code) VALUES ('second') RETURNING id) INSERT INTO lines SELECT currval('orders_id_seq') FROM o RETURNING order_id
 WITH o AS (INSERT INTO orders (code) VALUES ('third') RETURNING id) SELECT id, lastval() FROM o
 INSERT INTO orders (code) VALUES ('fourth') RETURNING id, currval(pg_get_serial_sequence('orders', 'id'))
+INSERT INTO orders (code) VALUES ('N-' || currval(pg_get_serial_sequence('orders', 'id'))) RETURNING *
+INSERT INTO orders (code) VALUES ('A-' || currval('orders_id_seq')), ('B-' || lastval()) RETURNING *, lastval()
 SELECT n, currval('s') FROM (SELECT nextval('s') n FROM u) x
 CREATE FUNCTION handle(status text) RETURNS int LANGUAGE plpgsql AS $$BEGIN PERFORM set_config('reply.status', status, true); RETURN 1; END$$
 CREATE FUNCTION status() RETURNS text STABLE LANGUAGE sql AS $$SELECT current_setting('reply.status', true)$$

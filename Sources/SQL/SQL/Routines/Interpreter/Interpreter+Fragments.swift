@@ -9,25 +9,26 @@ import Syntax
 import Values
 
 /// The SQL of a program: expressions, statements, and `EXECUTE`.
-extension SQLSession {
+extension Interpreter {
   /// A statement with the values of its parameters.
   typealias Prepared = (statement: CachedStatement, parameters: Row)
 
-  func evaluate(_ fragment: Fragment, _ frame: RoutineFrame) async throws(SQLError) -> TypedValue {
-    let statement = cached(fragment, frame)
-    let plan = try self.plan(of: statement)
+  func evaluate(_ fragment: Fragment, _ session: isolated SQLSession) async throws(SQLError) -> TypedValue {
+    let statement = cached(fragment, session)
+    let plan = try session.plan(of: statement)
     guard plan.columns?.count == 1, let type = plan.columns?.first?.type else {
       throw SQLError(.syntaxError, "query returned \(plan.columns?.count ?? 0) columns")
     }
     var value = Datum.null
     if case .select(let query) = plan.body, query.isRowOfValues, plan.changes.isEmpty {
       if plan.slots.isEmpty {
-        value = try await evaluate(query.shape.projection[0], evaluation(parameters: frame.values))
+        value = try await session.evaluate(query.shape.projection[0], session.evaluation(parameters: frame.values))
       } else {
-        let executor = try await filled(try begin(statement, parameters: frame.values), sink: frame.sink)
-        value = try await executor.row(of: query, computingOn: queryLoop)[0]
+        let executor = try await session.filled(
+          try session.begin(statement, parameters: frame.values), sink: frame.sink)
+        value = try await executor.row(of: query, computingOn: session.queryLoop)[0]
       }
-    } else if case .rows(let cursor, _, _, _) = try await start(prepare(fragment, frame), frame),
+    } else if case .rows(let cursor, _, _, _) = try await start(prepare(fragment, session), session),
       let rows = try await cursor.next()
     {
       guard rows.count == 1, try await cursor.next() == nil else {
@@ -39,14 +40,14 @@ extension SQLSession {
   }
 
   /// The fragment's statement. It is planned anew when a variable that it names has another type, as a `record` may.
-  private func cached(_ fragment: Fragment, _ frame: RoutineFrame) -> CachedStatement {
+  private func cached(_ fragment: Fragment, _ session: isolated SQLSession) -> CachedStatement {
     if let known = frame.routine.statements[fragment.number],
       fragment.mentioned.allSatisfy({ known.given[$0] == frame.types[$0] }),
       known.arguments?.tables.allSatisfy({ own in frame.tables.contains { $0 == own } }) ?? true
     {
       return known
     }
-    frame.routine.shapes = frame.routine.shapes.with(catalog)
+    frame.routine.shapes = frame.routine.shapes.with(session.catalog)
     let statement = CachedStatement(fragment.statement, text: fragment.statement.text, given: frame.types)
     statement.arguments = RoutineVariables(
       fragment.names, conflict: frame.program.conflict, shapes: frame.routine.shapes)
@@ -56,8 +57,8 @@ extension SQLSession {
     return statement
   }
 
-  func prepare(_ fragment: Fragment, _ frame: RoutineFrame) -> Prepared {
-    let statement = cached(fragment, frame)
+  func prepare(_ fragment: Fragment, _ session: isolated SQLSession) -> Prepared {
+    let statement = cached(fragment, session)
     // The other variables need not travel to the tablets.
     var parameters = Row(repeating: .null, count: frame.values.count)
     for variable in fragment.mentioned { parameters[variable] = frame.values[variable] }
@@ -66,21 +67,21 @@ extension SQLSession {
   }
 
   /// The statements of a query. The text of `EXECUTE` may have any number of them.
-  func prepare(_ query: Program.Query, _ frame: RoutineFrame) async throws(SQLError) -> [Prepared] {
+  func prepare(_ query: Program.Query, _ session: isolated SQLSession) async throws(SQLError) -> [Prepared] {
     switch query {
-    case .written(let fragment): return [prepare(fragment, frame)]
+    case .written(let fragment): return [prepare(fragment, session)]
     case .dynamic(let command, let arguments):
-      guard let sql = text(of: try await evaluate(command, frame)) else {
+      guard let sql = text(of: try await evaluate(command, session), session) else {
         throw SQLError("22004", "query string argument of EXECUTE is null")
       }
       var values: [TypedValue] = []
-      for argument in arguments { values.append(try await evaluate(argument, frame)) }
+      for argument in arguments { values.append(try await evaluate(argument, session)) }
       var variables = RoutineVariables(VariableNames(), conflict: .error, shapes: frame.routine.shapes)
       for (name, variable) in frame.tables(in: sql) {
         variables.tables.append((name, values.count))
         values.append(TypedValue(frame.values[variable], frame.types[variable]))
       }
-      let script = if let long = try await scriptIfLong(sql) { long } else { try SQLParser.parse(sql) }
+      let script = if let long = try await session.scriptIfLong(sql) { long } else { try SQLParser.parse(sql) }
       return script.statements.map { parsed in
         let statement = CachedStatement(parsed, text: sql, given: values.map(\.type))
         statement.arguments = variables
@@ -89,7 +90,8 @@ extension SQLSession {
     }
   }
 
-  func start(_ prepared: Prepared, _ frame: RoutineFrame, mayEndTransaction: Bool = false) async throws(SQLError)
+  func start(_ prepared: Prepared, _ session: isolated SQLSession, mayEndTransaction: Bool = false)
+    async throws(SQLError)
     -> StatementResult
   {
     var (statement, parameters) = prepared
@@ -107,15 +109,15 @@ extension SQLSession {
     default: break
     }
     do throws(SQLError) {
-      let execution = try begin(statement, parameters: parameters)
+      let execution = try session.begin(statement, parameters: parameters)
       if frame.function.volatility != .volatile { try requireOnlyReads(execution.plan) }
-      if frame.isOfPolicy, execution.plan.rowAccess != .none, transaction?.data?.options.readTime != nil {
+      if frame.isOfPolicy, execution.plan.rowAccess != .none, session.transaction?.data?.options.readTime != nil {
         throw SQLError(
           .insufficientPrivilege, "a policy whose function reads a table cannot judge rows of the past",
           hint: "Read the present, or write the function as one query in SQL.")
       }
-      routines.allowsTransactionEnd = mayEndTransaction
-      return try await start(execution, sink: frame.sink)
+      session.routines.allowsTransactionEnd = mayEndTransaction
+      return try await session.start(execution, sink: frame.sink)
     } catch {
       throw frame.function.traits.language == .sql
         ? error : error.leaving("SQL statement \"\(SQLParser.redacted(statement.text))\"")
@@ -137,18 +139,19 @@ extension SQLSession {
 
   /// Runs a query to its end, and sets `FOUND` and `ROW_COUNT`.
   func forEachRow(
-    of query: Program.Query, _ frame: RoutineFrame, _ body: (Row, [RecordValue.Field]) async throws(SQLError) -> Void
+    of query: Program.Query, _ session: isolated SQLSession,
+    _ body: (Row, [RecordValue.Field]) async throws(SQLError) -> Void
   ) async throws(SQLError) {
     var count = 0
-    for prepared in try await prepare(query, frame) {
-      guard case .rows(let cursor, let columns, _, _) = try await start(prepared, frame) else {
+    for prepared in try await prepare(query, session) {
+      guard case .rows(let cursor, let columns, _, _) = try await start(prepared, session) else {
         if frame.function.traits.language == .sql { continue }
         throw SQLError(.syntaxError, "query does not return tuples")
       }
       let fields = (columns ?? []).map(\.field)
       while let rows = try await cursor.next() {
         for row in rows {
-          try await step()
+          try await session.routines.step()
           try await body(row, fields)
         }
         count += rows.count
@@ -160,13 +163,13 @@ extension SQLSession {
 
   /// A statement of SQL, or `EXECUTE`.
   func execute(
-    _ query: Program.Query, into targets: [Program.Target], isStrict: Bool, _ frame: RoutineFrame
+    _ query: Program.Query, into targets: [Program.Target], isStrict: Bool, _ session: isolated SQLSession
   ) async throws(SQLError) {
     let isWritten = if case .written = query { true } else { false }
     var last: (rows: [Row], fields: [RecordValue.Field], isChange: Bool)?
-    for prepared in try await prepare(query, frame) {
+    for prepared in try await prepare(query, session) {
       let mayEnd = isWritten && frame.mayEndTransaction && frame.protectedDepth == 0
-      switch try await start(prepared, frame, mayEndTransaction: mayEnd) {
+      switch try await start(prepared, session, mayEndTransaction: mayEnd) {
       case .command(let tag):
         (last, frame.rowCount) = (nil, CommandTag.count(in: tag))
         if isWritten, prepared.statement.plan?.writes == true { frame.setFound(frame.rowCount > 0) }
@@ -181,7 +184,7 @@ extension SQLSession {
         frame.rowCount = count ?? (readsAll ? seen : min(seen, 1))
         last = (rows, (columns ?? []).map(\.field), count != nil)
         if tag == .call, isWritten, let row = rows.first, let fields = last?.fields {
-          return try await assignOutputs(row, fields, of: prepared.statement, frame)
+          return try await assignOutputs(row, fields, of: prepared.statement, session)
         }
       }
     }
@@ -200,12 +203,12 @@ extension SQLSession {
         "P0003", "query returned more than one row", hint: "Make sure the query returns a single row, or use LIMIT 1.")
     }
     if isWritten { frame.setFound(!rows.isEmpty) }
-    try await assign(rows.first, fields, to: targets, frame)
+    try await assign(rows.first, fields, to: targets, session)
   }
 
   /// Gives the variables among the arguments of `CALL` the procedure's outputs.
   private func assignOutputs(
-    _ row: Row, _ fields: [RecordValue.Field], of statement: CachedStatement, _ frame: RoutineFrame
+    _ row: Row, _ fields: [RecordValue.Field], of statement: CachedStatement, _ session: isolated SQLSession
   ) async throws(SQLError) {
     guard case .call(let call) = statement.statement.syntax, case .routine(let plan)? = statement.plan?.body else {
       return
@@ -224,7 +227,7 @@ extension SQLSession {
           .syntaxError,
           "procedure parameter \"\(name)\" is an output parameter but corresponding argument is not writable")
       }
-      try await assign(TypedValue(row[place], fields[place].type), to: target, frame)
+      try await assign(TypedValue(row[place], fields[place].type), to: target, session)
     }
   }
 }

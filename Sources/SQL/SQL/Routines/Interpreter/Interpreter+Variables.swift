@@ -9,29 +9,30 @@ import Syntax
 import Values
 
 /// The variables of a program, and its results.
-extension SQLSession {
-  func initialize(_ number: Int, _ frame: RoutineFrame) async throws(SQLError) {
+extension Interpreter {
+  func initialize(_ number: Int, _ session: isolated SQLSession) async throws(SQLError) {
     let variable = frame.program.variables[number]
-    let (type, declared) = try self.type(of: number, frame)
+    let (type, declared) = try self.type(of: number, session)
     frame.declare(number, TypedValue(variable.cursor == nil ? .null : .text(variable.name), type), as: declared)
     if let initial = variable.initial {
-      try await assign(try await evaluate(initial, frame), to: Program.Target(variable: number), frame)
+      try await assign(try await evaluate(initial, session), to: Program.Target(variable: number), session)
     } else if declared != nil, !type.holdsRows {
       // A domain may refuse NULL.
-      try await assign(TypedValue(.null, type), to: Program.Target(variable: number), frame)
+      try await assign(TypedValue(.null, type), to: Program.Target(variable: number), session)
     }
   }
 
-  private func type(of number: Int, _ frame: RoutineFrame) throws(SQLError) -> (type: SQLType, declared: DeclaredType?)
-  {
+  private func type(of number: Int, _ session: isolated SQLSession) throws(SQLError) -> (
+    type: SQLType, declared: DeclaredType?
+  ) {
     switch frame.program.variables[number].type {
     case .given, .result: return (frame.types[number], frame.declared[number])
     case .like(let target):
-      guard target.fields.isEmpty else { return try type(of: target, frame) }
+      guard target.fields.isEmpty else { return try type(of: target, session) }
       return (frame.types[target.variable], frame.declared[target.variable])
     case .named(let name):
       if let known = frame.routine.types[number] { return known }
-      let found = try context(of: frame).variableType(name)
+      let found = try context(of: session).variableType(name)
       guard found.type.representation != .none else {
         let variable = frame.program.variables[number].name
         throw SQLError(
@@ -42,7 +43,7 @@ extension SQLSession {
     }
   }
 
-  private func type(of target: Program.Target, _ frame: RoutineFrame) throws(SQLError)
+  private func type(of target: Program.Target, _ session: isolated SQLSession) throws(SQLError)
     -> (type: SQLType, declared: DeclaredType?)
   {
     var (type, name) = (frame.types[target.variable], frame.program.variables[target.variable].name)
@@ -52,21 +53,21 @@ extension SQLSession {
       guard let fields, let place = fields.firstIndex(where: { $0.name == next }) else {
         throw .missingField(next, of: name, isAssigned: fields != nil)
       }
-      (type, declared, name) = (fields[place].type, domains(in: type)[place], next)
+      (type, declared, name) = (fields[place].type, domains(in: type, session)[place], next)
     }
     return (type, declared)
   }
 
   /// By the places of a composite type's fields.
-  private func domains(in type: SQLType) -> [Int: DeclaredType] {
-    guard let object = type.composite.flatMap({ catalog.tables[TableID($0)] }),
+  private func domains(in type: SQLType, _ session: isolated SQLSession) -> [Int: DeclaredType] {
+    guard let object = type.composite.flatMap({ session.catalog.tables[TableID($0)] }),
       object.columns.contains(where: { $0.domain != nil })
     else { return [:] }
     return object.visibleColumns.enumerated().reduce(into: [:]) { $0[$1.offset] = $1.element.domain?.type }
   }
 
-  private func context(of frame: RoutineFrame) -> BindingContext {
-    var context = bindingContext()
+  private func context(of session: isolated SQLSession) -> BindingContext {
+    var context = session.bindingContext()
     frame.routine.shapes = frame.routine.shapes.with(context.catalog)
     context.shapes = frame.routine.shapes
     return context
@@ -74,13 +75,13 @@ extension SQLSession {
 
   // MARK: - Assignments
 
-  func assign(_ value: TypedValue, to target: Program.Target, _ frame: RoutineFrame) async throws(SQLError) {
+  func assign(_ value: TypedValue, to target: Program.Target, _ session: isolated SQLSession) async throws(SQLError) {
     let number = target.variable
     guard target.fields.isEmpty else {
-      let field = try type(of: target, frame)
-      let new = try await converted(value, to: field.type, field.declared, frame)
+      let field = try type(of: target, session)
+      let new = try await converted(value, to: field.type, field.declared, session)
       frame.values[number] = replacing(
-        target.fields[...], of: frame.values[number], frame.types[number], by: new, frame)
+        target.fields[...], of: frame.values[number], frame.types[number], by: new)
       return
     }
     let variable = frame.program.variables[number]
@@ -96,52 +97,52 @@ extension SQLSession {
     } else if variable.isUntyped {
       (frame.values[number], frame.types[number]) = (value.datum, value.type)
     } else {
-      frame.values[number] = try await converted(value, to: frame.types[number], frame.declared[number], frame)
+      frame.values[number] = try await converted(value, to: frame.types[number], frame.declared[number], session)
     }
   }
 
   /// The row with another value in a field, which `type(of:)` has found. NULL counts as a row of NULLs.
   private func replacing(
-    _ path: ArraySlice<String>, of row: Datum, _ type: SQLType, by new: Datum, _ frame: RoutineFrame
+    _ path: ArraySlice<String>, of row: Datum, _ type: SQLType, by new: Datum
   ) -> Datum {
     guard let name = path.first, let fields = frame.routine.shapes.fields(of: type),
       let place = fields.firstIndex(where: { $0.name == name })
     else { return new }
     var values = Row(repeating: .null, count: fields.count)
     if case .record(let old) = row, old.values.count == fields.count { values = old.values }
-    values[place] = replacing(path.dropFirst(), of: values[place], fields[place].type, by: new, frame)
+    values[place] = replacing(path.dropFirst(), of: values[place], fields[place].type, by: new)
     return .record(RecordValue(values, fields: fields))
   }
 
   /// `INTO`: one row variable takes all columns, and any other variable one.
   /// - Parameter row: nil where the query has found none.
   func assign(
-    _ row: Row?, _ fields: [RecordValue.Field], to targets: [Program.Target], _ frame: RoutineFrame
+    _ row: Row?, _ fields: [RecordValue.Field], to targets: [Program.Target], _ session: isolated SQLSession
   ) async throws(SQLError) {
     let row = row ?? Row(repeating: .null, count: fields.count)
     if targets.count == 1, targets[0].fields.isEmpty, frame.types[targets[0].variable].kind == .record {
       let value = TypedValue(.record(RecordValue(row, fields: fields)), frame.routine.shapes.type(of: fields))
-      return try await assign(value, to: targets[0], frame)
+      return try await assign(value, to: targets[0], session)
     }
     for (place, target) in targets.enumerated() {
       try await assign(
-        place < row.count ? TypedValue(row[place], fields[place].type) : TypedValue(.null, .text), to: target, frame)
+        place < row.count ? TypedValue(row[place], fields[place].type) : TypedValue(.null, .text), to: target, session)
     }
   }
 
   /// By an assignment cast, or through the value's text. The fields of a row are converted by their places.
   func converted(
-    _ value: TypedValue, to type: SQLType, _ declared: DeclaredType?, _ frame: RoutineFrame
+    _ value: TypedValue, to type: SQLType, _ declared: DeclaredType?, _ session: isolated SQLSession
   ) async throws(SQLError) -> Datum {
     if declared == nil || type.holdsRows, value.type == type || value.datum.isNull { return value.datum }
     if case .record(let row) = value.datum, type.kind == .record {
       guard let fields = frame.routine.shapes.fields(of: type) else { return value.datum }
       var values = Row(repeating: .null, count: fields.count)
-      let domains = domains(in: type)
+      let domains = domains(in: type, session)
       for place in zip(fields.indices, row.values).map(\.0) {
         let given = frame.routine.type(of: row.values[place], row.fields[place].type)
         values[place] = try await converted(
-          TypedValue(row.values[place], given), to: fields[place].type, domains[place], frame)
+          TypedValue(row.values[place], given), to: fields[place].type, domains[place], session)
       }
       return .record(RecordValue(values, fields: fields))
     }
@@ -149,49 +150,52 @@ extension SQLSession {
       var elements: [Datum] = []
       for element in array.elements {
         elements.append(
-          try await converted(TypedValue(element, .record), to: SQLType(.record, type.modifier), nil, frame))
+          try await converted(TypedValue(element, .record), to: SQLType(.record, type.modifier), nil, session))
       }
       return .array(ArrayValue(elements, of: .record, dimensions: array.dimensions))
     }
     let key = CompiledRoutine.Conversion(from: value.datum.isNull ? type : value.type, to: type, declared: declared)
     if frame.routine.conversions[key] == nil {
-      var binder = ExpressionBinder(context: context(of: frame), parameters: ParameterTypes(count: 0, given: []))
+      var binder = ExpressionBinder(context: context(of: session), parameters: ParameterTypes(count: 0, given: []))
       frame.routine.conversions[key] = try binder.assigned(.parameter(0, key.from), to: type, declared)
     }
     guard let conversion = frame.routine.conversions[key] else { return value.datum }
-    let context = evaluation(parameters: [value.datum])
-    guard declared != nil, conversion.callsRoutine else { return try await evaluate(conversion, context) }
-    return try await callingExecutor(context, since: frame.beginning, sink: frame.sink).value(ofStored: conversion, [])
+    let context = session.evaluation(parameters: [value.datum])
+    guard declared != nil, conversion.callsRoutine else { return try await session.evaluate(conversion, context) }
+    let executor = session.callingExecutor(
+      context, from: CallingStatement(beginning: frame.beginning), sink: frame.sink)
+    return try await executor.value(ofStored: conversion, [])
   }
 
-  func holds(_ condition: Fragment, _ frame: RoutineFrame) async throws(SQLError) -> Bool {
-    if case .bool(true) = try await converted(try await evaluate(condition, frame), to: .boolean, nil, frame) {
+  func holds(_ condition: Fragment, _ session: isolated SQLSession) async throws(SQLError) -> Bool {
+    if case .bool(true) = try await converted(try await evaluate(condition, session), to: .boolean, nil, session) {
       true
     } else {
       false
     }
   }
 
-  func integer(_ value: Fragment, _ what: String, _ frame: RoutineFrame) async throws(SQLError) -> Int {
-    guard case .int4(let number) = try await converted(try await evaluate(value, frame), to: .int4, nil, frame) else {
+  func integer(_ value: Fragment, _ what: String, _ session: isolated SQLSession) async throws(SQLError) -> Int {
+    guard case .int4(let number) = try await converted(try await evaluate(value, session), to: .int4, nil, session)
+    else {
       throw SQLError("22004", "\(what) cannot be null")
     }
     return Int(number)
   }
 
-  func text(of value: TypedValue) -> String? {
-    value.datum.isNull ? nil : TextFormat.text(value.datum, as: value.type, settings: formatSettings)
+  func text(of value: TypedValue, _ session: isolated SQLSession) -> String? {
+    value.datum.isNull ? nil : TextFormat.text(value.datum, as: value.type, settings: session.formatSettings)
   }
 
   // MARK: - Results
 
   /// `RETURN` and `RETURN NEXT`.
-  func addResult(_ expression: Fragment?, _ frame: RoutineFrame) async throws(SQLError) {
+  func addResult(_ expression: Fragment?, _ session: isolated SQLSession) async throws(SQLError) {
     guard let expression else { return try await frame.yield(frame.outputs) }
-    try await addResult(try await evaluate(expression, frame), frame)
+    try await addResult(try await evaluate(expression, session), session)
   }
 
-  private func addResult(_ value: TypedValue, _ frame: RoutineFrame) async throws(SQLError) {
+  private func addResult(_ value: TypedValue, _ session: isolated SQLSession) async throws(SQLError) {
     let function = frame.function
     if function.result.kind == .record, !value.datum.isNull {
       guard case .record(let row) = value.datum else {
@@ -206,40 +210,40 @@ extension SQLSession {
           detail: "Number of returned columns (\(row.values.count)) does not match expected column count (\(count)).")
       }
     }
-    try await frame.yield(try await converted(value, to: function.result, function.declaredResult, frame))
+    try await frame.yield(try await converted(value, to: function.result, function.declaredResult, session))
   }
 
   /// `RETURN QUERY`.
-  func addResults(of query: Program.Query, _ frame: RoutineFrame) async throws(SQLError) {
+  func addResults(of query: Program.Query, _ session: isolated SQLSession) async throws(SQLError) {
     let result = frame.function.result
     let wanted = frame.routine.shapes.fields(of: result)?.map(\.type) ?? (result.kind == .record ? nil : [result])
     var isChecked = false
-    try await forEachRow(of: query, frame) { (row, fields) async throws(SQLError) in
+    try await forEachRow(of: query, session) { (row, fields) async throws(SQLError) in
       if let wanted, !isChecked { try Self.requireTypes(fields.map(\.type), wanted) }
       isChecked = true
-      try await addResult(row, fields, isWhole: result.kind == .record, frame)
+      try await addResult(row, fields, isWhole: result.kind == .record, session)
     }
   }
 
   /// The last statement of a function in SQL.
-  func addResults(ofLast statement: Fragment, _ frame: RoutineFrame) async throws(SQLError) {
+  func addResults(ofLast statement: Fragment, _ session: isolated SQLSession) async throws(SQLError) {
     let function = frame.function
-    try await forEachRow(of: .written(statement), frame) { (row, fields) async throws(SQLError) in
+    try await forEachRow(of: .written(statement), session) { (row, fields) async throws(SQLError) in
       guard function.returnsSet || frame.results.isEmpty else { return }
       let isWhole = function.result.kind == .record && fields.map(\.type.kind) != [.record]
       guard isWhole || row.count == 1 else {
         throw .returnMismatch(function, "Final statement must return exactly one column.")
       }
-      try await addResult(row, fields, isWhole: isWhole, frame)
+      try await addResult(row, fields, isWhole: isWhole, session)
     }
   }
 
-  private func addResult(_ row: Row, _ fields: [RecordValue.Field], isWhole: Bool, _ frame: RoutineFrame)
+  private func addResult(_ row: Row, _ fields: [RecordValue.Field], isWhole: Bool, _ session: isolated SQLSession)
     async throws(SQLError)
   {
     let value =
       isWhole ? TypedValue(.record(RecordValue(row, fields: fields)), .record) : TypedValue(row[0], fields[0].type)
-    try await addResult(value, frame)
+    try await addResult(value, session)
   }
 
   private static func requireTypes(_ given: [SQLType], _ wanted: [SQLType]) throws(SQLError) {

@@ -3,8 +3,8 @@ import Syntax
 import Values
 
 /// `RAISE` and `GET DIAGNOSTICS`.
-extension SQLSession {
-  func raise(_ raise: Program.Raise, _ frame: RoutineFrame) async throws(SQLError) {
+extension Interpreter {
+  func raise(_ raise: Program.Raise, _ session: isolated SQLSession) async throws(SQLError) {
     if raise.repeatsError {
       guard let error = frame.handled else {
         throw SQLError("0Z002", "RAISE without parameters cannot be used outside an exception handler")
@@ -16,12 +16,12 @@ extension SQLSession {
     fields["errcode"] = raise.condition?.name
     if var message = raise.format.first {
       for (argument, rest) in zip(raise.arguments, raise.format.dropFirst()) {
-        message += (self.text(of: try await evaluate(argument, frame)) ?? "<NULL>") + rest
+        message += (self.text(of: try await evaluate(argument, session), session) ?? "<NULL>") + rest
       }
       fields["message"] = message
     }
     for (name, value) in raise.options {
-      guard let text = self.text(of: try await evaluate(value, frame)) else {
+      guard let text = self.text(of: try await evaluate(value, session), session) else {
         throw SQLError("22004", "RAISE statement option cannot be null")
       }
       guard fields.updateValue(text, forKey: name) == nil else {
@@ -40,12 +40,12 @@ extension SQLSession {
     (error.schema, error.table, error.column) = (fields["schema"], fields["table"], fields["column"])
     (error.constraint, error.dataType) = (fields["constraint"], fields["datatype"])
     guard let severity else { throw error }
-    error.context = naming(error.leaving(callStack)).context
-    try await notice(error, severity, frame.sink)
+    error.context = session.naming(error.leaving(callStack(session))).context
+    try await session.notice(error, severity, frame.sink)
   }
 
   func assignDiagnostics(
-    _ items: [(target: Program.Target, item: String)], isStacked: Bool, _ frame: RoutineFrame
+    _ items: [(target: Program.Target, item: String)], isStacked: Bool, _ session: isolated SQLSession
   ) async throws(SQLError) {
     let error = frame.handled
     if isStacked, error == nil {
@@ -54,7 +54,7 @@ extension SQLSession {
     for (target, item) in items {
       let text: String? =
         switch item {
-        case "pg_context": callStack
+        case "pg_context": callStack(session)
         case "returned_sqlstate": error?.state.code
         case "message_text": error?.message
         case "pg_exception_detail": error?.detail
@@ -69,9 +69,11 @@ extension SQLSession {
         }
       let value =
         item == "row_count" ? TypedValue(.int8(Int64(frame.rowCount)), .int8) : TypedValue(.text(text ?? ""), .text)
-      try await assign(value, to: target, frame)
+      try await assign(value, to: target, session)
     }
   }
 
-  private var callStack: String { routines.frames.reversed().prefix(100).map(\.location).joined(separator: "\n") }
+  private func callStack(_ session: isolated SQLSession) -> String {
+    session.routines.frames.reversed().prefix(100).map(\.location).joined(separator: "\n")
+  }
 }

@@ -1,0 +1,9 @@
+import Schema
+
+/// What a function that is not volatile takes from the statement that calls it.
+struct CallingStatement {
+  /// The function sees none of the writes behind this mark.
+  var beginning: SavepointMark?
+  /// Whether the transaction's snapshot is this statement's. If not, the function gets one of its own.
+  var hasSnapshot = false
+}
