@@ -45,7 +45,11 @@ extension ClusterTests {
     let ends = String(format: ":%04X 0100007F:%04X 01", cluster.sqlPort, client)
     /// Nil while another timer runs.
     func seconds() throws -> Int? {
-      let lines = try String(contentsOfFile: "/proc/net/tcp", encoding: .utf8).split(separator: "\n")
+      // The file has no size, and each read gives one page of it.
+      let file = try FileHandle(forReadingFrom: URL(filePath: "/proc/net/tcp"))
+      var bytes = Data()
+      while let page = try file.read(upToCount: 1 << 16), !page.isEmpty { bytes += page }
+      let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n")
       let timer = lines.first { $0.contains(ends) }?.split(separator: " ")[5]
       return timer.flatMap { $0.hasPrefix("02:") ? Int($0.dropFirst(3), radix: 16) : nil }.map { $0 / 100 }
     }

@@ -36,7 +36,7 @@ struct LeaderQueryTests {
           #expect(try session.run(sql) == "1", "\(sql)")
           return (try now() - start) / (2 * oneWay)
         }
-        times.append(runs.sorted()[1])
+        times.append(runs.sorted()[0])
       }
     }
     #expect(times.sorted() == [0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1])

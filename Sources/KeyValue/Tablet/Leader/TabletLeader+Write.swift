@@ -88,6 +88,11 @@ extension TabletLeader {
     var policy = LockWaitPolicy.wait
     if case .lock(let read, let locking) = operation.request.payload {
       policy = locking.policy
+      // Such a lock does not wait for the writer of a row, and the evaluation reads no intents.
+      if locking.strength == .keyShare, tablet.hasCommittedIntents(among: wish.keys) {
+        probe("a lock on a key waits until a committed row is resolved")
+        return complete(operation, .notReady)
+      }
       if !locking.order.isEmpty {
         guard let keys = firstFreeRows(of: wish.keys, read, locking, for: operation) else {
           return complete(operation, .notReady)

@@ -58,6 +58,14 @@ extension TabletReplica {
     return spill.range.meets(selection) && isIn(selection, spill)
   }
 
+  /// Whether a large transaction has committed one of these rows, which is not a version yet.
+  func hasCommittedIntents(among keys: [[UInt8]]) -> Bool {
+    ledger.staged.contains { id, staged in
+      guard let spill = staged.spill, commitTime(of: id) != nil else { return false }
+      return spill.range.meets(.points(keys)) && isIn(.points(keys), spill)
+    }
+  }
+
   /// A few rows are looked for; of more, what lies between the first and the last intent may be one.
   private func isIn(_ selection: KeySelection, _ writes: SpilledWrites) -> Bool {
     guard case .points(let keys) = selection, keys.count <= 64, let store else { return true }

@@ -62,9 +62,11 @@ final class ConflictResolver {
   private func store(_ row: Row) async throws(SQLError) {
     var refusal: SQLError?
     for _ in 0..<Self.attemptsMax {
-      let stored = try await lookUp([row], seeing: isReadCommitted ? .newest : .snapshot)
+      let stored = try await lookUp([row])
       if let owner = try keys(row).lazy.compactMap({ stored.owners[$0] }).first {
         guard let update, let change = try await change(of: owner, meeting: row, in: stored) else { return }
+        // Computing the new values may have run another part of the statement, whose change stands.
+        if writer.changedKeys?.hasChanged(owner) == true { return }
         try await writer.change(change, by: update.operation, lockedAt: stored.lockedAt)
         return try await writer.flush()
       }
@@ -93,7 +95,7 @@ final class ConflictResolver {
   /// The rule that looks for the conflicts of many rows at once. No function can tell that a row is computed twice.
   /// - Returns: false, with nothing written, where the order of the rows matters.
   private func storeTogether(_ rows: [Row]) async throws(SQLError) -> Bool {
-    var stored = try await lookUp(rows, seeing: isReadCommitted ? .newest : .snapshot)
+    var stored = try await lookUp(rows)
     defer { writer.discard() }
     do throws(SQLError) {
       for row in rows {
@@ -114,6 +116,7 @@ final class ConflictResolver {
       guard error.isOfRow else { throw error }
       return false
     }
+    guard writer.foreignWriteCount == stored.lockedAt else { return false }
     return try await writer.attemptFlush() == nil
   }
 
@@ -133,6 +136,12 @@ final class ConflictResolver {
   }
 
   private func isOfArbiter(_ refusal: SQLError) -> Bool { refusal.constraint.map(names.contains) ?? false }
+
+  /// A row that has lost its key since the snapshot is no conflict. One that has it must be as the snapshot shows it.
+  private func lookUp(_ rows: [Row]) async throws(SQLError) -> Stored {
+    let newest = try await lookUp(rows, seeing: .newest)
+    return isReadCommitted || newest.owners.isEmpty ? newest : try await lookUp(rows, seeing: .snapshot)
+  }
 
   /// `DO NOTHING` locks nothing, but waits for a transaction that is taking a key away.
   private func lookUp(_ rows: [Row], seeing sight: KeyValueTransaction.Sight) async throws(SQLError) -> Stored {

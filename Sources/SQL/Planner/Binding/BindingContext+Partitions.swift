@@ -71,7 +71,7 @@ extension BindingContext {
     else { return nil }
     names?.note(object: found.id, at: relation.location)
     relation.alias = relation.alias ?? found.name
-    (relation.schema, relation.name) = (table.schema, table.name)
+    (relation.schema, relation.name, relation.isOnly) = (table.schema, table.name, false)
     return found
   }
 }

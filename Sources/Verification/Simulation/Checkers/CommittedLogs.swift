@@ -108,7 +108,7 @@ package struct CommittedLogs {
     do { command = try LogCommand(decoding: bytes) } catch {
       return "the entry at index \(entry.index) of \(tablet) cannot be read: \(error)"
     }
-    if let first = command.writes.first {
+    if let first = command.writes.first(where: { !$0.isDefinitionMark }) {
       log.writeTimes.append((entry.index.raw, first.time))
       for read in log.served where read.applied < entry.index {
         if first.time <= read.time { return Self.unsafe(read, first.time, entry.index.raw, tablet) }
@@ -289,5 +289,12 @@ extension CommittedLogs.Log {
       if VersionedKey.isReserved(key.span) { continue }
       versions[key] = document.storedValue
     }
+  }
+}
+
+extension LoggedWrite {
+  /// Such a record changes nothing, so no read has to wait for it (I-DEFINED).
+  fileprivate var isDefinitionMark: Bool {
+    if case .write(let documents) = effect { documents.isEmpty && id == Self.nobody } else { false }
   }
 }

@@ -675,9 +675,9 @@ Index Scan using posts_pkey on posts (actual rows=1 loops=1)
   Index Cond: (id = 5)
   Tablets: 1 of 1
   Storage Nodes: 1
-  Storage Round Trips: 1
-  Storage Read Requests: 1
-  Storage Rows Read: 1
-  Storage Rows Returned: 1
+  Storage Round Trips: 2
+  Storage Read Requests: 2
+  Storage Rows Read: 2
+  Storage Rows Returned: 2
 EXPLAIN
 

@@ -113,6 +113,7 @@ UPDATE 1
 INSERT INTO notes VALUES (1, NULL, 'n');
 ----
 ERROR: 23502: null value in column "tenant" of relation "notes" violates not-null constraint
+DETAIL: Failing row contains (1, null, n).
 
 # A table stays distributed under other keys.
 ALTER TABLE notes ADD PRIMARY KEY (event);

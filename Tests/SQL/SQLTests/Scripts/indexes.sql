@@ -356,6 +356,7 @@ DETAIL: Key (id)=(1) already exists.
 INSERT INTO e VALUES (11, 'a@x') ON CONFLICT ON CONSTRAINT e_mail_key DO UPDATE SET hits = 0;
 ----
 ERROR: 23514: new row for relation "e" violates check constraint "e_hits"
+DETAIL: Failing row contains (1, a@x, 0).
 
 INSERT INTO e VALUES (1, 'b@x') ON CONFLICT (id) DO UPDATE SET mail = excluded.mail;
 ----

@@ -63,10 +63,12 @@ DETAIL: Key (id)=(5) already exists.
 UPDATE t SET id = NULL WHERE id = 3;
 ----
 ERROR: 23502: null value in column "id" of relation "t" violates not-null constraint
+DETAIL: Failing row contains (null, b, 21).
 
 UPDATE t SET id = 9, v = -1 WHERE id = 3;
 ----
 ERROR: 23514: new row for relation "t" violates check constraint "t_v_check"
+DETAIL: Failing row contains (9, b, -1).
 
 UPDATE t SET id = id WHERE id = 3;
 ----

@@ -1,4 +1,4 @@
-# A volatile function would have to see the rows that its statement has changed so far.
+# A volatile function sees the rows that its statement has changed so far.
 CREATE TABLE n (id int PRIMARY KEY, pos int)
 ----
 CREATE TABLE
@@ -25,37 +25,39 @@ UPDATE 1
 
 INSERT INTO n SELECT g, next_pos() FROM generate_series(3, 5) g
 ----
-ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+INSERT 0 3
 
-INSERT INTO n VALUES (3, next_pos()), (4, next_pos())
+INSERT INTO n VALUES (6, next_pos()), (7, next_pos())
 ----
-ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+INSERT 0 2
 
 UPDATE n SET pos = next_pos()
 ----
-ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+UPDATE 7
 
-INSERT INTO n VALUES (3, 9) RETURNING next_pos()
+INSERT INTO n VALUES (8, 90) RETURNING next_pos()
 ----
-ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
-POSITION: 39
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+next_pos:integer
+91
+INSERT 0 1
 
-WITH w AS (DELETE FROM n RETURNING id) SELECT next_pos() FROM w
+WITH w AS (DELETE FROM n WHERE id > 6 RETURNING id) SELECT next_pos() FROM w
 ----
-ERROR: 0A000: reading "n" in the volatile function next_pos during a change of that table is not supported
-POSITION: 47
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+next_pos:integer
+91
+15
+SELECT 2
 
 SELECT * FROM n ORDER BY id
 ----
 id:integer|pos:integer
-1|3
-2|2
-SELECT 2
+1|9
+2|10
+3|11
+4|12
+5|13
+6|14
+SELECT 6
 
 ALTER FUNCTION next_pos STABLE
 ----
@@ -64,9 +66,13 @@ ALTER FUNCTION
 UPDATE n SET pos = next_pos() RETURNING pos
 ----
 pos:integer
-4
-4
-UPDATE 2
+15
+15
+15
+15
+15
+15
+UPDATE 6
 
 # A change of a column that the function reads, also by way of a generated column, a key or a join.
 CREATE TABLE g (id int PRIMARY KEY, a int, b int GENERATED ALWAYS AS (a + 1) STORED, c int); INSERT INTO g (id, a) VALUES (1, 1), (2, 2);
@@ -82,24 +88,21 @@ CREATE FUNCTION
 
 UPDATE g SET a = top_b()
 ----
-ERROR: 0A000: reading "g" in the volatile function top_b during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+UPDATE 2
 
 UPDATE g SET id = id + 10 + above(0)
 ----
-ERROR: 0A000: reading "g" in the volatile function above during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+UPDATE 2
 
 UPDATE g SET c = pairs()
 ----
-ERROR: 0A000: reading "g" in the volatile function pairs during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+UPDATE 2
 
 UPDATE g SET c = top_b() + above(id) RETURNING c
 ----
 c:integer
-4
-3
+6
+5
 UPDATE 2
 
 CREATE TABLE numbered (k int PRIMARY KEY, parent int REFERENCES numbered, n bigint);
@@ -135,18 +138,19 @@ SELECT 3
 
 UPDATE numbered SET n = 0 RETURNING so_far()
 ----
-ERROR: 0A000: reading "numbered" in the volatile function so_far during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+so_far:bigint
+3
+3
+3
+UPDATE 3
 
 INSERT INTO numbered SELECT k + 10, NULL, so_far() FROM numbered GROUP BY k
 ----
-ERROR: 0A000: reading "numbered" in the volatile function so_far during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+INSERT 0 3
 
 MERGE INTO numbered USING generate_series(3, 4) s ON k = s WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT (k) VALUES (s)
 ----
-ERROR: 0A000: reading "numbered" in the volatile function so_far during a change of that table is not supported
-HINT: Declare the function STABLE if it need not see these changes, or change one row in each statement.
+MERGE 2
 
 SELECT age(xmin) FROM numbered
 ----
