@@ -104,11 +104,11 @@ struct TopologyTourTests {
     try Wait.until("the audit finds nothing", seconds: 60) { try cluster.apus("placement", "audit").status == 0 }
   }
 
-  /// Where a tablet has one voter, a snapshot needs every node's clock, or else waits for `max_clock_skew_ms`.
+  /// A snapshot needs the clock of a tablet's only voter, or else waits for `max_clock_skew_ms`.
   private func waitForSilentClock() throws {
-    try cluster.node(3, "kill")
+    try cluster.node(2, "kill")
     let start = ContinuousClock.now
-    #expect(try sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM t") == ["100"])
+    #expect(try sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1") == ["1"])
     #expect(start.duration(to: .now) > .milliseconds(1400))
   }
 

@@ -104,9 +104,11 @@ struct PastDefinitionTests {
     #expect(error?.state == .serializationFailure)
   }
 
-  @Test("have today's privileges on a converted column")
+  @Test("need today's privileges too, also on a converted column")
   func privileges() throws {
-    #expect(try run("CREATE ROLE reader; GRANT SELECT (v) ON t TO reader; ALTER TABLE t ALTER v TYPE text") == "")
+    #expect(try run("CREATE ROLE reader; GRANT SELECT (v) ON t TO reader") == "")
+    cluster.world.advance(nanoseconds: 6_000_000_000)
+    #expect(try run("ALTER TABLE t ALTER v TYPE text") == "")
     let session = try OpenSession(on: 2, of: cluster)
     try session.run("SET ROLE reader")
     let query = "SELECT v::int8 FROM t AS OF SYSTEM TIME '-4s'"

@@ -261,17 +261,7 @@ count:bigint
 19999
 SELECT 1
 
--- A query of the table itself has to be over before its rows are written.
-INSERT INTO many SELECT id + 10000, n FROM many;
-----
-ERROR: 53200: out of memory
-DETAIL: INSERT … SELECT from the table itself, or with DO UPDATE, needs more than 64 kB.
-HINT: Add a WHERE or LIMIT, or raise work_mem.
-
-SET work_mem = '64MB';
-----
-SET
-
+-- A query of the table itself does not see the rows that its statement writes, and so needs no memory for them.
 INSERT INTO many SELECT id + 10000, n FROM many;
 ----
 INSERT 0 9500

@@ -41,7 +41,7 @@ struct ForeignKeyChecks {
     let keys = try ReferencedKeys(of: key, on: child, in: catalog)
     let wanted = rows.map { row in Result { () throws(SQLError) in try keys.documentKey(referredToBy: row) } }
     var documents = wanted.compactMap { try? $0.get() }
-    if asksSnapshot { documents = Array(try await keyValues.get(documents, in: keys.target).keys) }
+    if asksSnapshot { documents = try await inSnapshot(documents, of: keys.target) }
     let found = try await keyValues.pin(documents, in: keys.target)
     let gone = asksSnapshot ? Set(documents).subtracting(found) : []
     return wanted.enumerated().compactMap { index, result in
@@ -53,6 +53,14 @@ struct ForeignKeyChecks {
         return (index, gone.contains(document) ? SQLError(.serializationFailure, conflict) : nil)
       }
     }
+  }
+
+  /// It reads no other column: one may be newer than the snapshot.
+  private func inSnapshot(_ documents: [[UInt8]], of relation: TableDescriptor) async throws(SQLError) -> [[UInt8]] {
+    if documents.isEmpty { return [] }
+    let read = keyValues.current(relation.read(relation.keyPositions, of: .points(documents.sortedOnce), where: nil))
+    let rows = try await keyValues.base.read(read, locking: nil, deadline: keyValues.deadline).all()
+    return try rows.map { values throws(SQLError) in try relation.documentKey(keyValues: values) }
   }
 
   /// A row that has been deleted or has got another value since it was written asks for nothing.
