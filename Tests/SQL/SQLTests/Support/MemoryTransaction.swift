@@ -229,14 +229,20 @@ final class MemoryTransaction: Transaction {
   private func apply(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
     state.withLock { $0.lastWrites[mutation.table] = $0.marks.count }
     let view = self.view
-    let result = try await view.mutateAlone(mutation, deadline: deadline)
+    var reported = mutation
+    reported.wantsChanges = true
+    var result = try await view.mutateAlone(reported, deadline: deadline)
     let after = view.state.withLock { $0.rows }
     let table = try plane.table(mutation.table)
     let committed = plane.state.withLock { $0.rows }
     let place = table.storage
+    let keys = try result.changes.compactMap { $0.old ?? $0.new }.map { row throws(SQLError) in
+      try table.documentKey(for: row)
+    }
+    if !mutation.wantsChanges { result.changes = [] }
     state.withLock { state in
       let (old, new) = (state.rows[place] ?? [:], after[place] ?? [:])
-      for key in Set(old.keys).union(new.keys) where old[key].map(Self.bytes) != new[key].map(Self.bytes) {
+      for key in keys where old[key].map(Self.bytes) != new[key].map(Self.bytes) {
         state.writes[place, default: [:]][key] = .some(new[key])
         if state.originals[place]?[key] == nil {
           state.originals[place, default: [:]][key] = .some(committed[place]?[key])
