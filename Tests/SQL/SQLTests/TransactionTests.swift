@@ -302,11 +302,11 @@ import Values
     #expect(
       test.plane.takeCalls()
         == "statement, mutate, commit, statement, mutate, commit, statement, mutate, commit")
-    #expect(await copy(test, 20_006...20_010, bad: true).contains("2 rows were committed before the error, and stay."))
+    #expect(await copy(test, 20_006...20_010, bad: true).contains("4 rows were committed before the error, and stay."))
     _ = await test.transcript("BEGIN")
     #expect(await copy(test, 21_001...21_005) == "COPY IN 2\nCOPY 5\n(in a block)")
     _ = await test.transcript("ROLLBACK")
-    #expect(await test.transcript("SELECT max(id) FROM t") == "max:integer\n20007\nSELECT 1")
+    #expect(await test.transcript("SELECT max(id) FROM t") == "max:integer\n20009\nSELECT 1")
   }
 
   // MARK: Time
