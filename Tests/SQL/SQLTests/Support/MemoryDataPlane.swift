@@ -104,12 +104,12 @@ final class MemoryDataPlane: DataPlane {
   /// In key order.
   func rows(of table: TableDescriptor, _ selection: KeySelection) -> [(key: [UInt8], value: Row)] {
     let rows = state.withLock { $0.rows[table.storage] ?? [:] }
-    return rows.filter { key, _ in
+    let found: [(key: [UInt8], value: Row)] =
       switch selection {
-      case .points(let keys): keys.contains(key)
-      case .ranges(let ranges): ranges.contains { $0.contains(key) }
+      case .points(let keys): Set(keys).compactMap { key in rows[key].map { (key, $0) } }
+      case .ranges(let ranges): Array(rows).filter { row in ranges.contains { $0.contains(row.key) } }
       }
-    }.sorted { KeyRange.isLess($0.key, $1.key) }
+    return found.sorted { KeyRange.isLess($0.key, $1.key) }
   }
 
   func tabletCount(of selection: KeySelection, in table: TableDescriptor) -> Int {
