@@ -106,7 +106,7 @@ struct TopologyTourTests {
 
   /// A snapshot needs the clock of a tablet's only voter, or else waits for `max_clock_skew_ms`.
   private func waitForSilentClock() throws {
-    try cluster.node(2, "kill")
+    try cluster.node(try tablets("places") == ["gcp.europe-west3.europe-west3-a"] ? 2 : 4, "kill")
     let start = ContinuousClock.now
     #expect(try sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1") == ["1"])
     #expect(start.duration(to: .now) > .milliseconds(1400))

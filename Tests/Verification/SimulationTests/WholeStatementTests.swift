@@ -95,7 +95,9 @@ struct WholeStatementTests {
     for sql in statements { try session.run(sql) }
     if !level.isEmpty { try session.run("COMMIT") }
     try session.run("INSERT INTO parent VALUES (5, 1, 1) ON CONFLICT (code) DO UPDATE SET n = 8")
-    #expect(followed == before.0 + 5 && declined == before.1)
+    // Above READ COMMITTED the gateway asks the snapshot for a referenced key.
+    let asksSnapshot = level == "REPEATABLE READ" || level == "SERIALIZABLE"
+    #expect(followed == before.0 + (asksSnapshot ? 4 : 5) && declined == before.1)
     #expect(try session.run("SELECT * FROM parent") == "1 1 8")
   }
 
