@@ -15,7 +15,7 @@ extension Executor {
 
   /// Puts the results into the expressions.
   func resolved(_ plan: SelectPlan) async throws(SQLError) -> SelectPlan {
-    plan.subqueries.isEmpty ? plan : try await withResults(plan).improved(in: catalog)
+    plan.subqueries.isEmpty ? plan : try await withResults(plan).keepingKeysOrImproved(in: catalog)
   }
 
   /// The same before a way to the rows is chosen. A subquery whose result it has does not run again.

@@ -256,6 +256,11 @@ extension SelectPlan {
     SelectPlanner.improve(&plan, in: catalog)
     return plan
   }
+
+  /// For a query that may have its keys already. Its filter then lacks the conditions that they stand for.
+  func keepingKeysOrImproved(in catalog: CatalogSnapshot) -> SelectPlan {
+    if case .table(_, let keys) = source, !keys.isWhole { self } else { improved(in: catalog) }
+  }
 }
 
 /// The rows of a join, which has others in its memory for as long.

@@ -40,7 +40,8 @@ final class JoinLocker: RowLocker {
       // PostgreSQL tests all rows, too, where it has to sort them.
       evaluatesLate =
         plan.sort.isEmpty
-        || probe.improved(in: executor.catalog).plannedLate(in: executor.catalog, executor.evaluation).isSortedBySource
+        || probe.keepingKeysOrImproved(in: executor.catalog).plannedLate(in: executor.catalog, executor.evaluation)
+          .isSortedBySource
       if evaluatesLate { search = early }
     }
     self.executor = executor
@@ -70,7 +71,7 @@ final class JoinLocker: RowLocker {
     var plan = search
     plan.limit = limit.map { .constant(.int8(Int64($0)), .int8) }
     (searchLimit, foundCount, repeated) = (limit, 0, yielded)
-    found = try await executor.open(plan.subqueries.isEmpty ? plan.improved(in: executor.catalog) : plan)
+    found = try await executor.open(plan.subqueries.isEmpty ? plan.keepingKeysOrImproved(in: executor.catalog) : plan)
   }
 
   /// Rows that tie may come in another order in each search.

@@ -113,3 +113,11 @@ COMMIT
 SELECT * FROM basket
 DISCARD TEMP
 SELECT * FROM basket -- fails
+CREATE TABLE keyed (id int, k int, v int, PRIMARY KEY (id, k))
+INSERT INTO keyed SELECT n / 2, n, 10 - n FROM generate_series(1, 9) n
+SELECT * FROM keyed WHERE id = 2 ORDER BY v FOR UPDATE -- ordered
+SELECT * FROM keyed WHERE id = 2 AND k > (SELECT 1) ORDER BY v FOR SHARE -- ordered
+SELECT *, (SELECT count(*) FROM keyed o WHERE o.id = keyed.id) FROM keyed WHERE id >= 3 ORDER BY v LIMIT 9 FOR UPDATE -- ordered
+SELECT * FROM keyed WHERE id = 2 AND random() < 2 ORDER BY v LIMIT 9 FOR UPDATE -- ordered
+SELECT * FROM (SELECT * FROM keyed WHERE id = 2 ORDER BY v FOR UPDATE) l WHERE v > 0
+SELECT * FROM keyed a JOIN keyed b USING (id) WHERE a.id = 2 AND b.k = 4 ORDER BY a.v FOR UPDATE OF a -- ordered
