@@ -16,7 +16,7 @@ package struct SchemaChanges: Sendable {
   let queryLoop: any Loop
   /// Nil where the statement stands alone.
   package let transaction: (any Transaction)?
-  /// Whether nobody can go back to before the statement but by rolling back the whole transaction.
+  /// Whether only a rollback of the whole transaction can undo the statement.
   package let isFinal: Bool
   /// For what waits without being part of a transaction.
   package let options: TransactionOptions

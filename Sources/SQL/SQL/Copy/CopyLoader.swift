@@ -34,7 +34,7 @@ final class CopyLoader {
   private var sentCount = 0
   /// 0: all rows are of one transaction.
   private let rowsPerTransaction: Int
-  /// Whether nobody can go back to before these rows but by rolling back the whole transaction.
+  /// Whether only a rollback of the whole transaction can undo these rows.
   private let isFinal: Bool
   private let nextTransaction: NextTransaction
   /// The batches that are being written while the next ones are read, oldest first.
