@@ -46,7 +46,7 @@ public enum Format: String, CaseIterable, Sendable {
 
   @inlinable public var version: UInt8 {
     switch self {
-    case .directory: 11
+    case .directory: 12
     case .folderRecord: 1
     case .reachedTime: 1
     case .logSegment: 1

@@ -11,8 +11,6 @@ package enum ClusterVersion {
   package static let joinTokens: UInt32 = 11
   /// From here on a gateway sends whole queries to leaders.
   package static let leaderReads: UInt32 = 11
-  /// From here on a gateway sends whole statements that write to leaders.
-  package static let leaderWrites: UInt32 = 11
   /// From here on a tablet's log may hold sorted runs.
   package static let sortedRuns: UInt32 = 11
   /// From here on nodes tell each other the progress of long statements.
@@ -21,6 +19,14 @@ package enum ClusterVersion {
   package static let applications: UInt32 = 11
   /// From here on the catalog may hold backup schedules and branches, and tablets export their rows.
   package static let backups: UInt32 = 11
+  /// From here on a gateway sends whole statements that write to leaders.
+  package static let leaderWrites: UInt32 = 11
+  /// From here on a write may bring a program for its leader.
+  package static let writePrograms: UInt32 = 12
+  /// From here on an insert may replace rows without reading them.
+  package static let replacingInserts: UInt32 = 12
+  /// From here on an advisory lock belongs to a database.
+  package static let advisoryLocksOfDatabases: UInt32 = 12
   /// Those at which this release can run.
   package static let known = initial...UInt32(Format.directory.version)
 }
