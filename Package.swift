@@ -13,8 +13,9 @@ let common: [SwiftSetting] = [
 let strict: [SwiftSetting] =
   common + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
-/// Settings of tests whose time goes into what they test: not optimized, they are built in half the time.
-let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// Settings of modules that no statement waits for, and of tests whose time goes into what they test. Not optimized, they are built in a
+/// quarter of the time.
+let cold: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// Settings of targets that hold raw pointers: each use of one must say `unsafe`, and exclusive access is always checked.
 let strictMemory: [SwiftSetting] =
@@ -51,7 +52,7 @@ func module(_ path: String, _ dependencies: [Target.Dependency] = [], settings: 
 
 /// The tests in `Tests/PATH`, named after their folder.
 func suite(
-  _ path: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [], settings: [SwiftSetting] = tests
+  _ path: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = [], settings: [SwiftSetting] = cold
 ) -> Target {
   .testTarget(
     name: name(in: path), dependencies: dependencies, path: "Tests/\(path)", exclude: exclude, swiftSettings: settings)
@@ -119,7 +120,7 @@ let modules: [Target] = [
   module(
     "KeyValue/Tablet",
     [
-      "Batches", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants", "PlacementRules", "Raft", "Runtime",
+      "Batches", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "PlacementRules", "Raft", "Runtime",
       "Schema", "Storage", "Transport", "Values", "WriteAheadLog", nio, deque, logging,
     ]),
   module(
@@ -131,7 +132,7 @@ let modules: [Target] = [
   module(
     "KeyValue/Transactions",
     [
-      "Batches", "Catalog", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
+      "Batches", "Catalog", "Coding", "Histograms", "Keys", "MVCC", "Mutants", "Runtime", "Schema",
       "Tablet", "Transport", "Values", nio, deque, logging,
     ]),
   module("KeyValue/KeyValueLayer", ["Expressions", "Keys", "Schema", "Values"]),
@@ -182,7 +183,7 @@ let modules: [Target] = [
       "Catalog", "Coding", "Keys", "Mutants", "PlacementRules", "Raft", "Runtime", "Schema", "Storage", "Tablet",
       "Transactions", "Transport", "Values", "WriteAheadLog", logging,
     ]),
-  module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"]),
+  module("Cluster/S3Client", ["CCurl", "COpenSSL", "Passwords"], settings: cold),
   module(
     "Cluster/BackupFiles",
     ["COpenSSL", "CZstd", "Coding", "Keys", "MVCC", "Passwords", "Runtime", "S3Client", "Schema", "Values"]),
@@ -210,7 +211,7 @@ let modules: [Target] = [
       "BackupFiles", "Backups", "Catalog", "Coding", "Executor", "Histograms", "Keys", "Mutants", "Node", "Passwords",
       "PlacementRules", "PostgresWire", "Runtime", "SQL", "Schema", "Security", "SessionState", "Storage", "Tablet",
       "Transactions", "Transport", "Values", "WriteAheadLog", nio, nioPosix, nioHTTP, logging, yams,
-    ]),
+    ], settings: cold),
 
   // Verification: simulated clusters, and workloads that check real ones.
   module("Verification/Checkers"),
@@ -221,7 +222,7 @@ let modules: [Target] = [
       "Schema",
       "SessionState", "Storage", "Tablet", "Transactions", "Transport", "Values", "WriteAheadLog", deque, heap, logging,
     ]),
-  module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", yams]),
+  module("Verification/LiveWorkloads", ["Checkers", "PostgresClient", yams], settings: cold),
 
   .executableTarget(
     name: "apus",
@@ -229,7 +230,7 @@ let modules: [Target] = [
       "BackupFiles", "Backups", "Functions", "LiveWorkloads", "Mutants", "Node", "PostgresClient", "S3Client",
       "SQLShell", "Schema", "Security", "Server", "Simulation", logging, argumentParser,
     ],
-    swiftSettings: strict,
+    swiftSettings: cold,
     // Another `malloc` than the C library's: measured, a point read takes a quarter less CPU, a transaction a tenth.
     linkerSettings: [.linkedLibrary("tcmalloc_minimal"), hugePages] + staticRuntime),
 ]
@@ -290,7 +291,8 @@ let suites: [Target] = [
   suite(
     "Product/FormatTests",
     [
-      "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Expressions", "Histograms", "Keys", "MVCC", "Node",
+      "BackupFiles", "Backups", "Batches", "Catalog", "Coding", "Executor", "Expressions", "Histograms", "Keys", "MVCC",
+      "Node",
       "Plan", "Raft", "Runtime", "Schema", "Server", "SessionState", "Storage", "Tablet", "Transactions", "Transport",
       "Values", "WriteAheadLog", nio,
     ], exclude: ["Samples"]),

@@ -82,8 +82,8 @@ def restart_sequence(number: int) -> str:
 
 
 class Bench:
-    def __init__(self, server: Server, timeout: float, settings: str = "", is_split: bool = False) -> None:
-        self.server, self._settings, self.is_split = server, settings, is_split
+    def __init__(self, server: Server, timeout: float, settings: str = "", is_apus: bool = False, is_split: bool = False) -> None:
+        self.server, self._settings, self.is_apus, self.is_split = server, settings, is_apus, is_split
         *self._sessions, self._monitor = (Session(server.port, DATABASE, timeout) for _ in range(3))
         self._configure()
         self._parts: tuple[Part, ...] | None = None
@@ -154,6 +154,11 @@ class Bench:
         queries += [f"SELECT '{table}', {table}::text FROM {table}" for table in stored_tables(schema)[len(schema.rows) :]]
         return Counter(self._must(" UNION ALL ".join(queries), self._sessions[0]).rows)
 
+    def _index_faults(self, schema: Schema) -> Counter[Row]:
+        """A query finds a wrong entry only if it happens to use the index."""
+        queries = [f"SELECT '{table}', unnest(apus_check('{table}'))" for table in schema.rows]
+        return Counter(self._must(" UNION ALL ".join(queries)).rows)
+
     def run(self, schema: Schema, case: Case, layout: Layout | None = None) -> Observation:
         """A layout is for PostgreSQL."""
         self.define(schema)
@@ -172,6 +177,8 @@ class Bench:
                 session.run("ROLLBACK")
         self._must("RESET ROLE", self._sessions[0])
         tables = self._read(schema)
+        if self.is_apus and tables != self._fresh:
+            tables += self._index_faults(schema)
         for session in self._sessions[: 2 if case.isolation else 1]:
             self._must("SET judge.n = 0", session)
         self._changed = {row[0] or "" for row in (tables - self._fresh) + (self._fresh - tables)}

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from regression.client import Lost
 
 from . import cases
-from .bench import Failed
+from .bench import Failed, Observation
 from .definitions import Definitions
 from .dice import Dice
-from .model import Case, Schema
+from .model import Case, Part, Schema
 from .shrink import Finding
 from .text import render
 from .triggers import with_empty_triggers
@@ -35,10 +35,13 @@ class Campaign:
     statements: dict[Way, Counter[Verdict]] = field(default_factory=lambda: defaultdict(Counter))
     findings: dict[str, list[tuple[Place, Finding]]] = field(default_factory=lambda: defaultdict(list))
     apart: dict[Verdict, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
+    # PostgreSQL's outcomes for the cases of one seed, by the schema's definitions. Most ways have the same.
+    _references: dict[tuple[tuple[Part, ...], int], Observation] = field(default_factory=dict)
 
     def cases(self, seed: int, statements: int) -> tuple[Schema, dict[int, Case]]:
         schema = Definitions(Dice.seeded(f"{seed}", self.without)).schema()
         found: dict[int, Case] = {}
+        self._references.clear()
         while statements > 0:
             found[len(found)] = case = cases.case(Dice.seeded(f"{seed} {len(found)}", self.without), schema)
             statements -= case.size
@@ -56,7 +59,8 @@ class Campaign:
                 Place(way, seed, 0), schema, Case(()), Judgment(Verdict.DIFFERS, f"a definition fails: {failure}")
             )
         for number, case in chosen.items():
-            theirs = judge.reference(schema, case)
+            if (theirs := self._references.get((schema.parts, number))) is None:
+                theirs = self._references[schema.parts, number] = judge.reference(schema, case)
             try:
                 judgment = judge.judge(schema, case, theirs)
             except Lost as error:

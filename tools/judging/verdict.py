@@ -11,6 +11,7 @@ from enum import Enum
 
 from .bench import Bench, Layout, Observation
 from .model import Case, Schema
+from .text import render
 
 LAYOUTS = (
     Layout("ascending", "seqscan nestloop material"),
@@ -79,7 +80,8 @@ def facts(case: Case, seen: Observation, with_call_order: bool) -> Facts:
         # A statement that runs again after a wait may repeat its notices. A failed one may have run ahead.
         if not case.isolation and "caught" not in answer.notices:
             found[number, Aspect.CALLS] = Counter(answer.notices)
-            if with_call_order and not is_with:
+            # The order of a join's rows is open, and PostgreSQL has few plans for the outer join of MERGE.
+            if with_call_order and not is_with and case.steps[number].kind != "merge":
                 found[number, Aspect.CALL_NAMES] = [notice.split()[0] for notice in answer.notices]
                 found[number, Aspect.CALL_ORDER] = answer.notices
     found[len(seen.results), Aspect.TABLES] = seen.tables
@@ -99,10 +101,15 @@ def is_open(case: Case, theirs: Observation) -> bool:
 
 
 def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) -> str | None:
-    """The differences that Differences.md explains."""
+    """The differences that Differences.md and Roles.md explain."""
     for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
         if (mine.answer.state, other.answer.state) == (None, "23505") and own.kind in ("update", "merge"):
             return "UPDATE and MERGE judge unique keys when all rows are written, so two rows can exchange theirs"
+        is_move = other.answer.message.startswith("moving row to another partition")
+        if is_move and mine.answer.state != "0A000" and "_p" in render(own.text):
+            return "a row that never fitted the partition which its statement names gets 23514, also behind a trigger"
+        if "(USING expression)" in mine.answer.message and not other.answer.state and "DO UPDATE" in render(own.text):
+            return "ON CONFLICT DO UPDATE fails on a hidden row, also where its WHERE would skip that row"
     if not case.isolation:
         return None
     states = [(mine.answer.state, other.answer.state) for mine, other in zip(ours.results, theirs.results, strict=True)]

@@ -24,6 +24,7 @@ KINDS = {
     "stored": "the steps agree, and a table is left with other rows",
     "0A000": "Apus refuses the setup or a step",
     "meant": "a difference that tools/regression/meant-isolation explains",
+    "later": "the same sessions fail and the same rows are stored, though at another step or with another SQLSTATE",
     "waits": "the same outcome, though other steps wait",
     "equal": "the same outcome and waits",
 }
@@ -97,6 +98,11 @@ def both_answers(ours: Answer, theirs: Answer) -> str:
     return f"{answer_text('PostgreSQL', theirs, ours)}\n{answer_text('Apus', ours, theirs)}"
 
 
+def losers(spec: Spec, permutation: list[str], run: Run) -> set[int]:
+    """The sessions of which a step has failed."""
+    return {spec.steps[name][0] for name, result in zip(permutation, run.results, strict=True) if result.answer.state}
+
+
 def compare(spec: Spec, permutation: list[str], ours: Run, theirs: Run) -> Comparison:
     if ours.failed_setup or theirs.failed_setup:
         mine, other = ours.failed_setup or Answer(), theirs.failed_setup or Answer()
@@ -118,12 +124,15 @@ def compare(spec: Spec, permutation: list[str], ours: Run, theirs: Run) -> Compa
         differences.append(
             Comparison(kind, name, f"  {' '.join(spec.steps[name][1].split())}\n{both_answers(mine, other)}{waits}")
         )
-    if differences:
-        return next((each for each in differences if each.kind == "lost"), differences[0])
+    first = next((each for each in differences if each.kind == "lost"), differences[0]) if differences else None
+    if first and (first.kind != "fails" or losers(spec, permutation, ours) != losers(spec, permutation, theirs)):
+        return first
     for name in sorted(ours.tables.keys() | theirs.tables.keys()):
         mine, other = (run.tables.get(name, Answer(state="42P01")) for run in (ours, theirs))
         if (mine.state, Counter(mine.rows)) != (other.state, Counter(other.rows)):
-            return Comparison("stored", name, both_answers(mine, other) + waits)
+            return first or Comparison("stored", name, both_answers(mine, other) + waits)
+    if first:
+        return replace(first, kind="later")
     return Comparison("waits", "", waits.lstrip("\n")) if waits else Comparison("equal")
 
 

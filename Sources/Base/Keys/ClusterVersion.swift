@@ -19,12 +19,10 @@ package enum ClusterVersion {
   package static let applications: UInt32 = 11
   /// From here on the catalog may hold backup schedules and branches, and tablets export their rows.
   package static let backups: UInt32 = 11
-  /// From here on a gateway sends whole statements that write to leaders.
-  package static let leaderWrites: UInt32 = 11
-  /// From here on a write may bring a program for its leader.
+  /// From here on a gateway sends whole statements that write to leaders, with their programs.
   package static let writePrograms: UInt32 = 12
-  /// From here on an insert may replace rows without reading them.
-  package static let replacingInserts: UInt32 = 12
+  /// From here on a mutation may be blind.
+  package static let blindWrites: UInt32 = 12
   /// From here on an advisory lock belongs to a database.
   package static let advisoryLocksOfDatabases: UInt32 = 12
   /// Those at which this release can run.

@@ -46,6 +46,14 @@ package struct KeyValueTransaction: Sendable {
     return try await base.read(read, locking: nil, deadline: deadline)
   }
 
+  /// Those of some keys that have a row in the snapshot. It reads no other column: one may be newer than the snapshot.
+  package func present(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> [[UInt8]] {
+    if keys.isEmpty { return [] }
+    let read = read(.points(keys.sortedOnce), of: relation, columns: relation.keyPositions)
+    let rows = try await base.read(read, locking: nil, deadline: deadline).all()
+    return try rows.map { values throws(SQLError) in try relation.documentKey(keyValues: values) }
+  }
+
   // MARK: Locks
 
   /// Locks the keys that have a row, until the transaction ends.
@@ -96,6 +104,22 @@ package struct KeyValueTransaction: Sendable {
   /// Whether the transaction may have written to a relation after a mark.
   package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
     base.hasWritten(to: relation, since: mark)
+  }
+
+  /// Whether the transaction has written to a key after a mark. It holds the key's lock, and has seen a row there since the mark.
+  package func hasWritten(to key: [UInt8], in relation: TableDescriptor, since mark: SavepointMark)
+    async throws(SQLError) -> Bool
+  {
+    guard hasWritten(to: relation.id, since: mark) else { return false }
+    var earlier = read(.points([key]), of: relation)
+    (earlier.ownWritesThrough, earlier.omitsLaterWrites) = (mark, true)
+    let resume = base.suspendStatement()
+    defer { resume() }
+    // In READ COMMITTED both reads see what the lock has waited for.
+    base.beginStatement()
+    let then = try await base.read(earlier, locking: nil, deadline: deadline).all().first
+    guard let then, let now = try await get([key], in: relation)[key] else { return true }
+    return !then.elementsEqual(now) { $0.isIdentical(to: $1) }
   }
 
   package func rollback(to mark: SavepointMark) async throws(SQLError) { try await base.rollback(to: mark) }

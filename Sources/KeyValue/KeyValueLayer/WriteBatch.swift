@@ -21,22 +21,23 @@ package struct WriteBatch: Sendable {
     if !rows.isEmpty { add(.insert(rows: rows, onConflict: .doNothing), to: relation) }
   }
 
-  /// Replaces the row of a key that has one. The key stays, so the write does not conflict with `FOR KEY SHARE`.
+  /// Replaces what is at the rows' keys, unread. A key stays, so the write does not conflict with `FOR KEY SHARE`.
   /// - Precondition: no two of the rows have the same key.
   package mutating func put(_ rows: [Row], into relation: TableDescriptor) {
-    if rows.isEmpty { return }
-    let (columns, key) = (relation.columns, relation.keyPositions)
-    let values = columns.indices.filter { !key.contains($0) }.map {
-      Assignment(column: $0, value: .column(columns.count + $0, columns[$0].type))
-    }
-    add(.insert(rows: rows, onConflict: .update(values, filter: nil)), to: relation)
+    if !rows.isEmpty { add(.insert(rows: rows, onConflict: .fail), to: relation, isBlind: true) }
   }
 
+  /// Deletes rows that the caller knows to be there, unread.
   /// - Parameter areMoved: whether the rows come back under other keys. A transaction that waits for one of them then gets 40001.
   package mutating func delete(_ keys: [[UInt8]], from relation: TableDescriptor, areMoved: Bool = false) {
     if keys.isEmpty { return }
-    add(.delete(.points(keys.sortedOnce), filter: nil), to: relation)
+    add(.delete(.points(keys.sortedOnce), filter: nil), to: relation, isBlind: true)
     mutations[mutations.count - 1].movesRows = areMoved
+  }
+
+  /// Leaves no trace at a key that has no row.
+  package mutating func deleteIfPresent(_ keys: [[UInt8]], from relation: TableDescriptor) {
+    if !keys.isEmpty { add(.delete(.points(keys.sortedOnce), filter: nil), to: relation) }
   }
 
   /// Deletes only the rows that agree with one of `expected` in some columns.
@@ -56,9 +57,10 @@ package struct WriteBatch: Sendable {
 
   package mutating func append(_ other: WriteBatch) { mutations += other.mutations }
 
-  private mutating func add(_ mutation: Mutation, to relation: TableDescriptor) {
-    mutations.append(
-      TableMutation(table: relation.id, schemaVersion: relation.version, mutation: mutation, returning: nil))
+  private mutating func add(_ mutation: Mutation, to relation: TableDescriptor, isBlind: Bool = false) {
+    var added = TableMutation(table: relation.id, schemaVersion: relation.version, mutation: mutation, returning: nil)
+    added.isBlind = isBlind
+    mutations.append(added)
   }
 }
 
@@ -76,6 +78,7 @@ extension [[UInt8]] {
 
   /// In key order, without repetitions.
   package var sortedOnce: Self {
+    if count < 2 { return self }
     var keys: Self = []
     keys.reserveCapacity(count)
     for place in placesInKeyOrder where self[place] != keys.last { keys.append(self[place]) }

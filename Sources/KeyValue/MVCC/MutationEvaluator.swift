@@ -44,8 +44,11 @@ package struct MutationEvaluator: Sendable {
 
   var table: TableDescriptor { codec.table }
   var rules: RowRules { codec.rules }
-  /// Whether an event loop may evaluate the table's checks.
-  package var hasCheapChecks: Bool { codec.rules.areCheap }
+
+  /// Whether an event loop may evaluate a mutation.
+  package func isCheap(_ mutation: TableMutation) -> Bool {
+    mutation.isBlind || codec.rules.areCheap && mutation.isCheap
+  }
 
   /// From here on, a call that may take long fails once the condition holds.
   package mutating func stop(when isCanceled: @escaping @Sendable () -> Bool) {
@@ -103,17 +106,21 @@ package struct MutationEvaluator: Sendable {
   /// - Parameters:
   ///   - overlay: what the mutation's transaction has written before.
   ///   - firstKey: of an insert of many rows, the first in key order: behind it there is often nothing.
-  ///   - duplicates: keys at which rows are known to be for which an insert ignores its own.
   /// - Throws: `statement` for rows that break a rule of the table (class 23), and for errors of the expressions.
   package func evaluate(
-    _ mutation: TableMutation, reading store: any Store, overlay: OverlayView? = nil, firstKey: [UInt8]? = nil,
-    duplicates: Set<[UInt8]> = []
+    _ mutation: TableMutation, reading store: any Store, overlay: OverlayView? = nil, firstKey: [UInt8]? = nil
   ) throws(MVCCError) -> EvaluatedMutation {
     try requireMatch(mutation)
     let reader = RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
     var run = MutationRun(self, mutation, reading: reader, at: .max)
     switch mutation.mutation {
-    case .insert(let rows, let onConflict): try run.insert(rows, onConflict, firstKey: firstKey, duplicates: duplicates)
+    case .insert(let rows, _) where mutation.isBlind: try run.replace(rows)
+    case .insert(let rows, .fail): try run.insert(rows, skipsTaken: false, firstKey: firstKey)
+    case .insert(let rows, .doNothing): try run.insert(rows, skipsTaken: true, firstKey: firstKey)
+    case .insert(let rows, .update(let assignments, let filter)): try run.upsert(rows, assignments, where: filter)
+    case .delete(.points(let keys), _) where mutation.isBlind:
+      try requireInside(.points(keys))
+      try run.erase(keys)
     case .update(let selection, let filter, let assignments):
       try requireInside(selection)
       try run.update(selection, filter: filter, assignments)

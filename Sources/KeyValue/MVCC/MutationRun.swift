@@ -111,6 +111,12 @@ struct MutationRun {
     }
   }
 
+  /// Leaves a tombstone at each key, whatever is there.
+  mutating func erase(_ keys: [[UInt8]]) throws(MVCCError) {
+    for key in keys { try putTombstone(at: key) }
+    result.affectedCount += keys.count
+  }
+
   /// Counts a row, and evaluates `RETURNING` over it.
   mutating func affected(_ row: Row, _ change: RowChange) throws(SQLError) {
     result.affectedCount += 1

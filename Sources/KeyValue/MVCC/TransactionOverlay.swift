@@ -297,6 +297,8 @@ package struct OverlayView: Sendable {
   fileprivate var firstNumber = 0
   /// Later entries do not count.
   fileprivate var lastStatement = UInt32.max
+  /// Whether a document with a later entry counts as deleted, where it is looked up by its key.
+  package var omitsLaterWrites = false
   /// In key order; of one for scans.
   fileprivate var sorted: [DocumentWrite] = []
   /// Those that are in the store; what is here is newer.
@@ -345,6 +347,7 @@ package struct OverlayView: Sendable {
     while let number = next, number >= firstNumber {
       let entry = entries[number - firstNumber]
       if entry.statement <= lastStatement { return entry.write }
+      if omitsLaterWrites { return DocumentWrite(documentKey: documentKey, packedRow: nil) }
       next = entry.previous
     }
     let index = firstIndex(notBefore: documentKey)

@@ -60,14 +60,14 @@ extension GatewayTransaction {
     guard let tablet = gateway.soleTablet(of: read, in: catalog) else { return nil }
     // The table may have changed in a way that the snapshot cannot follow.
     if options.isolation > .readCommitted, (try? table(of: read)) == nil { return nil }
-    let (mayRead, snapshot) = state.withLock { state in
+    let (isReadable, snapshot) = state.withLock { state in
       let hasTime = state.snapshot != nil || options.isolation == .readCommitted
       return (
         state.phase == .active && hasTime && state.snapshotScope.map(read.selection.isWithin) != false, state.snapshot
       )
     }
     let reference = reference(in: tablet)
-    guard mayRead, reference != nil || reshapedParticipants.isEmpty,
+    guard isReadable, reference != nil || reshapedParticipants.isEmpty,
       let answer = gateway.readAtOnce(read, in: tablet, at: snapshot, for: reference)
     else { return nil }
     hasRead(at: answer.time)

@@ -83,6 +83,7 @@ extension Gateway {
     let transport = router.transport
     let loop = router.loop
     serveLeaderReads()
+    serveNotificationTurns()
     // The frame of the answer has this node's clock.
     transport.handle(NodeService.clock.rawValue, on: loop) { _, _, _ in [] }
     transport.handle(NodeService.heartbeat.rawValue, on: loop) { _, bytes, _ in

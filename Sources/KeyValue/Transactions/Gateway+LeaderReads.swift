@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import Schema
 import Tablet
@@ -76,8 +75,7 @@ extension Gateway {
     let (id, wasSentBefore) = plan.send(to: node) { sentPlans.id(of: plan.bytes, from: router.ids) }
     var remote = RemoteLeaderRequest(
       tablet: request.read.tablet, planID: id, plan: wasSentBefore ? nil : plan.bytes,
-      parameters: request.read.context.parameters)
-    remote.session = plan.readsSession ? request.read.context.session : nil
+      arguments: PlanArguments(of: request.read, withSession: plan.readsSession))
     (remote.time, remote.transaction, remote.listsKeys) = (request.time, request.transaction, request.listsKeys)
     while true {
       let attempt = await router.remote(node, .leaderRead, remote.encoded(), timeout: timeout) {
@@ -117,11 +115,10 @@ extension Gateway {
       let plan = receivedPlans[remote.planID]
         ?? remote.plan.flatMap({ receivedPlans.add($0, as: remote.planID, in: catalog) })
     else { return nil }
-    let context = EvaluationContext(
-      statementTime: remote.session?.statementTime ?? 0, transactionTime: remote.session?.transactionTime ?? 0,
-      settings: remote.session?.settings ?? .standard, parameters: remote.parameters,
-      clock: { [clock = router.runtime.clock] in Int64(clamping: clock.monotonicNanoseconds() / 1_000) })
-    var request = LeaderRequest(LeaderRead(plan, context, in: remote.tablet))
+    let read = LeaderRead(plan, with: remote.arguments, in: remote.tablet) { [clock = router.runtime.clock] in
+      Int64(clamping: clock.monotonicNanoseconds() / 1_000)
+    }
+    var request = LeaderRequest(read)
     (request.time, request.transaction, request.listsKeys) = (remote.time, remote.transaction, remote.listsKeys)
     return request
   }
@@ -144,7 +141,7 @@ extension GatewayTransaction {
     let (isActive, snapshot, scope) = state.withLock { ($0.phase == .active, $0.snapshot, $0.snapshotScope) }
     guard isActive, snapshot != nil || options.isolation == .readCommitted else { return nil }
     if options.isolation > .readCommitted || isHomeRegionOnly || scope != nil {
-      guard read.plan.relations.allSatisfy({ mayRead($0, in: read.tablet, scope: scope) }) else { return nil }
+      guard read.plan.relations.allSatisfy({ isReadable($0, in: read.tablet, scope: scope) }) else { return nil }
     }
     var request = LeaderRequest(read)
     (request.time, request.transaction) = (snapshot, reference(in: read.tablet))
@@ -152,7 +149,7 @@ extension GatewayTransaction {
     return request.transaction != nil || reshapedParticipants.isEmpty ? request : nil
   }
 
-  private func mayRead(_ use: RelationUse, in tablet: TabletID, scope: [KeyRange]?) -> Bool {
+  private func isReadable(_ use: RelationUse, in tablet: TabletID, scope: [KeyRange]?) -> Bool {
     do throws(SQLError) {
       let relation = try table(use.table, version: use.version)
       try requireSnapshot(has: use.columns, of: relation)

@@ -1,5 +1,4 @@
 import Catalog
-import Expressions
 import Histograms
 import Keys
 import Logging
@@ -16,12 +15,14 @@ package final class Gateway: DataPlane, Sendable {
   let router: Router
   let clock: HybridClock
   let services: GatewayServices
+  let evaluation: NodeEvaluation
   let sequences: SequenceCache
   let transactions: ActiveTransactions
   let commits: CommitGate
   private let required = Mutex(CatalogSnapshot.empty)
   /// Indexes and tables that statements of this node have not finished.
   let unfinished = Mutex<Set<TableID>>([])
+  let turns = NotificationTurns()
   let claims = TableClaims()
   let sentPlans = SentPlans()
   let receivedPlans = ReceivedPlans()
@@ -34,6 +35,7 @@ package final class Gateway: DataPlane, Sendable {
     self.router = router
     self.clock = clock
     self.services = services
+    evaluation = NodeEvaluation(router.runtime)
     sequences = SequenceCache()
     transactions = ActiveTransactions()
     commits.install { [weak self] in await self?.requireCatalog($0) }
@@ -102,7 +104,7 @@ package final class Gateway: DataPlane, Sendable {
     let table = try table(read.table, version: read.schemaVersion, in: catalog)
     if read.pipeline.needsCatalog {
       let rows = try await self.read(read.forTablets(of: table), deadline: deadline)
-      return try GatewayPipeline(read.pipeline, over: rows, EvaluationContext(folded: router.runtime))
+      return try GatewayPipeline(read.pipeline, over: rows, evaluation.context)
     }
     let shares =
       if case .points(let keys) = read.selection, keys.count == 1, let tablet = catalog.tablet(of: keys[0]) {
@@ -122,28 +124,40 @@ package final class Gateway: DataPlane, Sendable {
   /// Evaluated and committed in one tablet, in one round.
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = self.catalog
-    guard case .change = write.action, let route = WriteRoute(write, in: catalog, router.catalog),
-      let tablet = catalog.tablets[route.tablet], blocker(ofWritesTo: route.dependents.table.id, by: nil) == nil
+    if case .lock = write.step { return nil }
+    guard let route = WriteRoute(write, in: catalog), let tablet = catalog.tablets[route.tablet],
+      blocker(ofWritesTo: route.table.id, by: nil) == nil
     else { return nil }
+    var payload = route.payload
     if !route.standsAlone {
-      guard catalog.clusterVersion >= ClusterVersion.leaderWrites, route.fitsWhole,
-        route.related.allSatisfy({ blocker(ofWritesTo: $0.codec.table.id, by: nil) == nil }),
+      guard catalog.clusterVersion >= ClusterVersion.writePrograms, route.fitsWhole,
+        route.uses.allSatisfy({ blocker(ofWritesTo: $0.relation.id, by: nil) == nil }),
         !router.runtime.faults.perturb("carry out a statement in steps")
       else { return nil }
+    } else if case .rows(let mutation) = payload, mutation.isBlind {
+      payload = .rows(sendable(mutation, of: route.table))
     }
-    switch try await router.mutate(
-      tablet, route.payload, whole: route.standsAlone ? nil : route.whole, deadline: deadline)
-    {
+    switch try await router.mutate(tablet, payload, whole: route.standsAlone ? nil : route.whole, deadline: deadline) {
     case .done(let answer): return answer.result
     // Too much for one entry of the log: a transaction stages it in pieces. Or it waits long for a lock: a transaction
     // waits as long as `lock_timeout` says, and the deadlock search sees it. Or the leader has declined.
     case .failed(let error) where error.state == .programLimitExceeded || error.state == .lockNotAvailable: return nil
     case .failed(let error): throw error
-    case .schemaMismatch, .unknownTablet: throw await changed(route.dependents.table)
-    case .moved: throw await moved(route.dependents.table, from: tablet)
+    case .schemaMismatch, .unknownTablet: throw await changed(route.table)
+    case .moved: throw await moved(route.table, from: tablet)
     case .notLeader, .notReady, .noRoom, .outcomeUnknown:
       throw SQLError(.internalError, "the router passed on an answer that it must handle")
     }
+  }
+
+  package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {
+    router.tablets.acceptPrograms(decodedBy: decoder)
+  }
+
+  /// A mutation in a form that all nodes know.
+  func sendable(_ mutation: TableMutation, of relation: TableDescriptor) -> TableMutation {
+    mutation.isBlind && catalog.clusterVersion < ClusterVersion.blindWrites
+      ? mutation.forVersion11(of: relation) : mutation
   }
 
   /// - Returns: nil where another tablet has some of the rows by now. Nothing was done then.
@@ -198,7 +212,7 @@ package final class Gateway: DataPlane, Sendable {
     }
     var done: [MutationResult] = []
     for result in results { done.append(try result.get()) }
-    return try cut.merged(done)
+    return cut.merged(done)
   }
 
   // MARK: The catalog

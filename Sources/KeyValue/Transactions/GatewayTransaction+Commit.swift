@@ -152,8 +152,12 @@ extension GatewayTransaction {
   }
 
   /// The error of a write to a table or an index as the client gets it. A serializable transaction may have read a duplicate key as
-  /// absent. So where its reads of the table are out of date it gets 40001, which clients retry, and not 23505.
-  func reported(_ error: SQLError, of relation: TableDescriptor, deadline: Deadline?) async -> SQLError {
+  /// absent. So where it has read the table, and these reads or the inserted keys are out of date, it gets 40001, which clients retry,
+  /// and not 23505.
+  func reported(
+    _ error: SQLError, of relation: TableDescriptor, by payload: MutateRequest.Payload, in tablet: TabletID,
+    deadline: Deadline?
+  ) async -> SQLError {
     guard error.state == .uniqueViolation, options.isolation == .serializable else { return error }
     let catalog = catalog
     let table = relation.indexedTable.flatMap { catalog.tables[$0] } ?? relation
@@ -161,6 +165,13 @@ extension GatewayTransaction {
     var reads = ReadSet(state.withLock { $0.readSet })
     reads.keep(within: relations.flatMap { catalog.parts(of: $0).map(\.range) })
     if reads.selections.isEmpty { return error }
+    var mutations: [TableMutation] = []
+    if case .rows(let mutation) = payload { mutations = [mutation] }
+    if case .entries(let changes) = payload { mutations = changes.map(\.mutation) }
+    for mutation in mutations where !mutation.isBlind {
+      guard case .insert = mutation.mutation, case .points(let keys) = mutation.keys(in: catalog) else { continue }
+      reads.add(.points(Set(keys).sorted(by: KeyRange.isLess)), in: tablet)
+    }
     do throws(SQLError) {
       let now = try await gateway.snapshotTime()
       while try await !validate(reads, through: now, deadline: deadline) { reads = try await moved(reads) }

@@ -42,7 +42,7 @@ extension GatewayTransaction {
     do throws(SQLError) {
       var result = MutationResult.none
       switch payload {
-      case .documents, .run: return .success(.moved)
+      case .documents, .hold, .run: return .success(.moved)
       case .rows(let mutation):
         guard let table = found(mutation.table, mutation.schemaVersion) else { return .success(.moved) }
         let shares = TabletShares(of: table, in: catalog)
@@ -55,7 +55,7 @@ extension GatewayTransaction {
             return (share.tablet, .rows(part))
           }
           guard let all = try await results(of: parts, table) else { return .success(.moved) }
-          result = try cut.merged(all)
+          result = cut.merged(all)
         case .update(let selection, _, _), .delete(let selection, _):
           let parts = shares.shares(of: selection).map { share -> Part in
             (share.tablet, payload.restricted(to: share.selection))

@@ -1,5 +1,4 @@
 import Catalog
-import Expressions
 import Keys
 import MVCC
 import Mutants

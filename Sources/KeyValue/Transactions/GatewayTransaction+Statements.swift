@@ -49,7 +49,8 @@ extension GatewayTransaction {
     for (part, answer) in zip(parts, received) {
       switch try answer.get() {
       case .done(let done): results.append(done.result)
-      case .failed(let error): throw await reported(error, of: table, deadline: deadline)
+      case .failed(let error):
+        throw await reported(error, of: table, by: part.payload, in: part.tablet.id, deadline: deadline)
       case .schemaMismatch, .unknownTablet: throw await gateway.changed(table)
       case .moved: throw await gateway.moved(table, from: part.tablet)
       case .notLeader, .notReady, .noRoom, .outcomeUnknown:
@@ -198,6 +199,7 @@ extension MutateRequest.Payload {
   var selection: KeySelection? {
     switch self {
     case .lock(let read, _): read.selection
+    case .hold(let held): .points(held.keys)
     case .rows(let mutation):
       switch mutation.mutation {
       case .update(let selection, _, _), .delete(let selection, _): selection

@@ -4,12 +4,11 @@ import Schema
 import Tablet
 import Values
 
-/// A statement whose rows, indexes and foreign keys lie in one tablet is one request to its leader.
+/// A statement whose keys all lie in one tablet is one request to its leader.
 extension GatewayTransaction {
   package func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
     let catalog = gateway.catalog
-    guard catalog.clusterVersion >= ClusterVersion.leaderWrites, let route = route(of: write, in: catalog),
-      let tablet = catalog.tablets[route.tablet]
+    guard let route = route(of: write, in: catalog), let tablet = catalog.tablets[route.tablet]
     else { return nil }
     var readTime: HybridTime?
     if route.searches || options.isolation > .readCommitted {
@@ -35,8 +34,9 @@ extension GatewayTransaction {
     switch try received.get() {
     case .done(let done): return done.isDeclined ? nil : done.result
     case .moved: return nil
-    case .failed(let error): throw await reported(error, of: route.dependents.table, deadline: deadline)
-    case .schemaMismatch, .unknownTablet: throw await gateway.changed(route.dependents.table)
+    case .failed(let error):
+      throw await reported(error, of: route.table, by: route.payload, in: route.tablet, deadline: deadline)
+    case .schemaMismatch, .unknownTablet: throw await gateway.changed(route.table)
     case .notLeader, .notReady, .noRoom, .outcomeUnknown:
       throw SQLError(.internalError, "the router passed on an answer that it must handle")
     }
@@ -66,29 +66,28 @@ extension GatewayTransaction {
 
   /// Nil where the statement has to wait for a change of a table, or to fail because of one.
   private func route(of write: LeaderWrite, in catalog: CatalogSnapshot) -> WriteRoute? {
-    guard options.readTime == nil, !isHomeRegionOnly, let route = WriteRoute(write, in: catalog, router.catalog),
+    guard catalog.clusterVersion >= ClusterVersion.writePrograms, options.readTime == nil, !isHomeRegionOnly,
+      let route = WriteRoute(write, in: catalog),
       route.fitsWhole, !router.runtime.faults.perturb("carry out a statement in steps"),
-      gateway.blocker(ofWritesTo: route.dependents.table.id, by: self) == nil,
-      route.related.allSatisfy({ gateway.blocker(ofWritesTo: $0.codec.table.id, by: self) == nil }),
+      gateway.blocker(ofWritesTo: route.table.id, by: self) == nil,
+      route.uses.allSatisfy({ gateway.blocker(ofWritesTo: $0.relation.id, by: self) == nil }),
       state.withLock({ $0.mayTake(route) })
     else { return nil }
     if options.isolation == .readCommitted { return route }
-    switch write.lookup {
-    case nil: break
-    case .rows(let entries):
+    if let source = write.keySource {
       // Rows that fail its condition are not locked, so a serializable transaction has to know their keys.
-      if case .lock = write.action, options.isolation == .serializable { return nil }
-      guard (try? table(of: entries)) != nil else { return nil }
-    // The steps compare what they meet with the snapshot.
-    case .arbiters: return nil
+      if case .lock = write.step, options.isolation == .serializable { return nil }
+      guard (try? table(of: source)) != nil else { return nil }
     }
     let table: TableDescriptor? =
-      switch write.action {
+      switch write.step {
       case .change(let mutation): try? self.table(of: mutation)
       case .lock(let read, _): try? self.table(of: read)
+      case .hold(let held):
+        try? self.table(of: route.table.read(Array(route.table.columns.indices), of: .points(held.keys), where: nil))
       }
     guard table != nil, !seesOwnCatalog,
-      route.related.allSatisfy({ (try? self.table($0.codec.table.id, version: $0.codec.table.version)) != nil })
+      route.uses.allSatisfy({ (try? self.table($0.relation.id, version: $0.relation.version)) != nil })
     else { return nil }
     return route
   }
@@ -98,8 +97,8 @@ extension GatewayTransaction {
     guard options.isolation == .serializable, let selection = route.searchedSelection,
       let tablet = catalog.tablets[route.tablet]
     else { return }
-    var relation = route.dependents.table
-    if case .rows(let entries)? = route.whole.lookup, let index = catalog.tables[entries.table] { relation = index }
+    var relation = route.table
+    if let source = route.whole.keySource, let other = catalog.tables[source.table] { relation = other }
     note(reading: [(tablet, selection)], of: relation)
   }
 }
@@ -107,7 +106,7 @@ extension GatewayTransaction {
 extension WriteRoute {
   /// Where the leader looks for the rows; nil where the statement names them.
   fileprivate var searchedSelection: KeySelection? {
-    if case .rows(let entries)? = whole.lookup { return entries.selection }
+    if let source = whole.keySource { return source.selection }
     if case .lock(let read, _) = payload { return read.selection }
     if case .ranges(let ranges)? = payload.selection { return .ranges(ranges) }
     return nil
@@ -122,8 +121,8 @@ extension GatewayTransaction.State {
   /// Whether no other request is under way, and no relation was emptied since the transaction wrote to it.
   fileprivate func mayTake(_ route: WriteRoute) -> Bool {
     func isSame(_ relation: TableDescriptor) -> Bool { storages[relation.id] ?? relation.storage == relation.storage }
-    return phase == .active && !changesSchema && running.isEmpty && isSame(route.dependents.table)
-      && route.related.allSatisfy { isSame($0.codec.table) }
+    return phase == .active && !changesSchema && running.isEmpty && isSame(route.table)
+      && route.uses.allSatisfy { isSame($0.relation) }
   }
 
   /// Notes all that the newest statement may write or lock.
@@ -135,12 +134,8 @@ extension GatewayTransaction.State {
       if writes { self.note(writing: relation, by: statement) }
       participants[route.tablet]?.touch(relation.id, writes: writes)
     }
-    if case .rows = route.payload {
-      note(route.dependents.table, writes: true)
-    } else {
-      note(route.dependents.table, writes: false)
-    }
-    for related in route.related { note(related.codec.table, writes: related.role == .index) }
+    if case .lock = route.payload { note(route.table, writes: false) } else { note(route.table, writes: true) }
+    for use in route.uses { note(use.relation, writes: use.writes) }
   }
 
   /// Draws the number of a statement that does not wait.

@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import Runtime
 import Schema
@@ -139,7 +138,6 @@ package final class GatewayTransaction: Transaction {
   }
 
   var router: Router { gateway.router }
-  var evaluation: EvaluationContext { EvaluationContext(folded: router.runtime) }
 
   package func setLockTimeout(milliseconds: UInt64) { state.withLock { $0.lockTimeoutMilliseconds = milliseconds } }
 
@@ -227,7 +225,7 @@ package final class GatewayTransaction: Transaction {
         return (share.tablet, .lock(part, locking))
       }, searches: true, isNewest: isNewest, table: table, deadline: deadline)
     var rows = answers.flatMap(\.returned)
-    if case .rows(_, let limit?) = read.pipeline.output, rows.count > limit { rows.removeLast(rows.count - limit) }
+    if let limit = read.rowLimit, rows.count > limit { rows.removeLast(rows.count - limit) }
     return ListedBatches(rows)
   }
 
@@ -238,11 +236,12 @@ package final class GatewayTransaction: Transaction {
   }
 
   package func mutateAlone(
-    _ mutation: TableMutation, early: EarlyChanges?, deadline: Deadline?
+    _ given: TableMutation, early: EarlyChanges?, deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
     try requireActive()
-    try await gateway.awaitWritable(mutation.table, for: self, deadline: deadline)
-    let table = try table(of: mutation)
+    try await gateway.awaitWritable(given.table, for: self, deadline: deadline)
+    let table = try table(of: given)
+    let mutation = gateway.sendable(given, of: table)
     guard !mutation.needsCatalog else {
       throw SQLError(.internalError, "a tablet cannot evaluate what needs the catalog")
     }
@@ -260,17 +259,13 @@ package final class GatewayTransaction: Transaction {
       return result
     case .insert(let rows, let onConflict):
       let cut = try InsertShares(rows, of: table, shares: shares)
-      var asked = mutation
-      // Where rows may be skipped, those that come back say which they are.
-      let maySkip = if case .fail = onConflict { false } else { mutation.returning != nil }
-      if maySkip { asked.returning? += table.keyPositions.map { .column($0, table.columns[$0].type) } }
       let answers = try await statement(
         on: cut.shares.map { share in
-          var part = asked
+          var part = mutation
           part.mutation = .insert(rows: share.positions.map { rows[$0] }, onConflict: onConflict)
           return (share.tablet, .rows(part))
         }, searches: false, table: table, deadline: deadline)
-      return try cut.merged(answers, withKeysOf: maySkip ? table : nil)
+      return cut.merged(answers)
     case .update(let selection, let filter, let assignments):
       return try await change(selection, mutation, table, shares, early, deadline: deadline) {
         .update($0, filter: filter, assignments)
@@ -296,7 +291,9 @@ package final class GatewayTransaction: Transaction {
         state.participants[tablet.id, default: Participant(tablet: tablet)].touch(table.id, writes: true)
       }
     }
-    let changes = mutations.map { MutateRequest.EntryChange(id: router.ids.next(in: id).id, mutation: $0) }
+    let changes = zip(mutations, tables).map {
+      MutateRequest.EntryChange(id: router.ids.next(in: id).id, mutation: gateway.sendable($0, of: $1))
+    }
     defer { for change in changes { router.ids.finished(change.id) } }
     _ = try await statement(on: [(tablet, .entries(changes))], searches: false, table: tables[0], deadline: deadline)
   }

@@ -13,14 +13,11 @@ package struct InsertShares {
   }
   /// In the order of the tablets.
   package let shares: [Share]
-  /// By place in the input.
-  private let keys: [[UInt8]]
 
   package init(_ rows: [Row], of table: TableDescriptor, shares tablets: TabletShares) throws(SQLError) {
     var keys: [[UInt8]] = []
     keys.reserveCapacity(rows.count)
     for row in rows { keys.append(try table.documentKey(for: row)) }
-    self.keys = keys
     let inKeyOrder = KeyOrder.places(of: keys, sharedCount: table.sharedKeyByteCount)
     var byTablet: [Int: [Int]] = [:]
     for row in inKeyOrder { byTablet[tablets.index(of: keys[row]), default: []].append(row) }
@@ -29,29 +26,16 @@ package struct InsertShares {
     }
   }
 
-  /// The results of the shares as one, returned rows in the order of the input.
-  /// - Parameter table: given where a conflict may have skipped rows. Behind what was asked for, each returned row then has
-  ///   its primary key, which tells its place and is taken away here.
-  package func merged(
-    _ results: [MutationResult], withKeysOf table: TableDescriptor? = nil
-  ) throws(SQLError) -> MutationResult {
-    if table == nil, results.count == 1, shares[0].positions.count == 1 { return results[0] }
+  /// The results of the shares as one, returned rows in the order of the input where none was skipped.
+  package func merged(_ results: [MutationResult]) -> MutationResult {
+    if results.count == 1, shares[0].positions.count == 1 { return results[0] }
     var affected = 0
     var returned: [(position: Int, row: Row)] = []
     var changes: [RowChange] = []
     for (share, result) in zip(shares, results) {
       affected += result.affectedCount
       changes.append(contentsOf: result.changes)
-      if let table {
-        let places = Dictionary(share.positions.map { (keys[$0], $0) }, uniquingKeysWith: { first, _ in first })
-        for row in result.returned {
-          let visibleCount = row.count - table.keyPositions.count
-          let key = try table.documentKey(keyValues: Array(row[visibleCount...]))
-          returned.append((places[key] ?? 0, Array(row.prefix(visibleCount))))
-        }
-      } else {
-        returned += zip(share.positions, result.returned).map { ($0, $1) }
-      }
+      returned += zip(share.positions, result.returned).map { ($0, $1) }
     }
     return MutationResult(
       affectedCount: affected, returned: returned.sorted { $0.position < $1.position }.map(\.row), changes: changes)

@@ -45,6 +45,10 @@ struct ReadSet {
 
   var tablets: [TabletID] { selections.keys.sorted() }
 
+  mutating func add(_ selection: KeySelection, in tablet: TabletID) {
+    selections[tablet, default: []].append(selection)
+  }
+
   /// Forgets the reads that begin outside of these ranges.
   mutating func keep(within ranges: [KeyRange]) {
     selections = selections.compactMapValues { all in

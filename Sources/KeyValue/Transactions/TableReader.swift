@@ -53,7 +53,7 @@ actor TableReader: RowBatches {
     let base = table.indexedTable.flatMap { gateway.catalog.tables[$0] } ?? table
     partitionsKnownFrom = base.partitioning == nil ? nil : base.readableFrom
     self.shares = shares.map { Share(tablet: $0.tablet, selection: $0.selection) }
-    if case .rows(_, let limit?) = read.pipeline.output { left = limit } else { left = .max }
+    left = read.rowLimit ?? .max
   }
 
   deinit { ahead?.answers.cancel() }

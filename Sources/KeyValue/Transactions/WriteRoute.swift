@@ -1,71 +1,68 @@
-import Expressions
 import Keys
 import Schema
 import Tablet
 import Values
 
-/// The one tablet that has the rows of a statement, and all that follows from them.
+/// The one tablet that has the rows of a statement, and all that its program uses.
 struct WriteRoute {
-  let dependents: TableDependents
-  let tablet: TabletID
-  /// What the statement may reach besides its table.
-  let related: [TableDependents.Relation]
-  let payload: MutateRequest.Payload
-  let whole: MutateRequest.Whole
+  struct Use {
+    let placed: PlacedRelation
+    let writes: Bool
 
-  /// Nil where the statement takes several tablets, or several steps.
-  init?(_ write: LeaderWrite, in catalog: CatalogSnapshot, _ box: CatalogBox) {
-    switch write.action {
-    case .change(var mutation):
-      guard let dependents = box.dependents(of: mutation.table, version: mutation.schemaVersion, in: catalog),
-        let related = dependents.relations(reachedBy: mutation.mutation), !mutation.movesRows, !mutation.needsCatalog,
-        related.isEmpty || !mutation.wantsChanges
-      else { return nil }
-      if case .arbiters(let indexes, let hasPrimaryKey)? = write.lookup,
-        case .insert(_, .update(let assignments, let filter)) = mutation.mutation
-      {
-        // The leader gives a proposed row the key of the row that it meets.
-        let used = assignments.reduce(into: filter?.columnsUsed ?? []) { $0.formUnion($1.value.columnsUsed) }
-        let width = dependents.table.columns.count
-        guard indexes.count == 1, !hasPrimaryKey,
-          !dependents.table.keyPositions.contains(where: { used.contains(width + $0) })
-        else { return nil }
-      }
-      if !related.isEmpty { mutation.wantsChanges = true }
-      (self.dependents, self.related, payload) = (dependents, related, .rows(mutation))
-    case .lock(let read, let locking):
-      guard !read.pipeline.needsCatalog,
-        let dependents = box.dependents(of: read.table, version: read.schemaVersion, in: catalog)
-      else { return nil }
-      (self.dependents, related, payload) = (dependents, [], .lock(read, locking))
-    }
-    whole = MutateRequest.Whole(catalogVersion: catalog.version, lookup: write.lookup)
-    guard let tablet = dependents.tablet ?? (write.lookup == nil ? payload.tablet(in: catalog, dependents.table) : nil),
-      related.allSatisfy({ $0.tablet == tablet }), payload.selection.map(dependents.table.isStraddled) != true
-    else { return nil }
-    if case .rows(let entries)? = write.lookup,
-      entries.selection.tablet(in: catalog) != tablet || entries.pipeline.needsCatalog
-    {
-      return nil
-    }
-    self.tablet = tablet
+    var relation: TableDescriptor { placed.relation }
   }
 
-  /// Whether the leader has nothing to do but change the rows.
-  var standsAlone: Bool { related.isEmpty && whole.lookup == nil }
+  let tablet: TabletID
+  let uses: [Use]
+  let payload: MutateRequest.Payload
+  let whole: MutateRequest.Whole
+  private let placed: PlacedRelation
+
+  var table: TableDescriptor { placed.relation }
+
+  /// Nil where the statement takes several tablets, or several steps.
+  init?(_ write: LeaderWrite, in catalog: CatalogSnapshot) {
+    let (id, version): (TableID, UInt32)
+    switch write.step {
+    case .change(let mutation):
+      if mutation.movesRows || mutation.needsCatalog { return nil }
+      (payload, id, version) = (.rows(mutation), mutation.table, mutation.schemaVersion)
+    case .lock(let read, let locking):
+      if read.pipeline.needsCatalog { return nil }
+      (payload, id, version) = (.lock(read, locking), read.table, read.schemaVersion)
+    case .hold(let held): (payload, id, version) = (.hold(held), held.table, held.schemaVersion)
+    }
+    guard let placed = catalog.placed(id), placed.relation.version == version,
+      let tablet = placed.tablet ?? (write.keySource == nil ? payload.tablet(in: catalog, placed.relation) : nil),
+      payload.selection.map(placed.relation.isStraddled) != true
+    else { return nil }
+    if let source = write.keySource, source.selection.tablet(in: catalog) != tablet || source.pipeline.needsCatalog {
+      return nil
+    }
+    var uses: [Use] = []
+    for use in write.uses {
+      guard let other = catalog.placed(use.relation), other.tablet == tablet, other.isSteady else { return nil }
+      uses.append(Use(placed: other, writes: use.writes))
+    }
+    (self.placed, self.tablet, self.uses) = (placed, tablet, uses)
+    whole = MutateRequest.Whole(catalogVersion: catalog.version, keySource: write.keySource, program: write.program)
+  }
+
+  /// Whether the leader has nothing to do but the step.
+  var standsAlone: Bool { whole.program == nil && whole.keySource == nil }
 
   /// Whether a leader may take it as a whole statement. It passes on no changes of rows then.
   var fitsWhole: Bool {
     guard case .rows(let mutation) = payload else {
-      if case .ranges? = payload.selection { return dependents.table.partitioning == nil }
+      if case .ranges? = payload.selection { return table.partitioning == nil }
       return true
     }
-    if related.isEmpty, mutation.wantsChanges { return false }
+    if whole.program == nil, mutation.wantsChanges { return false }
     return switch mutation.mutation {
-    case .insert(let rows, _): rows.count <= MutateRequest.Whole.rowsMax
-    case .update(.points(let keys), _, _), .delete(.points(let keys), _): keys.count <= MutateRequest.Whole.rowsMax
+    case .insert(let rows, _): rows.count <= LeaderWrite.rowsMax
+    case .update(.points(let keys), _, _), .delete(.points(let keys), _): keys.count <= LeaderWrite.rowsMax
     // Rows may be left that belong to no partition.
-    case .update, .delete: dependents.table.partitioning == nil
+    case .update, .delete: table.partitioning == nil
     }
   }
 }

@@ -79,3 +79,28 @@ public struct AggregateID: Hashable, Sendable {
   public let rawValue: UInt32
   @inlinable public init(_ rawValue: UInt32) { self.rawValue = rawValue }
 }
+
+extension RowPipeline {
+  /// Positions of the columns that it looks at, ascending.
+  package var columnsUsed: [Int] {
+    // One column by its key is what most reads are.
+    if filter == nil, case .rows(let projection, _) = output, projection.count == 1,
+      case .column(let position, _) = projection[0]
+    {
+      return [position]
+    }
+    var used = filter?.columnsUsed ?? []
+    switch output {
+    case .rows(let projection, _), .top(let projection, _, _), .sample(let projection, _):
+      for expression in projection { used.formUnion(expression.columnsUsed) }
+    case .groups(let groups, let aggregates):
+      for expression in groups { used.formUnion(expression.columnsUsed) }
+      for aggregate in aggregates {
+        for expression in aggregate.arguments { used.formUnion(expression.columnsUsed) }
+        if let filter = aggregate.filter { used.formUnion(filter.columnsUsed) }
+        for item in aggregate.order { used.formUnion(item.key.columnsUsed) }
+      }
+    }
+    return used.sorted()
+  }
+}

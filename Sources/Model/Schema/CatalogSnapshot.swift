@@ -29,6 +29,7 @@ package final class CatalogSnapshot: Sendable {
   package let isBalancing: Bool
   /// Which formats the nodes may write and send.
   package let clusterVersion: UInt32
+  package let derived = DerivedValues()
   private let knownFewestVoters = Mutex<Int?>(nil)
   /// Made when it is first asked for: most nodes ask for nothing of most versions.
   private let references = Mutex<References?>(nil)

@@ -68,7 +68,9 @@ extension Executor {
       let mayWait = rowsCanAsk && !subquery.runsFirst
       let isLate = mayWait && !choosing.contains(number)
       do throws(SQLError) {
-        let waits = isLate && (subquery.hasEffects || subquery.query.hasOrderedCalls)
+        let waits =
+          isLate && (subquery.hasEffects || subquery.query.hasOrderedCalls)
+          || mayWait && subquery.isCall && !settings.optimizes
         results.append(waits ? nil : try await within(PlanStep.expression).running(subquery).result(of: subquery))
       } catch {
         let recurs = error.isOfValues || subquery.isReadingCall && error.state != .queryCanceled

@@ -15,7 +15,6 @@ package struct ConflictArbiter: Sendable {
     self.isNamed = isNamed
   }
 
-  /// A tablet sees these duplicates by itself.
   package static let primaryKey = ConflictArbiter(hasPrimaryKey: true, indexes: [], isNamed: false)
 
   /// As the constraints' and indexes' errors name them.

@@ -51,14 +51,7 @@ package struct InsertPlan: Sendable {
       checks.allSatisfy({ $0.subject == .proposed }), !arbiter.indexes.contains(where: \.deferral.isDeferrable)
     else { return false }
     guard case .update(let assignments, _) = onConflict else { return true }
-    if table.hasKeyColumn(among: assignments)
-      || onConflict.columnsUsed.contains(where: { $0 >= SubqueryPlan.valueBase })
-    {
-      return false
-    }
-    // A leader judges the unique keys of all rows together, and an upsert judges them row by row.
-    if case .values(let rows) = source, rows.count == 1 { return true }
-    return !table.hasUniqueColumn(among: assignments.map(\.column))
+    return !table.hasKeyColumn(among: assignments) && onConflict.columnsUsed.allSatisfy { $0 < SubqueryPlan.valueBase }
   }
 }
 

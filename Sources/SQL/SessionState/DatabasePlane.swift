@@ -160,6 +160,7 @@ package final class DatabasePlane: DataPlane {
   }
 
   package func clusterStatus() async -> ClusterStatus { await outer.clusterStatus() }
+  package func beginNotificationTurn() -> (any NotificationTurn)? { outer.beginNotificationTurn() }
   package func tell(_ messages: [ChannelMessage]) async { await outer.tell(messages) }
   package func relationSizes() async -> [TableID: UInt64] { await outer.relationSizes() }
   package func openTransactions() async -> [TransactionActivity] { await outer.openTransactions() }

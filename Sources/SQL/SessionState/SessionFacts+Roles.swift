@@ -63,7 +63,7 @@ extension Rights {
   }
 
   /// All roles may read the system's relations, but for those with password verifiers or with the work of other sessions.
-  package func mayRead(systemRelation name: String, in schema: String) -> Bool {
+  package func allowsReading(systemRelation name: String, in schema: String) -> Bool {
     switch (schema, name) {
     case ("pg_catalog", "pg_authid"), ("pg_catalog", "pg_shadow"): isSuperuser
     case ("sys", "transactions"), ("sys", "history_holds"): hasPrivileges(of: .readAllStats)

@@ -96,7 +96,7 @@ extension CatalogNames {
         throw SQLError(.wrongObjectType, "\"\(name(of: oid, as: .regclass) ?? "")\" is not a sequence")
       }
       guard let view = VirtualTables.standard.table(oid: oid) else { return found ?? builtIn(.table, []) }
-      let isOpen = facts.rights(of: .everyone, in: catalog).mayRead(systemRelation: view.name, in: view.schema)
+      let isOpen = facts.rights(of: .everyone, in: catalog).allowsReading(systemRelation: view.name, in: view.schema)
       var object = builtIn(.table, isOpen ? .select : [])
       object.name = view.name
       object.columns = view.columns.enumerated().map {

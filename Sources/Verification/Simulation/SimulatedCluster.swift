@@ -1,4 +1,5 @@
 import Backups
+import Executor
 import Glibc
 import Keys
 import Logging
@@ -8,6 +9,7 @@ import Schema
 import Storage
 import Synchronization
 import Tablet
+import Transactions
 import Transport
 import Values
 
@@ -213,6 +215,7 @@ package final class SimulatedCluster {
         let core = try await NodeCore.start(configuration, runtime: runtime, engine: engine, logger: nodeLogger) {
           registry.failed(node, "ended: \($0)")
         }
+        core.gateway.acceptPrograms(decodedBy: WritePrograms.decoder)
         registry.started(core, as: node, start: start)
       } catch {
         registry.failed(node, "cannot start: \(error)")

@@ -188,7 +188,7 @@ final class ReplicaGroup {
     let request = MutateRequest(
       tablet: Self.tablet, id: Self.id(of: RequestToken(number)), floor: 0,
       payload: .rows(Self.rows(try Self.increase(key))),
-      whole: MutateRequest.Whole(catalogVersion: catalogVersion, lookup: nil), transaction: nextContext(of: transaction)
+      whole: MutateRequest.Whole(catalogVersion: catalogVersion), transaction: nextContext(of: transaction)
     )
     let answer = replicas[replica].attempt(request, token: RequestToken(number))
     guard let answer else { return "declined" }

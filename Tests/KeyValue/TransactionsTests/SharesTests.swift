@@ -42,21 +42,9 @@ struct SharesTests {
     let cut = try InsertShares(keys.map { [.int8($0)] }, of: table, shares: tablets)
     #expect(cut.shares.map(\.tablet.id) == [TabletID(2), TabletID(3), TabletID(4)])
     #expect(cut.shares.map(\.positions) == [[5, 1, 3], [2, 4], [0]])
-    let merged = try cut.merged([Self.result([1, 3, 3]), Self.result([12, 19]), Self.result([25])])
+    let merged = cut.merged([Self.result([1, 3, 3]), Self.result([12, 19]), Self.result([25])])
     #expect(merged.affectedCount == 6)
     #expect(merged.returned.map(Self.key) == keys)
-  }
-
-  @Test("rows that a conflict skipped are missing, and the others keep their order")
-  func conflicts() throws {
-    let (table, tablets) = try Self.world()
-    let cut = try InsertShares([25, 3, 12, 1].map { [.int8($0)] }, of: table, shares: tablets)
-    func result(_ keys: [Int64]) -> MutationResult {
-      MutationResult(affectedCount: keys.count, returned: keys.map { [.text("row \($0)"), .int8($0)] }, changes: [])
-    }
-    let merged = try cut.merged([result([1, 3]), result([]), result([25])], withKeysOf: table)
-    #expect(merged.affectedCount == 3)
-    #expect(merged.returned.map { $0.map { "\($0)" } } == [25, 3, 1].map { ["\(Datum.text("row \($0)"))"] })
   }
 
   @Test("a selection is cut where tablets begin")

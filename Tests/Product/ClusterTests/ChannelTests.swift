@@ -1,3 +1,4 @@
+import Foundation
 import LiveWorkloads
 import PostgresClient
 import Testing
@@ -26,5 +27,28 @@ extension ClusterTests {
     #expect(busy.takeNotifications().isEmpty)
     try busy.execute("COMMIT")
     #expect(busy.takeNotifications().map(\.payload) == ["one", "two", "three"])
+  }
+
+  @Test("transactions that wait for one row are heard in the order of their commits")
+  func notificationsInCommitOrder() throws {
+    let cluster = try SharedCluster.running()
+    let listener = try PostgresConnection(cluster.targets[0])
+    try listener.execute("CREATE TABLE turns (n int); INSERT INTO turns VALUES (0); LISTEN turns")
+    let (targets, rounds) = (cluster.targets, 40)
+    DispatchQueue.concurrentPerform(iterations: 6) { number in
+      #expect(throws: Never.self) {
+        let speaker = try PostgresConnection(targets[number % 3])
+        for _ in 0..<rounds {
+          try speaker.execute("WITH u AS (UPDATE turns SET n = n + 1 RETURNING n) SELECT pg_notify('turns', n::text) FROM u")
+        }
+      }
+    }
+    var heard: [String] = []
+    try Wait.until("all is heard", seconds: 20) {
+      heard += listener.takeNotifications().map(\.payload)
+      return heard.count >= 6 * rounds
+    }
+    #expect(heard == (1...6 * rounds).map(String.init))
+    try listener.execute("DROP TABLE turns")
   }
 }

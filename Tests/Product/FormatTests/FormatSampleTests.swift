@@ -1,5 +1,6 @@
 import Coding
 import Foundation
+import Tablet
 import Testing
 
 /// Run with `APUS_RECORD_FORMATS=1` to record today's samples. The page of `Coding` says how to change a format.
@@ -27,6 +28,15 @@ struct FormatSampleTests {
         "\"\(sample.name)\" has changed: \(advice)")
       #expect(try sample.rewrite(sample.bytes) == sample.bytes, "\"\(sample.name)\" does not come back as it was")
     }
+  }
+
+  @Test("read a whole statement of cluster version 11 as one to decline")
+  func wholeStatementsOfVersion11() throws {
+    let recorded = try Recording.all(of: .nodeProtocol).filter { $0.release == 11 }.flatMap(\.samples)
+    let requests = try recorded.filter { $0.name.contains("whole statement") }.map {
+      try MutateRequest(decoding: $0.bytes)
+    }
+    #expect(requests.map(\.whole?.mustDecline) == [true, true, true])
   }
 
   @Test("read what every earlier release has stored", arguments: Format.allCases.filter(\.isStored))

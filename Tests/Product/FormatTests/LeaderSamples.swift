@@ -26,8 +26,10 @@ extension Sample {
     root = PlanNode(.initPlan(scan, .array(of: .int4), parameter: 2, body: PlanNode(.limit(root, RowLimit(of: query)))))
 
     var request = RemoteLeaderRequest(
-      tablet: TabletID(1_001), planID: RequestID(client: 7, sequence: 8), plan: [9], parameters: [.int4(1), .null])
-    request.session = SessionContext(statementTime: 2, transactionTime: 1, settings: .standard)
+      tablet: TabletID(1_001), planID: RequestID(client: 7, sequence: 8), plan: [9],
+      arguments: PlanArguments(
+        parameters: [.int4(1), .null],
+        session: SessionContext(statementTime: 2, transactionTime: 1, settings: .standard)))
     (request.time, request.listsKeys) = (Example.time, true)
     request.transaction = TransactionReference(id: Example.transaction, epoch: 4)
     var answer = LeaderAnswer(node: NodeID(2))

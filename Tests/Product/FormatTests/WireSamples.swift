@@ -1,6 +1,7 @@
 import Batches
 import Catalog
 import Coding
+import Executor
 import Expressions
 import Histograms
 import Keys
@@ -70,15 +71,33 @@ extension Sample {
       if case .run = payload { request.transaction = nil }
       return Sample(name, bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() }
     }
-    let lookups: KeyValuePairs<String, IndexLookup?> = [
-      "whole statement": nil, "whole statement by an index": .rows(read),
-      "whole statement with arbiters": .arbiters([TableID(16_390)], hasPrimaryKey: true),
+    var blind = TableMutation(
+      table: TableID(16_384), schemaVersion: 3, mutation: .insert(rows: [[.int4(1)]], onConflict: .fail), returning: nil
+    )
+    blind.isBlind = true
+    let held = HeldKeys(
+      table: TableID(16_384), schemaVersion: 3, keys: [[1, 2]],
+      locking: RowLocking(strength: .keyShare, policy: .waitOnly))
+    let programs = (
+      follow: FollowChanges(table: TableID(16_384), version: 3),
+      upsert: Upsert(
+        table: TableID(16_384), version: 3, rows: [[.int4(1)]], action: .update(assignments, filter: Example.condition),
+        returning: nil, hasPrimaryKey: true, indexes: [TableID(16_390)])
+    )
+    let wholes: [(String, MutateRequest.Payload, MutateRequest.Whole?)] = [
+      ("blind write", .rows(blind), nil),
+      ("step alone", rows(.delete(points, filter: nil)), MutateRequest.Whole(catalogVersion: 9, keySource: read)),
+      (
+        "step with a program", rows(.delete(points, filter: nil)),
+        MutateRequest.Whole(catalogVersion: 9, program: programs.follow)
+      ),
+      ("held keys with an upsert", .hold(held), MutateRequest.Whole(catalogVersion: 9, program: programs.upsert)),
     ]
-    mutations += lookups.map { name, lookup in
-      let request = MutateRequest(
-        tablet: tablet, id: request, floor: 8, payload: rows(.delete(points, filter: nil)),
-        whole: MutateRequest.Whole(catalogVersion: 9, lookup: lookup))
-      return Sample(name, bytes: request.encoded()) { try MutateRequest(decoding: $0).encoded() }
+    mutations += wholes.map { name, payload, whole in
+      let request = MutateRequest(tablet: tablet, id: request, floor: 8, payload: payload, whole: whole)
+      return Sample(name, bytes: request.encoded()) {
+        try MutateRequest(decoding: $0, programs: WritePrograms.decoder).encoded()
+      }
     }
     let commit = CommitStep(
       id: request, floor: 8, lastKept: 4, participants: [TabletID(1_006)], after: Example.time, time: Example.later,

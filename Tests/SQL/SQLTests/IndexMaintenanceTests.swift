@@ -46,7 +46,7 @@ import Values
     )
     for change in changes { try entries.add(change) }
     entries.addRemovals(to: &batch)
-    entries.addAdditions(to: &batch)
+    try entries.addAdditions(to: &batch)
     return try batch.mutations.map { mutation in
       #expect(mutation.table == relation.id && mutation.schemaVersion == relation.version)
       switch mutation.mutation {
@@ -55,7 +55,7 @@ import Values
       case .insert(let rows, let onConflict):
         let kind =
           switch onConflict {
-          case .fail: "insert"
+          case .fail: mutation.isBlind ? "put" : "insert"
           case .doNothing: "add"
           case .update: "put"
           }
@@ -69,12 +69,12 @@ import Values
   func rowsComeAndGo() throws {
     let made = catalog()
     #expect(
-      try story([RowChange(old: nil, new: row(1, 5))], made) == ["add [Values.Datum.int4(5), Values.Datum.int4(1)]"])
+      try story([RowChange(old: nil, new: row(1, 5))], made) == ["put [Values.Datum.int4(5), Values.Datum.int4(1)]"])
     #expect(
       try story([RowChange(old: row(1, 5), new: nil)], made) == ["delete [Values.Datum.int4(5), Values.Datum.int4(1)]"])
     #expect(
       try story([RowChange(old: row(1, 5), new: row(1, 6))], made) == [
-        "delete [Values.Datum.int4(5), Values.Datum.int4(1)]", "add [Values.Datum.int4(6), Values.Datum.int4(1)]",
+        "delete [Values.Datum.int4(5), Values.Datum.int4(1)]", "put [Values.Datum.int4(6), Values.Datum.int4(1)]",
       ])
   }
 

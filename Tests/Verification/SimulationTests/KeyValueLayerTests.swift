@@ -1,3 +1,4 @@
+import Expressions
 import KeyValueLayer
 import Node
 import Schema
@@ -11,14 +12,15 @@ struct KeyValueLayerTests {
 
   private static func pairs(_ rows: some Sequence<Row>) -> [[Int64]] { rows.map { $0.compactMap(PairTable.integer) } }
 
-  /// Runs work with the keys 0 to 9 of a table, through a node that does not lead it.
+  /// Runs work with the keys 0 to 9 of a table, at its leader's node or at another one.
   private func run(
+    isAtLeader: Bool = false,
     _ work:
       @escaping @Sendable (_ begin: () -> KeyValueTransaction, TableDescriptor, _ keys: [[UInt8]]) async throws -> Void
   ) throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 13)
     let leader = try cluster.leaderOfTable()
-    try cluster.run(on: try #require(cluster.members.first { $0 != leader })) { core in
+    try cluster.run(on: try #require(cluster.members.first { ($0 == leader) == isAtLeader })) { core in
       let table = try PairTable("t", at: core).table
       let keys = try (0..<10).map { try table.documentKey(for: Self.row($0, 0)) }
       try await work({ KeyValueTransaction(core.gateway.begin(TransactionOptions()), deadline: nil) }, table, keys)
@@ -41,6 +43,82 @@ struct KeyValueLayerTests {
       reader.base.beginStatement()
       let found = try await reader.get(keys, in: table)
       #expect(Self.pairs(keys.compactMap { found[$0] }) == [[1, 1], [2, 20], [4, 4], [6, 60]])
+    }
+  }
+
+  private struct Program: WriteProgram {
+    let work: @Sendable (LocalKeyValues) throws(SQLError) -> [Row]
+    var encoded: [UInt8] { [] }
+
+    func run(after _: MutationResult, over tablet: any LocalTransaction, _: EvaluationContext) throws(SQLError)
+      -> MutationResult
+    {
+      MutationResult(affectedCount: 0, returned: try work(LocalKeyValues(tablet)))
+    }
+  }
+
+  /// Writes a batch, and then locks all keys.
+  /// - Returns: the rows; nil where the batch is refused, or would wait.
+  private static func write(
+    _ batch: WriteBatch, in transaction: KeyValueTransaction, isLocal: Bool, _ table: TableDescriptor, _ keys: [[UInt8]]
+  ) async throws -> [[Int64]]? {
+    let locking = RowLocking(strength: .keyShare, policy: .wait)
+    guard isLocal else {
+      transaction.base.setLockTimeout(milliseconds: 100)
+      let mark = transaction.mark()
+      guard (try? await transaction.write(batch)) != nil else {
+        try await transaction.rollback(to: mark)
+        return nil
+      }
+      let found = try await transaction.lock(keys, in: table, locking, seeing: .newest)
+      return pairs(keys.compactMap { found[$0] })
+    }
+    var write = LeaderWrite(.hold(HeldKeys(table: table.id, schemaVersion: table.version, keys: [], locking: locking)))
+    write.program = Program { local throws(SQLError) in
+      try local.write(batch)
+      let found = try local.lock(keys, in: table, locking)
+      return keys.compactMap { found[$0] }
+    }
+    return try await transaction.base.run(write, deadline: nil).map { pairs($0.returned) }
+  }
+
+  @Test("gives the same through the gateway and in a program at the leader", arguments: [false, true])
+  func bothImplementations(isLocal: Bool) throws {
+    try run(isAtLeader: true) { begin, table, keys in
+      let (writer, other) = (begin(), begin())
+      var (first, second, refused, locked) = (WriteBatch(), WriteBatch(), WriteBatch(), WriteBatch())
+      first.insert([Self.row(1, 1), Self.row(2, 2), Self.row(3, 3)], into: table)
+      first.putIfAbsent([Self.row(1, 10), Self.row(5, 50)], into: table)
+      second.put([Self.row(2, 20), Self.row(6, 60)], into: table)
+      second.delete([keys[1], keys[3]], from: table)
+      second.insert([Self.row(3, 30)], into: table)
+      refused.insert([Self.row(7, 7), Self.row(2, 0)], into: table)
+      locked.put([Self.row(2, 0)], into: table)
+      let expected: [[Int64]] = [[2, 20], [3, 30], [5, 50], [6, 60]]
+      #expect(
+        try await Self.write(first, in: writer, isLocal: isLocal, table, keys) == [[1, 1], [2, 2], [3, 3], [5, 50]])
+      #expect(try await Self.write(second, in: writer, isLocal: isLocal, table, keys) == expected)
+      #expect(try await Self.write(refused, in: writer, isLocal: isLocal, table, keys) == nil)
+      #expect(try await Self.write(locked, in: other, isLocal: isLocal, table, keys) == nil)
+      try await writer.commit()
+      other.base.beginStatement()
+      let found = try await other.get(keys, in: table)
+      #expect(Self.pairs(keys.compactMap { found[$0] }) == expected)
+    }
+  }
+
+  @Test("knows a key that was written again with the same row")
+  func writtenKeys() throws {
+    try run { begin, table, keys in
+      let transaction = begin()
+      var (insert, put) = (WriteBatch(), WriteBatch())
+      insert.insert([Self.row(1, 1), Self.row(2, 2)], into: table)
+      put.put([Self.row(1, 1)], into: table)
+      try await transaction.write(insert)
+      let mark = transaction.mark()
+      try await transaction.write(put)
+      #expect(try await transaction.hasWritten(to: keys[1], in: table, since: mark))
+      #expect(try await !transaction.hasWritten(to: keys[2], in: table, since: mark))
     }
   }
 

@@ -9,10 +9,10 @@ struct OpenSession {
   private let node: Int
   private let session: any Session
 
-  init(on node: Int, of cluster: SimulatedCluster) throws {
+  init(on node: Int, of cluster: SimulatedCluster, database: String = "apus") throws {
     self.cluster = cluster
     self.node = node
-    session = try cluster.run(on: node) { try await $0.openSession(timeout: "0") }
+    session = try cluster.run(on: node) { try await $0.openSession(timeout: "0", database: database) }
   }
 
   /// - Returns: the values of all rows, which are `bigint`s, with blanks between them.

@@ -37,10 +37,7 @@ struct SnapshotTests {
           while !Task.isCancelled {
             guard let pairs = try? PairTable("t", at: core) else { return }
             let key = Int64(core.runtime.random.next() % 10) * 4 + writer
-            _ = try? await pairs.mutate(
-              .insert(
-                rows: [[.int8(key), .int8(1)]],
-                onConflict: .update([Assignment(column: 1, value: Pairs.constant(2))], filter: nil)))
+            try? await pairs.put([[.int8(key), .int8(1)]])
           }
         }
       }

@@ -53,7 +53,7 @@ struct WholeStatementTests {
     cluster.world.faults.probeCounts.first { $0.name == probe }?.count ?? 0
   }
 
-  private var followed: UInt64 { count("a leader maintains indexes and checks foreign keys") }
+  private var followed: UInt64 { count("a leader runs a program") }
   private var declined: UInt64 { count("a leader leaves a statement to its gateway") }
 
   @Test("gives what the gateway's steps give", arguments: [1, 2, 3])
@@ -95,9 +95,7 @@ struct WholeStatementTests {
     for sql in statements { try session.run(sql) }
     if !level.isEmpty { try session.run("COMMIT") }
     try session.run("INSERT INTO parent VALUES (5, 1, 1) ON CONFLICT (code) DO UPDATE SET n = 8")
-    // Above READ COMMITTED the gateway asks the snapshot for a referenced key.
-    let asksSnapshot = level == "REPEATABLE READ" || level == "SERIALIZABLE"
-    #expect(followed == before.0 + (asksSnapshot ? 4 : 5) && declined == before.1)
+    #expect(followed == before.0 + 5 && declined == before.1)
     #expect(try session.run("SELECT * FROM parent") == "1 1 8")
   }
 

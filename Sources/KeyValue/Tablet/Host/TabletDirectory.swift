@@ -4,11 +4,21 @@ import Logging
 import PlacementRules
 import Runtime
 import Schema
+import Synchronization
 import Transport
 
 /// The tablet hosts of a node, one for each loop, and how requests from other nodes reach them.
 package struct TabletDirectory: Sendable {
   package let hosts: [TabletHost]
+  private let programs = Programs()
+
+  private final class Programs: Sendable {
+    let decoder = Mutex<WriteProgramDecoder?>(nil)
+  }
+
+  package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {
+    programs.decoder.withLock { $0 = decoder }
+  }
 
   package init(hosts: [TabletHost]) {
     precondition(!hosts.isEmpty, "a node needs a tablet host")
@@ -41,7 +51,7 @@ package struct TabletDirectory: Sendable {
       }
     }
     transport.handle(NodeService.mutate.rawValue, on: loop) { origin, bytes, _ in
-      let request = try MutateRequest(decoding: bytes)
+      let request = try MutateRequest(decoding: bytes, programs: self.programs.decoder.withLock { $0 })
       let answer = await self.host(of: request.tablet).mutate(request, from: origin)
       return answer.encoded { $0.write($1) }
     }

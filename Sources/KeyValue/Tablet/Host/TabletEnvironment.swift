@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import Logging
 import Raft
@@ -38,7 +37,7 @@ package final class TabletEnvironment: Sendable {
   package let counters = TabletCounters()
   let history = NeededHistoryBox()
   let offers = ReadOffers()
-  let evaluation: EvaluationContext
+  let evaluation: NodeEvaluation
 
   package init(
     node: NodeID, runtime: Runtime, loop: any Loop, clock: HybridClock, log: WriteAheadLog, reachedTime: ReachedTime,
@@ -66,7 +65,14 @@ package final class TabletEnvironment: Sendable {
     self.fatal = fatal
     self.post = post
     self.call = call
-    evaluation = EvaluationContext(folded: runtime)
+    evaluation = NodeEvaluation(runtime)
+  }
+}
+
+extension NodeEvaluation {
+  package init(_ runtime: Runtime) {
+    let (random, clock) = (runtime.random, runtime.clock)
+    self.init(random: { random.next() }, wallMicroseconds: { clock.wallMicroseconds() })
   }
 }
 
@@ -293,6 +299,8 @@ package enum NodeService: UInt8, Sendable, CaseIterable {
   case channelMessages = 31
   /// Which transactions of a gateway have written to tables, or locked rows of them.
   case tableUsers = 32
+  /// Answers when the earlier commits of a node have published their notifications.
+  case notificationTurns = 33
   /// The history that the snapshots and statements of a node hold.
   case historyHolds = 40
   /// A time for a snapshot of some keys, from their tablet's leader.

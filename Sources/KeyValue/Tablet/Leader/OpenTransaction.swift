@@ -1,5 +1,4 @@
 import Coding
-import Expressions
 import Keys
 import MVCC
 import Schema

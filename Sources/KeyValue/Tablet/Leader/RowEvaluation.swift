@@ -12,7 +12,6 @@ struct RowEvaluation: Sendable {
   var store: any Store
   var overlay: OverlayView?
   /// As `WriteOperation` has them.
-  var duplicates: Set<[UInt8]>
   var readTime: HybridTime?
   var changedRows: ChangedRows?
 
@@ -30,13 +29,16 @@ struct RowEvaluation: Sendable {
     }
   }
 
+  /// Whether an event loop may run it.
+  var isCheap: Bool { if case .rows(let mutation) = payload { evaluator.isCheap(mutation) } else { payload.isCheap } }
+
   func run() throws(MVCCError) -> EvaluatedMutation {
     switch payload {
-    case .documents, .entries, .run: return EvaluatedMutation(writes: [], result: .none)
+    case .documents, .entries, .hold, .run: return EvaluatedMutation(writes: [], result: .none)
     case .rows(let mutation):
       try changedRows?.requireUnmatched(by: mutation, evaluator)
       return try evaluator.evaluate(
-        mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first, duplicates: duplicates)
+        mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first)
     case .lock(let read, _):
       let found = try evaluator.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
       return EvaluatedMutation(writes: [], result: found)
@@ -48,7 +50,7 @@ extension MutateRequest.Payload {
   /// Whether an event loop may evaluate its expressions.
   package var isCheap: Bool {
     switch self {
-    case .documents, .entries, .run: true
+    case .documents, .entries, .hold, .run: true
     case .rows(let mutation): mutation.isCheap
     case .lock(let read, _): read.pipeline.isCheap
     }

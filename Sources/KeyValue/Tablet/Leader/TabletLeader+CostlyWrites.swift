@@ -23,7 +23,7 @@ extension TabletLeader {
       if computed.changeCount == operation.transaction?.changeCount { return try computed.result.get() }
       probe("a transaction wrote while a thread evaluated its statement")
     }
-    if rows.payload.isCheap, rows.evaluator.hasCheapChecks,
+    if rows.isCheap,
       !operation.mayWait || !environment.runtime.faults.perturb("evaluate a cheap write on a thread")
     {
       return try rows.run()

@@ -39,7 +39,7 @@ extension TabletLeader {
   func mustAwaitSnapshot(of operation: WriteOperation, _ wish: LockTable.Wish) -> Bool {
     guard let context = operation.request.transaction, context.isolation == .repeatableRead,
       let snapshot = context.readTime, locks.holders(against: wish, for: operation.owner) != nil,
-      meansRows(operation) || operation.ignoresDuplicates, safeReadTime(wanted: snapshot) == nil,
+      meansRows(operation), safeReadTime(wanted: snapshot) == nil,
       Rule.unseenRowsBlockNothing.holds
     else { return false }
     probe("a statement waits until its snapshot is safe")
@@ -78,10 +78,7 @@ extension TabletLeader {
       ? overlay(over: locked, of: operation.transaction)
       : operation.transaction.map { view(of: $0, scanning: .points([])) }
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: seen)
-    var search = mutation
-    let cheap = mutation.filter?.conjuncts.filter(\.isCheap) ?? []
-    let filter = cheap.count > 1 ? .and(cheap) : cheap.first
-    search.mutation = .delete(.points(locked), filter: filter?.isCheap == true ? filter : nil)
+    let search = mutation.cheapSearch(among: locked)
     // What fails here fails again when the row is evaluated.
     guard
       let found = try? evaluator.findKeys(of: search, reading: reader, at: snapshot ?? .max).keys,
@@ -91,39 +88,6 @@ extension TabletLeader {
     let left = Set(locked).subtracting(found)
     wish.keys.removeAll { left.contains($0) }
     operation.answeredAfter = unapplied.lastIndex(of: locked)
-  }
-
-  /// `ON CONFLICT DO NOTHING` ignores a row for one that is there, and waits only for a transaction that may delete that one. So
-  /// a foreign key's lock on a row keeps no one from making sure that the row exists.
-  func leaveOut(duplicatesOf operation: WriteOperation, from wish: inout LockTable.Wish) {
-    let isolation = operation.request.transaction?.isolation ?? .readCommitted
-    guard id != .catalog, isolation != .serializable, !isOfIndex(operation),
-      locks.holders(against: wish, for: operation.owner) != nil, let store = tablet.store,
-      let table = operation.request.table,
-      case .success(let evaluator) = evaluator(
-        of: table.id, version: table.version, in: operation.request.transaction)
-    else { return }
-    let free = Set(locks.free(wish, for: operation.owner))
-    let locked = wish.keys.filter { !free.contains($0) }
-    guard locked.count <= Self.inspectedKeysMax else { return }
-    let staying = locks.free(LockTable.Wish(keys: locked, strength: .keyShare), for: operation.owner)
-    let newest = RowReader(
-      store: store, codec: evaluator.codec, historyCutoff: .zero,
-      overlay: overlay(over: staying, of: operation.transaction))
-    // What fails here fails again when the row is evaluated.
-    var found = staying.filter { (try? newest.get($0, at: .max)) != nil }
-    if isolation > .readCommitted {
-      guard let snapshot = operation.request.transaction?.readTime, snapshot >= tablet.historyCutoff,
-        safeReadTime(wanted: snapshot) != nil
-      else { return }
-      let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero)
-      found.removeAll { (try? reader.get($0, at: snapshot)) == nil }
-    }
-    if found.isEmpty { return }
-    probe("ON CONFLICT DO NOTHING does not wait for rows that stay")
-    operation.duplicates = Set(found)
-    wish.keys.removeAll { operation.duplicates.contains($0) }
-    operation.answeredAfter = unapplied.lastIndex(of: found)
   }
 
   private func isHeldByOpen(_ key: [UInt8], _ strength: RowLockStrength, _ owner: LockTable.Owner) -> Bool {

@@ -9,7 +9,7 @@ extension TabletLeader {
   func firstFreeRows(
     of found: [[UInt8]], _ read: TableRead, _ locking: RowLocking, for operation: WriteOperation
   ) -> [[UInt8]]? {
-    let limit = if case .rows(_, let limit?) = read.pipeline.output { limit } else { Int.max }
+    let limit = read.rowLimit ?? .max
     var left = Set(found)
     var chosen: [[UInt8]] = []
     for key in locking.order where chosen.count < limit && left.remove(key) != nil {

@@ -51,7 +51,7 @@ extension TabletLeader {
 
   /// Locks the rows that the operation looks at; then it is evaluated.
   func lock(_ operation: WriteOperation, found: FoundRows?) {
-    if operation.request.whole != nil, !admit(operation) { return decline(operation) }
+    if let whole = operation.request.whole, !admits(whole) { return decline(operation) }
     var wish: LockTable.Wish
     switch wishedLocks(of: operation, found: found?.keys) {
     case .failure(let refused): return complete(operation, refused.answer)
@@ -108,14 +108,13 @@ extension TabletLeader {
     case .wait, .waitOnly:
       if mustAwaitSnapshot(of: operation, wish) { return complete(operation, .notReady) }
       if meansRows(operation) { leaveOut(unmatchedOf: operation, from: &wish) }
-      if operation.ignoresDuplicates { leaveOut(duplicatesOf: operation, from: &wish) }
     case .noWait:
       if let held = locks.holders(against: wish, for: operation.owner) {
         return complete(operation, .failed(lockNotAvailable(held)))
       }
     case .skipLocked:
       wish.keys = locks.free(wish, for: operation.owner)
-      if case .lock(let read, _) = operation.request.payload, case .rows(_, let limit?) = read.pipeline.output {
+      if case .lock(let read, _) = operation.request.payload, let limit = read.rowLimit {
         wish.keys = Array(wish.keys.prefix(limit))
       }
     }
@@ -161,6 +160,7 @@ extension TabletLeader {
           }
           return .success(LockTable.Wish(keys: keys, strength: strength))
         }
+      case .hold(let held): return .success(LockTable.Wish(keys: held.keys, strength: held.locking.strength))
       // The host takes them apart.
       case .entries: return .failure(Refused(answer: .notReady))
       case .run: return .failure(Refused(answer: .notReady))
@@ -224,7 +224,7 @@ extension TabletLeader {
     guard !table.isFrozen else { return .failure(Refused(answer: .failed(.beingRewritten(table.name)))) }
     return .success(
       MutationEvaluator(
-        codec: held.codec, bounds: held.bounds, context: tablet.evaluationContext,
+        codec: held.codec, bounds: held.bounds, context: environment.evaluation.context,
         limits: transaction == nil ? MutationLimits() : .ofTransaction))
   }
 
@@ -239,8 +239,6 @@ extension TabletLeader {
     }
     guard let store = tablet.store else { return complete(operation, .notReady) }
     operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: operation.keys))
-    if operation.upsert != nil, operation.hasWaited, !meetsSameRows(operation) { return decline(operation) }
-    var following: Following?
     do throws(MVCCError) {
       if case .documents(let documents) = operation.request.payload {
         for document in documents {
@@ -248,6 +246,8 @@ extension TabletLeader {
         }
         operation.documents = documents
         operation.result = MutationResult(affectedCount: documents.count, returned: [])
+      } else if operation.onlyHolds {
+        operation.evaluatedKeys = operation.keys
       } else if let table = operation.request.table {
         switch evaluator(of: table.id, version: table.version, in: operation.request.transaction) {
         case .failure(let refused): return complete(operation, refused.answer)
@@ -261,18 +261,12 @@ extension TabletLeader {
           guard try evaluate(operation, keys: operation.keys, evaluator, store) else { return }
           // A key that is taken is said to be, also where it was taken after the snapshot.
           if operation.isInsert { try requireSnapshot(operation, evaluator, store) }
-          if operation.request.whole != nil, operation.result?.changes.isEmpty == false {
-            following = try? follow(operation, reading: store)
-            if following == nil { return decline(operation) }
-          }
         }
       }
     } catch {
-      // The gateway says what is wrong with the rows as they were proposed.
-      if operation.upsert != nil, case .statement = error { return decline(operation) }
       return completeInOrder(operation, tablet.answer(for: error))
     }
-    if let following { add(following, to: operation) }
+    guard runProgram(of: operation, reading: store) else { return decline(operation) }
     if let transaction = operation.transaction { return keep(operation, in: transaction) }
     if operation.documents.isEmpty { return completeInOrder(operation, operation.answer) }
     operation.time = environment.clock.now()
@@ -284,19 +278,18 @@ extension TabletLeader {
   private func evaluate(
     _ operation: WriteOperation, keys: [[UInt8]], _ evaluator: MutationEvaluator, _ store: any Store
   ) throws(MVCCError) -> Bool {
-    var evaluated = removal(ofEntries: keys, in: evaluator.codec, by: operation.request.payload)
-    var overlay: OverlayView?
-    if evaluated == nil {
-      overlay =
-        operation.readTime == nil
-        ? self.overlay(over: keys, of: operation.transaction)
-        : operation.transaction.map { view(of: $0, scanning: .points([])) }
-      let rows = RowEvaluation(
-        payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
-        duplicates: operation.duplicates, readTime: operation.readTime, changedRows: operation.changedRows)
-      evaluated = try result(of: rows, for: operation)
-    }
-    guard let evaluated else { return false }
+    let overlay: OverlayView? =
+      if operation.isBlind {
+        nil
+      } else if operation.readTime == nil {
+        self.overlay(over: keys, of: operation.transaction)
+      } else {
+        operation.transaction.map { view(of: $0, scanning: .points([])) }
+      }
+    let rows = RowEvaluation(
+      payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
+      readTime: operation.readTime, changedRows: operation.changedRows)
+    guard let evaluated = try result(of: rows, for: operation) else { return false }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
     operation.storage = evaluator.codec.table.storage
@@ -321,7 +314,9 @@ extension TabletLeader {
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
     for key in keys where try reader.hasMoved(key, after: time) && Rule.followsMovedRows.holds {
       probe("a row that a statement found has moved")
-      throw .statement(.rowMoved(evaluator.codec.table.name))
+      // A row without a primary key gets another key only in another partition.
+      let table = evaluator.codec.table
+      throw .statement(table.partitioning != nil && !table.hasUserKey ? .movedToOtherPartition : .rowMoved(table.name))
     }
   }
 
@@ -394,6 +389,24 @@ extension TabletLeader {
     }
   }
 
+  /// Those of some keys that another transaction has written after a snapshot.
+  func keys(
+    _ keys: [[UInt8]], changedSince snapshot: HybridTime, for operation: WriteOperation, _ evaluator: MutationEvaluator,
+    _ store: any Store
+  ) throws(MVCCError) -> [[UInt8]] {
+    // What was deleted after such a snapshot may have left no trace.
+    guard snapshot >= tablet.historyCutoff else { throw .statement(.snapshotTooOld) }
+    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
+    var changed: [[UInt8]] = []
+    for key in keys {
+      let newest = if let time = unapplied.time(of: key) { time } else { try reader.newestTime(of: key) ?? .zero }
+      if newest > snapshot { changed.append(key) }
+    }
+    // What it has written itself was compared with the snapshot then, and is locked since.
+    if let transaction = operation.transaction { changed.removeAll { transaction.overlay.contains($0) } }
+    return changed
+  }
+
   /// `REPEATABLE READ` and above: what is changed or locked must not have changed since the snapshot.
   private func requireSnapshot(
     _ operation: WriteOperation, _ evaluator: MutationEvaluator, _ store: any Store
@@ -401,17 +414,9 @@ extension TabletLeader {
     guard let context = operation.request.transaction, context.isolation > .readCommitted,
       let snapshot = context.readTime
     else { return }
-    // What was deleted after such a snapshot may have left no trace.
-    guard snapshot >= tablet.historyCutoff else { throw .statement(.snapshotTooOld) }
-    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
-    var changed: [[UInt8]] = []
-    for key in operation.keys {
-      let newest = if let time = unapplied.time(of: key) { time } else { try reader.newestTime(of: key) ?? .zero }
-      if newest > snapshot { changed.append(key) }
-    }
-    // What it has written itself was compared with the snapshot then, and is locked since.
-    if let transaction = operation.transaction { changed.removeAll { transaction.overlay.contains($0) } }
+    let changed = try keys(operation.keys, changedSince: snapshot, for: operation, evaluator, store)
     if changed.isEmpty { return }
+    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
     if operation.isInsert, context.isolation != .serializable, !isOfIndex(operation) {
       // A row that is gone is in the way of none that takes its key.
       let unapplied = unapplied.documents(among: changed)
@@ -509,7 +514,8 @@ extension TableMutation {
   var lockStrength: RowLockStrength {
     switch mutation {
     case .update, .insert(_, .update): .noKeyUpdate
-    case .insert, .delete: .update
+    case .insert: isBlind ? .noKeyUpdate : .update
+    case .delete: .update
     }
   }
 }

@@ -19,8 +19,6 @@ final class WriteOperation {
   var lockDeadline: UInt64
   /// When its rows were found, where that is known.
   var foundAt: HybridTime?
-  /// Keys at which an insert need not look, as rows are there for which it ignores its own.
-  var duplicates: Set<[UInt8]> = []
   /// Where it does not see the newest version of rows that it has locked: as of when.
   var readTime: HybridTime?
   /// Rows that its next evaluation has to look at in the snapshot.
@@ -51,8 +49,6 @@ final class WriteOperation {
   var documents: [DocumentWrite] = []
   /// What a bulk write commits, in the place of `documents`.
   var run: SortedRun?
-  /// Of `ON CONFLICT` with unique indexes: the mutation as it came. `request` has what the indexes have made of it.
-  var upsert: TableMutation?
   /// The requests that wait for its answer.
   var tokens: [RequestToken]
 
@@ -77,9 +73,13 @@ final class WriteOperation {
 
   var isLockingRead: Bool { if case .lock = request.payload { true } else { false } }
 
+  var onlyHolds: Bool { if case .hold = request.payload { true } else { false } }
+
+  var isBlind: Bool { if case .rows(let mutation) = request.payload { mutation.isBlind } else { false } }
+
   /// Whether it changes rows by their keys, and may find that they are not there, or that its condition is not true.
   var namesRows: Bool {
-    guard case .rows(let mutation) = request.payload, !mutation.hasFoundKeys else { return false }
+    guard case .rows(let mutation) = request.payload, !mutation.hasFoundKeys, !mutation.isBlind else { return false }
     return switch mutation.mutation {
     case .update(.points, _, _), .delete(.points, _): true
     case .insert, .update, .delete: false
@@ -90,18 +90,13 @@ final class WriteOperation {
   /// snapshot. Otherwise a lock keeps a row from coming here that the statement meets elsewhere.
   var hasOneView: Bool { request.transaction.map { $0.isWhole || $0.isolation > .readCommitted } ?? true }
 
-  /// Whether it is `INSERT … ON CONFLICT DO NOTHING`.
-  var ignoresDuplicates: Bool {
-    if case .rows(let mutation) = request.payload, case .insert(_, .doNothing) = mutation.mutation {
-      true
-    } else {
-      false
-    }
-  }
-
   /// Whether it waits for rows and then leaves all of them unlocked.
   var onlyWaits: Bool {
-    if case .lock(_, let locking) = request.payload { locking.policy == .waitOnly } else { false }
+    switch request.payload {
+    case .lock(_, let locking): locking.policy == .waitOnly
+    case .hold(let held): held.locking.policy == .waitOnly
+    case .rows, .documents, .entries, .run: false
+    }
   }
 
   /// The rows that were looked at last and that it leaves alone, with no reason to keep others from them.

@@ -65,6 +65,7 @@ extension TabletHost {
       switch payload {
       case .rows(let mutation): KeyRange(covering: mutation.keys(in: catalog.current).asRanges)
       case .lock(let read, _): KeyRange(covering: read.selection.asRanges)
+      case .hold(let held): KeyRange(covering: KeySelection.points(held.keys).asRanges)
       case .documents, .entries, .run: nil
       }
     }

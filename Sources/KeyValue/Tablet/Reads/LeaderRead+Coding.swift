@@ -1,5 +1,4 @@
 import Coding
-import Expressions
 import Keys
 import Schema
 import Values
@@ -10,18 +9,16 @@ package struct RemoteLeaderRequest: Sendable {
   package var planID: RequestID
   /// Nil where the leader's node is expected to have the plan.
   package var plan: [UInt8]?
-  package var parameters: [Datum]
-  /// Nil where the plan reads nothing of its session.
-  package var session: SessionContext?
+  package var arguments: PlanArguments
   package var time: HybridTime?
   package var transaction: TransactionReference?
   package var listsKeys = false
 
-  package init(tablet: TabletID, planID: RequestID, plan: [UInt8]?, parameters: [Datum]) {
+  package init(tablet: TabletID, planID: RequestID, plan: [UInt8]?, arguments: PlanArguments) {
     self.tablet = tablet
     self.planID = planID
     self.plan = plan
-    self.parameters = parameters
+    self.arguments = arguments
   }
 
   package func encoded() -> [UInt8] {
@@ -30,8 +27,7 @@ package struct RemoteLeaderRequest: Sendable {
     writer.writeFixed(planID.client)
     writer.writeVarint(planID.sequence)
     writer.writeOptional(plan) { $0.write($1) }
-    writer.writeArray(parameters) { $0.write($1) }
-    writer.writeOptional(session) { $0.write(Expression.inSession($1, .constant(.null, .boolean))) }
+    arguments.write(to: &writer)
     writer.writeOptional(time) { $0.writeFixed($1.rawValue) }
     writer.writeOptional(transaction) { $0.write($1) }
     writer.write(listsKeys)
@@ -44,11 +40,7 @@ package struct RemoteLeaderRequest: Sendable {
     let client: UInt64 = try reader.readFixed()
     planID = RequestID(client: client, sequence: try reader.readVarint())
     plan = try reader.readOptional { reader throws(CodingError) in try reader.readBytes() }
-    parameters = try reader.readArray { reader throws(CodingError) in try reader.readDatum() }
-    session = try reader.readOptional { reader throws(CodingError) in
-      guard case .inSession(let session, _) = try reader.readExpression() else { throw .malformed(what: "session") }
-      return session
-    }
+    arguments = try PlanArguments(from: &reader)
     time = try reader.readOptional { reader throws(CodingError) in try reader.readTime() }
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
     listsKeys = try reader.readBool()

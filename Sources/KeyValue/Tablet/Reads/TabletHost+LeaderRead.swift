@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import MVCC
 import Schema
@@ -108,9 +107,7 @@ private final class ReplicaRows: LeaderRows {
     wanted = request.time
     listsKeys = request.listsKeys
     answer = LeaderAnswer(node: replica.environment.node)
-    let read = TableRead(
-      table: TableID(0), schemaVersion: 0, selection: .points([]),
-      pipeline: RowPipeline(filter: nil, output: .rows(projection: [], limit: nil)), isOrdered: false)
+    let read = TableRead(counting: .points([]), of: TableID(0), version: 0)
     part = ReadRequest(
       tablet: replica.id, read: read, time: nil, resume: nil, maxRows: 0, maxBytes: 0, transaction: request.transaction)
   }

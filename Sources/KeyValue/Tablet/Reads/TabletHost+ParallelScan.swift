@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import MVCC
 import Schema
@@ -37,7 +36,7 @@ extension TabletHost {
   /// Parts of about equal size, in key order; none where the read runs as a whole.
   private func parts(of slice: ReadSlice) async throws -> [ReadSlice] {
     let (read, store) = (slice.request.read, slice.executor.reader.store)
-    guard slice.request.resume == nil, !read.isBackward, read.pipeline.reducesRows, readers.idleScanCount > 1,
+    guard slice.request.resume == nil, !read.isBackward, read.reducesRows, readers.idleScanCount > 1,
       case .ranges(let ranges) = read.selection, ranges.count == 1
     else { return [] }
     let range = ranges[0]
@@ -51,17 +50,6 @@ extension TabletHost {
       part.request.read.selection = .ranges([KeyRange(lower: lower, upper: upper)])
       part.partCount = keys.count + 1
       return part
-    }
-  }
-}
-
-extension RowPipeline {
-  /// Whether it looks at all rows and may yield few. The gateway combines its outputs as it does those of several tablets.
-  fileprivate var reducesRows: Bool {
-    switch output {
-    case .groups, .top: true
-    case .rows(_, let limit): limit == nil && filter != nil
-    case .sample: false
     }
   }
 }

@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import MVCC
 import Runtime
@@ -49,7 +48,7 @@ extension TabletHost {
       {
         return finish(slice.run(), of: slice, at: replica)
       }
-      if case .rows(_, let limit?) = request.read.pipeline.output, limit <= Self.inlinePointsMax, request.resume == nil,
+      if let limit = request.read.rowLimit, limit <= Self.inlinePointsMax, request.resume == nil,
         let batch = shortBatch(request, by: reader, within: held.bounds, at: time)
       {
         return finish(.success(batch), of: slice, at: replica)
@@ -95,6 +94,7 @@ extension TabletHost {
       overlay = leader.overlay(
         of: transaction, scanning: request.read.selection, through: request.read.ownWritesThrough)
       if overlay == nil { return .failure(Refusal(.failed(.transactionLost))) }
+      overlay?.omitsLaterWrites = request.read.omitsLaterWrites
     }
     let own = request.transaction?.id
     guard let committed = replica.committedIntents(in: request.read.selection, at: time, except: own) else {
@@ -131,7 +131,7 @@ extension TabletHost {
       }
       guard request.read.pipeline.isCheap else { return nil }
       let executor = ReadExecutor(
-        reader: reader, bounds: bounds, context: environment.evaluation.asOfNow)
+        reader: reader, bounds: bounds, context: environment.evaluation.context)
       let batch = try ReadSlice(executor: executor, request: request, time: time).run(
         versionsMax: Self.inlineVersionsMax
       ).get()
@@ -199,7 +199,8 @@ extension ReadSlice {
     of replica: TabletReplica
   ) {
     self.init(
-      executor: ReadExecutor(reader: reader, bounds: held.bounds, context: replica.evaluationContext), request: request,
+      executor: ReadExecutor(reader: reader, bounds: held.bounds, context: replica.environment.evaluation.context),
+      request: request,
       time: time)
   }
 }

@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import Logging
 import MVCC
@@ -145,9 +144,6 @@ package final class TabletReplica {
     handedOver = meta.handedOver.map { (meta.position.index, $0) }
   }
 
-  /// What expressions see that are evaluated here.
-  var evaluationContext: EvaluationContext { environment.evaluation.asOfNow }
-
   /// Says that something rare happened, for tests that want to be sure that it does.
   func probe(_ name: StaticString) { environment.runtime.faults.probe(name) }
 
@@ -257,31 +253,4 @@ package protocol ApplyObserver: AnyObject, Sendable {
   func applied(_ batches: [[DocumentWrite]])
   /// The store was replaced by a checkpoint, or opened at start: read everything anew.
   func reloaded(from store: any Store) throws(StorageError)
-}
-
-/// The wall clock as SQL counts it.
-enum SQLTime {
-  /// Microseconds from the Unix epoch to 2000-01-01 00:00 UTC.
-  private static let epochMicroseconds: Int64 = 946_684_800_000_000
-
-  /// Microseconds since 2000-01-01 UTC.
-  static func microseconds(ofWall wall: UInt64) -> Int64 { Int64(clamping: wall) - epochMicroseconds }
-}
-
-extension EvaluationContext {
-  /// For expressions into which a session has folded its times and settings; clocks and chance are those of this node.
-  package convenience init(folded runtime: Runtime) {
-    let random = runtime.random
-    let clock = runtime.clock
-    let time = SQLTime.microseconds(ofWall: clock.wallMicroseconds())
-    self.init(
-      statementTime: time, transactionTime: time, random: { random.next() },
-      clock: { SQLTime.microseconds(ofWall: clock.wallMicroseconds()) })
-  }
-
-  /// Of a folded context: the same for a request that begins now.
-  var asOfNow: EvaluationContext {
-    let time = clock()
-    return EvaluationContext(statementTime: time, transactionTime: time, random: random, clock: clock)
-  }
 }

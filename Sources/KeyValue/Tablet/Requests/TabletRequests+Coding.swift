@@ -14,7 +14,7 @@ extension MutateRequest {
     writer.writeVarint(floor)
     writer.writeOptional(transaction) { $0.write($1) }
     if let whole {
-      writer.write(UInt8(4))
+      writer.write(UInt8(5))
       whole.write(to: &writer)
     }
     switch payload {
@@ -28,6 +28,12 @@ extension MutateRequest {
       writer.write(UInt8(2))
       writer.write(read)
       writer.write(locking)
+    case .hold(let held):
+      writer.write(UInt8(6))
+      writer.writeVarint(UInt64(held.table.rawValue))
+      writer.writeVarint(UInt64(held.schemaVersion))
+      writer.writeArray(held.keys) { $0.write($1) }
+      writer.write(held.locking)
     case .run(let ingestion):
       writer.write(UInt8(9))
       ingestion.write(to: &writer)
@@ -42,7 +48,7 @@ extension MutateRequest {
     return writer.bytes
   }
 
-  package init(decoding bytes: [UInt8]) throws(CodingError) {
+  package init(decoding bytes: [UInt8], programs: WriteProgramDecoder? = nil) throws(CodingError) {
     var reader = ByteReader(bytes)
     tablet = TabletID(try reader.readVarint())
     let client: UInt64 = try reader.readFixed()
@@ -50,7 +56,8 @@ extension MutateRequest {
     floor = try reader.readVarint()
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionContext() }
     var kind = try reader.readByte()
-    if kind == 4 { (whole, kind) = (try Whole(from: &reader), try reader.readByte()) }
+    if kind == 4 { (whole, kind) = (try Whole(ofVersion11: &reader), try reader.readByte()) }
+    if kind == 5 { (whole, kind) = (try Whole(from: &reader, programs), try reader.readByte()) }
     switch kind {
     case 0: payload = .rows(try reader.readTableMutation())
     case 1: payload = .documents(try reader.readDocumentWrites())
@@ -62,6 +69,12 @@ extension MutateRequest {
           return EntryChange(
             id: RequestID(client: client, sequence: try reader.readVarint()), mutation: try reader.readTableMutation())
         })
+    case 6 where whole != nil:
+      payload = .hold(
+        HeldKeys(
+          table: try reader.readTableID(), schemaVersion: try reader.readNarrow(),
+          keys: try reader.readArray { reader throws(CodingError) in try reader.readBytes() },
+          locking: try reader.readRowLocking()))
     case 9 where transaction == nil: payload = .run(try Ingestion(from: &reader))
     default: throw .malformed(what: "mutation payload")
     }
@@ -71,28 +84,16 @@ extension MutateRequest {
 extension MutateRequest.Whole {
   fileprivate func write(to writer: inout ByteWriter) {
     writer.writeVarint(catalogVersion)
-    switch lookup {
-    case nil: writer.write(UInt8(0))
-    case .rows(let read):
-      writer.write(UInt8(1))
-      writer.write(read)
-    case .arbiters(let indexes, let hasPrimaryKey):
-      writer.write(UInt8(2))
-      writer.writeArray(indexes) { $0.writeVarint(UInt64($1.rawValue)) }
-      writer.write(hasPrimaryKey)
-    }
+    writer.writeOptional(keySource) { $0.write($1) }
+    writer.writeOptional(program) { $0.write($1.encoded) }
   }
 
-  fileprivate init(from reader: inout ByteReader) throws(CodingError) {
-    self.init(catalogVersion: try reader.readVarint(), lookup: nil)
-    switch try reader.readByte() {
-    case 0: break
-    case 1: lookup = .rows(try reader.readTableRead())
-    case 2:
-      let indexes = try reader.readArray { reader throws(CodingError) in TableID(try reader.readNarrow()) }
-      lookup = .arbiters(indexes, hasPrimaryKey: try reader.readBool())
-    default: throw .malformed(what: "look-up of a statement")
-    }
+  fileprivate init(from reader: inout ByteReader, _ programs: WriteProgramDecoder?) throws(CodingError) {
+    self.init(catalogVersion: try reader.readVarint())
+    keySource = try reader.readOptional { reader throws(CodingError) in try reader.readTableRead() }
+    guard let bytes = try reader.readOptional({ reader throws(CodingError) in try reader.readBytes() }) else { return }
+    program = programs?(bytes)
+    mustDecline = program == nil
   }
 }
 
@@ -109,6 +110,7 @@ extension ReadRequest {
     writer.writeCount(maxBytes)
     writer.writeOptional(transaction) { $0.write($1) }
     if let mark = read.ownWritesThrough { writer.writeVarint(UInt64(mark.sequence)) }
+    if read.ownWritesThrough != nil, read.omitsLaterWrites { writer.write(true) }
     return writer.bytes
   }
 
@@ -124,6 +126,7 @@ extension ReadRequest {
     maxBytes = Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 30))
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
     if !reader.isAtEnd { read.ownWritesThrough = SavepointMark(sequence: try reader.readNarrow()) }
+    if !reader.isAtEnd { read.omitsLaterWrites = try reader.readBool() }
   }
 }
 

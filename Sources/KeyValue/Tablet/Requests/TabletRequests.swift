@@ -21,18 +21,15 @@ package struct MutateRequest: Sendable {
   package struct Whole: Sendable {
     /// The gateway's: a leader that is behind may not know all that depends on the table.
     package var catalogVersion: UInt64
-    package var lookup: IndexLookup?
+    package var keySource: TableRead?
+    package var program: (any WriteProgram)?
     /// False for a call on the leader's own loop, which takes its answer with it.
     var mayWait = true
-    /// Set where the host has found that it takes too long.
-    var isTooLong = false
+    /// Set where the host has found that it takes too long, or cannot run its program.
+    package internal(set) var mustDecline = false
 
-    /// The most rows of a statement that a leader evaluates in one turn, with all that follows from them.
-    package static let rowsMax = 512
-
-    package init(catalogVersion: UInt64, lookup: IndexLookup?) {
-      self.catalogVersion = catalogVersion
-      self.lookup = lookup
+    package init(catalogVersion: UInt64, keySource: TableRead? = nil, program: (any WriteProgram)? = nil) {
+      (self.catalogVersion, self.keySource, self.program) = (catalogVersion, keySource, program)
     }
   }
 
@@ -41,10 +38,11 @@ package struct MutateRequest: Sendable {
     case rows(TableMutation)
     /// Locks rows and reads them: the rows are the answer's `returned`. Within a transaction only.
     case lock(TableRead, RowLocking)
+    /// Only takes locks, for the program of a whole statement.
+    case hold(HeldKeys)
     /// Documents already made (the catalog's own writes).
     case documents([DocumentWrite])
-    /// What follows a statement's rows in indexes: mutations that the tablet carries out in this order, each as a request of
-    /// its own. Within a transaction only.
+    /// Mutations that the tablet carries out in this order, each as a request of its own. Within a transaction only.
     case entries([EntryChange])
     /// A bulk write. Outside of transactions only.
     case run(Ingestion)
@@ -79,6 +77,10 @@ extension MutateRequest.Payload {
       read.selection = selection
       return .lock(read, locking)
     }
+    if case .hold(var held) = self, case .points(let keys) = selection {
+      held.keys = keys
+      return .hold(held)
+    }
     guard case .rows(var mutation) = self else { return self }
     switch mutation.mutation {
     case .insert: break
@@ -97,13 +99,14 @@ extension MutateRequest {
     case .run(let ingestion): (ingestion.relation, ingestion.version)
     case .rows(let mutation): (mutation.table, mutation.schemaVersion)
     case .lock(let read, _): (read.table, read.schemaVersion)
+    case .hold(let held): (held.table, held.schemaVersion)
     }
   }
 
   /// Where the rows have to be looked for before they can be locked; nil where the request names them.
   package var searchedSelection: KeySelection? {
     switch payload {
-    case .documents, .entries, .run: nil
+    case .documents, .entries, .hold, .run: nil
     case .lock(let read, _): read.selection
     case .rows(let mutation):
       switch mutation.mutation {

@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import MVCC
 import Schema
@@ -24,26 +23,25 @@ struct RowSearch: Sendable {
 
   /// The rows, if the loop finds them sooner than another thread would begin.
   func runBriefly() throws(MVCCError) -> FoundRows? {
-    let table = evaluator.codec
-    var (filter, limit): (Expression?, Int?)
-    switch request.payload {
-    case .lock(let read, let locking):
-      if case .points(let keys) = read.selection { return keys.count <= 32 && read.pipeline.isCheap ? try run() : nil }
-      filter = read.pipeline.filter
-      if locking.policy != .skipLocked, case .rows(_, let most) = read.pipeline.output { limit = most }
-    case .rows(let mutation): filter = mutation.filter
-    case .documents, .entries, .run: return nil
+    let table = evaluator.codec.table
+    if case .lock(let read, _) = request.payload, case .points(let keys) = read.selection {
+      return keys.count <= 32 && read.pipeline.isCheap ? try run() : nil
     }
     // Other requests of transactions come for statements that have many rows.
     guard request.whole != nil || request.transaction == nil, let selection = request.searchedSelection,
       selection.isWithin(evaluator.bounds)
     else { return nil }
-    let keyColumns = table.table.keyPositions.map { Expression.column($0, table.table.columns[$0].type) }
-    let read = TableRead(
-      table: table.table.id, schemaVersion: table.table.version, selection: selection,
-      pipeline: RowPipeline(filter: filter, output: .rows(projection: keyColumns, limit: limit)), isOrdered: true)
-    let executor = ReadExecutor(reader: reader, bounds: evaluator.bounds, context: evaluator.context)
-    let keys = try? executor.fewRows(of: read, at: time)?.map { try table.table.documentKey(keyValues: $0) }
+    let search: TableRead
+    switch request.payload {
+    case .lock(let read, let locking):
+      let limit = locking.policy == .skipLocked ? nil : read.rowLimit
+      search = table.read(table.keyPositions, of: selection, where: read.pipeline.filter, limit: limit)
+    case .rows(let mutation): search = table.read(table.keyPositions, of: selection, where: mutation.filter)
+    case .documents, .entries, .hold, .run: return nil
+    }
+    let rows = ReadExecutor(reader: reader, bounds: evaluator.bounds, context: evaluator.context)
+      .fewRows(of: search, at: time, rowsMax: LeaderWrite.rowsMax)
+    let keys = try? rows?.map { try table.documentKey(keyValues: $0) }
     return keys.map { FoundRows(keys: $0, time: time) }
   }
 
@@ -52,7 +50,7 @@ struct RowSearch: Sendable {
     if let mark { evaluator.stop { mark.isSet } }
     let found: FoundKeys =
       switch request.payload {
-      case .documents, .entries, .run: FoundKeys(keys: [])
+      case .documents, .entries, .hold, .run: FoundKeys(keys: [])
       case .rows(let mutation):
         try evaluator.findKeys(
           of: mutation, reading: reader, at: time, countMax: request.transaction == nil ? .max : countMax)

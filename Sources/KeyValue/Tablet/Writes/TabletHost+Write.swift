@@ -45,11 +45,11 @@ extension TabletHost {
     func safeTime(of selection: KeySelection) async -> TabletAnswer<HybridTime> {
       await readTime { replica.beginRead(at: context?.readTime, of: selection, for: context?.id, token: $0) }
     }
-    if case .rows(let entries)? = request.whole?.lookup {
-      let begun = await safeTime(of: entries.selection)
+    if let source = request.whole?.keySource {
+      let begun = await safeTime(of: source.selection)
       guard case .done(let time) = begun else { return begun.map { _ in MutateAnswer(result: .none) } }
       guard let leader = replica.leader else { return .notReady }
-      request = leader.restricted(request, toRowsOf: entries, at: time)
+      request = leader.restricted(request, toKeysOf: source, at: time)
     }
     guard let selection = request.searchedSelection else { return nil }
     let begun = await safeTime(of: selection)
@@ -68,7 +68,7 @@ extension TabletHost {
         if request.whole == nil {
           found = try await workUntilCanceled(over: selection) { try search.run(until: $0) }
         } else {
-          request.whole?.isTooLong = true
+          request.whole?.mustDecline = true
         }
         return nil
       } catch let error as MVCCError {
@@ -105,11 +105,11 @@ extension TabletReplica {
     guard let leader, let context = request.transaction, request.whole != nil else { return nil }
     var (request, found): (MutateRequest, FoundRows?) = (request, nil)
     request.whole?.mayWait = false
-    if case .rows(let entries)? = request.whole?.lookup {
-      guard let time = leader.readTimeAtOnce(context.readTime, of: entries.selection, for: context.id) else {
+    if let source = request.whole?.keySource {
+      guard let time = leader.readTimeAtOnce(context.readTime, of: source.selection, for: context.id) else {
         return nil
       }
-      request = leader.restricted(request, toRowsOf: entries, at: time)
+      request = leader.restricted(request, toKeysOf: source, at: time)
     }
     if let selection = request.searchedSelection {
       guard let time = leader.readTimeAtOnce(context.readTime, of: selection, for: context.id),
@@ -132,6 +132,6 @@ extension TabletReplica {
 extension MutateRequest {
   /// Whether its rows have to be looked for.
   fileprivate var searches: Bool {
-    if case .rows? = whole?.lookup { true } else { searchedSelection != nil }
+    whole?.mustDecline != true && (whole?.keySource != nil || searchedSelection != nil)
   }
 }

@@ -1,4 +1,3 @@
-import Expressions
 import Keys
 import Schema
 import Values
@@ -61,7 +60,7 @@ private struct TableCheck {
   private func read(
     _ relation: TableDescriptor, _ use: ([Row]) async throws(SQLError) -> Void
   ) async throws(SQLError) {
-    let read = TableRead(allOf: relation, in: .ranges([relation.wholeRange]))
+    let read = relation.read(Array(relation.columns.indices), of: .ranges([relation.wholeRange]), where: nil)
     let batches = try await transaction.read(read, locking: nil, deadline: deadline)
     while let rows = try await batches.next() {
       for start in stride(from: 0, to: rows.count, by: Self.rowsPerTurn) {
@@ -73,14 +72,4 @@ private struct TableCheck {
   }
 
   private static let rowsPerTurn = 1_024
-}
-
-extension TableRead {
-  /// All columns, in key order.
-  init(allOf relation: TableDescriptor, in selection: KeySelection) {
-    let projection = relation.columns.enumerated().map { Expression.column($0.offset, $0.element.type) }
-    self.init(
-      table: relation.id, schemaVersion: relation.version, selection: selection,
-      pipeline: RowPipeline(filter: nil, output: .rows(projection: projection, limit: nil)), isOrdered: true)
-  }
 }

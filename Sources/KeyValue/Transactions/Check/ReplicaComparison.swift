@@ -104,7 +104,8 @@ struct ReplicaComparison {
   /// - Returns: nil where the replica cannot serve this time yet.
   private func read(_ selection: KeySelection, of tablet: TabletID, at node: NodeID) async throws(SQLError) -> [Row]? {
     var request = ReadRequest(
-      tablet: tablet, read: TableRead(allOf: relation, in: selection), time: time, resume: nil,
+      tablet: tablet, read: relation.read(Array(relation.columns.indices), of: selection, where: nil), time: time,
+      resume: nil,
       maxRows: router.settings.batchRowsMax, maxBytes: router.settings.batchBytesMax)
     var rows: [Row] = []
     repeat {

@@ -29,3 +29,10 @@ package struct ChannelMessage: Hashable, Sendable {
     processID = Int32(bitPattern: try reader.readNarrow())
   }
 }
+
+/// The place of a transaction's messages among those of others. Dropping it ends it.
+package protocol NotificationTurn: AnyObject, Sendable {
+  /// Returns when all turns that began earlier have ended, on all live nodes.
+  func awaitEarlier() async
+  func end()
+}

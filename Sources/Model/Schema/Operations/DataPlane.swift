@@ -35,6 +35,9 @@ package protocol DataPlane: Sendable {
   /// Lets this node run the plans that other nodes send.
   func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder)
 
+  /// Lets this node run the programs that other nodes send with their writes.
+  func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder)
+
   /// A transaction of several statements. Nothing is sent anywhere before its first one.
   func begin(_ options: TransactionOptions) -> any Transaction
 
@@ -90,6 +93,9 @@ package protocol DataPlane: Sendable {
   /// The sessions of all other live nodes, by process id.
   func otherSessions() async -> [SessionStatus]
 
+  /// For a transaction with messages that is about to commit; nil where their order needs no care.
+  func beginNotificationTurn() -> (any NotificationTurn)?
+
   /// Brings messages of channels to the sessions of all other live nodes.
   func tell(_ messages: [ChannelMessage]) async
 
@@ -107,6 +113,7 @@ extension DataPlane {
   package func runAtOnce(_ read: LeaderRead) -> LeaderOutcome { .declined }
   package func run(_ read: LeaderRead, deadline: Deadline?) async throws(SQLError) -> LeaderOutcome { .declined }
   package func acceptPlans(decodedBy decoder: @escaping LeaderPlanDecoder) {}
+  package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {}
 
   // What a data plane of one node has to say.
   package func awaitUsers(
@@ -123,6 +130,7 @@ extension DataPlane {
   }
   package func otherSessions() async -> [SessionStatus] { [] }
   package func signal(_ signal: SessionSignal, to processID: Int32) async -> Bool { false }
+  package func beginNotificationTurn() -> (any NotificationTurn)? { nil }
   package func tell(_ messages: [ChannelMessage]) async {}
 }
 

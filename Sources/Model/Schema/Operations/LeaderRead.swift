@@ -1,3 +1,4 @@
+import Coding
 import Expressions
 import Keys
 import Synchronization
@@ -16,6 +17,48 @@ package struct LeaderRead: Sendable {
     self.plan = plan
     self.context = context
     self.tablet = tablet
+  }
+}
+
+/// What one execution of a plan takes to another node.
+package struct PlanArguments: Sendable {
+  package var parameters: [Datum]
+  /// Nil where the plan reads nothing of its session.
+  package var session: SessionContext?
+
+  package init(parameters: [Datum], session: SessionContext?) {
+    (self.parameters, self.session) = (parameters, session)
+  }
+
+  package init(of read: LeaderRead, withSession: Bool) {
+    self.init(parameters: read.context.parameters, session: withSession ? read.context.session : nil)
+  }
+
+  package func write(to writer: inout ByteWriter) {
+    writer.writeArray(parameters) { $0.write($1) }
+    writer.writeOptional(session) { $0.write(Expression.inSession($1, .constant(.null, .boolean))) }
+  }
+
+  package init(from reader: inout ByteReader) throws(CodingError) {
+    parameters = try reader.readArray { reader throws(CodingError) in try reader.readDatum() }
+    session = try reader.readOptional { reader throws(CodingError) in
+      guard case .inSession(let session, _) = try reader.readExpression() else { throw .malformed(what: "session") }
+      return session
+    }
+  }
+}
+
+extension LeaderRead {
+  /// Of another node.
+  /// - Parameter clock: microseconds, by which the plan measures its time.
+  package init(
+    _ plan: any LeaderPlan, with arguments: PlanArguments, in tablet: TabletID, clock: @escaping @Sendable () -> Int64
+  ) {
+    let session = arguments.session
+    let context = EvaluationContext(
+      statementTime: session?.statementTime ?? 0, transactionTime: session?.transactionTime ?? 0,
+      settings: session?.settings ?? .standard, parameters: arguments.parameters, clock: clock)
+    self.init(plan, context, in: tablet)
   }
 }
 

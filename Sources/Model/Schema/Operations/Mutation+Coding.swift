@@ -8,6 +8,7 @@ extension ByteWriter {
     write(OperationsFormat.version)
     writeVarint(UInt64(mutation.table.rawValue))
     writeVarint(UInt64(mutation.schemaVersion))
+    if mutation.isBlind { write(TableMutation.blindMark) }
     switch mutation.mutation {
     case .insert(let rows, let onConflict):
       write(UInt8(1))
@@ -63,18 +64,22 @@ extension ByteWriter {
 extension ByteReader {
   package mutating func readTableMutation() throws(CodingError) -> TableMutation {
     try readFormat(OperationsFormat.version, of: "mutation")
+    let (table, version): (TableID, UInt32) = (try readTableID(), try readNarrow())
+    let first = try readByte()
+    let isBlind = first == TableMutation.blindMark
     var mutation = TableMutation(
-      table: try readTableID(), schemaVersion: try readNarrow(), mutation: try readMutation(),
+      table: table, schemaVersion: version, mutation: try readMutation(isBlind ? try readByte() : first),
       returning: try readOptional { reader throws(CodingError) in
         try reader.readArray { reader throws(CodingError) in try reader.readExpression() }
       }, wantsChanges: try readBool())
+    mutation.isBlind = isBlind
     mutation.movesRows = try readBool()
     mutation.hasFoundKeys = try readBool()
     return mutation
   }
 
-  private mutating func readMutation() throws(CodingError) -> Mutation {
-    switch try readByte() {
+  private mutating func readMutation(_ kind: UInt8) throws(CodingError) -> Mutation {
+    switch kind {
     case 1: .insert(rows: try readRows(), onConflict: try readConflictAction())
     case 2: .update(try readKeySelection(), filter: try readFilter(), try readAssignments())
     case 3: .delete(try readKeySelection(), filter: try readFilter())
@@ -116,4 +121,9 @@ extension ByteReader {
       return row
     }
   }
+}
+
+extension TableMutation {
+  /// Stands before the kind of a blind one.
+  fileprivate static let blindMark: UInt8 = 4
 }

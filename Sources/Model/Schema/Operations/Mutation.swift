@@ -26,7 +26,21 @@ package enum ConflictAction: Sendable {
   /// `unique_violation` (23505).
   case fail
   case doNothing
+  /// A mutation has this only below cluster version 12.
   case update([Assignment], filter: Expression?)
+}
+
+extension SQLError {
+  package static var movedToOtherPartition: SQLError {
+    SQLError(
+      .serializationFailure, "tuple to be locked was already moved to another partition due to concurrent update")
+  }
+
+  package static var secondUpdate: SQLError {
+    SQLError(
+      .cardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
+      hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
+  }
 }
 
 /// A change of rows, evaluated at the leader of their tablet under the rows' locks, in one consensus round.
@@ -51,6 +65,9 @@ package struct TableMutation: Sendable {
   package var movesRows = false
   /// Whether the keys that it names were found, in an index, where the condition was true of their rows.
   package var hasFoundKeys = false
+  /// Whether the leader writes without a look at what is there, and checks nothing. An insert then replaces rows, and a delete of
+  /// keys leaves a tombstone at each. From cluster version 12.
+  package var isBlind = false
   package init(
     table: TableID, schemaVersion: UInt32, mutation: Mutation, returning: [Expression]?, wantsChanges: Bool = false
   ) {

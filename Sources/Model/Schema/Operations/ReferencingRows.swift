@@ -131,6 +131,20 @@ package struct ReferencingRows {
       of: child)
   }
 
+  /// A read that yields nothing if there is no such row; nil where there can be none.
+  package func probe(in catalog: CatalogSnapshot) throws(SQLError) -> TableRead? {
+    if keys.isEmpty { return nil }
+    switch try path(in: catalog) {
+    case .index(let entries, _):
+      var read = TableRead(counting: entries.selection, of: entries.table, version: entries.schemaVersion)
+      read.rowLimit = 1
+      return read
+    case .ranges(let all):
+      let ranges = all.subtracting(catalog.rangesOfDroppedPartitions(in: child))
+      return ranges.isEmpty ? nil : child.read([], of: .ranges(ranges), where: condition, limit: 1)
+    }
+  }
+
   /// Whether each row that has to keep the foreign key has an entry.
   private func hasAllRows(_ index: IndexDescriptor) -> Bool {
     guard let scope = child.scope(of: index) else { return index.predicate == nil }

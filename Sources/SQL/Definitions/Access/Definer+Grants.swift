@@ -55,7 +55,8 @@ extension Definer {
     var isHeld = change.isGrant && !change.isOption
     if case .relation(let relation) = target {
       let anyone = rights.of(.everyone)
-      isHeld = isHeld && ["pg_catalog", "sys"].allSatisfy { anyone.mayRead(systemRelation: relation.name, in: $0) }
+      isHeld =
+        isHeld && ["pg_catalog", "sys"].allSatisfy { anyone.allowsReading(systemRelation: relation.name, in: $0) }
     }
     let held: Privileges = [.select, .usage, .execute]
     let (whole, columns) = try change.privileges()

@@ -11,7 +11,7 @@ extension Executor {
   /// - Returns: nil where its scan can lock the rows: all of them are wanted, and the order of the locks is free or is the scan's.
   func open(_ plan: SelectPlan, locking: RowLocking) async throws(SQLError) -> (any RowCursor)? {
     guard plan.source.isTable, let table = plan.soleTable else { return nil }
-    if plan.mayStopEarly, !plan.needsBlock {
+    if plan.mayStopEarly, !plan.needsBlock, settings.optimizes {
       let slice = try Slice(RowLimit(of: plan), evaluation)
       guard slice.limit != 0, let locker = try await TableLocker(plan, of: table, locking, self) else {
         return ListCursor([])
@@ -22,7 +22,7 @@ extension Executor {
     // A list that is too long for the tablets may still reject rows.
     let hasLateCondition = plan.filter?.columnsUsed.contains { $0 >= SubqueryPlan.valueBase } == true
     let needsOrder = !plan.sort.isEmpty && locking.policy.waits ? try !scansInOrder(plan) : false
-    guard plan.mayStopEarly || hasLateCondition || needsOrder else { return nil }
+    guard plan.mayStopEarly || hasLateCondition || needsOrder || !settings.optimizes else { return nil }
     var late = plan
     late.locking = nil
     late.lockAtGateway(table, locking)
@@ -44,6 +44,7 @@ extension Executor {
   }
 
   private func batching(of locks: [RowLocking], for plan: SelectPlan) -> LockingCursor.Batching {
+    guard settings.optimizes else { return .single }
     guard !plan.sort.isEmpty, locks.contains(where: \.policy.waits) else { return .any }
     return locks.count == 1 ? .ascending(catalog.map) : .single
   }

@@ -116,8 +116,11 @@ final class ChangeOperator: WriteOperator {
         if run.writer.changedKeys?.hasChanged(key) == true { return try refuseSecondChange() }
         let current = try await locks.row(at: key, strength) { await self.keys(ahead: $0, lockedFor: strength, run) }
         lockedAt = run.writer.foreignWriteCount
+        if try await isChangedByTrigger(key, now: current, run) {
+          throw SQLError.changedByTrigger(
+            plan.command == .merge ? "updated or deleted" : new == nil ? "deleted" : "updated")
+        }
         if current?.isIdentical(to: old) != true {
-          try await requireUnchangedByOwnTransaction(old, at: key, isDelete: new == nil, run)
           row.replaceSubrange(..<columnCount, with: current ?? Row(repeating: .null, count: columnCount))
           isMatched = false
           if current != nil { isMatched = try await run.conditions.holds(for: row) }
@@ -146,13 +149,11 @@ final class ChangeOperator: WriteOperator {
       hint: "Ensure that not more than one source row matches any one target row.")
   }
 
-  /// A read of the snapshot shows the transaction's own writes, and no other change.
-  private func requireUnchangedByOwnTransaction(_ found: Row, at key: [UInt8], isDelete: Bool, _ run: Run)
-    async throws(SQLError)
-  {
-    guard run.writer.foreignWriteCount > 0, let store = run.writer.store else { return }
-    if try await store.keyValues.get([key], in: plan.table)[key]?.isIdentical(to: found) == true { return }
-    throw .changedByTrigger(plan.command == .merge ? "updated or deleted" : isDelete ? "deleted" : "updated")
+  private func isChangedByTrigger(_ key: [UInt8], now current: Row?, _ run: Run) async throws(SQLError) -> Bool {
+    guard run.writer.foreignWriteCount > 0, let store = run.writer.store else { return false }
+    if current != nil { return try await run.writer.wasChangedByTrigger(key) }
+    // A read of the snapshot shows the transaction's own delete, and no other.
+    return try await store.keyValues.get([key], in: plan.table)[key] == nil
   }
 
   /// The keys of the next rows that will be locked so, as far as that is known without an effect.

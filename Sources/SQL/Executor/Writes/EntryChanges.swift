@@ -14,7 +14,7 @@ package struct EntryChanges {
   private var provisional: [[UInt8]] = []
   /// While the index is being filled: the entries that were removed.
   private var unfilled: [Row] = []
-  private var added: [(key: [UInt8], entry: Row)] = []
+  private var added: [Row] = []
 
   package init(_ maker: IndexEntries, relation: TableDescriptor) {
     (index, self.maker, self.relation) = (maker.index, maker, relation)
@@ -25,7 +25,7 @@ package struct EntryChanges {
       let (gone, new) = try maker.difference(of: change)
       for entry in gone { removed.append(try relation.documentKey(for: entry)) }
       if index.state == .writeOnly { unfilled += gone }
-      for entry in new where index.state.addsEntries { added.append((try relation.documentKey(for: entry), entry)) }
+      if index.state.addsEntries { added += new }
       return
     }
     let old = try change.old.flatMap { row throws(SQLError) in try maker.entry(for: row) }
@@ -45,30 +45,40 @@ package struct EntryChanges {
       owned.append(entry)
       provisional.append(try relation.documentKey(for: entry))
     }
-    if let new, index.state.addsEntries { added.append((try relation.documentKey(for: new), new)) }
+    if let new, index.state.addsEntries { added.append(new) }
   }
+
+  /// Whether each row has its entries, and no build writes any.
+  private var hasAllEntries: Bool { index.state == .ready && !index.deferral.isDeferrable }
 
   package func addRemovals(to batch: inout WriteBatch) {
     // The build may have read the row and not written its entry yet. An entry that is inserted and then deleted leaves a tombstone,
     // which keeps the build from writing it.
     batch.putIfAbsent(unfilled, into: relation)
-    if owned.isEmpty {
+    if hasAllEntries {
       batch.delete(removed, from: relation)
+    } else if owned.isEmpty {
+      batch.deleteIfPresent(removed, from: relation)
     } else {
       // Behind the key of a duplicate another row's entry may stand.
       let owner = Array(index.layout(of: maker.table).primaryKeyPositions)
       batch.delete(removed, from: relation, ifSameAs: owned, in: owner)
     }
-    batch.delete(provisional, from: relation)
+    batch.deleteIfPresent(provisional, from: relation)
   }
 
   /// Two entries of a unique index with one key are two rows. A plain index has one entry of a row, which may be there already while the
   /// index is built: then it takes the new values.
-  package func addAdditions(to batch: inout WriteBatch) {
-    let entries = added.map(\.key).placesInKeyOrder.map { added[$0].entry }
+  package func addAdditions(to batch: inout WriteBatch) throws(SQLError) {
+    var entries = added
+    if added.count > 1 {
+      entries = try added.map { entry throws(SQLError) in try relation.documentKey(for: entry) }.placesInKeyOrder.map {
+        added[$0]
+      }
+    }
     if index.isUnique {
       batch.insert(entries, into: relation)
-    } else if index.includes.isEmpty || index.isInverted {
+    } else if index.isExclusion || !hasAllEntries && (index.includes.isEmpty || index.isInverted) {
       batch.putIfAbsent(entries, into: relation)
     } else {
       batch.put(entries, into: relation)

@@ -137,9 +137,6 @@ final class InsertOperator: WriteOperator {
     guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored, plan.fitsLeader else {
       return false
     }
-    // A leader does not ask whether the transaction's snapshot has a referenced key.
-    let isolation = executor.transaction?.options.isolation ?? .readCommitted
-    guard isolation == .readCommitted || plan.table.foreignKeys.isEmpty else { return false }
     let write = WritePlan.insert(rows, plan, executor.evaluation)
     guard let result = try await executor.runAtLeader(write, on: plan.table) else { return false }
     try await output.append(result.returned, count: result.affectedCount)

@@ -40,6 +40,14 @@ struct RowConstraints: Sendable {
     try rules.check(row, replacing: old, evaluation)
   }
 
+  /// - Throws: 23514 where the statement names a partition, and the row is outside of it.
+  func requireBounds(of row: Row, _ evaluation: EvaluationContext) throws(SQLError) {
+    guard let bounds = table.checks.first(where: \.name.isEmpty),
+      case .bool(false) = try bounds.expression.evaluate(row: row, evaluation)
+    else { return }
+    throw table.checkViolation(of: bounds, in: row, evaluation.settings)
+  }
+
   private func requirePartition(of row: Row, replacing old: Row?, _ evaluation: EvaluationContext) throws(SQLError) {
     guard let partitionPosition, row[partitionPosition].isNull else { return }
     // A statement that names a partition has a check without a name for its bounds.

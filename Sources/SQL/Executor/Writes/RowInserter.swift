@@ -35,6 +35,7 @@ package final class RowInserter: @unchecked Sendable {
     var update: RowOperation?
     if case .update(let assignments, _) = plan.onConflict {
       update = try RowOperation(.update, on: table, assigned: assignments.map(\.column), checks: plan.checks, executor)
+      update?.mayChangePartition = false
       update?.returning = plan.updateMark == nil ? insert.returning : returning(isUpdate: true)
     }
     let sources: [ColumnSource] =

@@ -13,24 +13,40 @@ package struct RowMaker: Sendable {
   /// Those that the values read.
   private let subqueries: [SubqueryPlan]
   private let rowIDs = RowIDs()
+  /// Whether a call among the values may change a setting, which a default in a later column may read.
+  private let hasOrderedCalls: Bool
+  /// Whether two columns take numbers of one sequence. Each row then takes all of its numbers before the next.
+  private let sharesSequence: Bool
 
   package init(table: TableDescriptor, subqueries: [SubqueryPlan] = [], executor: Executor) {
     (self.table, self.subqueries, self.executor) = (table, subqueries, executor)
+    hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
+    let sequences = table.columns.flatMap { $0.insertedDefault == nil ? [] : ColumnSource(defaultOf: $0).sequences }
+    sharesSequence = sequences.count > 1 && Set(sequences).count < sequences.count
   }
+
+  private func waits(_ source: ColumnSource) -> Bool { source.waits || hasOrderedCalls && source.needsCatalog }
 
   /// Rows of VALUES.
   /// - Parameter areOfList: PostgreSQL computes a row of a list before its defaults, and a single row column by column.
   func rows(_ sources: ArraySlice<[ColumnSource]>, areOfList: Bool) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
+    if sharesSequence, sources.count > 1 {
+      for own in sources { rows += try await self.rows([own], areOfList: areOfList) }
+      return rows
+    }
     rows.reserveCapacity(sources.count)
-    for own in sources { rows.append(try Self.plainValues(own, over: [], rowIDs, executor.evaluation)) }
+    for own in sources {
+      let plain = own.map { waits($0) ? .value(.constant(.null, .unknown)) : $0 }
+      rows.append(try Self.values(plain, over: [], rowIDs, executor.evaluation))
+    }
     var columns = Array(table.columns.indices)
     if areOfList, let first = sources.first {
       columns = columns.filter { first[$0].readsSubquery } + columns.filter { !first[$0].readsSubquery }
     }
     for column in columns {
       var numbered: [Int] = []
-      for (index, own) in sources.enumerated() where own[column].waits {
+      for (index, own) in sources.enumerated() where waits(own[column]) {
         if case .sequence = own[column] {
           numbered.append(index)
         } else {
@@ -48,8 +64,12 @@ package struct RowMaker: Sendable {
   /// Rows over those of a query or a file.
   package func rows(from inputs: [Row], _ sources: [ColumnSource]) async throws(SQLError) -> [Row] {
     var rows: [Row] = []
+    if sharesSequence, inputs.count > 1 {
+      for input in inputs { rows += try await self.rows(from: [input], sources) }
+      return rows
+    }
     rows.reserveCapacity(inputs.count)
-    let waiting = sources.indices.filter { sources[$0].waits }
+    let waiting = sources.indices.filter { waits(sources[$0]) }
     var plain = sources
     for column in waiting { plain[column] = .value(.constant(.null, table.columns[column].type)) }
     for input in inputs { rows.append(try Self.values(plain, over: input, rowIDs, executor.evaluation)) }
@@ -86,13 +106,6 @@ package struct RowMaker: Sendable {
       rows[index][drawn.column] = value
     }
     return rows
-  }
-
-  /// With NULL for each value that has to be waited for.
-  private static func plainValues(
-    _ sources: [ColumnSource], over input: Row, _ rowIDs: RowIDs, _ evaluation: EvaluationContext
-  ) throws(SQLError) -> Row {
-    try values(sources.map { $0.waits ? .value(.constant(.null, .unknown)) : $0 }, over: input, rowIDs, evaluation)
   }
 
   private static func values(
@@ -165,6 +178,8 @@ extension ColumnSource {
     case .value(let value): value.callsRoutine || readsSubquery
     }
   }
+
+  fileprivate var needsCatalog: Bool { if case .value(let value) = self { value.storedNeedsCatalog } else { false } }
 
   fileprivate var readsSubquery: Bool {
     if case .value(let value) = self { value.columnsUsed.contains { $0 >= SubqueryPlan.valueBase } } else { false }

@@ -17,6 +17,8 @@ final class RowOperation {
   /// Whether a function may read or write the table between two rows.
   let callsBetweenRows: Bool
   var returning: RowProgram?
+  /// False for `ON CONFLICT DO UPDATE`.
+  var mayChangePartition = true
 
   private let before: [TriggerDescriptor]
   /// For row triggers, a row that moves to another partition is deleted and inserted.
@@ -117,6 +119,7 @@ final class RowOperation {
     guard var new = change.new.take() else { return change }
     if isStored {
       try constraints.generate(in: &new, executor.evaluation)
+      if !mayChangePartition, let old = change.old { try requirePartition(of: old, for: new) }
       if !checks.isEmpty { try await require(change.old == nil ? .proposed : .updated, of: new, isWritten: false) }
       try constraints.check(new, replacing: change.old, executor.evaluation)
       if hasRoutineChecks { try await requireRoutineChecks(of: new, replacing: change.old) }
@@ -159,8 +162,10 @@ final class RowOperation {
     guard let fired = try await fire(before, kind, change) else { return nil }
     guard let place, var new = fired.new, let routed = change.new?[place] else { return fired }
     guard let old = fired.old else { return try requireSamePartition(fired, routed) }
+    guard mayChangePartition else { return fired }
     try constraints.route(&new, replacing: old, evaluation)
     guard !new[place].isIdentical(to: old[place]) else { return fired }
+    try constraints.requireBounds(of: new, evaluation)
     guard try await fire(beforeMoves, .delete, RowChange(old: old, new: nil)) != nil else { return nil }
     try await leave()
     // As in PostgreSQL, the row has left its partition even if the next one does not take it.
@@ -168,6 +173,13 @@ final class RowOperation {
       return RowChange(old: old, new: nil)
     }
     return RowChange(old: old, new: try requireSamePartition(arrived, new[place]).new)
+  }
+
+  private func requirePartition(of old: Row, for new: Row) throws(SQLError) {
+    guard let place = table.partitionPosition, !new[place].isIdentical(to: old[place]) else { return }
+    throw SQLError(
+      .featureNotSupported, "invalid ON UPDATE specification",
+      detail: "The result tuple would appear in a different partition than the original tuple.")
   }
 
   private func requireSamePartition(_ change: RowChange, _ number: Datum) throws(SQLError) -> RowChange {

@@ -14,8 +14,11 @@ struct RowProgram {
   init(_ expressions: [Expression], _ subqueries: [SubqueryPlan], behind width: Int, _ executor: Executor) {
     (self.width, evaluation) = (width, executor.evaluation)
     var places: [Int: Int] = [:]
+    let hasOrderedCalls = subqueries.containsCall(where: \.isOrdered)
     for expression in expressions {
-      let folded = expression.foldConstants(executor.evaluation)
+      // A stored default may read a setting that a call of the statement changes.
+      let isLive = hasOrderedCalls && expression.storedNeedsCatalog
+      let folded = isLive ? expression : expression.foldConstants(executor.evaluation)
       guard !subqueries.isEmpty else {
         steps.append(([], CompiledExpression(folded)))
         continue

@@ -1,132 +1,39 @@
 import KeyValueLayer
 import Keys
-import Plan
 import Schema
 import Values
 
-/// The rows of one table with the entries of its indexes, as keys of the key-value layer.
-///
-/// A *claim* is a write that another row can refuse: a row at a new key, or an entry of a unique or exclusion constraint. All removals of
-/// a batch come before its claims, so a key may pass from one of its rows to another.
+/// Stores the changes of one table's rows through the gateway.
 struct RowStore: Sendable {
-  /// Which writes of some changes are meant.
-  struct Parts: OptionSet {
-    let rawValue: UInt8
-    /// Rows that go, or stay at their keys.
-    static let rows = Parts(rawValue: 1)
-    /// Rows at new keys.
-    static let rowClaims = Parts(rawValue: 2)
-    /// Entries that go, and new ones that no row can refuse.
-    static let entries = Parts(rawValue: 4)
-    static let entryClaims = Parts(rawValue: 8)
+  typealias Parts = TableWrites.Parts
 
-    static let claims: Parts = [.rowClaims, .entryClaims]
-    static let indexes: Parts = [.entries, .entryClaims]
-    static let all: Parts = [.rows, .rowClaims, .entries, .entryClaims]
-  }
-
-  private struct Index {
-    var entries: IndexEntries
-    var relation: TableDescriptor
-    var columns: [Int]
-    /// A deferrable constraint has provisional entries, which no other row refuses.
-    var makesClaims: Bool
-    var exclusion: Exclusion?
-  }
-
-  let table: TableDescriptor
+  let writes: TableWrites
   let keyValues: KeyValueTransaction
-  private let indexes: [Index]
-  private let keyPositions: [Int]
-  /// The columns that a foreign key can refer to by way of an index.
-  private let referableColumns: [Int]
+
+  var table: TableDescriptor { writes.table }
 
   /// - Throws: 40001 where an index is gone.
   init(_ table: TableDescriptor, _ keyValues: KeyValueTransaction) throws(SQLError) {
-    let catalog = keyValues.base.catalog
-    var (indexes, referable): ([Index], Set<Int>) = ([], [])
-    for index in table.indexes {
-      guard let relation = catalog.tables[index.relation] else { throw .indexDropped(index.name) }
-      let makesClaims = (index.isUnique || index.isExclusion) && !index.deferral.isDeferrable
-      let isChecked = makesClaims && index.isExclusion && index.state.addsEntries
-      indexes.append(
-        Index(
-          entries: IndexEntries(of: index, on: table), relation: relation,
-          columns: index.columnsUsed(of: table).sorted(),
-          makesClaims: makesClaims, exclusion: isChecked ? try Exclusion(index, of: table, in: catalog) : nil))
-      let columns = index.keys.compactMap(\.column)
-      if index.isUnique, index.predicate == nil, columns.count == index.keys.count { referable.formUnion(columns) }
-    }
-    (self.table, self.keyValues, self.indexes) = (table, keyValues, indexes)
-    (keyPositions, referableColumns) = (table.keyPositions, referable.sorted())
+    (writes, self.keyValues) = (try TableWrites(table, in: keyValues.base.catalog), keyValues)
   }
 
-  /// Whether the row gets another key, or another spelling of it.
-  func moves(_ change: RowChange) -> Bool { change.old != nil && change.new != nil && !change.keeps(keyPositions) }
-
-  /// Whether an update gives up a key that another row could claim.
-  func freesKey(_ change: RowChange) -> Bool {
-    moves(change) || indexes.contains { $0.makesClaims && !change.keeps($0.columns) }
-  }
-
-  /// Whether new values in these columns concern an index.
-  func hasIndex(on columns: [Int]) -> Bool { indexes.contains { $0.columns.contains(where: columns.contains) } }
-
-  /// The rows that an update or a delete replaces are locked, and no key occurs twice.
   /// - Throws: 23505 or 23P01 for a claim that is refused.
   func write(_ changes: [RowChange], _ parts: Parts = .all) async throws(SQLError) {
-    var batch = WriteBatch()
-    if parts.contains(.rows) { try await addRows(of: changes, to: &batch) }
-    if parts.contains(.rowClaims) {
-      batch.insert(changes.compactMap { $0.old == nil || moves($0) ? $0.new : nil }, into: table)
-    }
-    var (additions, excluded): (WriteBatch, [(Exclusion, [Row])]) = (WriteBatch(), [])
-    for index in indexes {
-      let concerned = changes.filter { !$0.keeps(index.columns) }
-      if concerned.isEmpty { continue }
-      var entries = EntryChanges(index.entries, relation: index.relation)
-      for change in concerned { try entries.add(change) }
-      if parts.contains(.entries) { entries.addRemovals(to: &batch) }
-      guard parts.contains(index.makesClaims ? .entryClaims : .entries) else { continue }
-      entries.addAdditions(to: &additions)
-      if let exclusion = index.exclusion { excluded.append((exclusion, concerned.compactMap(\.new))) }
-    }
-    batch.append(additions)
+    let own = try writes.writes(of: changes, parts)
+    _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.
-      for (exclusion, rows) in excluded { try await lock(rows, for: exclusion) }
-      try await keyValues.write(batch)
-      for (exclusion, rows) in excluded { try await check(rows, by: exclusion) }
+      for (exclusion, rows) in own.excluded { try await lock(rows, for: exclusion) }
+      try await keyValues.write(own.batch)
+      for (exclusion, rows) in own.excluded { try await check(rows, by: exclusion) }
     } catch { throw explained(error) }
-  }
-
-  private func addRows(of changes: [RowChange], to batch: inout WriteBatch) async throws(SQLError) {
-    var (deleted, moved, rekeyed, replaced): ([[UInt8]], [[UInt8]], [[UInt8]], [Row]) = ([], [], [], [])
-    for change in changes {
-      guard let old = change.old else { continue }
-      guard let new = change.new else {
-        deleted.append(try table.documentKey(for: old))
-        continue
-      }
-      guard change.keeps(keyPositions) else {
-        moved.append(try table.documentKey(for: old))
-        continue
-      }
-      replaced.append(new)
-      if !change.keeps(referableColumns) { rekeyed.append(try table.documentKey(for: old)) }
-    }
-    // As in PostgreSQL, an update conflicts with FOR KEY SHARE only if a value of a key really changes.
-    _ = try await keyValues.lock(rekeyed, in: table, RowLocking(strength: .update, policy: .wait), seeing: .newest)
-    batch.delete(deleted, from: table)
-    batch.delete(moved, from: table, areMoved: true)
-    batch.put(replaced, into: table)
   }
 
   // MARK: Deferrable constraints
 
   /// Judges the provisional entries of rows. Those that are gone since ask for nothing.
   func settle(_ rows: [Row], in descriptor: IndexDescriptor) async throws(SQLError) {
-    guard let index = indexes.first(where: { $0.relation.id == descriptor.relation }) else { return }
+    guard let index = writes.indexes.first(where: { $0.relation.id == descriptor.relation }) else { return }
     if descriptor.isExclusion {
       let exclusion = try Exclusion(descriptor, of: table, in: keyValues.base.catalog)
       let keys = try rows.map { row throws(SQLError) in try table.documentKey(for: row) }

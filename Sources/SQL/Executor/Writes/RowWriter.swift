@@ -26,6 +26,8 @@ final class RowWriter {
   /// Set where the command may meet a row twice.
   var changedKeys: ChangedKeys?
   let windowRows: Int
+  /// Where the command began.
+  var beginning: SavepointMark
 
   private let executor: Executor
   private let statement: WritingStatement
@@ -61,6 +63,7 @@ final class RowWriter {
     self.holdsClaims = holdsClaims
     standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)
     lastWrite = output == nil ? keyValues.mark() : executor.beginning ?? keyValues.mark()
+    beginning = lastWrite
   }
 
   var isEmpty: Bool { window.isEmpty }
@@ -71,6 +74,12 @@ final class RowWriter {
       (foreignWrites, lastWrite) = (foreignWrites + 1, keyValues.mark())
     }
     return foreignWrites
+  }
+
+  /// Whether a trigger or a function of the command has written to a row that the command has locked, and not changed.
+  func wasChangedByTrigger(_ key: [UInt8]) async throws(SQLError) -> Bool {
+    guard foreignWriteCount > 0, let store else { return false }
+    return try await store.keyValues.hasWritten(to: key, in: table, since: beginning)
   }
 
   // MARK: Rows
@@ -97,13 +106,9 @@ final class RowWriter {
 
   /// Notes that a version of a row ends, unless a trigger has ended it since it was locked.
   private func giveUp(_ old: Row, lockedAt: Int, as change: String) async throws(SQLError) {
-    guard let store, changedKeys != nil || foreignWriteCount != lockedAt else { return }
+    guard store != nil, changedKeys != nil || foreignWriteCount != lockedAt else { return }
     let key = try table.documentKey(for: old)
-    if foreignWriteCount != lockedAt {
-      let locking = RowLocking(strength: .noKeyUpdate, policy: .wait)
-      let current = try await store.keyValues.lock([key], in: table, locking, seeing: .newest)[key]
-      guard current?.isIdentical(to: old) == true else { throw .changedByTrigger(change) }
-    }
+    if foreignWriteCount != lockedAt, try await wasChangedByTrigger(key) { throw .changedByTrigger(change) }
     try changedKeys?.note(former: key)
   }
 
@@ -137,7 +142,7 @@ final class RowWriter {
   /// - Parameter mayBeRefused: false where no claim follows from them.
   func adopt(_ changes: [RowChange], of operation: RowOperation, mayBeRefused: Bool) async throws(SQLError) {
     let entries = changes.map { Entry(change: $0, operation: operation, joined: []) }
-    if mayBeRefused { return try await write(entries[...], .indexes) }
+    if mayBeRefused { return try await write(entries[...], .following) }
     try await send(changes, .indexes)
     try await follow(entries[...], areClaimed: true)
   }
@@ -207,7 +212,7 @@ final class RowWriter {
       for start in stride(from: 0, to: changes.count, by: executor.limits.queriedBatchRows) {
         try await claim(changes[start...].prefix(executor.limits.queriedBatchRows))
       }
-      for change in changes where change.old == nil || store?.moves(change) == true {
+      for change in changes where store?.writes.takesKey(change) == true {
         try notePresent(change)
         // While the row had no key, a referenced row could go without a look at it.
         for check in checks { statement.queue.append(AfterEvent(check, RowChange(old: nil, new: change.new))) }
@@ -270,11 +275,15 @@ final class RowWriter {
       let unsettled = try await checkAhead(run, of: operation)
       for (index, entry) in run.enumerated() {
         let change = entry.change
-        if let store, areClaimed || change.old != nil && !store.moves(change) { try notePresent(change) }
+        if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
         if keepsRows, change.new != nil || operation.kind == .delete { try events?.keep(change) }
         for (place, reaction) in operation.reactions.enumerated() where reaction.concerns(change) {
           if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
-          if let event = reaction.triggerEvent(for: change), try await !statement.session.holds(event) { continue }
+          if let event = reaction.triggerEvent(for: change),
+            try await !statement.session.holds(event) || reaction.isOnlyCondition
+          {
+            continue
+          }
           statement.queue.append(AfterEvent(reaction, change, among: events))
         }
         // A row that has left its partition and reached no other does not count.

@@ -7,7 +7,11 @@ import Values
 
 extension Transaction {
   package func mutate(_ mutation: TableMutation, deadline: Deadline?) async throws(SQLError) -> MutationResult {
-    if let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) { return result }
+    if let write = WholeWrite(.change(mutation)).request(in: catalog),
+      let result = try await run(write, deadline: deadline)
+    {
+      return result
+    }
     return try await mutateInSteps(mutation, deadline: deadline)
   }
 
@@ -41,7 +45,11 @@ extension DataPlane {
   package func mutate(
     _ mutation: TableMutation, options: TransactionOptions = TransactionOptions(), deadline: Deadline?
   ) async throws(SQLError) -> MutationResult {
-    if let result = try await run(LeaderWrite(.change(mutation)), deadline: deadline) { return result }
+    if let write = WholeWrite(.change(mutation)).request(in: catalog),
+      let result = try await run(write, deadline: deadline)
+    {
+      return result
+    }
     let transaction = begin(options)
     do throws(SQLError) {
       let result = try await transaction.mutateInSteps(mutation, deadline: deadline)

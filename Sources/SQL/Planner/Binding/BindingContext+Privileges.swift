@@ -90,7 +90,7 @@ extension BindingContext {
 
   /// A system view as the role that reads it sees it.
   func authorized(_ view: VirtualTable) -> VirtualTable {
-    if !readerRights.mayRead(systemRelation: view.name, in: view.schema) {
+    if !readerRights.allowsReading(systemRelation: view.name, in: view.schema) {
       let kind = view.hiddenCount > 0 ? "table" : "view"
       refuse(SQLError(.insufficientPrivilege, "permission denied for \(kind) \(view.name)"))
     }

@@ -48,6 +48,7 @@ extension ExpressionBinder {
 
   /// Whether a call that reads no row gives the same value, effect and error before the statement as in its place.
   private func mayPrecedeStatement(_ source: SlotSource) -> Bool {
+    guard context.optimizes else { return false }
     if source.isVolatile { return context.sessionAccess == nil && !followsCall }
     let mayBeSkipped = position.isInBranch || rowsAreMany && !position.isInCondition
     return !readsChanges(source) && !(mayBeSkipped && source.mayFail)

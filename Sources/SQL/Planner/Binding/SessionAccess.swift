@@ -109,6 +109,9 @@ extension BindingContext {
   func accessNeedingOrder(in syntax: StatementSyntax, boundAs plan: StatementPlan) -> SessionAccess? {
     var access = sessionLog.access
     let hasEarlyEffect = plan.slots.contains(where: \.isVolatile)
+    if !access.changes.isEmpty, syntax.writtenRelations.contains(where: { defaultsReadSettings(of: $0.relation) }) {
+      access.reads.add(.settings)
+    }
     guard hasEarlyEffect || !access.reads.isEmpty, !isForDefinition, names == nil else { return nil }
     var ofTables = SessionValues()
     for write in syntax.writtenRelations {
@@ -116,6 +119,15 @@ extension BindingContext {
     }
     access.changes.add(ofTables)
     return access.readsOwnChanges || hasEarlyEffect && !(syntax.computesEachCallOnce && ofTables.isEmpty) ? access : nil
+  }
+
+  private func defaultsReadSettings(of relation: RelationSyntax) -> Bool {
+    guard let object = object(relation) else { return false }
+    let table = object.partition.flatMap { catalog.tables[$0.table] } ?? object
+    return table.view != nil
+      || table.columns.contains {
+        if case .expression(let value, _)? = $0.insertedDefault { value.storedNeedsCatalog } else { false }
+      }
   }
 
   /// What a table's defaults, checks and triggers may change. `AFTER` triggers come behind all expressions of the statement.

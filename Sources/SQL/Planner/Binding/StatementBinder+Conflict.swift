@@ -33,7 +33,7 @@ extension StatementBinder {
       let column = table.columns[assignment.column]
       let mayDiffer = column.type.kind.equatesOtherBytes || column.type == .numeric || column.type.kind == .interval
       let isWatched = table.triggers.contains { $0.columns.contains(column.id) }
-      if table.partitioning == nil, mayDiffer || isWatched { return true }
+      if mayDiffer || isWatched { return true }
       // Libraries set all columns. Rows that meet by this key have it in common already.
       let isProposed = arbiter.hasPrimaryKey && place == table.columns.count + assignment.column
       return place != assignment.column && !isProposed
@@ -41,13 +41,6 @@ extension StatementBinder {
     let partitionKey = context.catalog.allPartitionKeyPositions(of: table)
     if !bound.contains(where: { partitionKey.contains($0.column) }) {
       bound.removeAll { $0.column == table.partitionPosition }
-    }
-    if table.partitioning != nil, let item = bound.first(where: { table.keyPositions.contains($0.column) }) {
-      let name = table.columns[item.column].name
-      throw .unsupported(
-        "changing the primary key column \"\(name)\" of a partitioned table in ON CONFLICT DO UPDATE",
-        hint: "Use UPDATE.",
-        at: assignments.first { $0.name == name }?.location)
     }
     binder.clause = "WHERE"
     let filter = try syntax.filter.map { condition throws(SQLError) in try binder.bindCondition(condition) }

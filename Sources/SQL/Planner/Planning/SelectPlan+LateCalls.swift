@@ -7,12 +7,18 @@ extension SelectPlan {
   /// The same query, in which the output calls `nextval` and its kin last: in the order of the result, and for its rows only.
   /// A query around this one computes those columns.
   var callingLast: SelectPlan {
-    guard !isDistinct, !sort.isEmpty || limit != nil || !sets.isEmpty, subqueries.contains(where: \.isOrderedCall)
-    else { return self }
+    // PostgreSQL computes a column before the sort, unless it is volatile, or costly and the query has a limit.
+    func isLate(_ subquery: SubqueryPlan) -> Bool {
+      if sort.isEmpty { return subquery.isOrderedCall }
+      return subquery.hasEffects || subquery.isOrderedCall && limit != nil && subquery.routineCall != nil
+    }
+    guard !isDistinct, !sort.isEmpty || limit != nil || !sets.isEmpty, subqueries.contains(where: isLate) else {
+      return self
+    }
     var output = shape.projection
     let late = (0..<visibleCount).filter { place in
       !sort.contains { $0.column == place }
-        && subqueries.asked(by: output[place].columnsUsed).contains { subqueries[$0].isOrderedCall }
+        && subqueries.asked(by: output[place].columnsUsed).contains { isLate(subqueries[$0]) }
     }
     if late.isEmpty { return self }
     let moved = subqueries.asked(by: Set(late.flatMap { output[$0].columnsUsed })).sorted()

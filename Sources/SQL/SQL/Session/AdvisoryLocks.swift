@@ -1,11 +1,10 @@
-import Expressions
 import Keys
 import Plan
 import Schema
 import SessionState
 import Values
 
-/// The advisory locks of a session, which hold in the whole cluster.
+/// The advisory locks of a session, which hold in its database on all nodes.
 ///
 /// Each is the lock of a row that stands for the key, in a transaction of its own that never writes. So waiting, `NOWAIT`
 /// and the end of a node that dies are those of row locks. But it is kept when its tablet gets another leader.
@@ -37,7 +36,8 @@ final class AdvisoryLocks {
 
   /// - Returns: false where another session has the lock and `tryLock` does not wait.
   func take(
-    _ key: Key, _ call: AdvisoryCall, in dataPlane: any DataPlane, _ options: TransactionOptions, deadline: Deadline?
+    _ key: Key, of database: TableID, _ call: AdvisoryCall, in dataPlane: any DataPlane, _ options: TransactionOptions,
+    deadline: Deadline?
   ) async throws(SQLError) -> Bool {
     if let hold = holds[key] {
       guard call.isShared || hold.isExclusive else {
@@ -49,7 +49,7 @@ final class AdvisoryLocks {
       if call.action == .lock { activity.has(AdvisoryLock(key, isShared: call.isShared, isGranted: false), on: key) }
       defer { activity.has(holds[key].map { AdvisoryLock(key, isShared: !$0.isExclusive, isGranted: true) }, on: key) }
       do throws(SQLError) {
-        try await Self.lock(key, call, transaction, dataPlane, deadline: deadline)
+        try await Self.lock(key, of: database, call, transaction, dataPlane, deadline: deadline)
         try await transaction.keepLocks(deadline: deadline)
       } catch {
         await transaction.rollback()
@@ -134,27 +134,42 @@ final class AdvisoryLocks {
     return table
   }
 
+  /// From cluster version 12 on, a key of each database has a row of its own. Before, all databases had one.
   private static func lock(
-    _ key: Key, _ call: AdvisoryCall, _ transaction: any Transaction, _ dataPlane: any DataPlane, deadline: Deadline?
+    _ key: Key, of database: TableID, _ call: AdvisoryCall, _ transaction: any Transaction, _ dataPlane: any DataPlane,
+    deadline: Deadline?
   ) async throws(SQLError) {
-    let row: Row = [.int2(key.space), .int8(key.number)]
     let locking = RowLocking(
       strength: call.isShared ? .share : .update, policy: call.action == .tryLock ? .noWait : .wait)
-    while true {
+    func lock(_ row: Row) async throws(SQLError) -> Bool {
       let table = try await table(in: dataPlane)
-      let read = TableRead(
-        table: table.id, schemaVersion: table.version, selection: .points([try table.documentKey(for: row)]),
-        pipeline: RowPipeline(filter: nil, output: .rows(projection: [.column(0, .int2)], limit: nil)),
-        isOrdered: false)
       transaction.beginStatement()
-      let rows = try await transaction.read(read, locking: locking, deadline: deadline)
-      if try await rows.next() != nil { return }
-      // The first that asks for a key brings its row, which stays.
+      let read = table.read([0], of: .points([try table.documentKey(for: row)]), where: nil)
+      return try await transaction.read(read, locking: locking, deadline: deadline).next() != nil
+    }
+    // The first that asks for a key brings its row, which stays.
+    func create(_ row: Row) async throws(SQLError) {
+      let table = try await table(in: dataPlane)
       _ = try await dataPlane.mutate(
         TableMutation(
           table: table.id, schemaVersion: table.version, mutation: .insert(rows: [row], onConflict: .doNothing),
           returning: nil), deadline: deadline)
     }
+    let (common, mark): (Row, SavepointMark) = ([.int2(key.space), .int8(key.number)], transaction.mark())
+    // A session may hold the common row since before the upgrade, so every lock passes through it.
+    while true {
+      let isLocked = try await lock(common)
+      guard dataPlane.catalog.clusterVersion < ClusterVersion.advisoryLocksOfDatabases else {
+        if isLocked { try await transaction.rollback(to: mark) }
+        break
+      }
+      if isLocked { return }
+      try await create(common)
+    }
+    // The spaces -1 and 3 lie in the tablets of 1 and 2. Two databases meet only where their keys differ by one huge number.
+    let salt = Int64(database.rawValue &+ 1) &* 0x5851_F42D_4C95_7F2D
+    let own: Row = [.int2(key.space == 1 ? -1 : 3), .int8(key.number ^ salt)]
+    while try await !lock(own) { try await create(own) }
   }
 }
 
@@ -183,7 +198,8 @@ extension SQLSession {
     }
     let options = TransactionOptions(
       lockTimeoutMilliseconds: UInt64(settings.lockTimeoutMilliseconds), processID: facts.processID)
-    let isHeld = try await advisoryLocks.take(key, call, in: dataPlane, options, deadline: statementDeadline())
+    let isHeld = try await advisoryLocks.take(
+      key, of: facts.databaseObject(in: catalog).id, call, in: dataPlane, options, deadline: statementDeadline())
     return call.action == .lock ? .text("") : .bool(isHeld)
   }
 }

@@ -188,7 +188,7 @@ extension SQLSession {
     try requireNotFailed(portal.statement)
     guard try beginStatement(), let data = transaction.data, plan.fits(data) else { return nil }
     let step = step(of: plan, evaluation(parameters: portal.parameters))
-    guard case .success(.send(let write)) = step, let result = data.attempt(write) else {
+    guard case .success(.send(let write)) = step, let result = write.request(in: catalog).flatMap(data.attempt) else {
       portal.begunWrite = (plan, step)
       return nil
     }

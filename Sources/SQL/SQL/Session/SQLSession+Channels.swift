@@ -43,9 +43,20 @@ extension SQLSession {
     transaction?.channels.add(message)
   }
 
+  /// Commits in the data plane. That frees the transaction's locks, so its messages take their turn first.
+  func commit(_ data: any Transaction) async throws(SQLError) {
+    let ending = transaction
+    if ending?.channels.messages.isEmpty == false { ending?.notificationTurn = dataPlane.beginNotificationTurn() }
+    do throws(SQLError) { try await data.commit(deadline: statementDeadline()) } catch {
+      ending?.notificationTurn = nil
+      throw error
+    }
+  }
+
   /// The transaction has committed. Returns when all live nodes have its messages, so that each listener hears the messages of
   /// one session in order.
-  func publish(_ changes: ChannelChanges) async {
+  func publish(_ changes: ChannelChanges, in turn: (any NotificationTurn)? = nil) async {
+    defer { turn?.end() }
     if changes.isEmpty { return }
     if !changes.listening.isEmpty {
       registry.listen(facts.processID, in: channelDatabase) { channels in
@@ -59,6 +70,7 @@ extension SQLSession {
       }
     }
     guard !changes.messages.isEmpty else { return }
+    await turn?.awaitEarlier()
     registry.deliver(changes.messages)
     await dataPlane.tell(changes.messages)
   }

@@ -19,7 +19,7 @@ enum RestartPolicy {
 
 extension SQLSession {
   /// Carries a statement out up to its first rows. If it fails with 40001 it is undone and runs again, as long as the
-  /// client cannot tell: none of its rows were sent, and no statement before it relied on the same snapshot. So does one that
+  /// client cannot tell: none of its rows were sent, and no statement before it relied on the same snapshot (but see `isFinal`). So does one that
   /// was part of a deadlock where no statement before it can hold locks: its own are free then.
   /// - Parameter hasSnapshot: whether a function has taken the snapshot of its first attempt.
   func startRestarting(_ begun: Execution, hasSnapshot: Bool, sink: any ResultSink) async throws(SQLError)
@@ -60,7 +60,7 @@ extension SQLSession {
           error.state == .undefinedTable && catalog.version != catalogVersion
           && (try? replanned(execution, of: runningPortal)) != nil
         guard error.state == .serializationFailure || error.state == .deadlockDetected && isAlone || isReplaced,
-          restarts < RestartPolicy.restartsMax,
+          !isFinal(error, in: data), restarts < RestartPolicy.restartsMax,
           await undo(data, to: mark, wroteAlone: execution.plan.changesRows)
         else { throw error }
       }
@@ -78,6 +78,13 @@ extension SQLSession {
       execution = try replanned(execution, of: runningPortal)
       if wasLifted, !execution.plan.slots.isEmpty { execution.executor = try await filled(execution, sink: sink) }
     }
+  }
+
+  /// Whether PostgreSQL's client gets this 40001, too. The snapshot of a block is that of its first statement, also if that loses.
+  private func isFinal(_ error: SQLError, in data: (any Transaction)?) -> Bool {
+    if error.message == SQLError.movedToOtherPartition.message { return true }
+    return transaction?.phase == .block && data?.options.isolation ?? .readCommitted > .readCommitted
+      && error.message.hasPrefix("could not serialize access due to")
   }
 
   private func chooseSnapshot(for execution: Execution, in data: any Transaction) async throws(SQLError) {
@@ -111,7 +118,7 @@ extension SQLSession {
     let data = transaction?.data
     transaction?.data = nil
     do throws(SQLError) {
-      try await data?.commit(deadline: statementDeadline())
+      if let data { try await commit(data) }
     } catch {
       if error.state != .statementCompletionUnknown { await data?.rollback() }
       throw error

@@ -36,7 +36,7 @@ extension SQLSession {
     let began = ending.data.map { _ in clock.monotonicNanoseconds() }
     if let data = ending.data {
       do throws(SQLError) {
-        try await data.commit(deadline: statementDeadline())
+        try await commit(data)
       } catch {
         // Where it may have committed, there is nothing left to roll back.
         if error.state == .statementCompletionUnknown { transaction?.data = nil }
@@ -45,8 +45,8 @@ extension SQLSession {
       }
     }
     haveCommitted(ending, began: began)
+    await publish(ending.channels, in: ending.notificationTurn)
     await advisoryLocks.transactionEnded()
-    await publish(ending.channels)
   }
 
   private func haveCommitted(_ ending: SessionTransaction, began: UInt64? = nil) {

@@ -77,6 +77,7 @@ package struct SQLSessionFactory: SessionFactory {
     sharedPlans = SharedPlans(bytesMax: limits.sharedPlanBytesMax)
     start = clock.wallMicroseconds()
     dataPlane.acceptPlans(decodedBy: LeaderProgram.decoder)
+    dataPlane.acceptPrograms(decodedBy: WritePrograms.decoder)
   }
 
   /// The startup parameter `options`: `-c name=value` or `--name=value`, blanks escaped by a backslash.

@@ -75,6 +75,8 @@ final class SessionTransaction {
   var savepointBytes = 0
   static let bytesPerSavepoint = 1_000
   var channels = ChannelChanges()
+  /// Set from its commit on, if it has messages.
+  var notificationTurn: (any NotificationTurn)?
   /// Made by the first statement that may defer an event, with the sink for the notices of their triggers.
   var deferred: (events: DeferredEvents, sink: any ResultSink)?
   /// Rows that it has written or deleted, for the tables' statistics.

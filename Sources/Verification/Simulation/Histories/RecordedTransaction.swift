@@ -99,21 +99,13 @@ struct RecordedTransaction {
 
   /// Puts a value at the end of a row's list, whether the row is there or not.
   func append(_ place: RowPlace, _ value: Int64) async throws(SQLError) {
-    _ = try await mutate(
-      place.table,
-      .insert(
-        rows: [[.int8(place.key), Lists.first(value)]],
-        onConflict: .update([Assignment(column: 1, value: Lists.appending(value))], filter: nil)))
+    try await upsert(place, first: Lists.first(value), later: Lists.appending(value))
     record.add(.append(key: place.historyKey, value))
   }
 
   /// Sets a row's value, whether it is there or not.
   func write(_ place: RowPlace, _ value: Int64) async throws(SQLError) {
-    _ = try await mutate(
-      place.table,
-      .insert(
-        rows: [[.int8(place.key), .int8(value)]],
-        onConflict: .update([Assignment(column: 1, value: Pairs.constant(value))], filter: nil)))
+    try await put([[.int8(place.key), .int8(value)]], into: place.table)
     record.add(.write(key: place.historyKey, value))
   }
 
@@ -121,11 +113,7 @@ struct RecordedTransaction {
   func write(_ table: TableNumber, _ values: [Int64: Int64]) async throws(SQLError) {
     let sorted = values.sorted { $0.key < $1.key }
     guard let value = sorted.first?.value else { return }
-    _ = try await mutate(
-      table,
-      .insert(
-        rows: sorted.map { [.int8($0.key), .int8(value)] },
-        onConflict: .update([Assignment(column: 1, value: Pairs.constant(value))], filter: nil)))
+    try await put(sorted.map { [.int8($0.key), .int8(value)] }, into: table)
     for (key, _) in sorted { record.add(.write(key: RowPlace(table, key).historyKey, value)) }
   }
 
@@ -160,10 +148,23 @@ struct RecordedTransaction {
   private func mutate(_ table: TableNumber, _ mutation: Mutation) async throws(SQLError) -> Int {
     transaction.beginStatement()
     let pairs = try PairTable(table.name, at: core)
-    return try await transaction.mutate(
-      TableMutation(table: pairs.table.id, schemaVersion: pairs.table.version, mutation: mutation, returning: nil),
-      deadline: History.deadline(core)
-    ).affectedCount
+    return try await transaction.mutate(pairs.request(mutation), deadline: History.deadline(core)).affectedCount
+  }
+
+  private func put(_ rows: [Row], into table: TableNumber) async throws(SQLError) {
+    transaction.beginStatement()
+    _ = try await transaction.mutateAlone(
+      try PairTable(table.name, at: core).putting(rows), deadline: History.deadline(core))
+  }
+
+  /// Another transaction may insert the row between the two steps.
+  private func upsert(_ place: RowPlace, first: Datum, later: Expression) async throws(SQLError) {
+    let update = Mutation.update(try selection(place), filter: nil, [Assignment(column: 1, value: later)])
+    while try await mutate(place.table, update) == 0 {
+      if try await mutate(place.table, .insert(rows: [[.int8(place.key), first]], onConflict: .doNothing)) == 1 {
+        return
+      }
+    }
   }
 
   private func selection(_ place: RowPlace) throws(SQLError) -> KeySelection {

@@ -121,11 +121,7 @@ package final class IndexWorkload: Workload {
           try rows.selection(key), filter: nil, [Assignment(column: 1, value: Pairs.constant(value))])
       }
     default:
-      return { (_) throws(SQLError) in
-        .insert(
-          rows: [[.int8(key), .int8(value)]],
-          onConflict: .update([Assignment(column: 1, value: Pairs.constant(value))], filter: nil))
-      }
+      return { (_) throws(SQLError) in .insert(rows: [[.int8(key), .int8(value)]], onConflict: .doNothing) }
     }
   }
 

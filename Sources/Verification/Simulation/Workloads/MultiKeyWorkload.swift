@@ -69,10 +69,7 @@ package final class MultiKeyWorkload: NumbersWorkload {
     }
     await history.autocommit(client) { core, record throws(SQLError) in
       for place in places { record.add(.write(key: place.historyKey, value)) }
-      _ = try await PairTable(table.name, at: core).mutate(
-        .insert(
-          rows: places.map { [.int8($0.key), .int8(value)] },
-          onConflict: .update([Assignment(column: 1, value: Pairs.constant(value))], filter: nil)))
+      try await PairTable(table.name, at: core).put(places.map { [.int8($0.key), .int8(value)] })
     }
   }
 

@@ -60,10 +60,7 @@ package final class RegisterWorkload: Workload {
     switch kind {
     case .read: return .read(try await pairs.read(key))
     case .upsert(let new):
-      _ = try await pairs.mutate(
-        .insert(
-          rows: [[.int8(key), .int8(new)]],
-          onConflict: .update([Assignment(column: 1, value: Pairs.constant(new))], filter: nil)))
+      try await pairs.put([[.int8(key), .int8(new)]])
       return kind
     case .insert(let new, _):
       let count = try await pairs.mutate(.insert(rows: [[.int8(key), .int8(new)]], onConflict: .doNothing))

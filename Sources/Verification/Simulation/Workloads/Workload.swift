@@ -177,10 +177,23 @@ package struct PairTable {
   }
 
   package func mutate(_ mutation: Mutation) async throws(SQLError) -> Int {
-    try await core.gateway.mutate(
-      TableMutation(table: table.id, schemaVersion: table.version, mutation: mutation, returning: nil),
-      deadline: deadline
-    ).affectedCount
+    try await core.gateway.mutate(request(mutation), deadline: deadline).affectedCount
+  }
+
+  /// Sets rows, whether they are there or not.
+  package func put(_ rows: [Row]) async throws(SQLError) {
+    _ = try await core.gateway.mutate(putting(rows), deadline: deadline)
+  }
+
+  func request(_ mutation: Mutation) -> TableMutation {
+    TableMutation(table: table.id, schemaVersion: table.version, mutation: mutation, returning: nil)
+  }
+
+  func putting(_ rows: [Row]) -> TableMutation {
+    precondition(table.indexes.isEmpty, "no index follows a blind write")
+    var put = request(.insert(rows: rows, onConflict: .fail))
+    put.isBlind = true
+    return put
   }
 
   /// Adds one to the value of every row.

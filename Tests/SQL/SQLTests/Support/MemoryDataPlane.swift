@@ -134,8 +134,9 @@ final class MemoryDataPlane: DataPlane {
     try writing.withLock { _ throws(SQLError) in try mutateInTurn(mutation) }
   }
 
-  private func mutateInTurn(_ mutation: TableMutation) throws(SQLError) -> MutationResult {
-    let table = try target(mutation.table, version: mutation.schemaVersion)
+  private func mutateInTurn(_ given: TableMutation) throws(SQLError) -> MutationResult {
+    let table = try target(given.table, version: given.schemaVersion)
+    let mutation = given.forVersion11(of: table)
     var result = MutationResult(affectedCount: 0, returned: [])
     func returned(_ row: Row, _ change: RowChange) throws(SQLError) {
       result.affectedCount += 1

@@ -12,8 +12,7 @@ extension MemoryDataPlane {
 
   /// As a leader, it takes a statement from which nothing follows.
   func run(_ write: LeaderWrite, deadline: Deadline?) async throws(SQLError) -> MutationResult? {
-    guard case .change(let mutation) = write.action, write.lookup == nil, !mutation.needsCatalog,
-      let table = catalog.tables[mutation.table], !catalog.hasDependents(table)
+    guard case .change(let mutation) = write.step, write.keySource == nil, write.program == nil, !mutation.needsCatalog
     else { return nil }
     note("plain mutate")
     try failIfAsked(.mutate)

@@ -86,6 +86,7 @@ final class ForeignKeyActions {
     if candidates?.isEmpty == true { return }
     let (child, transaction) = (action.child, keyValues.base)
     let command = try self.command(for: action)
+    command.writer.beginning = keyValues.mark()
     try await command.operation.begin()
     let resume = transaction.suspendStatement()
     defer { resume() }

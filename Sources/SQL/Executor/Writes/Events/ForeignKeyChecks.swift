@@ -1,4 +1,3 @@
-import Expressions
 import KeyValueLayer
 import Keys
 import Schema
@@ -39,28 +38,10 @@ struct ForeignKeyChecks {
   private func missing(_ rows: [Row], asksSnapshot: Bool) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
     if rows.isEmpty { return [] }
     let keys = try ReferencedKeys(of: key, on: child, in: catalog)
-    let wanted = rows.map { row in Result { () throws(SQLError) in try keys.documentKey(referredToBy: row) } }
-    var documents = wanted.compactMap { try? $0.get() }
-    if asksSnapshot { documents = try await inSnapshot(documents, of: keys.target) }
-    let found = try await keyValues.pin(documents, in: keys.target)
-    let gone = asksSnapshot ? Set(documents).subtracting(found) : []
-    return wanted.enumerated().compactMap { index, result in
-      switch result {
-      case .failure(let error): return (index, error)
-      case .success(let document):
-        guard let document, !found.contains(document) else { return nil }
-        let conflict = "could not serialize access due to concurrent update"
-        return (index, gone.contains(document) ? SQLError(.serializationFailure, conflict) : nil)
-      }
-    }
-  }
-
-  /// It reads no other column: one may be newer than the snapshot.
-  private func inSnapshot(_ documents: [[UInt8]], of relation: TableDescriptor) async throws(SQLError) -> [[UInt8]] {
-    if documents.isEmpty { return [] }
-    let read = keyValues.current(relation.read(relation.keyPositions, of: .points(documents.sortedOnce), where: nil))
-    let rows = try await keyValues.base.read(read, locking: nil, deadline: keyValues.deadline).all()
-    return try rows.map { values throws(SQLError) in try relation.documentKey(keyValues: values) }
+    let references = References(of: rows, by: keys)
+    let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
+    let found = try await keyValues.pin(wanted, in: keys.target)
+    return references.missing(from: found, goneSinceSnapshot: asksSnapshot ? Set(wanted).subtracting(found) : [])
   }
 
   /// A row that has been deleted or has got another value since it was written asks for nothing.
@@ -183,11 +164,30 @@ extension TableDescriptor {
     for (position, value) in zip(positions, values) { row[position] = value }
     return row
   }
+}
 
-  func read(_ positions: [Int], of selection: KeySelection, where filter: Expression?, limit: Int? = nil) -> TableRead {
-    let output = RowPipeline.Output.rows(projection: positions.map { .column($0, columns[$0].type) }, limit: limit)
-    return TableRead(
-      table: id, schemaVersion: version, selection: selection, pipeline: RowPipeline(filter: filter, output: output),
-      isOrdered: true)
+/// The keys that some rows refer to by one foreign key.
+struct References {
+  /// Nil where a row refers to nothing; an error where no such key can be.
+  private let wanted: [Result<[UInt8]?, SQLError>]
+
+  init(of rows: [Row], by keys: ReferencedKeys) {
+    wanted = rows.map { row in Result { () throws(SQLError) in try keys.documentKey(referredToBy: row) } }
+  }
+
+  var keys: [[UInt8]] { wanted.compactMap { try? $0.get() } }
+
+  /// - Returns: the places of the rows whose keys are not there, with an error where that is not all to say.
+  func missing(from found: Set<[UInt8]>, goneSinceSnapshot gone: Set<[UInt8]> = []) -> [(index: Int, error: SQLError?)]
+  {
+    wanted.enumerated().compactMap { index, result in
+      switch result {
+      case .failure(let error): return (index, error)
+      case .success(let key):
+        guard let key, !found.contains(key) else { return nil }
+        let conflict = "could not serialize access due to concurrent update"
+        return (index, gone.contains(key) ? SQLError(.serializationFailure, conflict) : nil)
+      }
+    }
   }
 }

@@ -44,6 +44,8 @@ final class Reaction: Sendable {
   private let partitionPosition: Int?
   /// Of a trigger that follows an update: whether it fires for rows that move to another partition, or for the others.
   private let isOfMoves: Bool?
+  /// PostgreSQL evaluates the `WHEN` of an update trigger also for a row that moves, and then does not fire it.
+  let isOnlyCondition: Bool
 
   init(_ kind: Kind, on table: TableDescriptor, isOfMoves: Bool? = nil) {
     let (owner, name, deferral): (TableID, String, ConstraintDeferral?)
@@ -55,6 +57,7 @@ final class Reaction: Sendable {
     case .recheck(let index):
       (owner, name, deferral, columns) = (table.id, index.name, index.deferral, index.columnsUsed(of: table).sorted())
     }
+    isOnlyCondition = if case .trigger(_, .update) = kind { isOfMoves == true } else { false }
     isTrigger = if case .trigger = kind { true } else { false }
     deferrable =
       deferral?.isDeferrable == true ? (DeferrableConstraint(table: owner, name: name), deferral == .initially) : nil
@@ -98,7 +101,13 @@ final class Reaction: Sendable {
         Reaction(.trigger($0, step), on: table, isOfMoves: true)
       }
     }
-    return Array(fired[..<earlyCount]) + own + Array(fired[earlyCount...]) + moved
+    let mayMove = operation == .update && table.partitionPosition.map(changed.contains) == true
+    let tested = after.filter { own in
+      mayMove && own.condition != nil && table.triggers.contains { $0.name == own.name }
+    }.map {
+      Reaction(.trigger($0, .update), on: table, isOfMoves: true)
+    }
+    return Array(fired[..<earlyCount]) + own + Array(fired[earlyCount...]) + moved + tested
   }
 
   /// Those of a table's own foreign keys.

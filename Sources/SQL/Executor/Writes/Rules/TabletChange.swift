@@ -91,7 +91,7 @@ final class TabletChange: @unchecked Sendable {
     mutation.wantsChanges =
       operation.returning != nil || !operation.reactions.isEmpty
       || operation.triggers.contains(where: \.hasTransitionTable)
-      || assigned.map(store.hasIndex) ?? !table.indexes.isEmpty
+      || assigned.map(store.writes.hasIndex) ?? !table.indexes.isEmpty
     var early: EarlyChanges?
     if mutation.wantsChanges, !isFew {
       early = EarlyChanges(rowCount: Self.rowsPerPart) { changes throws(SQLError) in

@@ -6,11 +6,11 @@ import SessionState
 import Values
 
 /// A statement that changes or locks rows of one table and has no subqueries, ready for many executions. Each execution makes one
-/// `LeaderWrite` of it, without waiting.
+/// `WholeWrite` of it, without waiting.
 package final class WritePlan: Sendable {
   /// What an execution has to do.
   package enum Step {
-    case send(LeaderWrite)
+    case send(WholeWrite)
     /// No row can match.
     case nothing
     /// It needs something that has to be waited for. Nothing was done.
@@ -99,20 +99,11 @@ package final class WritePlan: Sendable {
   }
 
   /// Whether a leader can run it in a transaction. Above `READ COMMITTED` the snapshot has to have all entries of the index and know all
-  /// partitions. And it decides which referenced keys count, which a leader does not ask.
+  /// partitions.
   package func fits(_ transaction: (any Transaction)?) -> Bool {
     guard let transaction, transaction.options.isolation > .readCommitted else { return true }
     let time = transaction.id.start
     return (table.partitioning == nil || table.readableFrom <= time) && index?.index.readableFrom ?? .zero <= time
-      && !setsReference
-  }
-
-  private var setsReference: Bool {
-    switch action {
-    case .insert: !table.foreignKeys.isEmpty
-    case .update(let set): table.foreignKeys.contains { key in set.contains { key.columns.contains($0.column) } }
-    case .delete, .lock: false
-    }
   }
 
   /// - Parameter draw: takes so many values of a sequence, if they are at hand.
@@ -133,7 +124,7 @@ package final class WritePlan: Sendable {
   /// Of all but an insert.
   /// - Parameter found: the keys to which the index has led.
   func step(over found: KeySelection?, _ evaluation: EvaluationContext) throws(SQLError) -> Step {
-    var (selection, lookup): (KeySelection, IndexLookup?) = (found ?? .points([]), nil)
+    var (selection, source): (KeySelection, TableRead?) = (found ?? .points([]), nil)
     var isOneRow = false
     if found == nil {
       guard index?.isOneRead ?? true else { return .waits }
@@ -144,7 +135,7 @@ package final class WritePlan: Sendable {
       if let index {
         let entries = RowPipeline(
           filter: index.entryFilter?.foldConstants(evaluation), output: .rows(projection: entryColumns, limit: nil))
-        lookup = .rows(read(of: index.relation, own, entries))
+        source = read(of: index.relation, own, entries)
       } else {
         selection = own
       }
@@ -155,8 +146,8 @@ package final class WritePlan: Sendable {
     case .insert: throw SQLError(.internalError, "an insert without rows")
     case .update(let assignments):
       let folded = assignments.map { Assignment(column: $0.column, value: $0.value.foldConstants(evaluation)) }
-      return .send(change(.update(selection, filter: filter, folded), lookup, evaluation))
-    case .delete: return .send(change(.delete(selection, filter: filter), lookup, evaluation))
+      return .send(change(.update(selection, filter: filter, folded), source, evaluation))
+    case .delete: return .send(change(.delete(selection, filter: filter), source, evaluation))
     case .lock(let locking, let limit, let isOrdered):
       guard isOneRow || limit == nil && !isOrdered else { return .waits }
       if let limit {
@@ -165,29 +156,32 @@ package final class WritePlan: Sendable {
       let output = RowPipeline.Output.rows(
         projection: returning?.map { $0.foldConstants(evaluation) } ?? [], limit: nil)
       return .send(
-        LeaderWrite(
-          .lock(read(of: table, selection, RowPipeline(filter: filter, output: output)), locking), lookup: lookup))
+        WholeWrite(
+          .lock(read(of: table, selection, RowPipeline(filter: filter, output: output)), locking), keySource: source))
     }
   }
 
-  /// With a look-up where unique indexes are the arbiters.
-  static func insert(_ rows: [Row], _ plan: InsertPlan, _ evaluation: EvaluationContext) -> LeaderWrite {
-    let arbiters = plan.arbiter.indexes.map(\.relation)
-    let mutation = TableMutation(
-      table: plan.table.id, schemaVersion: plan.table.version,
-      mutation: .insert(rows: rows, onConflict: plan.onConflict.mapped { $0.foldConstants(evaluation) }),
-      returning: plan.returning?.expressions.map { $0.foldConstants(evaluation) })
-    return LeaderWrite(
-      .change(mutation), lookup: arbiters.isEmpty ? nil : .arbiters(arbiters, hasPrimaryKey: plan.arbiter.hasPrimaryKey)
-    )
+  static func insert(_ rows: [Row], _ plan: InsertPlan, _ evaluation: EvaluationContext) -> WholeWrite {
+    let (id, version) = (plan.table.id, plan.table.version)
+    let returning = plan.returning?.expressions.map { $0.foldConstants(evaluation) }
+    if case .fail = plan.onConflict {
+      return WholeWrite(
+        .change(
+          TableMutation(
+            table: id, schemaVersion: version, mutation: .insert(rows: rows, onConflict: .fail), returning: returning)))
+    }
+    let upsert = Upsert(
+      table: id, version: version, rows: rows, action: plan.onConflict.mapped { $0.foldConstants(evaluation) },
+      returning: returning, hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: plan.arbiter.indexes.map(\.relation))
+    return WholeWrite(.upsert(upsert))
   }
 
-  private func change(_ change: Mutation, _ lookup: IndexLookup?, _ evaluation: EvaluationContext) -> LeaderWrite {
+  private func change(_ change: Mutation, _ source: TableRead?, _ evaluation: EvaluationContext) -> WholeWrite {
     var mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: change,
       returning: returning?.map { $0.foldConstants(evaluation) })
     mutation.hasFoundKeys = index != nil
-    return LeaderWrite(.change(mutation), lookup: lookup)
+    return WholeWrite(.change(mutation), keySource: source)
   }
 
   private func read(of relation: TableDescriptor, _ selection: KeySelection, _ pipeline: RowPipeline) -> TableRead {

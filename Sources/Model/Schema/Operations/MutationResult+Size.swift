@@ -1,5 +1,4 @@
 import Expressions
-import Schema
 import Values
 
 extension MutationResult {

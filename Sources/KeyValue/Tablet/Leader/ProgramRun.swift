@@ -1,0 +1,177 @@
+import Keys
+import MVCC
+import Schema
+import Storage
+import Values
+
+/// One run of a request's program at a leader. It collects the program's locks and writes, and changes nothing before `keep`.
+final class ProgramRun: LocalTransaction {
+  let catalog: CatalogSnapshot
+  private let leader: TabletLeader
+  private let operation: WriteOperation
+  private let store: any Store
+  private var writes: [DocumentWrite] = []
+  private var byteCount = 0
+  /// Where each key is in `writes`. Made when the program first looks at a key among many.
+  private var places: [[UInt8]: Int]?
+  private var wishes: [LockTable.Wish] = []
+  /// The keys that it locks for their own sake.
+  private var locked: [[UInt8]] = []
+  private var written: [RowCodec] = []
+
+  private static let (bytesMax, writesMax, fewWrites) = (1 << 20, 10_000, 16)
+
+  /// Nil where intents stand for locks, or a bulk write is on its way: the lock table does not tell then who holds a key.
+  init?(_ operation: WriteOperation, at leader: TabletLeader, reading store: any Store) {
+    guard leader.tablet.ledger.staged.values.allSatisfy({ $0.spill == nil }), operation.transaction?.hasSpilled != true,
+      leader.ingesting.isEmpty
+    else { return nil }
+    (self.operation, self.leader, self.store, catalog) = (operation, leader, store, leader.environment.catalog.current)
+  }
+
+  private var context: TransactionContext? { operation.request.transaction }
+
+  func lock(_ keys: [[UInt8]], in relation: TableDescriptor, _ locking: RowLocking, columns: [Int]?) throws(SQLError)
+    -> [Row?]
+  {
+    let evaluator = try evaluator(of: relation.id, version: relation.version)
+    try require(KeySelection.points(keys).isWithin(evaluator.bounds))
+    try claim(keys, locking.strength)
+    try requireUnchanged(keys, evaluator)
+    let rows = try rows(at: keys, evaluator.codec, columns: columns)
+    // A serializable transaction's locks stand for what it has read.
+    let held =
+      context?.isolation == .serializable
+      ? keys : locking.policy == .waitOnly ? [] : zip(keys, rows).compactMap { $1 == nil ? nil : $0 }
+    if !held.isEmpty {
+      wishes.append(LockTable.Wish(keys: held, strength: locking.strength))
+      locked += held
+    }
+    return rows
+  }
+
+  func read(_ read: TableRead) throws(SQLError) -> [Row] {
+    let ranges = read.selection.asRanges
+    try require(operation.answeredAfter <= leader.tablet.raft.appliedIndex.raw)
+    try require(!(operation.documents + writes).contains { ranges.contains($0.documentKey) })
+    guard let rows = leader.fewRows(of: read, at: .max, in: context) else { throw .needsSteps }
+    return rows
+  }
+
+  func write(_ mutation: TableMutation) throws(SQLError) {
+    let evaluator = try evaluator(of: mutation.table, version: mutation.schemaVersion)
+    var blind = mutation
+    blind.isBlind = true
+    var skipsTaken = false
+    switch mutation.mutation {
+    case .insert(_, .doNothing): skipsTaken = true
+    case .insert(_, .fail): break
+    case .delete(.points, nil) where mutation.isBlind: break
+    case .insert, .update, .delete: throw .needsSteps
+    }
+    // A row that is written twice counts twice.
+    guard let made = try? evaluator.evaluate(blind, reading: store), made.writes.count == made.result.affectedCount
+    else {
+      throw .needsSteps
+    }
+    var (documents, keys) = (made.writes, made.writes.map(\.documentKey))
+    try claim(keys, mutation.lockStrength)
+    if !mutation.isBlind {
+      try requireUnchanged(keys, evaluator)
+      let taken = try rows(at: keys, evaluator.codec, columns: [])
+      if taken.contains(where: { $0 != nil }) {
+        try require(skipsTaken)
+        documents = zip(documents, taken).compactMap { $1 == nil ? $0 : nil }
+        keys = documents.map(\.documentKey)
+      }
+    }
+    wishes.append(LockTable.Wish(keys: keys, strength: mutation.lockStrength))
+    if mutation.table == operation.request.table?.id { try require(operation.documents.isEmpty) }
+    let mayRepeat = written.contains { $0.table.id == mutation.table }
+    if !mayRepeat, !documents.isEmpty { written.append(evaluator.codec) }
+    for document in documents { add(document, mayRepeat: mayRepeat) }
+    try require(byteCount <= Self.bytesMax && writes.count <= Self.writesMax)
+  }
+
+  /// Takes the locks, which are free, and adds the writes to those of the request.
+  func keep() {
+    let statement = context?.statement
+    for wish in wishes {
+      assert(leader.locks.isFree(wish, for: operation.owner), "a lock was taken during a program")
+      leader.locks.take(free: wish, owner: operation.owner, statement: statement)
+    }
+    if case .hold = operation.request.payload {
+      // What is left are the keys that only the step has locked.
+      let own = Set(wishes.flatMap(\.keys))
+      operation.evaluatedKeys.removeAll(where: own.contains)
+    }
+    guard let transaction = operation.transaction, let statement else { return operation.documents += writes }
+    for codec in written {
+      transaction.note(
+        writing: codec.table.id, version: codec.table.version, in: codec.table.storage, statement: statement)
+    }
+    transaction.note(locked: locked.filter { place(of: $0) == nil })
+    transaction.overlay.put(writes, statement: statement)
+  }
+
+  // MARK: Own writes
+
+  private func place(of key: [UInt8]) -> Int? {
+    if places == nil, writes.count <= Self.fewWrites { return writes.firstIndex { $0.documentKey == key } }
+    if places == nil { places = Dictionary(uniqueKeysWithValues: zip(writes.map(\.documentKey), 0...)) }
+    return places?[key]
+  }
+
+  private func add(_ document: DocumentWrite, mayRepeat: Bool) {
+    byteCount += document.byteCount
+    if mayRepeat, let place = place(of: document.documentKey) {
+      writes[place].packedRow = document.packedRow
+      writes[place].hasMoved = writes[place].hasMoved || document.hasMoved
+      return
+    }
+    places?[document.documentKey] = writes.count
+    writes.append(document)
+  }
+
+  private func rows(at keys: [[UInt8]], _ codec: RowCodec, columns: [Int]?) throws(SQLError) -> [Row?] {
+    func reader(over overlay: OverlayView?) -> RowReader {
+      RowReader(store: store, codec: codec, historyCutoff: .zero, overlay: overlay)
+    }
+    let stored = reader(over: leader.overlay(over: keys, of: operation.transaction))
+    let isOfStep = codec.table.id == operation.request.table?.id
+    return try keys.map { key throws(SQLError) in
+      let own =
+        place(of: key).map { writes[$0] } ?? (isOfStep ? operation.documents.first { $0.documentKey == key } : nil)
+      do {
+        return try (own.map { reader(over: OverlayView().over([key: $0])) } ?? stored).get(
+          key, at: .max, columns: columns)
+      } catch { throw .needsSteps }
+    }
+  }
+
+  // MARK: Declining
+
+  private func evaluator(of id: TableID, version: UInt32) throws(SQLError) -> MutationEvaluator {
+    guard case .success(let found) = leader.evaluator(of: id, version: version, in: context) else { throw .needsSteps }
+    return found
+  }
+
+  /// The request must be able to have these locks at once. Its answer then waits for the commits of their last holders.
+  private func claim(_ keys: [[UInt8]], _ strength: RowLockStrength) throws(SQLError) {
+    let wish = LockTable.Wish(keys: keys, strength: strength)
+    leader.locks.dissolveRanges(meeting: wish)
+    try require(leader.locks.isFree(wish, for: operation.owner) && !leader.tablet.hasGivenAway(.points(keys)))
+    operation.answeredAfter = max(operation.answeredAfter, leader.unapplied.lastIndex(of: keys))
+    try require(operation.mayWait || operation.answeredAfter == 0)
+  }
+
+  /// Above `READ COMMITTED`, the newest versions have to be those of the snapshot.
+  private func requireUnchanged(_ keys: [[UInt8]], _ evaluator: MutationEvaluator) throws(SQLError) {
+    guard let context, context.isolation > .readCommitted else { return }
+    guard let snapshot = context.readTime,
+      (try? leader.keys(keys, changedSince: snapshot, for: operation, evaluator, store))?.isEmpty == true
+    else { throw .needsSteps }
+  }
+
+  private func require(_ condition: Bool) throws(SQLError) { if !condition { throw .needsSteps } }
+}

@@ -1,0 +1,132 @@
+import Keys
+import Mutants
+import Schema
+import Values
+
+/// `ON CONFLICT`: which row each of some proposed ones meets. It names its look-ups, and the caller makes them: `ConflictResolver` through
+/// the gateway, `Upsert` at a leader.
+struct Conflicts {
+  struct LookUp {
+    var keys: [[UInt8]]
+    var relation: TableDescriptor
+    var locking: RowLocking
+  }
+
+  enum Meeting {
+    /// Its keys are free, and are its own from now on.
+    case nothing
+    /// `DO NOTHING` skips it.
+    case ignored
+    /// `DO UPDATE` has locked this row.
+    case row(key: [UInt8], Row)
+  }
+
+  private let arbiter: Arbiter
+  private var indexLookUps: ArraySlice<LookUp> = []
+  /// The keys of the table that are still to be looked up, behind the indexes.
+  private var documents: [[UInt8]] = []
+  /// The key of the row that has each key of the arbiter.
+  private var owners: [[UInt8]: [UInt8]] = [:]
+  /// For `DO UPDATE`: the rows that may be changed.
+  private var rows: [[UInt8]: Row] = [:]
+
+  /// It locks nothing, but waits for a transaction that is taking a key away.
+  static let waiting = RowLocking(strength: .keyShare, policy: .waitOnly)
+
+  init(of proposed: [Row], by arbiter: Arbiter) throws(SQLError) {
+    self.arbiter = arbiter
+    if arbiter.hasPrimaryKey {
+      documents = try proposed.map { row throws(SQLError) in try arbiter.table.documentKey(for: row) }
+    }
+    for index in arbiter.indexes {
+      var keys: [[UInt8]] = []
+      for row in proposed { if let key = try Arbiter.key(of: row, in: index) { keys.append(key) } }
+      if !keys.isEmpty { indexLookUps.append(LookUp(keys: keys, relation: index.relation, locking: Self.waiting)) }
+    }
+  }
+
+  /// Nil once all are made.
+  var nextLookUp: LookUp? {
+    if let first = indexLookUps.first { return first }
+    return documents.isEmpty ? nil : LookUp(keys: documents, relation: arbiter.table, locking: arbiter.locking)
+  }
+
+  /// - Parameter found: the rows of `nextLookUp`.
+  mutating func take(_ found: [[UInt8]: Row]) throws(SQLError) {
+    if let lookUp = indexLookUps.popFirst() {
+      for key in lookUp.keys {
+        guard let entry = found[key] else { continue }
+        let document = try arbiter.table.documentKey(
+          keyValues: arbiter.ownerPositions(in: lookUp.relation).map { entry[$0] })
+        if arbiter.updates { documents.append(document) } else { owners[key] = document }
+      }
+      return
+    }
+    for document in documents {
+      guard let row = found[document] else { continue }
+      // A row may have got other keys before it was locked.
+      for key in arbiter.updates ? try arbiter.keys(of: row) : [document] { owners[key] = document }
+    }
+    (documents, rows) = ([], found)
+  }
+
+  /// Whether the look-ups have found no row.
+  var isEmpty: Bool { owners.isEmpty }
+
+  /// The proposed rows come in their order.
+  /// - Throws: 21000 where `DO UPDATE` meets a row that the statement has inserted or changed.
+  mutating func meet(_ row: Row) throws(SQLError) -> Meeting {
+    precondition(nextLookUp == nil, "a row meets others before they are looked up")
+    let own = try arbiter.keys(of: row)
+    guard let owner = own.lazy.compactMap({ [owners] in owners[$0] }).first else {
+      let document = try arbiter.table.documentKey(for: row)
+      for key in own { owners[key] = document }
+      return .nothing
+    }
+    if !Rule.skippedRowsTakeNoKeys.holds { for key in own { owners[key] = owner } }
+    guard arbiter.updates else { return .ignored }
+    guard let stored = rows[owner] else { throw .secondUpdate }
+    return .row(key: owner, stored)
+  }
+
+  mutating func noteChange(ofRowAt key: [UInt8]) { rows[key] = nil }
+}
+
+/// The keys by which rows of a table are duplicates of each other.
+struct Arbiter {
+  let table: TableDescriptor
+  let hasPrimaryKey: Bool
+  let updates: Bool
+  fileprivate let indexes: [TableWrites.Index]
+
+  /// - Parameter relations: of indexes. An exclusion constraint has no such keys.
+  init(hasPrimaryKey: Bool, indexes relations: [TableID], updates: Bool, of writes: TableWrites) throws(SQLError) {
+    (table, self.hasPrimaryKey, self.updates) = (writes.table, hasPrimaryKey, updates)
+    let named = writes.indexes.filter { relations.contains($0.relation.id) }
+    guard named.count == relations.count else { throw .tableChanged(writes.table.name) }
+    indexes = named.filter { !$0.entries.index.isExclusion }
+  }
+
+  /// How a row that is met is locked.
+  var locking: RowLocking { updates ? RowLocking(strength: .noKeyUpdate, policy: .wait) : Conflicts.waiting }
+
+  /// An entry of a unique index ends with the primary key of its row, and the tie.
+  func ownerPositions(in index: TableDescriptor) -> [Int] {
+    Array(index.columns.indices.dropLast().suffix(table.primaryKey.columns.count))
+  }
+
+  /// The document keys, in the table and in the indexes, that no two rows may share.
+  fileprivate func keys(of row: Row) throws(SQLError) -> [[UInt8]] {
+    var keys = hasPrimaryKey ? [try table.documentKey(for: row)] : []
+    for index in indexes { if let key = try Self.key(of: row, in: index) { keys.append(key) } }
+    return keys
+  }
+
+  /// Nil for a row that the index's predicate leaves out, or whose key holds a NULL that is no other's equal.
+  fileprivate static func key(of row: Row, in index: TableWrites.Index) throws(SQLError) -> [UInt8]? {
+    guard let entry = try index.entries.entry(for: row), case .bytes(let tie)? = entry.last,
+      tie.isEmpty || !Rule.nullsNeverConflict.holds
+    else { return nil }
+    return try index.relation.documentKey(for: entry)
+  }
+}

@@ -1,0 +1,78 @@
+import Keys
+import Schema
+import Values
+
+/// A statement on one table with all of its values, which may become one request to a leader.
+package struct WholeWrite: Sendable {
+  indirect enum Action: Sendable {
+    case change(TableMutation)
+    case upsert(Upsert)
+    case lock(TableRead, RowLocking)
+  }
+
+  var action: Action
+  /// The read of an index that leads to the rows.
+  var keySource: TableRead?
+
+  init(_ action: Action, keySource: TableRead? = nil) { (self.action, self.keySource) = (action, keySource) }
+
+  /// Those of an insert.
+  fileprivate var rows: [Row] {
+    switch action {
+    case .change(let mutation): if case .insert(let rows, _) = mutation.mutation { rows } else { [] }
+    case .upsert(let upsert): upsert.rows
+    case .lock: []
+    }
+  }
+
+  /// Nil where the operator has to run.
+  package func request(in catalog: CatalogSnapshot) -> LeaderWrite? {
+    switch action {
+    case .lock(let read, let locking): return LeaderWrite(.lock(read, locking), keySource: keySource)
+    case .upsert(let upsert): return try? upsert.request(in: catalog)
+    case .change(var mutation):
+      guard
+        let uses = LeaderTable.of(mutation.table, version: mutation.schemaVersion, in: catalog)?.uses(
+          of: mutation.mutation)
+      else { return nil }
+      if uses.isEmpty { return LeaderWrite(.change(mutation), keySource: keySource) }
+      if mutation.wantsChanges { return nil }
+      mutation.wantsChanges = true
+      var write = LeaderWrite(.change(mutation), keySource: keySource)
+      (write.program, write.uses) = (FollowChanges(table: mutation.table, version: mutation.schemaVersion), uses)
+      return write
+    }
+  }
+}
+
+/// A statement that a leader did not take.
+package struct DeclinedWrite: Sendable {
+  /// Those of an INSERT, with the numbers that they have drawn.
+  var rows: [Row] = []
+
+  package init(rows: [Row]) { self.rows = rows }
+
+  package init(_ write: WholeWrite) { rows = write.rows }
+}
+
+extension Executor {
+  /// The rule that runs a whole statement at the leader of its tablet. EXPLAIN ANALYZE counts the steps instead.
+  /// - Returns: nil, with nothing done, where the statement takes several steps.
+  package func runAtLeader(_ write: WholeWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
+    guard counters == nil, settings.optimizes, version(of: table.id, planned: table.version) == table.version,
+      let request = write.request(in: catalog)
+    else { return nil }
+    limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
+    // The leader checks all rows before their index entries. Only the operator knows which row fails first.
+    let isUnordered = table.indexes.contains(where: \.isUnique) && write.rows.count > 1
+    let mark = isUnordered ? transaction?.mark() : nil
+    do throws(SQLError) {
+      if let transaction { return try await transaction.run(request, deadline: deadline) }
+      return try await dataPlane.run(request, deadline: deadline)
+    } catch {
+      guard isUnordered, ["22", "23"].contains(error.state.code.prefix(2)) else { throw error }
+      if let mark { try await transaction?.rollback(to: mark) }
+      return nil
+    }
+  }
+}

@@ -1,0 +1,139 @@
+import KeyValueLayer
+import Keys
+import Schema
+import Values
+
+/// Turns changes of one table's rows into writes of the key-value layer: the rows, and the entries of all indexes. It stores nothing.
+///
+/// A *claim* is a write that another row can refuse: an entry of a unique or exclusion constraint, or a row at a new key. All entries
+/// of such a row are claims too, as the row that has its key now may have equal ones. The removals of a batch come before its claims, so a
+/// key may pass from one of its rows to another.
+struct TableWrites: Sendable {
+  /// Which writes of some changes are meant.
+  struct Parts: OptionSet {
+    let rawValue: UInt8
+    /// Rows that go, or stay at their keys.
+    static let rows = Parts(rawValue: 1)
+    /// Rows at new keys.
+    static let rowClaims = Parts(rawValue: 2)
+    /// Entries that go, and new ones that no row can refuse.
+    static let entries = Parts(rawValue: 4)
+    static let entryClaims = Parts(rawValue: 8)
+    /// The stronger locks of rows whose unique keys change.
+    static let locks = Parts(rawValue: 16)
+
+    static let claims: Parts = [.rowClaims, .entryClaims]
+    static let indexes: Parts = [.entries, .entryClaims]
+    /// What is left where a tablet has written the rows.
+    static let following: Parts = [.indexes, .locks]
+    static let all: Parts = [.rows, .rowClaims, .following]
+  }
+
+  final class Index: Sendable {
+    let entries: IndexEntries
+    let relation: TableDescriptor
+    let columns: [Int]
+    /// A deferrable constraint has provisional entries, which no other row refuses.
+    let makesClaims: Bool
+    let exclusion: Exclusion?
+
+    fileprivate init(_ index: IndexDescriptor, of table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError)
+    {
+      guard let relation = catalog.tables[index.relation] else { throw .indexDropped(index.name) }
+      let makesClaims = (index.isUnique || index.isExclusion) && !index.deferral.isDeferrable
+      exclusion =
+        makesClaims && index.isExclusion && index.state.addsEntries ? try Exclusion(index, of: table, in: catalog) : nil
+      (entries, columns) = (IndexEntries(of: index, on: table), index.columnsUsed(of: table).sorted())
+      (self.relation, self.makesClaims) = (relation, makesClaims)
+    }
+  }
+
+  struct Writes {
+    /// Rows that have to be locked `FOR UPDATE` first. As in PostgreSQL, an update conflicts with `FOR KEY SHARE` only if a value of a
+    /// key really changes.
+    var rekeyed: [[UInt8]] = []
+    var batch = WriteBatch()
+    /// New rows that an exclusion constraint has to judge.
+    var excluded: [(exclusion: Exclusion, rows: [Row])] = []
+
+    static let locking = RowLocking(strength: .update, policy: .wait)
+  }
+
+  let table: TableDescriptor
+  let indexes: [Index]
+  private let keyPositions: [Int]
+  /// The columns that a foreign key can refer to by way of an index.
+  private let referableColumns: [Int]
+
+  /// - Throws: 40001 where an index is gone.
+  init(_ table: TableDescriptor, in catalog: CatalogSnapshot) throws(SQLError) {
+    indexes = try table.indexes.map { index throws(SQLError) in try Index(index, of: table, in: catalog) }
+    referableColumns = table.indexes.flatMap { index -> [Int] in
+      let columns = index.keys.compactMap(\.column)
+      return index.isUnique && index.predicate == nil && columns.count == index.keys.count ? columns : []
+    }
+    (self.table, keyPositions) = (table, table.keyPositions)
+  }
+
+  /// Whether the row gets another key, or another spelling of it.
+  func moves(_ change: RowChange) -> Bool { change.old != nil && change.new != nil && !change.keeps(keyPositions) }
+
+  func takesKey(_ change: RowChange) -> Bool { change.old == nil || moves(change) }
+
+  /// Whether an update gives up a key that another row could claim.
+  func freesKey(_ change: RowChange) -> Bool {
+    moves(change) || indexes.contains { $0.makesClaims && !change.keeps($0.columns) }
+  }
+
+  /// Whether new values in these columns concern an index.
+  func hasIndex(on columns: [Int]) -> Bool { indexes.contains { $0.columns.contains(where: columns.contains) } }
+
+  /// The rows that an update or a delete replaces are locked, and no key occurs twice.
+  func writes(of changes: [RowChange], _ parts: Parts) throws(SQLError) -> Writes {
+    var writes = Writes()
+    if parts.contains(.locks), !referableColumns.isEmpty {
+      for change in changes where change.keeps(keyPositions) && !change.keeps(referableColumns) {
+        if let old = change.old { writes.rekeyed.append(try table.documentKey(for: old)) }
+      }
+    }
+    if parts.contains(.rows) { try addRows(of: changes, to: &writes.batch) }
+    if parts.contains(.rowClaims) {
+      writes.batch.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table)
+    }
+    var additions = WriteBatch()
+    for index in indexes where changes.contains(where: { !$0.keeps(index.columns) }) {
+      func entries(of changes: [RowChange]) throws(SQLError) -> EntryChanges {
+        var entries = EntryChanges(index.entries, relation: index.relation)
+        for change in changes { try entries.add(change) }
+        return entries
+      }
+      let concerned = changes.filter { !$0.keeps(index.columns) }
+      let adding =
+        parts.contains(.indexes)
+        ? concerned : concerned.filter { parts.contains(index.makesClaims || takesKey($0) ? .entryClaims : .entries) }
+      let all = try entries(of: concerned)
+      if parts.contains(.entries) { all.addRemovals(to: &writes.batch) }
+      try (adding.count == concerned.count ? all : entries(of: adding)).addAdditions(to: &additions)
+      if let exclusion = index.exclusion, !adding.isEmpty {
+        writes.excluded.append((exclusion, adding.compactMap(\.new)))
+      }
+    }
+    writes.batch.append(additions)
+    return writes
+  }
+
+  private func addRows(of changes: [RowChange], to batch: inout WriteBatch) throws(SQLError) {
+    var (deleted, moved, replaced): ([[UInt8]], [[UInt8]], [Row]) = ([], [], [])
+    for change in changes {
+      guard let old = change.old else { continue }
+      guard let new = change.new else {
+        deleted.append(try table.documentKey(for: old))
+        continue
+      }
+      if change.keeps(keyPositions) { replaced.append(new) } else { moved.append(try table.documentKey(for: old)) }
+    }
+    batch.delete(deleted, from: table)
+    batch.delete(moved, from: table, areMoved: true)
+    batch.put(replaced, into: table)
+  }
+}
