@@ -63,9 +63,17 @@ extension Repository {
   /// - Returns: them, newest first.
   /// - Throws: before it deletes any, where the newest backup lacks a file.
   package func prune(before start: HybridTime, isDryRun: Bool = false) throws -> [BackupName] {
+    var check = ChainCheck()
+    return try prune(before: start, isDryRun: isDryRun, check: &check)
+  }
+
+  /// - Parameter check: has looked at the newest chain before.
+  package func prune(before start: HybridTime, isDryRun: Bool, check: inout ChainCheck) throws -> [BackupName] {
     let chains = try names()
     let expired = chains.expired(before: start)
-    if !expired.isEmpty, let tip = chains.tip, let file = try missingFile(in: try chains.chain(of: tip)) {
+    if !expired.isEmpty, let tip = chains.tip,
+      let file = try check.missingFile(in: try chains.chain(of: tip), of: self)
+    {
       throw SQLError("58P01", "the newest backup lacks \(file), so the older ones stay", hint: "Make a full backup.")
     }
     for name in expired where !isDryRun {
@@ -83,16 +91,8 @@ extension Repository {
   /// Reads the manifests, and looks for their data files without reading these.
   /// - Returns: the first one that is not there.
   package func missingFile(in backups: [BackupName]) throws -> String? {
-    var listed: [String?: Set<String>] = [:]
-    for name in backups {
-      guard let manifest = try soundManifest(name) else { return "manifests/\(name)" }
-      for file in manifest.files {
-        let folder = Self.folder(at: file.location)
-        if listed[file.location] == nil { listed[file.location] = Set(try destination(file.location).list(folder)) }
-        guard listed[file.location]?.contains(file.name) == true else { return "\(folder)/\(file.name)" }
-      }
-    }
-    return nil
+    var check = ChainCheck()
+    return try check.missingFile(in: backups, of: self)
   }
 
   package var noBackups: SQLError { SQLError("58P01", "there is no backup in \(access.location)") }

@@ -50,6 +50,8 @@ package struct BackupStatus: Codable, Sendable {
   package struct Record: Codable, Sendable, Equatable {
     /// Of the newest backup that has come to write its manifest.
     var attempted: UInt64?
+    /// Counts the backups that have written their manifests. An earlier release leaves it out.
+    var count: UInt64?
     /// Of the newest complete backup, to any destination.
     package var newest: UInt64?
     /// Of the schedule's newest backup.

@@ -22,10 +22,27 @@ struct ExportTask: Sendable {
   var newRanges: [KeyRange]
 }
 
+/// The end of a chain, as the backup that made it has left it. While no other backup is made, the next increment follows it without
+/// a list of all manifests.
+struct ChainEnd: Sendable {
+  var full: BackupName
+  var tip: BackupName
+  /// `BackupStatus.Record.count` after the tip.
+  var count: UInt64
+}
+
 extension BackupService {
   /// Makes an increment where the destination has a chain to go on with, and otherwise a full backup.
   /// - Parameter cleansUp: whether to delete what interrupted backups have left.
   package func create(_ order: BackupOrder, cleansUp: Bool = true) async throws -> BackupOutcome {
+    try await create(order, cleansUp: cleansUp, after: nil).outcome
+  }
+
+  /// - Parameter known: what the last call for the same order has returned.
+  /// - Returns: no end where another backup was made meanwhile.
+  func create(_ order: BackupOrder, cleansUp: Bool, after known: ChainEnd?) async throws -> (
+    outcome: BackupOutcome, end: ChainEnd?
+  ) {
     try await withJob { job in
       var order = order
       let database = order.database.flatMap(database(named:))
@@ -34,7 +51,9 @@ extension BackupService {
         throw SQLError(.invalidCatalogName, "database \"\(database.name)\" does not exist")
       }
       let repository = repository(order.access)
-      var (parent, warnings) = (try await parent(for: order, in: repository, job), [String]())
+      let count = record.count ?? 0
+      let chain = try await chain(for: order, in: repository, after: known, job)
+      var (parent, warnings) = (chain?.tip, [String]())
       if cleansUp {
         try await removeLeftovers(in: repository, job)
         if let tip = parent?.name,
@@ -58,14 +77,20 @@ extension BackupService {
       try await note { $0.attempted = max($0.attempted ?? 0, time.rawValue) }
       try await job.perform { try repository.put(manifest) }
       if earlier != nil { try await cover(upTo: time, order, job) { order.database == nil || $0.isIn(database) } }
-      try? await note { $0.newest = max($0.newest ?? 0, time.rawValue) }
-      return BackupOutcome(
+      var isAlone = false
+      try? await note { record in
+        isAlone = record.count ?? 0 == count
+        (record.newest, record.count) = (max(record.newest ?? 0, time.rawValue), (record.count ?? 0) + 1)
+      }
+      let outcome = BackupOutcome(
         name: name.description, time: time.rawValue, isFull: parent == nil,
         contentBytes: manifest.files.reduce(0) { $0 + $1.contentBytes }, storedBytes: manifest.storedBytes,
         warnings: warnings
           + status.tablespaces.filter { $0.value == nil }.keys.sorted().map {
             "tablespace \"\($0)\" names places and no backup_destination, so its rows go with all others"
           })
+      let full = parent == nil ? name : chain?.full
+      return (outcome, isAlone ? full.map { ChainEnd(full: $0, tip: name, count: count + 1) } : nil)
     }
   }
 
@@ -86,8 +111,16 @@ extension BackupService {
     try await job.perform { try repository.put(manifest) }
   }
 
+  /// - Returns: the chain that the next backup goes on with; nil where that has to be full.
   /// - Throws: where the destination has backups of another cluster or database, or with another key.
-  func parent(for order: BackupOrder, in repository: Repository, _ job: Job) async throws -> Manifest? {
+  func chain(for order: BackupOrder, in repository: Repository, after known: ChainEnd? = nil, _ job: Job) async throws
+    -> (full: BackupName, tip: Manifest)?
+  {
+    if let known, known.count == record.count, known.tip.time.rawValue == record.attempted,
+      let tip = try? await job.perform({ try [known.full, known.tip].map(repository.manifest)[1] })
+    {
+      return (known.full, tip)
+    }
     let chains = try await job.perform { try repository.names() }
     guard let newest = try await job.perform({ try repository.newestSoundManifest(of: chains) }) else { return nil }
     func refusal(_ what: String) -> SQLError {
@@ -101,7 +134,7 @@ extension BackupService {
     // A cluster whose disks were all set back has another history than this backup.
     let isOwnHistory = newest.name.time.rawValue <= record.attempted ?? 0
     guard !order.isFull, newest.name == chains.tip, isOwnHistory, let full = chains.newestFull else { return nil }
-    return try await job.perform { try repository.soundManifest(full) } == nil ? nil : newest
+    return try await job.perform { try repository.soundManifest(full) } == nil ? nil : (full, newest)
   }
 
   private func write(

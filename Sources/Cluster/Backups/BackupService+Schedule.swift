@@ -41,7 +41,7 @@ extension BackupService {
           throw SQLError(.invalidCatalogName, "database \"\(database.name)\" does not exist")
         }
         let repository = repository(schedule.order.access)
-        _ = try await parent(for: schedule.order, in: repository, job)
+        _ = try await chain(for: schedule.order, in: repository, job)
         try await job.perform { try repository.requireWritable() }
       }
       let isElsewhere = schedule?.order.access.location != self.schedule?.order.access.location
@@ -73,14 +73,18 @@ extension BackupService {
   private func follow(_ schedule: BackupSchedule) async {
     await withDiscardingTaskGroup { group in
       group.addTask {
-        await self.repeating(every: schedule.intervalSeconds, failure: "") { try await self.increment(schedule) }
+        var end: ChainEnd?
+        await self.repeating(every: schedule.intervalSeconds, failure: "") {
+          end = try await self.increment(schedule, after: end.take())
+        }
       }
       group.addTask {
         let seconds = min(
           Self.upkeepSeconds, max(schedule.intervalSeconds, min(schedule.fullSeconds, schedule.keepSeconds) / 10))
         await self.runtime.sleep(nanoseconds: UInt64(seconds) * 1_000_000_000)
+        var check = ChainCheck()
         await self.repeating(every: seconds, failure: Self.upkeepFailure) {
-          try await self.renew(schedule)
+          try await self.renew(schedule, check: &check)
           try await self.note { if $0.failure?.hasPrefix(Self.upkeepFailure) == true { $0.failure = nil } }
         }
       }
@@ -103,26 +107,31 @@ extension BackupService {
     }
   }
 
-  private func increment(_ schedule: BackupSchedule) async throws {
-    let made = try await create(schedule.order, cleansUp: false)
+  private func increment(_ schedule: BackupSchedule, after known: ChainEnd?) async throws -> ChainEnd? {
+    let (made, end) = try await create(schedule.order, cleansUp: false, after: known)
     try await note { record in
       record.scheduled = made.time
       if record.failure?.hasPrefix(Self.upkeepFailure) == false { record.failure = nil }
     }
+    return end
   }
 
   /// Begins a new chain where the newest is old, lacks a file, or its increments have outgrown it. Then deletes what has expired.
-  private func renew(_ schedule: BackupSchedule) async throws {
+  private func renew(_ schedule: BackupSchedule, check: inout ChainCheck) async throws {
     let repository = repository(schedule.order.access)
     let now = node.clock.latest()
-    let isDue = try await withJob { job in
+    let isDue: Bool
+    (isDue, check) = try await withJob { [check] job in
       try await job.perform {
+        var check = check
         let chains = try repository.names()
-        guard let full = chains.newestFull, let tip = chains.tip else { return false }
+        guard let full = chains.newestFull, let tip = chains.tip else { return (false, check) }
         let bytes = try repository.manifest(tip).chainBytes
-        return try full.time < now.subtracting(microseconds: UInt64(schedule.fullSeconds) * 1_000_000)
+        let isDue =
+          try full.time < now.subtracting(microseconds: UInt64(schedule.fullSeconds) * 1_000_000)
           || bytes.increments > max(4 * bytes.full, 1 << 30)
-          || repository.missingFile(in: try chains.chain(of: tip)) != nil
+          || check.missingFile(in: try chains.chain(of: tip), of: repository) != nil
+        return (isDue, check)
       }
     }
     if isDue {
@@ -132,13 +141,16 @@ extension BackupService {
       let hold = gateway.holdHistory(from: now)
       defer { extendLifetime(hold) }
       _ = try await create(order, cleansUp: false)
-      try await increment(schedule)
+      _ = try await increment(schedule, after: nil)
     }
-    try await withJob { job in
+    try await withJob { [check] job in
       // This also refuses the backups of another cluster.
-      guard try await parent(for: schedule.order, in: repository, job) != nil else { return }
+      guard try await chain(for: schedule.order, in: repository, job) != nil else { return }
       let start = now.subtracting(microseconds: UInt64(schedule.keepSeconds) * 1_000_000)
-      _ = try await job.perform { try repository.prune(before: start) }
+      try await job.perform {
+        var check = check
+        _ = try repository.prune(before: start, isDryRun: false, check: &check)
+      }
       try await removeLeftovers(in: repository, job)
     }
   }

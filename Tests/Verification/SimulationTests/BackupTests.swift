@@ -80,6 +80,33 @@ struct BackupTests {
     #expect(!service.status.isLate)
   }
 
+  @Test("a schedule reads no more as its chain grows, and still finds a manifest that was damaged")
+  func agingSchedule() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let store = FussyDestination()
+    try cluster.run(on: 1) { core in
+      let service = BackupService(
+        on: core, settings: BackupService.Settings(), logger: Logger(label: "backups") { _ in SwiftLogNoOpLogHandler() }
+      ) { _, _ in store }
+      let order = BackupOrder(access: BackupAccess(location: "/backups"))
+      // Upkeep runs every 20 s.
+      let schedule = BackupSchedule(order: order, intervalSeconds: 1, fullSeconds: 9_000, keepSeconds: 200)
+      _ = try await service.answer(try BackupRequest.schedule(schedule).json)
+      service.start()
+    }
+    let work = (0..<7).map { _ in
+      cluster.advance(seconds: 20)
+      return (reads: store.reads.exchange(0, ordering: .relaxed), lists: store.lists.exchange(0, ordering: .relaxed))
+    }
+    #expect(work[6].reads <= work[2].reads + 4 && work[6].lists < 12, "\(work)")
+    func fullCount() -> Int { store.list("manifests").count { $0.contains("-full-") } }
+    let names = store.list("manifests").sorted()
+    #expect(names.count > 130 && fullCount() == 1)
+    try store.put("manifests/\(names[100])", [0])
+    for _ in 0..<20 where fullCount() == 1 { cluster.advance(seconds: 20) }
+    #expect(fullCount() == 2)
+  }
+
   @Test("a branch of so many objects that it is planned off the loop has them all")
   func manyObjects() throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
@@ -124,13 +151,21 @@ struct BackupTests {
 
 private final class FussyDestination: Destination, Sendable {
   let refusesFull = Atomic(false)
+  let reads = Atomic(0)
+  let lists = Atomic(0)
   private let files = MemoryDestination()
 
   func put(_ name: String, _ bytes: [UInt8]) throws {
     if refusesFull.load(ordering: .relaxed), name.contains("-full-") { throw SQLError(.ioError, "too large") }
     files.put(name, bytes)
   }
-  func get(_ name: String) -> [UInt8]? { files.get(name) }
+  func get(_ name: String) -> [UInt8]? {
+    reads.add(1, ordering: .relaxed)
+    return files.get(name)
+  }
   func delete(_ name: String) { files.delete(name) }
-  func list(_ directory: String) -> [String] { files.list(directory) }
+  func list(_ directory: String) -> [String] {
+    lists.add(1, ordering: .relaxed)
+    return files.list(directory)
+  }
 }
