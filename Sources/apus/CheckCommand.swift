@@ -1,19 +1,20 @@
 import ArgumentParser
 import PostgresClient
+import Server
 
 /// `apus check`: whether indexes agree with their tables, and replicas with each other.
-struct CheckCommand: ParsableCommand {
+struct CheckCommand: AsyncParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "check", abstract: "Compare each index with its table, and the replicas of each tablet.",
     discussion: """
       It reads each table as of one snapshot, takes no locks and changes nothing. It prints what differs, and then ends with \
-      status 1.
+      status 1. It also lists the damage that nodes have found and repaired since they started.
         apus check                     all tables of all databases
         apus check orders shop.items   these tables of the database that it connects to
       """)
 
   @Argument(help: "Tables or materialized views.") var tables: [String] = []
-  @OptionGroup var server: ConnectionOptions
+  @OptionGroup var server: NodePages
 
   private static let allTables = """
     SELECT c.oid::regclass::text, c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -21,8 +22,8 @@ struct CheckCommand: ParsableCommand {
       AND nspname NOT IN ('pg_catalog', 'information_schema', 'sys') ORDER BY 1
     """
 
-  func run() throws {
-    var target = try server.targetWithPassword()
+  func run() async throws {
+    var target = try server.connection.targetWithPassword()
     var (tableCount, findingCount) = (0, 0)
     // A database may have several names.
     var seen: Set<String?> = []
@@ -44,8 +45,27 @@ struct CheckCommand: ParsableCommand {
     } catch {
       throw CleanExit.failure("error: \(error.message)")
     }
+    findingCount += await printRepairs()
     print("tables checked: \(tableCount); findings: \(findingCount)")
     if findingCount > 0 { throw ExitCode(1) }
+  }
+
+  /// - Returns: the number of findings. A repair that is over is none.
+  private func printRepairs() async -> Int {
+    guard let address = try? server.address(),
+      let status: StatusDocument = await server.find("status", of: "\(address)")
+    else {
+      _ = CleanExit.failure("note: repairs are not listed, as no status page answers; name one with --http")
+      return 0
+    }
+    for node in status.nodes {
+      let (found, rebuilt) = (node.damagedStores ?? 0, node.rebuiltReplicas ?? 0)
+      if found + rebuilt > 0 {
+        print("node \(node.id): since its start, stores found damaged: \(found); replicas rebuilt: \(rebuilt)")
+      }
+      if node.damaged > 0 { print("node \(node.id): replicas that wait to be rebuilt: \(node.damaged)") }
+    }
+    return status.nodes.count { $0.damaged > 0 }
   }
 
   /// A change of the table's definition ends its check, which then begins again.

@@ -4,11 +4,12 @@ import Logging
 import Node
 import PostgresClient
 import Runtime
+import Schema
 import Security
 import Server
 
 /// A node that joins a running cluster learns from it which number it has, and who the members are. Its data directory keeps
-/// that, so the cluster is asked once.
+/// that, so the cluster is asked once. At later starts `join` only has to name the same cluster.
 struct Joining {
   /// The data directory; absolute.
   var directory: String
@@ -31,6 +32,7 @@ struct Joining {
       configuration.node = node
       configuration.cluster = "\(file.identity.cluster)"
       configuration.members = file.members.sorted { $0.key < $1.key }.map { "\($0.key.rawValue)=\($0.value)" }
+      if let founders = file.founders { try await requireSameCluster(as: founders.lineage, configuration) }
       return
     }
     let own = configuration.advertisedAddresses(listedAs: nil).rpc
@@ -44,6 +46,32 @@ struct Joining {
     configuration.cluster = cluster
     configuration.members = members.split(separator: ",").map(String.init)
     logger.notice("joining a cluster", metadata: ["node": "\(node)", "members": "\(members)"])
+  }
+
+  /// A node that does not answer is no obstacle: all members may be starting.
+  /// - Throws: where `join` names a node of another cluster than the directory's.
+  private func requireSameCluster(as lineage: UInt64, _ configuration: NodeConfiguration) async throws {
+    // The start itself reports certificates that cannot be used.
+    guard let member = Address(configuration.join), let client = try? JoinClient(configuration) else { return }
+    let runtime = RealRuntime.make(loops: 1)
+    var isOther = await client.isOfOtherCluster(member, than: lineage, on: runtime)
+    if isOther == nil, configuration.certificateDirectory == nil, let port = nodePort(behind: member) {
+      isOther = await client.isOfOtherCluster(port, than: lineage, on: runtime)
+    }
+    await runtime.shutdown()
+    guard isOther == true else { return }
+    throw NodeStartError(
+      "join names \(member), but \(directory) belongs to another cluster than that node",
+      hint: "To join that cluster, start with an empty data directory. To go on with this data, leave join out.")
+  }
+
+  /// The node port of the node whose SQL port an address is; nil where it is none.
+  private func nodePort(behind member: Address) -> Address? {
+    var target = PostgresConnection.Target(host: member.host, port: member.port)
+    (target.parameters["sslmode"], target.parameters["connect_timeout"]) = ("disable", "2")
+    let query = "SELECT rpc_address FROM sys.nodes WHERE node = pg_backend_pid() >> \(ProcessID.connectionBits)"
+    let rows = try? PostgresConnection(target).execute(query, timeout: .seconds(2)).rows
+    return rows?.first?[0].flatMap { Address($0) }
   }
 
   /// The cluster's answer. Waits while no node answers: this one may have been started first.

@@ -4,6 +4,11 @@ import Keys
 /// Data folders, each by its node and its incarnation.
 package typealias Folders = [NodeID: UInt64]
 
+extension Folders {
+  /// Of a cluster's founders: tells it from every other one, also from one with the same id.
+  package var lineage: UInt64 { values.reduce(0, ^) }
+}
+
 /// What a node says of its data folder.
 struct FolderReport: Hashable, Sendable {
   enum State: Hashable, Sendable {

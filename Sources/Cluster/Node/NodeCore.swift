@@ -434,7 +434,7 @@ package final class NodeCore: Sendable {
   }
 
   /// Tells this cluster from every other one, also from one with the same id. Equal on all its nodes.
-  package var lineage: UInt64 { folder.founders?.values.reduce(0, ^) ?? 0 }
+  package var lineage: UInt64 { folder.founders?.lineage ?? 0 }
 
   package var upgradeStatus: UpgradeStatus {
     UpgradeStatus(clusterVersion: catalog.current.clusterVersion, members: members.nodes, transport: transport)

@@ -12,11 +12,11 @@ package final class JoinCall: @unchecked Sendable {
   }
 
   private var waiter: CheckedContinuation<Result<[UInt8], NoAnswer>, Never>?
-  private static let timeoutNanoseconds: UInt64 = 60_000_000_000
 
-  package static func send(_ request: [UInt8], over connection: any Connection, on loop: any Loop, clock: any Clock)
-    async throws(NoAnswer) -> [UInt8]
-  {
+  package static func send(
+    _ request: [UInt8], over connection: any Connection, on loop: any Loop, clock: any Clock,
+    timeoutNanoseconds: UInt64 = 60_000_000_000
+  ) async throws(NoAnswer) -> [UInt8] {
     try await withCheckedContinuation { waiter in
       loop.execute {
         let (call, stream) = (JoinCall(), FrameStream(connection, loop: loop, clock: clock))

@@ -110,7 +110,7 @@ package final class ApusNode: Sendable {
       }
     }
     let joins = JoinService(node: node, files: files, audit: audit)
-    node.transport.handleJoins { await joins.answer($0, proof: $1, from: $2).encoded }
+    node.transport.handleJoins { await joins.answer($0, proof: $1, from: $2) }
     let roles = CatalogRoles(node: node)
     let gatekeeper = files.map { Gatekeeper(files: $0, roles: roles, audit: audit, clock: runtime.clock) }
     let security = SecurityStatus(insecureListeners: configuration.insecureListeners, gatekeeper: gatekeeper)
@@ -154,7 +154,7 @@ package final class ApusNode: Sendable {
       node: node, sql: sql, sessions: sessions.registry, standstills: standstills,
       spillSpace: limits.execution.spillSpace, faultSwitches: configuration.faultSwitches, security: security,
       backups: backups, log: log, recent: RecentActivity(of: node, sessions.registry.statements),
-      started: runtime.clock.wallMicroseconds())
+      alarms: NodeAlarms(of: node, security: security), started: runtime.clock.wallMicroseconds())
     let httpGuard = HTTPGuard(configuration, gatekeeper: gatekeeper, roles: roles, runtime: runtime)
     let http = try await listening(for: "HTTP", setting: "http_port", on: httpAddress) {
       try await HTTPServer.start(

@@ -186,6 +186,9 @@ extension ClusterDocument {
       alarms.append(Alarm(level: .critical, text: "node \(status.node) cannot serve: \(problem)"))
     }
     alarms += (status.alarms ?? []).map { Alarm(level: .warning, text: "node \(status.node): \($0)") }
+    for node in status.nodes where node.id != status.node {
+      alarms += (node.alarms ?? []).map { Alarm(level: .warning, text: "node \(node.id): \($0)") }
+    }
     let headless = status.tablets.filter { $0.leader == nil }.map(\.id)
     if !headless.isEmpty {
       let names = headless.prefix(10).map { "\($0)" }.joined(separator: ", ") + (headless.count > 10 ? ", …" : "")

@@ -30,6 +30,11 @@ package struct StatusDocument: Codable, Sendable {
     package var votesOnCatalog: Bool?
     /// Of a drained node: what keeps it from leaving, in sentences.
     package var drainWaitsFor: [String]?
+    /// What the operator has to mend on it. This and the counts are nil where it has not answered.
+    package var alarms: [String]?
+    /// Since its start: the stores that turned out damaged, and the replicas that got their data back from their peers.
+    package var damagedStores: UInt64?
+    package var rebuiltReplicas: UInt64?
   }
 
   /// A rule for where replicas are. The cluster's own is listed only if it has one.

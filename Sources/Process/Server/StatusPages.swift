@@ -2,7 +2,6 @@ import Backups
 import Executor
 import Foundation
 import Keys
-import Mutants
 import Node
 import PostgresWire
 import Schema
@@ -21,6 +20,7 @@ struct StatusPages: Sendable {
   var backups: BackupService
   var log: NodeLog
   var recent: RecentActivity
+  var alarms: NodeAlarms
   /// Microseconds since the Unix epoch.
   var started: UInt64
 
@@ -61,9 +61,10 @@ struct StatusPages: Sendable {
       ("lease", isCurrent, isCurrent ? "the catalog here is as it is everywhere" : "the catalog's leader is not heard"))
     let quorum = await catalogHasLeader()
     checks.append(("quorum", quorum, quorum ? "the catalog has a leader" : "the catalog has no leader that can serve"))
+    let clock = alarms.clock
     checks.append(("clock", clock.isOK, clock.note))
     let isStalled = node.tablets.isDiskStalled
-    checks.append(("syncs", !isStalled, isStalled ? stall : "the disk answers"))
+    checks.append(("syncs", !isStalled, isStalled ? alarms.stall : "the disk answers"))
     let isReady = checks.allSatisfy(\.isOK)
     var body = ""
     if verbose || !isReady {
@@ -88,50 +89,24 @@ struct StatusPages: Sendable {
     return HTTPResponse(status: isReady ? 200 : 503, body: body)
   }
 
-  /// A node whose clock is far from most others' hears them not, or is not heard by them.
-  private var clock: (isOK: Bool, note: String) {
-    let (lag, allowed) = (node.clock.wallLagMicroseconds, Int64(clamping: node.clock.maxSkewMicroseconds))
-    let offsets = node.transport.peerStatus().compactMapValues(\.clockOffsetMicroseconds).sorted { $0.key < $1.key }
-    let apart = offsets.filter { $0.value.magnitude > allowed.magnitude }
-    let isOK = apart.count * 2 <= offsets.count || !Rule.reportsWrongClocks.holds
-    if !apart.isEmpty {
-      let others = apart.map { peer, offset in
-        "\(offset.magnitude / 1000) ms \(offset < 0 ? "ahead of" : "behind") node \(peer.rawValue)"
-      }
-      return (isOK, "\(others.joined(separator: ", ")): they do not hear each other until the clocks are set")
-    }
-    if lag > allowed.magnitude {
-      return (true, "set back by \(lag / 1000) ms; times only count up until it has caught up")
-    }
-    return (true, "near to the others")
-  }
-
-  private var stall: String { "a sync of the log has not returned for \(node.log.stallNanoseconds / 1_000_000_000) s" }
-
-  /// What is wrong with this node's disk and with the clocks, as far as it sees them.
-  private func machineAlarms() async -> [String] {
-    var alarms: [String] = []
-    if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
-    if await node.tablets.isDiskFull { alarms.append("the disk is full") }
-    let offsets = node.transport.peerStatus().values.compactMap(\.clockOffsetMicroseconds)
-    if offsets.contains(where: { $0.magnitude > node.clock.maxSkewMicroseconds }) {
-      alarms.append("the clock is \(clock.note)")
-    }
-    return alarms
-  }
-
   private func catalogHasLeader() async -> Bool {
     let own = await node.tablets.host(of: .catalog).status().first { $0.tablet == .catalog }
     return own?.leader != nil
   }
 
   private func statusDocument() async -> StatusDocument {
+    async let reports = alarms.ofCluster()
     let cluster = await node.gateway.clusterStatus()
     var document = StatusDocument(
       cluster: cluster, catalog: node.catalog.current, node: node.configuration.node,
       replicationFactor: node.configuration.replicationFactor)
-    document.alarms =
-      await machineAlarms() + security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
+    for report in await reports {
+      if report.node == node.configuration.node { document.alarms = report.alarms }
+      guard let place = document.nodes.firstIndex(where: { $0.id == report.node.rawValue }) else { continue }
+      document.nodes[place].alarms = report.alarms
+      document.nodes[place].damagedStores = report.damagedStores
+      document.nodes[place].rebuiltReplicas = report.rebuiltReplicas
+    }
     document.backups = backups.status
     document.faultSwitches = faultSwitches.isEmpty ? nil : faultSwitches
     let (isReady, reason) = node.readiness

@@ -99,6 +99,39 @@ struct MachineTests {
     #expect(try !log(of: 1, in: cluster).contains("Too many open files") && silent.isEmpty)
   }
 
+  @Test("apus status --check and apus check tell of the disk and the repairs of a node that they did not ask")
+  func troubleOfOtherNode() throws {
+    var cluster = try cluster("trouble", nodes: 3)
+    let files = FileManager.default
+    let (data, library) = (cluster.directory.path + "/node3", cluster.directory.path + "/quota.so")
+    defer {
+      _ = try? cluster.destroy()
+      try? files.removeItem(at: cluster.directory)
+    }
+    try cluster.start()
+    let client = try PostgresConnection(cluster.targets[0])
+    try client.execute("CREATE TABLE t (v text); INSERT INTO t VALUES ('')")
+    try cluster.node(3, "stop")
+    try files.removeItem(atPath: data + "/tablets")
+    try files.removeItem(atPath: data + "/wal")
+    let source = SharedCluster.repository.appendingPathComponent("Tests/Product/ClusterTests/Fixtures/quota.c").path
+    try #require(try Program.run("/usr/bin/env", ["clang", "-shared", "-fPIC", "-o", library, source]).status == 0)
+    cluster.environment = ["LD_PRELOAD": library, "QUOTA_DIRECTORY": data]
+    try cluster.node(3, "start")
+    try Wait.until("the check lists the repair, which is over", seconds: 60) {
+      let check = try cluster.apus("check")
+      return check.status == 0 && check.text.contains("node 3: since its start")
+    }
+    try Wait.until("there is no alarm", seconds: 30) { try cluster.apus("status", "--check").status == 0 }
+
+    try Data("1".utf8).write(to: URL(filePath: data + ".quota"))
+    try Wait.until("node 1 tells of the disk of node 3", seconds: 60) {
+      _ = try? client.execute("INSERT INTO t SELECT repeat(md5(g::text), 10000) FROM generate_series(1, 10) g")
+      let status = try cluster.apus("status", "--check")
+      return status.status == 1 && status.text.contains("node 3: the disk is full")
+    }
+  }
+
   @Test("A full quota is a full disk: the node reads, starts again, and writes when there is room")
   func fullQuota() throws {
     var cluster = try cluster("quota", nodes: 1)

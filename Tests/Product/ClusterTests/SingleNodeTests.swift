@@ -37,6 +37,26 @@ extension ClusterTests {
     #expect(try PostgresConnection(cluster.targets[0]).execute("TABLE kept").rows == [["1"]])
   }
 
+  @Test("A node of one cluster refuses a join that names another one, and takes one that names its own")
+  func joinsForeignCluster() throws {
+    let foreign = try SharedCluster.running()
+    var cluster = try scratchCluster("foreign", 27_000)
+    cluster.nodes = 1
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    let added = try cluster.addNode()
+    try cluster.node(added, "stop")
+    let config = cluster.directory.appendingPathComponent("node\(added)/apus.yaml").path
+    for port in [foreign.nodePort(of: 2), foreign.sqlPort] {
+      let joined = try Program.run(
+        "/usr/bin/timeout", ["20", cluster.binary.path, "start", "--config", config, "--join", "127.0.0.1:\(port)"])
+      #expect(joined.status == 1 && joined.text.contains("belongs to another cluster"), "\(joined.text)")
+    }
+    #expect(try PostgresConnection(foreign.targets[0]).execute("SELECT count(*) FROM sys.nodes").rows == [["3"]])
+    cluster.environment["APUS_JOIN"] = "127.0.0.1:\(cluster.nodePort(of: 1))"
+    try cluster.node(added, "start")
+  }
+
   @Test("tcp_keepalives_idle sets the timer of the session's socket")
   func keepalive() throws {
     let cluster = try SharedCluster.running()

@@ -56,7 +56,14 @@ package final class Trust: @unchecked Sendable {
     ]
     let reason =
       strangers.contains(code)
-      ? "another authority has issued it" : String(cString: X509_verify_cert_error_string(Int(code)))
+      ? SecurityError.otherAuthority : String(cString: X509_verify_cert_error_string(Int(code)))
     throw SecurityError("the certificate of \"\(leaf.commonName ?? "")\" is not valid: \(reason)")
   }
+}
+
+extension SecurityError {
+  fileprivate static let otherAuthority = "another authority has issued it"
+
+  /// Whether a certificate was refused because none of the trusted authorities has issued it.
+  package var isOfOtherAuthority: Bool { description.hasSuffix(Self.otherAuthority) }
 }

@@ -34,23 +34,44 @@ package struct JoinClient {
   /// Saves the certificate that a token has brought.
   /// - Throws: `SecurityError` where the other side cannot be trusted; anything else where no node answers.
   package func ask(_ member: Address, on runtime: Runtime) async throws -> JoinAnswer {
-    let loop = runtime.loops[0]
-    var connection = try await runtime.network.connect(to: member, loop: loop, timeoutNanoseconds: 5_000_000_000)
-    let secured = try session().map { TLSConnection(dialed: connection, session: $0) }
-    connection = secured ?? connection
-    let bytes: [UInt8]
-    do {
-      bytes = try await JoinCall.send(request.encoded, over: connection, on: loop, clock: runtime.clock)
-    } catch {
-      if let failure = secured?.failure { throw failure }
-      throw error
-    }
-    let answer = try JoinAnswer(decoding: bytes)
+    let answer = try JoinAnswer(decoding: try await send(request.encoded, to: member, seconds: (5, 60), on: runtime))
     if case .admitted(_, _, _, let certificate, let authorities) = answer, let directory, let key {
       let issued = try Certificate.read(pem: certificate, from: "the answer")
       try directory.save(issued, key, as: "node", authorities: authorities)
     }
     return answer
+  }
+
+  /// Whether a node belongs to another cluster than that of a lineage; nil where it does not say within a few seconds.
+  package func isOfOtherCluster(_ member: Address, than lineage: UInt64, on runtime: Runtime) async -> Bool? {
+    do {
+      let bytes = try await send(LineageQuestion(lineage: lineage).encoded, to: member, seconds: (2, 2), on: runtime)
+      return switch bytes.first.flatMap(LineageQuestion.Answer.init) {
+      case .same: false
+      case .other: true
+      case .unknown, nil: nil
+      }
+    } catch {
+      // Any other fault of a certificate, such as its expiry, may be a member's.
+      return (error as? SecurityError)?.isOfOtherAuthority == true ? true : nil
+    }
+  }
+
+  private func send(
+    _ request: [UInt8], to member: Address, seconds: (connect: UInt64, answer: UInt64), on runtime: Runtime
+  ) async throws -> [UInt8] {
+    let loop = runtime.loops[0]
+    let connection = try await runtime.network.connect(
+      to: member, loop: loop, timeoutNanoseconds: seconds.connect * 1_000_000_000)
+    let secured = try session().map { TLSConnection(dialed: connection, session: $0) }
+    do {
+      return try await JoinCall.send(
+        request, over: secured ?? connection, on: loop, clock: runtime.clock,
+        timeoutNanoseconds: seconds.answer * 1_000_000_000)
+    } catch {
+      if let failure = secured?.failure { throw failure }
+      throw error
+    }
   }
 
   private func session() throws(SecurityError) -> TLSSession? {

@@ -21,7 +21,17 @@ struct JoinService: Sendable {
 
   private var cluster: String { "\(node.identity.cluster)" }
 
-  func answer(_ bytes: [UInt8], proof: PeerProof, from remote: Address) async -> JoinAnswer {
+  func answer(_ bytes: [UInt8], proof: PeerProof, from remote: Address) async -> [UInt8] {
+    guard let question = LineageQuestion(decoding: bytes) else {
+      return await answer(join: bytes, proof: proof, from: remote).encoded
+    }
+    let isTold = if case .node = proof { true } else { files == nil }
+    let answer: LineageQuestion.Answer =
+      !isTold || node.lineage == 0 ? .unknown : question.lineage == node.lineage ? .same : .other
+    return [answer.rawValue]
+  }
+
+  private func answer(join bytes: [UInt8], proof: PeerProof, from remote: Address) async -> JoinAnswer {
     let refusal: Refusal
     do {
       return try await admit(try JoinRequest(decoding: bytes), proof: proof)

@@ -1,0 +1,82 @@
+import Coding
+import Keys
+import Mutants
+import Node
+import Tablet
+import Transactions
+
+/// What only a node itself knows of its health. Any node asks the others for it, so one status has the alarms of all.
+struct NodeAlarms: Sendable {
+  struct Report: Sendable {
+    var node: NodeID
+    /// What the operator has to mend.
+    var alarms: [String]
+    /// Since the node has started.
+    var damagedStores: UInt64
+    var rebuiltReplicas: UInt64
+  }
+
+  private let node: NodeCore
+  private let security: SecurityStatus
+
+  init(of node: NodeCore, security: SecurityStatus) {
+    self.node = node
+    self.security = security
+    node.transport.handle(NodeService.alarms.rawValue, on: node.runtime.loops[0]) { [self] _, _, _ in
+      let report = await own()
+      var writer = ByteWriter()
+      writer.writeFixed(report.node.rawValue)
+      writer.writeArray(report.alarms) { $0.write($1) }
+      writer.writeVarint(report.damagedStores)
+      writer.writeVarint(report.rebuiltReplicas)
+      return writer.bytes
+    }
+  }
+
+  /// Of this node, and of the live ones that answer. Earlier releases do not.
+  func ofCluster() async -> [Report] {
+    let others = await node.gateway.askOthers(.alarms) { reader throws(CodingError) in
+      Report(
+        node: NodeID(try reader.readFixed()),
+        alarms: try reader.readArray { reader throws(CodingError) in try reader.readString() },
+        damagedStores: try reader.readVarint(), rebuiltReplicas: try reader.readVarint())
+    }
+    return await [own()] + others
+  }
+
+  private func own() async -> Report {
+    var alarms: [String] = []
+    if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
+    if await node.tablets.isDiskFull { alarms.append("the disk is full") }
+    let offsets = node.transport.peerStatus().values.compactMap(\.clockOffsetMicroseconds)
+    if offsets.contains(where: { $0.magnitude > node.clock.maxSkewMicroseconds }) {
+      alarms.append("the clock is \(clock.note)")
+    }
+    alarms += security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
+    let counters = node.tablets.hosts.map(\.counters)
+    return Report(
+      node: node.configuration.node, alarms: alarms,
+      damagedStores: counters.reduce(0) { $0 + UInt64($1.damagedStores) },
+      rebuiltReplicas: counters.reduce(0) { $0 + UInt64($1.rebuiltReplicas) })
+  }
+
+  /// A node whose clock is far from most others' hears them not, or is not heard by them.
+  var clock: (isOK: Bool, note: String) {
+    let (lag, allowed) = (node.clock.wallLagMicroseconds, Int64(clamping: node.clock.maxSkewMicroseconds))
+    let offsets = node.transport.peerStatus().compactMapValues(\.clockOffsetMicroseconds).sorted { $0.key < $1.key }
+    let apart = offsets.filter { $0.value.magnitude > allowed.magnitude }
+    let isOK = apart.count * 2 <= offsets.count || !Rule.reportsWrongClocks.holds
+    if !apart.isEmpty {
+      let others = apart.map { peer, offset in
+        "\(offset.magnitude / 1000) ms \(offset < 0 ? "ahead of" : "behind") node \(peer.rawValue)"
+      }
+      return (isOK, "\(others.joined(separator: ", ")): they do not hear each other until the clocks are set")
+    }
+    if lag > allowed.magnitude {
+      return (true, "set back by \(lag / 1000) ms; times only count up until it has caught up")
+    }
+    return (true, "near to the others")
+  }
+
+  var stall: String { "a sync of the log has not returned for \(node.log.stallNanoseconds / 1_000_000_000) s" }
+}
