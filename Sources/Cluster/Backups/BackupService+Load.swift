@@ -58,7 +58,11 @@ extension BackupService {
     do {
       _ = try await transaction.change(.adopt(adoption), deadline: nil)
       let view = transaction.catalog
-      for object in adoption.objects { ids[object.id] = view.relation(schema: object.schema, name: object.name)?.id }
+      for object in adoption.objects {
+        let copy = view.relation(schema: object.schema, name: object.name)
+        ids[object.id] = copy?.id
+        for (part, id) in object.partIDs { ids[TableID(id)] = copy?.partIDs[part].map { TableID($0) } }
+      }
       let relations = adoption.objects.compactMap { old.tables[$0.id] }.filter(\.isStored)
       if !adoption.linked.isEmpty { try await link(selection, ids: ids) }
       for (tablespace, all) in selection.ranges {
@@ -88,15 +92,21 @@ extension BackupService {
     return RestoreOutcome(
       time: selection.image.time.rawValue, tableCount: adoption.objects.count(where: \.isTable),
       contentBytes: byteCount,
-      warnings: selection.warnings + (ids.allSatisfy { $0 == $1 } ? [] : Self.staleObjectIDs(in: adoption.objects)))
+      warnings: selection.warnings + (ids.allSatisfy { $0 == $1 } ? [] : staleObjectIDs(in: adoption, ids: ids)))
   }
 
-  /// A warning for each column whose values are the ids of objects, as those of `regclass` are.
-  private static func staleObjectIDs(in objects: [TableDescriptor]) -> [String] {
-    objects.filter { $0.isTable && $0.isStored }.flatMap { table in
-      table.columns.filter { !$0.isHidden && ($0.type.kind.element ?? $0.type.kind).namesObject }.map {
-        "column \"\($0.name)\" of \"\(table.name)\" keeps the OIDs that the original's objects have"
-      }
+  /// A warning for each column whose values may still be the ids of the original's objects.
+  private func staleObjectIDs(in adoption: Adoption, ids: [TableID: TableID]) -> [String] {
+    let objectIDs = ObjectIDValues(catalog: gateway.catalog)
+    // A single table comes without a schema, and without most of what its rows may name.
+    let isWhole = adoption.objects.contains(where: \.isSchema) || adoption.known[TableDescriptor.publicSchema.id] != nil
+    let copies = adoption.objects.compactMap { ids[$0.id].flatMap { objectIDs.catalog.tables[$0] } }
+    return copies.filter { $0.isTable && $0.isStored }.flatMap { table -> [String] in
+      let columns = objectIDs.positions(in: table).map { table.columns[$0] }.filter { !$0.isHidden }
+      let isRenumbered = objectIDs.canRenumber(table)
+      if isRenumbered, isWhole { return [] }
+      let which = isRenumbered ? "of objects that were not restored with it" : "that the original's objects have"
+      return columns.map { "column \"\($0.name)\" of \"\(table.name)\" keeps the OIDs \(which)" }
     }
   }
 
@@ -107,7 +117,8 @@ extension BackupService {
         gateway.catalog.statistics[new] == nil
       else { continue }
       let columns = found.columns.filter {
-        $0.key == TableStatistics.partitionsID || table.column(id: $0.key)?.type.kind == $0.value.type
+        $0.key == TableStatistics.partitionsID
+          || table.column(id: $0.key)?.type.kind == $0.value.type && (id == new || !$0.value.type.namesObject)
       }
       let statistics = TableStatistics(storage: table.storage, rowCount: found.rowCount, columns: columns)
       _ = try? await gateway.change(.describe(new, statistics), deadline: nil)

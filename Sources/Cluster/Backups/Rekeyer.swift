@@ -12,6 +12,10 @@ struct Rekeyer: Sendable {
     var codecs: (old: RowCodec, new: RowCodec)
     /// Columns whose values name a type that has another id now.
     var retyped: [Int]
+    /// Columns whose values may name objects that have other ids now.
+    var naming: [Int]
+    /// Whether one of these may be in the key or the tie, so that the rows change their order.
+    var changesKeys: Bool
     /// Of a unique index: the column that may hold a key of its table, and the copy of that table.
     var tie: (position: Int, table: TableDescriptor)?
   }
@@ -22,6 +26,7 @@ struct Rekeyer: Sendable {
   /// - Parameter catalog: has the copies, under their new ids.
   init(_ relations: [TableDescriptor], ids: [TableID: TableID], in catalog: CatalogSnapshot) throws(SQLError) {
     renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
+    let (objectIDs, keepsIDs) = (ObjectIDValues(catalog: catalog), ids.allSatisfy { $0 == $1 })
     for old in relations {
       guard let new = ids[old.id].flatMap(catalog.anyTable), new.columns.count == old.columns.count else {
         throw .transactionLost
@@ -31,6 +36,7 @@ struct Rekeyer: Sendable {
         let isRenumbered = before != after || before.kind.collation?.oid != after.kind.collation?.oid
         return isRenumbered && [.array, .record].contains(before.representation)
       }
+      let naming = keepsIDs || !objectIDs.canRenumber(new) ? [] : objectIDs.positions(in: new)
       let codecs = (old: RowCodec(table: old), new: RowCodec(table: new))
       let tie = new.indexedTable.flatMap(catalog.anyTable).flatMap { table in
         table.index(relation: new.id)?.layout(of: table).tiePosition.map { (position: $0, table: table) }
@@ -38,7 +44,8 @@ struct Rekeyer: Sendable {
       for storage in old.storages {
         targets[storage] = Target(
           relation: new, storage: new.storage(like: storage.keyPrefix, of: old),
-          codecs: (codecs.old.codec(of: storage), codecs.new), retyped: retyped, tie: tie)
+          codecs: (codecs.old.codec(of: storage), codecs.new), retyped: retyped, naming: naming,
+          changesKeys: !naming.isEmpty && (tie != nil || new.keyPositions.contains(where: naming.contains)), tie: tie)
       }
     }
   }
@@ -52,6 +59,7 @@ struct Rekeyer: Sendable {
     }
     return relation.columns.map(\.type).allSatisfy { type in
       if case .composite = type.modifier { return false }
+      if (type.kind.element ?? type.kind).namesObject { return false }
       return type.representation != .array || type.kind.ownObject == nil && type.kind.collation == nil
     }
   }
@@ -68,8 +76,9 @@ struct Rekeyer: Sendable {
       key = target.storage.keyPrefix
       values = Row(repeating: .null, count: target.relation.columns.count)
       var run = SortedRun()
-      let isPlain = target.tie == nil && target.retyped.isEmpty
-      while isValid, StorageID(startOf: entries.key) == storage, run.byteCount < bytesMax {
+      var (unsorted, unsortedBytes): ([(key: [UInt8], row: [UInt8])], Int) = ([], 0)
+      let isPlain = target.tie == nil && target.retyped.isEmpty && target.naming.isEmpty
+      while isValid, StorageID(startOf: entries.key) == storage, run.byteCount + unsortedBytes < bytesMax {
         if isPlain {
           guard entries.append(to: &run, under: &key, prefixCount: PrimaryKey.storageIDSize) else { break }
         } else {
@@ -78,9 +87,18 @@ struct Rekeyer: Sendable {
           row.removeAll(keepingCapacity: true)
           row += entries.row
           try convert(&key, &row, for: target, scratch: &values)
-          guard row.withUnsafeBytes({ run.append(key, row: $0) }) else { break }
+          if target.changesKeys {
+            unsorted.append((key, row))
+            unsortedBytes += key.count + row.count
+          } else if !row.withUnsafeBytes({ run.append(key, row: $0) }) {
+            break
+          }
         }
         isValid = try entries.next()
+      }
+      for (key, row) in unsorted.sorted(by: { KeyRange.isLess($0.key, $1.key) })
+      where !row.withUnsafeBytes({ run.append(key, row: $0) }) {
+        throw SQLError(.dataCorrupted, "two rows of \"\(target.relation.name)\" have one key")
       }
       guard !run.isEmpty else { throw SQLError(.dataCorrupted, "a row has no key") }
       runs.append((target.relation, run))
@@ -94,7 +112,7 @@ struct Rekeyer: Sendable {
       try target.codecs.old.decode(row.span, columns: [position], into: &scratch)
       if case .bytes(let bytes) = scratch[position] { tie = bytes }
     }
-    if tie.isEmpty, target.retyped.isEmpty { return }
+    if tie.isEmpty, target.retyped.isEmpty, target.naming.isEmpty { return }
     var values = try target.codecs.old.decode(row.span)
     for position in target.retyped {
       var writer = ByteWriter()
@@ -103,12 +121,24 @@ struct Rekeyer: Sendable {
       reader.renumbering = renumbering
       values[position] = try reader.readDatum()
     }
-    if let (position, table) = target.tie, !tie.isEmpty {
-      let storage = if case .int2(let number) = values[0] { table.storage(ofPartition: number) } else { table.storage }
-      let prefix = storage.keyPrefix
-      values[position] = .bytes(prefix + tie.dropFirst(prefix.count))
-      key = try target.relation.documentKey(for: values)
+    for position in target.naming {
+      let type = target.relation.columns[position].type.kind
+      values[position] = ObjectIDValues.renumbered(values[position], of: type, by: renumbering)
     }
+    if let (position, table) = target.tie, !tie.isEmpty {
+      // The table's key stands before the tie.
+      let owner = position - table.keyPositions.count..<position
+      if target.naming.contains(where: owner.contains) {
+        var row = Row(repeating: .null, count: table.columns.count)
+        for (place, value) in zip(table.keyPositions, values[owner]) { row[place] = value }
+        values[position] = .bytes(try table.documentKey(for: row))
+      } else {
+        let storage =
+          if case .int2(let number) = values[0] { table.storage(ofPartition: number) } else { table.storage }
+        values[position] = .bytes(storage.keyPrefix + tie.dropFirst(PrimaryKey.storageIDSize))
+      }
+    }
+    if !tie.isEmpty || target.changesKeys { key = try target.relation.documentKey(for: values) }
     row.removeAll(keepingCapacity: true)
     try target.codecs.new.encode(values, into: &row)
   }

@@ -121,6 +121,47 @@ struct BranchTests {
     }
   }
 
+  @Test("Values that name objects name those of the branch: in rows, keys, indexes, arrays and composite values")
+  func renumbersRows() throws {
+    let cluster = try SharedCluster.running()
+    let own = try PostgresConnection(cluster.targets[0])
+    _ = try own.execute("CREATE DATABASE naming")
+    defer { for name in ["naming", "renaming"] { _ = try? own.execute("DROP DATABASE \(name)") } }
+    let origin = try Self.connect(to: "naming", of: cluster)
+    // A role keeps its id, so the keys of the copy have another order.
+    _ = try origin.execute(
+      """
+      CREATE TABLE a (id int PRIMARY KEY); CREATE TYPE e AS ENUM ('x'); CREATE TYPE pair AS (relation regclass, n oid);
+      CREATE TEXT SEARCH CONFIGURATION house (COPY = english); CREATE ROLE named_in_rows;
+      CREATE TABLE articles (
+        id int PRIMARY KEY, language regconfig, body text, words tsvector GENERATED ALWAYS AS (to_tsvector(language, body)) STORED);
+      INSERT INTO articles VALUES (1, 'house', 'swifts'), (2, 'simple', 'owls');
+      CREATE TABLE keyed (relation regclass PRIMARY KEY, u int UNIQUE, type regtype, list regclass[], held pair);
+      CREATE TABLE spread (relation regclass, PRIMARY KEY (relation HASH)); CREATE INDEX ON keyed (type);
+      CREATE TABLE counted (relation regclass); CREATE INDEX ON counted ((relation::oid::bigint));
+      INSERT INTO keyed VALUES ('a', NULL, 'e', '{a,keyed}', ('a', 7)), ('a_pkey', NULL, 'e[]', NULL, NULL),
+        ('pg_class', 1, 'a', '{}', NULL), ('named_in_rows'::regrole::oid, NULL, 'int', NULL, NULL);
+      INSERT INTO spread SELECT relation FROM keyed; INSERT INTO counted VALUES ('a')
+      """)
+    defer { _ = try? own.execute("DROP ROLE named_in_rows") }
+    let made = try Program.run(
+      cluster.binary.path, ["branch", "create", "renaming", "--from", "naming", "--port", "\(cluster.sqlPort)"])
+    #expect(made.text.ranges(of: "keeps the OIDs").count == 1 && made.text.contains("\"counted\""), "\(made.text)")
+    let branch = try Self.connect(to: "renaming", of: cluster)
+    for sql in [
+      "SELECT * FROM keyed ORDER BY relation::text", "SELECT * FROM keyed WHERE relation = 'a'::regclass",
+      "SELECT relation FROM keyed WHERE type = 'e'::regtype",
+      "SELECT * FROM spread WHERE relation = 'a_pkey'::regclass",
+      "UPDATE articles SET body = 'larks' WHERE id = 1 RETURNING *",
+    ] {
+      let rows = try branch.execute(sql).rows
+      #expect(try !rows.isEmpty && rows == origin.execute(sql).rows, "\(sql)")
+    }
+    for table in ["keyed", "spread", "counted"] {
+      #expect(try branch.execute("SELECT unnest(apus_check('\(table)'))").rows.isEmpty, "\(table)")
+    }
+  }
+
   @Test("Constants that name objects name those of the branch, and users' text stays")
   func renumbers() throws {
     let cluster = try SharedCluster.running()

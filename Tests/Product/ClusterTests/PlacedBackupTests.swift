@@ -57,8 +57,9 @@ extension BranchTests {
     #expect(throws: (any Error).self) {
       try run("ALTER TABLESPACE here SET (backup_destination = 's3://key:secret@bucket')")
     }
-    let warning = try apus("restore", "--from", main, "--only", "apus", "--as", "restored")
-    #expect(warning.contains("column \"relation\" of \"plain\" keeps the OIDs"))
+    #expect(try !apus("restore", "--from", main, "--only", "apus", "--as", "restored").contains("keeps the OIDs"))
+    let warning = try apus("restore", "--from", main, "--table", "plain", "--as", "alone")
+    #expect(warning.contains("column \"relation\" of \"alone\" keeps the OIDs of objects that were not restored"))
     #expect(try run(digest, in: "restored") == rows)
 
     // The audit waits until the catalog has erased what the new rule asks for.

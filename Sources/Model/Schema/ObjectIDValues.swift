@@ -1,0 +1,69 @@
+import Coding
+import Expressions
+import Keys
+import Values
+
+extension ClusterVersion {
+  /// From here on the rows of a copy name the copies of objects. Before, the nodes that load a table and its indexes could differ
+  /// in that.
+  static let renumberedRows: UInt32 = 12
+}
+
+/// Values of `regclass`, `regconfig` and their like in rows. In a copy they have to name the copies of their objects.
+package struct ObjectIDValues {
+  package let catalog: CatalogSnapshot
+
+  package init(catalog: CatalogSnapshot) { self.catalog = catalog }
+
+  /// The positions of the columns that may hold such values, also within arrays and composite values.
+  package func positions(in relation: TableDescriptor) -> [Int] {
+    relation.columns.indices.filter { mayBeIn(relation.columns[$0].type) }
+  }
+
+  /// Whether the rows of a table, or the entries of one of its indexes, can get new ids one by one. They cannot where something
+  /// stored was computed from the old numbers: a partition, a term of an inverted index, or the result of a cast.
+  package func canRenumber(_ relation: TableDescriptor) -> Bool {
+    guard catalog.clusterVersion >= ClusterVersion.renumberedRows else { return false }
+    let table = relation.indexedTable.flatMap(catalog.anyTable) ?? relation
+    var stored: [Expression] = []
+    for (position, column) in table.columns.enumerated() {
+      guard case .generated(let value, _)? = column.defaultValue else { continue }
+      if position == table.partitionPosition, value.columnsUsed.contains(where: { mayBeIn(table.columns[$0].type) }) {
+        return false
+      }
+      stored.append(value)
+    }
+    for index in table.indexes {
+      if index.isInverted, index.keys.contains(where: { mayBeIn($0.expression.type) }) { return false }
+      stored += index.keys.map(\.expression) + (index.predicate.map { [$0.expression] } ?? [])
+    }
+    while let node = stored.popLast() {
+      if case .cast(let operand, let type, _) = node, mayBeIn(operand.type), !mayBeIn(type),
+        !operand.columnsUsed.isEmpty
+      {
+        return false
+      }
+      stored += node.operands
+    }
+    return true
+  }
+
+  private func mayBeIn(_ type: SQLType) -> Bool {
+    if (type.kind.element ?? type.kind).namesObject { return true }
+    let fields = type.composite.flatMap { catalog.anyTable(TableID($0)) }?.visibleColumns ?? []
+    return fields.contains { mayBeIn($0.type) }
+  }
+
+  package static func renumbered(_ value: Datum, of type: TypeKind, by renumbering: Renumbering) -> Datum {
+    switch value {
+    case .oid(let id) where type.namesObject: return .oid(renumbering.oid(id))
+    case .array(let array):
+      let elements = array.elements.map { renumbered($0, of: array.elementType, by: renumbering) }
+      return .array(ArrayValue(elements, of: array.elementType, dimensions: array.dimensions))
+    case .record(let record):
+      let values = zip(record.values, record.fields).map { renumbered($0, of: $1.type.kind, by: renumbering) }
+      return .record(RecordValue(values, fields: record.fields))
+    default: return value
+    }
+  }
+}
