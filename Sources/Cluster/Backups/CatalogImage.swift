@@ -60,13 +60,13 @@ struct CatalogImage: Sendable {
     }
     (self.time, self.positions) = (time, positions)
     catalog = CatalogSnapshot(
-      version: 0, tables: tables.filter { $0.value.isLasting }, tablets: tablets, nodes: nodes,
+      version: 0, tables: ObjectTable(tables.values.filter(\.isLasting)), tablets: tablets, nodes: nodes,
       tablespaces: tablespaces,
       statistics: statistics)
   }
 
   /// Changes the objects.
-  mutating func edit(_ change: (inout [TableID: TableDescriptor]) throws -> Void) rethrows {
+  mutating func edit(_ change: (inout ObjectTable) throws -> Void) rethrows {
     var tables = catalog.tables
     try change(&tables)
     catalog = CatalogSnapshot(

@@ -18,21 +18,12 @@ package enum CatalogProblem: Hashable, Sendable {
 package struct CatalogScope: Sendable {
   var objects: Set<TableID> = []
   var tablets: Set<TabletID> = []
-  /// Names can only be compared among all objects.
-  fileprivate var isWhole = false
+  /// Whether an object may have got its name without the planner's look for another one of that name.
+  var comparesNames = false
 
   package static func whole(_ catalog: CatalogSnapshot) -> CatalogScope {
-    CatalogScope(objects: Set(catalog.tables.keys), tablets: Set(catalog.tablets.keys), isWhole: true)
-  }
-
-  init(objects: Set<TableID>, tablets: Set<TabletID>) {
-    self.init(objects: objects, tablets: tablets, isWhole: false)
-  }
-
-  private init(objects: Set<TableID>, tablets: Set<TabletID>, isWhole: Bool) {
-    self.objects = objects
-    self.tablets = tablets
-    self.isWhole = isWhole
+    CatalogScope(
+      objects: Set(catalog.tables.values.map(\.id)), tablets: Set(catalog.tablets.keys), comparesNames: true)
   }
 }
 
@@ -42,16 +33,18 @@ extension CatalogSnapshot {
   /// It judges what all sessions see. The states of an open transaction may break it until the commit.
   package func problems(in scope: CatalogScope) -> [CatalogProblem] {
     var problems: [CatalogProblem] = []
-    var schemas: Set<String> = ["sys"]
-    for object in tables.values where object.isSchema { schemas.insert(object.name) }
     for id in scope.objects.sorted() {
       guard let object = tables[id] else { continue }
       problems += references(of: object).filter { !$0.resolves(to: tables[$0.target]) }.map { .unresolved(id, $0) }
-      if !object.isSchema, !object.isShared, !object.isExtensionOfCatalog, !schemas.contains(object.schema) {
+      if !object.isSchema, !object.isShared, !object.isExtensionOfCatalog, object.schema != "sys",
+        schema(named: object.schema)?.isSchema != true
+      {
         problems.append(.missingSchema(id))
       }
       if !hasTablespace(object.tablespace) { problems.append(.missingTablespace(id)) }
-      if scope.isWhole, relation(schema: object.schema, name: object.name)?.id != id { problems.append(.takenName(id)) }
+      if scope.comparesNames, relation(schema: object.schema, name: object.name)?.id != id {
+        problems.append(.takenName(id))
+      }
       if !placedRanges(of: object).allSatisfy(hasTablets) { problems.append(.keysWithoutTablet(id)) }
     }
     for tablet in scope.tablets.sorted().compactMap({ tablets[$0] })

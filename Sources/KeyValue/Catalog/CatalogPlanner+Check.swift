@@ -31,14 +31,17 @@ extension CatalogPlanner {
       if case .tablespace = key { movesKeys = true }
     }
     let changes = plan.changedObjects
-    if movesKeys || changes.contains(where: { catalog.tables[$0.id]?.isSchema == true }) {
+    if movesKeys {
       var scope = CatalogScope.whole(after)
       scope.tablets = newTablets
       return scope
     }
+    let schemas = changes.compactMap { catalog.tables[$0.id] }.filter(\.isSchema)
+    let members = schemas.flatMap { after.tables.ids(.member(of: $0.name)) }
     let narrowed = catalog.narrowed(by: changes)
-    let users = narrowed.isEmpty ? [] : after.tables.values.filter { after.refers($0, toAnyOf: narrowed) }
-    return CatalogScope(objects: Set(changes.map(\.id) + users.map(\.id)), tablets: newTablets)
+    let users = narrowed.compactMap { catalog.tables[$0] }.flatMap(after.possibleUsers).map(\.id)
+    return CatalogScope(
+      objects: Set(changes.map(\.id) + members + users), tablets: newTablets, comparesNames: !schemas.isEmpty)
   }
 }
 

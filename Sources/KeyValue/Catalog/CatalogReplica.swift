@@ -12,7 +12,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var version: UInt64 = 0
     var counters = CatalogCounters.initial
     var nodes: [NodeID: NodeDescriptor] = [:]
-    var tables: [TableID: TableDescriptor] = [:]
+    var tables: ObjectTable = [:]
     var tablets: [TabletID: TabletDescriptor] = [:]
     var sequences: [TableID: SequencePosition] = [:]
     var pending: [TableID: PendingTable] = [:]
@@ -64,8 +64,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         // The version is among the last documents of a batch.
         for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
           let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
-          state.revisions.note(revision, of: id, isRemoval: new == nil)
-          state.revisions.rights.note(id, from: old, to: new, at: revision.time)
+          state.revisions.note(revision, of: id, from: old, to: new)
         }
       }
     }
@@ -94,8 +93,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       // Any object may have been dropped lately: a compaction leaves no trace of it.
       for (id, time) in written + [(TableID(0), .zero)] {
         let (revision, object) = (Revisions.Revision(version: state.version, time: time), state.tables[id])
-        state.revisions.note(revision, of: id, isRemoval: object == nil)
-        state.revisions.rights.note(id, from: nil, to: object, at: time)
+        state.revisions.note(revision, of: id, from: nil, to: object)
       }
     }
     publish(ifNewerThan: 0)

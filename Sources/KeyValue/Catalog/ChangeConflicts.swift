@@ -93,7 +93,8 @@ struct ChangeConflicts {
     where pending.owner != owner && pending.states.contains(where: { $0.table.map(isDisturbed) ?? false }) {
       return .blocked(.init(transaction: pending.owner, table: id))
     }
-    return view.tables.values.contains { isNewer($0.id) && isDisturbed($0) } ? .stale : nil
+    let users = narrowed.compactMap { view.tables[$0] }.flatMap(view.possibleUsers)
+    return users.contains { isNewer($0.id) && isDisturbed($0) } ? .stale : nil
   }
 
   /// Whether the statement has not seen the object's last change. No other statement changes what its transaction holds.

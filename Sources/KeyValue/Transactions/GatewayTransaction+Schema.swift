@@ -264,6 +264,18 @@ extension GatewayTransaction {
     throw Self.tooNew(relation)
   }
 
+  /// A further read of a running statement, such as a cursor's, under the version that its table has by now, if that reads alike.
+  func continued(_ read: TableRead) -> TableRead {
+    let newest = gateway.catalog
+    guard let version = newest.tables[read.table]?.version, version != read.schemaVersion,
+      newest.readsAlike(read.table, since: read.schemaVersion), state.withLock({ $0.snapshot != nil }),
+      newest.pending[read.table]?.owner != id, catalog.tables[read.table]?.version == version
+    else { return read }
+    var later = read
+    later.schemaVersion = version
+    return later
+  }
+
   /// - Throws: also 40001 where the read needs a column that was filled after the snapshot.
   func table(of read: TableRead) throws(SQLError) -> TableDescriptor {
     let table = try table(read.table, version: read.schemaVersion)

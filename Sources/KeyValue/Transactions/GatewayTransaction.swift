@@ -158,6 +158,7 @@ package final class GatewayTransaction: Transaction {
   ) async throws(SQLError) -> any RowBatches {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
+    let read = locking == nil ? continued(read) : read
     let table = try table(of: read)
     if read.pipeline.needsCatalog {
       return try await readThroughGateway(read, of: table, locking: locking, deadline: deadline)

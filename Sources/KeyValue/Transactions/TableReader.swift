@@ -15,8 +15,9 @@ actor TableReader: RowBatches {
   }
 
   private let gateway: Gateway
-  private let table: TableDescriptor
-  private let read: TableRead
+  /// Both follow the relation to later versions that read alike.
+  private var table: TableDescriptor
+  private var read: TableRead
   private let deadline: Deadline?
   /// Whose read it is; nil for one that stands alone.
   private let transaction: GatewayTransaction?
@@ -25,6 +26,8 @@ actor TableReader: RowBatches {
   private var shares: [Share]
   private var time: HybridTime?
   private var hasBegun = false
+  /// Since when a tablet has refused the relation's version.
+  private var refusedSince: UInt64?
   /// Keeps the history of its time while it has more to read.
   private var hold: HistoryRegistry.Registration?
   /// Rows that a `limit` still allows.
@@ -37,6 +40,8 @@ actor TableReader: RowBatches {
   private var ahead: (shares: [Int], answers: Task<Answers, Never>)?
 
   private static let parallelMax = 16
+  /// Nanoseconds in which this node and a tablet's leader come to know the same version.
+  private static let definitionPatience: UInt64 = 3_000_000_000
 
   nonisolated var unownedExecutor: UnownedSerialExecutor { gateway.router.loop.asUnownedSerialExecutor() }
 
@@ -128,7 +133,12 @@ actor TableReader: RowBatches {
     read.meter?.countRoundTrip()
     var rows: [Row] = []
     var moved: [Int] = []
+    var isRefused = false
     for (index, answer) in zip(open, answers) {
+      if case .success(.schemaMismatch) = answer {
+        isRefused = true
+        continue
+      }
       if case .success(.moved) = answer {
         moved.append(index)
         continue
@@ -145,6 +155,7 @@ actor TableReader: RowBatches {
         left -= min(left, columns.count)
       }
     }
+    if isRefused { try await followDefinition() } else { refusedSince = nil }
     for index in moved.reversed() { try await follow(index) }
     if !moved.isEmpty { try await transaction?.confirmReshapedParticipants() }
     if let time, let partitionsKnownFrom {
@@ -158,6 +169,24 @@ actor TableReader: RowBatches {
     return rows
   }
 
+  /// A tablet's leader knows another version of the relation. A read that has its time asks again, under the newest version that
+  /// reads alike. Any other one has yielded nothing, so its statement can run again.
+  private func followDefinition() async throws(SQLError) {
+    let (catalog, now) = (gateway.catalog, gateway.router.now)
+    let since = refusedSince ?? now
+    refusedSince = since
+    let isOwnChange = transaction.map { catalog.pending[table.id]?.owner == $0.id } ?? false
+    guard let time, !isOwnChange, now < since + Self.definitionPatience,
+      let later = catalog.continuation(of: table, at: time)
+    else { throw await gateway.changed(table) }
+    if later.version == table.version {
+      guard await gateway.router.loop.sleep(nanoseconds: 10_000_000) else { throw Gateway.changed(table.name) }
+    } else {
+      gateway.router.runtime.faults.probe("a read goes on under a later version of its table")
+      (table, read.schemaVersion) = (later, later.version)
+    }
+  }
+
   /// A tablet was cut in two. Both have all rows up to then, so the read goes on in both where it stopped.
   private func follow(_ index: Int) async throws(SQLError) {
     let share = shares[index]
@@ -165,7 +194,7 @@ actor TableReader: RowBatches {
     let catalog = transaction?.catalog ?? gateway.catalog
     // Groups and first rows are made of a share as a whole, so these can only begin anew.
     let canGoOn = if case .rows = read.pipeline.output { true } else { share.resume == nil }
-    guard canGoOn, catalog.tables[table.id]?.version == table.version,
+    guard canGoOn, catalog.tables[table.id].map(table.readsAlike) == true,
       catalog.tablets[share.tablet.id]?.upper != share.tablet.upper
     else { throw Gateway.changed(table.name) }
     gateway.router.runtime.faults.probe("a read follows rows to a new tablet")

@@ -6,7 +6,7 @@ import Values
 package final class CatalogSnapshot: Sendable {
   /// Counts catalog changes; equal numbers mean equal contents on every node.
   package let version: UInt64
-  package let tables: [TableID: TableDescriptor]
+  package let tables: ObjectTable
   package let tablets: [TabletID: TabletDescriptor]
   package let nodes: [NodeID: NodeDescriptor]
   /// Those that were made, and the cluster's own if it has a rule.
@@ -30,23 +30,14 @@ package final class CatalogSnapshot: Sendable {
   /// Which formats the nodes may write and send.
   package let clusterVersion: UInt32
   private let knownFewestVoters = Mutex<Int?>(nil)
-  /// Made when it is first asked for: most nodes ask for nothing of most versions.
-  private let references = Mutex<References?>(nil)
+  private let knownPartitions = Mutex<[TableID: Partitions]>([:])
+  private let knownPartitionParts = Mutex<PartitionPartIndex?>(nil)
   private let knownHeldParts = Mutex<[TableID: [TableID: [HeldPart]]]>([:])
   private let knownLeftStorages = Mutex<Set<StorageID>?>(nil)
   private let knownDeadNumbers = Mutex<[TableID: (version: UInt32, numbers: [ClosedRange<Int16>])]>([:])
 
-  /// Where tables are found by something else than their ids.
-  fileprivate struct References: Sendable {
-    var byName: [QualifiedName: TableID] = [:]
-    var partitions: [TableID: [TableDescriptor]] = [:]
-    var partitionTriggers: [TableID: [TriggerDescriptor]] = [:]
-    /// By table: those with a foreign key that refers to it, by id.
-    var referencing: [TableID: [TableID]] = [:]
-    /// By table: the sequences that belong to its columns, by id.
-    var sequences: [TableID: [TableID]] = [:]
-    var auxiliaries: [(id: TableID, schema: String, own: Auxiliary)] = []
-  }
+  /// Those of one table, by id, and their triggers.
+  private typealias Partitions = (objects: [TableDescriptor], triggers: [TriggerDescriptor])
 
   package struct QualifiedName: Hashable, Sendable {
     private let schema: String
@@ -63,7 +54,7 @@ package final class CatalogSnapshot: Sendable {
   }
 
   package init(
-    version: UInt64, tables: [TableID: TableDescriptor], tablets: [TabletID: TabletDescriptor],
+    version: UInt64, tables: ObjectTable, tablets: [TabletID: TabletDescriptor],
     nodes: [NodeID: NodeDescriptor], tablespaces: [TableID: TablespaceDescriptor] = [:],
     pending: [TableID: PendingTable] = [:], retired: [StorageID: RetiredRelation] = [:],
     drawn: DrawnIDs = DrawnIDs(), statistics: [TableID: TableStatistics] = [:], isBalancing: Bool = true,
@@ -108,22 +99,33 @@ package final class CatalogSnapshot: Sendable {
     }
   }
 
-  private func withReferences<T>(_ body: (References) -> T) -> T where T: Sendable {
-    references.withLock { known in
-      if let known { return body(known) }
-      let made = References(tables.values)
-      known = made
-      return body(made)
+  private func known(partitionsOf table: TableID) -> Partitions {
+    if let known = knownPartitions.withLock({ $0[table] }) { return known }
+    let objects = tables.objects(.partition(of: table))
+    let made = (objects, TriggerDescriptor.ofPartitions(objects))
+    knownPartitions.withLock { $0[table] = made }
+    return made
+  }
+
+  /// By id.
+  func partitions(ofTable table: TableID) -> [TableDescriptor] { known(partitionsOf: table).objects }
+
+  func partitionTriggers(of table: TableID) -> [TriggerDescriptor] { known(partitionsOf: table).triggers }
+
+  /// The text search objects, operators and casts of this database, by id.
+  package var auxiliaries: [(id: TableID, schema: String, own: Auxiliary)] {
+    // Those of other databases have a mark in the names of their schemas.
+    tables.objects(.auxiliary).compactMap { object in
+      object.schema.utf8.contains(0x1f) ? nil : object.auxiliary.map { (object.id, object.schema, $0) }
     }
   }
 
-  var partitionsByTable: [TableID: [TableDescriptor]] { withReferences(\.partitions) }
-
-  /// The text search objects, operators and casts of this database, by id.
-  package var auxiliaries: [(id: TableID, schema: String, own: Auxiliary)] { withReferences { $0.auxiliaries } }
-
-  func partitionTriggers(of table: TableID) -> [TriggerDescriptor] {
-    withReferences { $0.partitionTriggers[table] ?? [] }
+  /// The indexes and constraints of all partitions of this database, derived once.
+  package var partitionPartIndex: PartitionPartIndex {
+    if let known = knownPartitionParts.withLock({ $0 }) { return known }
+    let made = PartitionPartIndex(self)
+    knownPartitionParts.withLock { $0 = made }
+    return made
   }
 
   /// What the partitions of a table have, derived once.
@@ -153,8 +155,7 @@ package final class CatalogSnapshot: Sendable {
 
   /// A table, view or sequence, or the relation of an index: they share their names.
   package func relation(schema: String, name: String) -> TableDescriptor? {
-    let name = QualifiedName(schema: schema, name: name)
-    return withReferences { $0.byName[name] }.flatMap { tables[$0] }
+    tables.ids(.name(QualifiedName(schema: schema, name: name))).last.flatMap { tables[$0] }
   }
 
   package func tablespace(named name: String) -> TablespaceDescriptor? {
@@ -162,23 +163,17 @@ package final class CatalogSnapshot: Sendable {
   }
 
   /// Whatever is in a schema, by id.
-  package func objects(in schema: String) -> [TableDescriptor] {
-    tables.values.filter { $0.schema == schema && !$0.isSchema }.sorted { $0.id < $1.id }
-  }
+  package func objects(in schema: String) -> [TableDescriptor] { tables.objects(.member(of: schema)) }
 
   /// The sequences that belong to columns of a table.
-  package func sequences(of table: TableID) -> [TableDescriptor] {
-    withReferences { $0.sequences[table] }?.compactMap { tables[$0] } ?? []
-  }
+  package func sequences(of table: TableID) -> [TableDescriptor] { tables.objects(.sequence(of: table)) }
 
   /// The tables whose foreign keys refer to a table, itself perhaps among them.
-  package func referencing(_ table: TableID) -> [TableDescriptor] {
-    withReferences { $0.referencing[table] }?.compactMap { tables[$0] } ?? []
-  }
+  package func referencing(_ table: TableID) -> [TableDescriptor] { tables.objects(.references(table)) }
 
   /// Whether a change of the table's rows has to be followed elsewhere: in indexes, or by foreign keys.
   package func hasDependents(_ table: TableDescriptor) -> Bool {
-    table.hasOwnDependents || withReferences { $0.referencing[table.id] != nil }
+    table.hasOwnDependents || !tables.ids(.references(table.id)).isEmpty
   }
 
   /// Whether rows are to be written there: the storage is the relation's, or that of what a transaction has made of it.
@@ -233,27 +228,5 @@ package final class CatalogSnapshot: Sendable {
   package func relation(of key: [UInt8]) -> TableDescriptor? {
     tables.values.first { $0.holds(key) }
       ?? pending.values.lazy.flatMap(\.states).compactMap(\.table).first { $0.holds(key) }
-  }
-}
-
-extension CatalogSnapshot.References {
-  init(_ tables: some Sequence<TableDescriptor>) {
-    var referencing: [TableID: Set<TableID>] = [:]
-    byName.reserveCapacity(tables.underestimatedCount)
-    for table in tables {
-      if let partition = table.partition { partitions[partition.table, default: []].append(table) }
-      byName[CatalogSnapshot.QualifiedName(schema: table.schema, name: table.name)] = table.id
-      // Those of other databases have a mark in the names of their schemas.
-      if let own = table.auxiliary, !table.schema.utf8.contains(0x1f) {
-        auxiliaries.append((table.id, table.schema, own))
-      }
-      if let owner = table.sequenceOwner { sequences[owner.table, default: []].append(table.id) }
-      for key in table.foreignKeys { referencing[key.referencedTable, default: []].insert(table.id) }
-    }
-    partitions = partitions.mapValues { $0.sorted { $0.id < $1.id } }
-    partitionTriggers = partitions.mapValues(TriggerDescriptor.ofPartitions)
-    auxiliaries.sort { $0.id < $1.id }
-    sequences = sequences.mapValues { $0.sorted() }
-    self.referencing = referencing.mapValues { $0.sorted() }
   }
 }

@@ -206,7 +206,7 @@ extension IndexDescriptor {
 extension CatalogSnapshot {
   /// The partitions of a table, by id; also of one whose relation is that of an index.
   package func partitions(of relation: TableDescriptor) -> [TableDescriptor] {
-    partitionsByTable[relation.indexedTable ?? relation.id] ?? []
+    partitions(ofTable: relation.indexedTable ?? relation.id)
   }
 
   /// The columns whose values decide on the partition, those of partitions that are divided again included.
@@ -237,7 +237,7 @@ extension CatalogSnapshot {
   /// The partitions of a partition.
   package func partitions(within object: TableDescriptor) -> [TableDescriptor] {
     guard let partition = object.partition, partition.partitioning != nil else { return [] }
-    return (partitionsByTable[partition.table] ?? []).filter { $0.partition?.parent == object.id }
+    return partitions(ofTable: partition.table).filter { $0.partition?.parent == object.id }
   }
 
   /// The partitions that have the rows of one: itself, or what it is divided into.

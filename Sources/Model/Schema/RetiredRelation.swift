@@ -135,8 +135,10 @@ extension CatalogSnapshot {
     let objects = earlier.values.sorted { ($0.until, $0.key) < ($1.until, $1.key) }
       .flatMap { [$0.relation] + $0.partitions + $0.indexes }.filter { seen.insert($0.id).inserted }
     // What took the name of one of them is newer than the snapshot.
-    let names = Set(objects.map { QualifiedName(schema: $0.schema, name: $0.name) })
-    var tables = tables.filter { !names.contains(QualifiedName(schema: $0.value.schema, name: $0.value.name)) }
+    var tables = tables
+    for object in objects {
+      for id in tables.ids(.name(QualifiedName(schema: object.schema, name: object.name))) { tables[id] = nil }
+    }
     for var object in objects {
       // Privileges are today's, also for a read of the past; of a dropped relation, its last ones.
       let newest = self.tables[object.id].flatMap { $0.hasColumnIDs(of: object) ? $0 : nil } ?? lastState(of: object)

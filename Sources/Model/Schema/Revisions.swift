@@ -11,6 +11,8 @@ package struct Revisions: Sendable {
     package var version: UInt64
     /// Not before the change was committed.
     package var time: HybridTime
+    /// Of a relation: a version of its descriptor since which all have read alike (`readsAlike`). Nil where none is known.
+    package var readsAlikeSince: UInt32?
 
     package init(version: UInt64, time: HybridTime) {
       self.version = version
@@ -18,7 +20,7 @@ package struct Revisions: Sendable {
     }
   }
 
-  package private(set) var objects: [TableID: Revision] = [:]
+  package private(set) var objects = ShardedMap<TableID, Revision>.byID
   /// The latest time of any revision.
   package private(set) var latest = HybridTime.zero
   /// The version of the catalog that last removed an object. It stands for all objects that are gone.
@@ -31,6 +33,17 @@ package struct Revisions: Sendable {
     objects[object] = isRemoval ? nil : revision
     if isRemoval { lastRemoval = revision.version }
     latest = max(latest, revision.time)
+  }
+
+  /// Notes all that follows from one change of an object.
+  package mutating func note(_ revision: Revision, of id: TableID, from old: TableDescriptor?, to new: TableDescriptor?)
+  {
+    var revision = revision
+    if let old, let new, old.readsAlike(in: new) {
+      revision.readsAlikeSince = objects[id]?.readsAlikeSince ?? old.version
+    }
+    note(revision, of: id, isRemoval: new == nil)
+    rights.note(id, from: old, to: new, at: revision.time)
   }
 }
 

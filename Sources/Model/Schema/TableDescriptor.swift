@@ -5,8 +5,7 @@ import Values
 /// A table as the catalog holds it, or another object (`kind`). Immutable: a change makes a new descriptor with a higher
 /// `version`.
 ///
-/// Most of it lies behind one reference. Each change of the catalog copies the list of all tables, and each request for rows a
-/// descriptor.
+/// Most of it lies behind one reference. Each request for rows copies a descriptor.
 package struct TableDescriptor: Sendable {
   /// Its object id, which never changes.
   package var id: TableID
@@ -193,6 +192,12 @@ package struct TableDescriptor: Sendable {
     details.sequences = sequences
     details.indexes = indexes
     details.foreignKeys = foreignKeys
+  }
+
+  /// Whether one was copied from the other, and neither has changed since. Equal descriptors may fail this test.
+  func isUnchangedCopy(of other: TableDescriptor) -> Bool {
+    details === other.details && id == other.id && version == other.version && storage == other.storage
+      && isFrozen == other.isFrozen && skipsForeignKeys == other.skipsForeignKeys && indexedTable == other.indexedTable
   }
 
   /// Makes sure that no other descriptor sees the change that follows.

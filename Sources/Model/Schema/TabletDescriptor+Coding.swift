@@ -107,7 +107,7 @@ extension ByteReader {
 }
 
 private struct CatalogParts {
-  var tables: [TableID: TableDescriptor] = [:]
+  var tables: ObjectTable = [:]
   var tablets: [TabletID: TabletDescriptor] = [:]
   var nodes: [NodeID: NodeDescriptor] = [:]
   var tablespaces: [TableID: TablespaceDescriptor] = [:]

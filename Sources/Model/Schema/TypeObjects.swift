@@ -55,7 +55,7 @@ extension CatalogSnapshot {
   /// The object that says where the database has an extension; nil where it has not created it.
   package func installed(extension name: String) -> TableDescriptor? {
     // Those of other databases have a mark in the names of their schemas.
-    tables.values.first { $0.extensionName == name && !$0.schema.utf8.contains(0x1f) }
+    tables.objects(.typeObject).first { $0.extensionName == name && !$0.schema.utf8.contains(0x1f) }
   }
 }
 
@@ -69,11 +69,9 @@ package struct TypeNeeds {
 
   package init(_ catalog: CatalogSnapshot) {
     self.catalog = catalog
-    for object in catalog.tables.values {
+    for object in catalog.tables.objects(.typeObject) {
       if let name = object.extensionName { extensions[Self.database(of: object) + name] = object.id }
-      hasObjects =
-        hasObjects || object.extensionName != nil || object.collation != nil || object.isComposite
-        || object.rangeType != nil
+      hasObjects = true
     }
   }
 

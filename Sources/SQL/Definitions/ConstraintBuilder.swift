@@ -301,7 +301,12 @@ struct ConstraintBuilder {
   }
 
   private func referenced(_ relation: RelationSyntax) throws(SQLError) -> TableDescriptor {
-    if relation.name == table.name, relation.schema == nil || relation.schema == table.schema { return table }
+    // The table may not be in the catalog yet. Its name means it, unless the search path leads to another one first.
+    let searched = table.isTemporary ? [] : context.schemasSearched
+    let schema =
+      relation.schema
+      ?? searched.first { $0 == table.schema || context.catalog.relation(schema: $0, name: relation.name) != nil }
+    if relation.name == table.name, schema ?? table.schema == table.schema { return table }
     switch try context.relation(relation) {
     case .table(let table): return table
     case .query(let object, _) where object.partition != nil:

@@ -119,7 +119,7 @@ extension Definer {
     }
     let catalog = changes.catalog
     let shown = "column \(name) of table \(table.name)"
-    let views = catalog.tables.values.filter { $0.reads(table.id, column: column.id) }
+    let views = catalog.possibleUsers(of: table).filter { $0.reads(table.id, column: column.id) }
       .sorted { $0.id < $1.id }
     let users = catalog.foreignKeys(to: table, besides: [table.id]).filter {
       $0.key.referencedColumns.contains(position)

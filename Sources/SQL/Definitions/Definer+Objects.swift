@@ -177,9 +177,8 @@ extension Definer {
     let context = bindingContext()
     if context.object(relation) != nil { return nil }
     let schemas = relation.schema.map { [$0] } ?? context.schemasSearched
-    return context.catalog.tables.values.filter {
-      $0.isTable && $0.hasUserKey && $0.primaryKey.constraintName == relation.name && schemas.contains($0.schema)
-    }.min { $0.id < $1.id }
+    return schemas.flatMap { context.catalog.tables.objects(.primaryKey(.init(schema: $0, name: relation.name))) }
+      .min { $0.id < $1.id }
   }
 
   /// Any relation of a user: `ALTER TABLE` renames them all.

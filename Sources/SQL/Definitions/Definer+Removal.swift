@@ -21,8 +21,9 @@ extension Definer {
         tables.append(object.id)
       }
     }
-    let mayFire = catalog.tables.values.contains { $0.triggers.contains { $0.operations.contains(.truncate) } }
-    let mayReachPartitions = !partitions.isEmpty || cascade && catalog.tables.values.contains(where: \.hasScopedKeys)
+    let mayFire = !catalog.tables.ids(.hasTruncateTrigger).isEmpty
+    let mayReachPartitions =
+      !partitions.isEmpty || cascade && catalog.tables.objects(.partitioned).contains(where: \.hasScopedKeys)
     let changes = try schemaChanges("TRUNCATE TABLE", isOneStep: !restartsIdentity && !mayReachPartitions && !mayFire)
     var unvisited = (tables + partitions.map(\.id))[...]
     while let id = unvisited.popFirst() {

@@ -11,21 +11,24 @@ extension Definer {
   /// the relation's columns change.
   func protectOldViews(reading relation: TableDescriptor, _ changes: SchemaChanges) async throws(SQLError) {
     let catalog = changes.catalog
-    try await storeAgain(changes) { view in
+    let readers = ([relation] + catalog.partitions(of: relation)).flatMap(catalog.possibleUsers)
+    try await storeAgain(readers, changes) { view in
       view.dependencies.contains { $0.names == nil && $0.hasColumns(of: relation, in: catalog) }
     }
   }
 
   /// The same before a label of an enumeration changes: such views have its text.
   func protectOldViews(naming label: String, _ changes: SchemaChanges) async throws(SQLError) {
-    try await storeAgain(changes) { view in
+    try await storeAgain(changes.catalog.tables.values, changes) { view in
       view.dependencies.allSatisfy { $0.names == nil } && view.sql.utf8.firstRange(of: label.utf8) != nil
     }
   }
 
-  private func storeAgain(_ changes: SchemaChanges, where isMeant: (ViewDefinition) -> Bool) async throws(SQLError) {
-    let views = changes.catalog.tables.values.filter { $0.view.map(isMeant) ?? false }
-    for id in views.map(\.id).sorted() {
+  private func storeAgain(
+    _ objects: [TableDescriptor], _ changes: SchemaChanges, where isMeant: (ViewDefinition) -> Bool
+  ) async throws(SQLError) {
+    let views = objects.filter { $0.view.map(isMeant) ?? false }
+    for id in Set(views.map(\.id)).sorted() {
       try await changes.redefine(id) { view in
         let (names, context) = (NameLog(), bindingContext())
         // One that cannot be read has no meaning to keep.

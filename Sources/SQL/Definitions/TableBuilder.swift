@@ -410,9 +410,9 @@ struct TableBuilder {
 
   private mutating func makeKey() throws(SQLError) -> PrimaryKey {
     // The key of a renamed table keeps its name.
-    let (schema, tables) = (schema, context.catalog.tables.values)
+    let (schema, tables) = (schema, context.catalog.tables)
     let name = context.freeRelationName(tableName, [], "pkey", schema: schema) { name in
-      tables.contains { $0.isTable && $0.primaryKey.constraintName == name && $0.schema == schema && $0.hasUserKey }
+      !tables.ids(.primaryKey(.init(schema: schema, name: name))).isEmpty
     }
     guard let key else {
       return Self.rowIDKey(name: hasDeferrableKey ? "\(tableName)_rows" : name, of: &columns, isSpread: isSpread)

@@ -67,7 +67,7 @@ struct TypeChange {
     _ position: Int, of table: TableDescriptor, _ catalog: CatalogSnapshot
   ) throws(SQLError) {
     let column = table.columns[position]
-    let views = catalog.tables.values.filter { $0.reads(table.id, column: column.id) }
+    let views = catalog.possibleUsers(of: table).filter { $0.reads(table.id, column: column.id) }
     if let view = views.min(by: { $0.id < $1.id }) {
       throw SQLError(
         .featureNotSupported, "cannot alter type of a column used by a view or rule",

@@ -47,19 +47,14 @@ package struct DatabaseName: Hashable, Sendable {
   }
 
   /// What is in it, under plain names.
-  package func view(of catalog: CatalogSnapshot) -> CatalogSnapshot {
-    let prefix = prefix
-    var tables: [TableID: TableDescriptor] = [:]
-    for (id, object) in catalog.tables {
-      if object.isShared { tables[id] = object }
-      let name = object.isSchema ? object.name : object.schema
-      guard name.utf8.starts(with: prefix.utf8) || name == "sys" else { continue }
-      let plain = name == "sys" ? name : String(decoding: name.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
-      // The record of the database itself.
-      if plain.isEmpty { continue }
-      var inner = object
-      if object.isSchema { inner.name = plain } else { inner.schema = plain }
-      tables[id] = inner
+  /// - Parameter known: another catalog and its view. Only the objects in which the two catalogs differ are looked at.
+  package func view(
+    of catalog: CatalogSnapshot, after known: (outer: CatalogSnapshot, inner: CatalogSnapshot)? = nil
+  ) -> CatalogSnapshot {
+    var tables = known?.inner.tables ?? [:]
+    for id in catalog.tables.ids(changedSince: known?.outer.tables ?? [:]).sorted() {
+      let object = catalog.tables[id].flatMap { inner($0) }
+      if object != nil || tables[id] != nil { tables[id] = object }
     }
     var other = TableDescriptor.publicSchema
     other.name = ""
@@ -69,6 +64,20 @@ package struct DatabaseName: Hashable, Sendable {
       tablespaces: catalog.tablespaces, pending: catalog.pending, retired: catalog.retired, drawn: catalog.drawn,
       statistics: catalog.statistics, clusterVersion: catalog.clusterVersion, revisions: catalog.revisions,
       incomplete: catalog.incomplete)
+  }
+
+  /// An object under its plain name; nil for one that the database's sessions do not see.
+  private func inner(_ object: TableDescriptor) -> TableDescriptor? {
+    let (name, prefix) = (object.isSchema ? object.name : object.schema, prefix)
+    if name == "sys" { return object }
+    // The record of the database itself has nothing behind the prefix.
+    guard name.utf8.starts(with: prefix.utf8), name.utf8.count > prefix.utf8.count else {
+      return object.isShared ? object : nil
+    }
+    let plain = String(decoding: name.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
+    var inner = object
+    if object.isSchema { inner.name = plain } else { inner.schema = plain }
+    return inner
   }
 
   /// An error in which names are as the database's users know them.
@@ -195,7 +204,7 @@ private final class DatabaseViews: Sendable {
 
   func view(of catalog: CatalogSnapshot, _ database: DatabaseName) -> CatalogSnapshot {
     if let known = last.withLock({ $0.first { $0.outer === catalog }?.inner }) { return known }
-    let made = database.view(of: catalog)
+    let made = database.view(of: catalog, after: last.withLock { $0.last })
     return last.withLock { last in
       // Whoever was first: a view is known by its identity.
       if let known = last.first(where: { $0.outer === catalog }) { return known.inner }
@@ -291,7 +300,7 @@ private final class DatabaseTransaction: Transaction {
 extension CatalogSnapshot {
   /// The databases that were made, by name.
   package var databases: [TableDescriptor] {
-    tables.values.filter { $0.isSchema && $0.name.last == DatabaseName.mark }.sorted { $0.name < $1.name }
+    tables.objects(.schema).filter { $0.name.utf8.last == 0x1f }.sorted { $0.name < $1.name }
   }
 }
 

@@ -115,7 +115,10 @@ extension CatalogNames {
 
   /// There is no such type here, but a dump names it.
   func multirangeName(_ oid: UInt32) -> String? {
-    guard let object = catalog.tables.values.first(where: { $0.rangeType != nil && $0.partIDs[.rowArrayType] == oid })
+    guard
+      let object = catalog.tables.objects(.part(oid)).first(where: {
+        $0.rangeType != nil && $0.partIDs[.rowArrayType] == oid
+      })
     else { return nil }
     return (isVisible(object) ? "" : SQLText.identifier(object.schema) + ".")
       + SQLText.identifier(object.rangeType?.multirangeName ?? "")

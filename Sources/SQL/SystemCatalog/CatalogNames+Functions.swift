@@ -24,7 +24,7 @@ extension CatalogNames {
     case "pg_get_indexdef": return indexDefinition(oid, arguments)
     case "pg_get_constraintdef":
       guard let constraint = listedConstraint(oid) else {
-        let checks = catalog.tables.values.lazy.compactMap { object in
+        let checks = catalog.tables.objects(.part(oid)).compactMap { object in
           object.domain?.checks.first { object.partIDs[.constraint($0.name)] == oid }
         }
         guard let check = checks.first else { return .null }
@@ -193,7 +193,7 @@ extension CatalogNames {
     }
     if ofColumn { return .null }
     guard let constraint = listedConstraint(oid) else {
-      let ofDomains = catalog.tables.values.filter { $0.domain != nil }.flatMap(\.listedComments)
+      let ofDomains = catalog.tables.objects(.part(oid)).filter { $0.domain != nil }.flatMap(\.listedComments)
       return ofDomains.first { $0.oid == oid }.map { .text($0.text) } ?? .null
     }
     return constraint.table.comments[.constraint(constraint.name)].map { .text($0) } ?? .null

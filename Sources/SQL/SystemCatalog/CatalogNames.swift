@@ -4,7 +4,6 @@ import Plan
 import Planner
 import Schema
 import SessionState
-import Synchronization
 import Syntax
 import Values
 
@@ -19,14 +18,6 @@ package final class CatalogNames: ObjectNames.Source {
   /// Whether its session is one of `pg_dump`.
   package let isForDump: Bool
   private let views = VirtualTables.standard
-  private let known = Mutex<Listings?>(nil)
-
-  /// Objects that have no descriptor of their own, by their ids.
-  private struct Listings: Sendable {
-    /// The table that each belongs to.
-    var owners: [UInt32: TableID] = [:]
-    var indexes: [CatalogSnapshot.QualifiedName: UInt32] = [:]
-  }
 
   package init(
     catalog: CatalogSnapshot, searchPath: [String], facts: SessionFacts,
@@ -41,31 +32,12 @@ package final class CatalogNames: ObjectNames.Source {
     self.facts = facts
   }
 
-  /// Made at first use.
-  private var listings: Listings {
-    known.withLock { known in
-      if let known { return known }
-      var made = Listings()
-      for table in catalog.tables.values where (table.isTable || table.partition != nil) && !table.isOfOtherDatabase {
-        // The table has the ids of what its partitions have of their own, too.
-        for oid in table.partIDs.values where made.owners[oid] == nil { made.owners[oid] = table.id }
-        for held in catalog.parts(ofPartition: table) where held.part.state != .missing {
-          made.owners[held.constraintOID] = table.id
-          guard held.part.role.isIndex else { continue }
-          made.owners[held.indexOID] = table.id
-          made.indexes[CatalogSnapshot.QualifiedName(schema: table.schema, name: held.part.name)] = held.indexOID
-        }
-        guard table.isTable, table.hasUserKey else { continue }
-        let name = CatalogSnapshot.QualifiedName(schema: table.schema, name: table.primaryKey.constraintName)
-        made.indexes[name] = table.partIDs[.primaryKeyIndex]
-      }
-      known = made
-      return made
-    }
-  }
-
+  /// The table or partition of an index, a constraint or another part that has no descriptor of its own.
   func owner(of oid: UInt32) -> TableDescriptor? {
-    (listings.owners[oid] ?? catalog.tables[TableID(oid)]?.indexedTable).flatMap { catalog.tables[$0] }
+    // A table has the ids of what its partitions have of their own, too.
+    if let partition = catalog.partitionPartIndex.owners[oid] { return catalog.tables[partition] }
+    return catalog.tables.objects(.part(oid)).first { ($0.isTable || $0.partition != nil) && !$0.isOfOtherDatabase }
+      ?? catalog.tables[TableID(oid)]?.indexedTable.flatMap { catalog.tables[$0] }
   }
 
   func listedIndex(_ oid: UInt32) -> ListedIndex? {
@@ -172,7 +144,9 @@ package final class CatalogNames: ObjectNames.Source {
     for schema in parts.count > 1 ? [parts[parts.count - 2]] : searched {
       if let view = views.table(schema: schema, name: name) { return view.oid }
       if let table = catalog.relation(schema: schema, name: name), table.isRelation { return table.id.rawValue }
-      if let key = listings.indexes[CatalogSnapshot.QualifiedName(schema: schema, name: name)] { return key }
+      let qualified = CatalogSnapshot.QualifiedName(schema: schema, name: name)
+      if let key = catalog.tables.objects(.primaryKey(qualified)).last?.partIDs[.primaryKeyIndex] { return key }
+      if let index = catalog.partitionPartIndex.indexes[qualified] { return index }
     }
     throw SQLError(.undefinedTable, "relation \"\(parts.joined(separator: "."))\" does not exist")
   }

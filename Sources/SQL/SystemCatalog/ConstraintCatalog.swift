@@ -15,7 +15,7 @@ enum ConstraintCatalog {
   }
 
   static let index = VirtualTable(
-    "pg_index", owner: "indrelid",
+    "pg_index", owner: .table(oid: "indrelid"),
     [
       "indexrelid", "indrelid", "indnatts", "indnkeyatts", "indisunique", "indnullsnotdistinct", "indisprimary",
       "indimmediate", "indisvalid", "indisready", "indislive", "indkey", "indcollation", "indclass", "indoption",
@@ -55,7 +55,7 @@ enum ConstraintCatalog {
   }
 
   static let constraint = VirtualTable(
-    "pg_constraint",
+    "pg_constraint", owner: .table(oid: "conrelid"),
     [
       "oid", "conname", "connamespace", "contype", "condeferrable", "condeferred", "convalidated", "conrelid",
       "conindid", "confrelid", "confupdtype", "confdeltype", "confmatchtype", "conislocal", "conkey", "confkey",
@@ -66,7 +66,8 @@ enum ConstraintCatalog {
       guard let positions, !positions.isEmpty else { return .null }
       return .array(ArrayValue(positions.map { .int2(Int16(clamping: $0 + 1)) }, of: .int2))
     }
-    return input.catalog.listedConstraints.map { listed in
+    let all = input.chosen?.flatMap { input.catalog.listedConstraints(of: $0) } ?? input.catalog.listedConstraints
+    return all.map { listed in
       let key = listed.foreignKey
       return [
         .oid(listed.oid), .text(listed.name), .oid(RelationCatalog.schemaOID(listed.table.schema, in: input.catalog)),
@@ -79,7 +80,7 @@ enum ConstraintCatalog {
         .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(listed.kind == .check ? 0 : listed.parent ?? 0),
         numbers(key?.columnsSetOnDelete),
       ]
-    } + OwnCatalog.constraints(in: input.catalog)
+    } + (input.chosen == nil ? OwnCatalog.constraints(in: input.catalog) : [])
   }
 
   /// What clients look for: which column a sequence belongs to, which constraint an index, which relations a view reads.

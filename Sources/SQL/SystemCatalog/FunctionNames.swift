@@ -100,7 +100,7 @@ extension CatalogNames {
       return builtIn.map { ($0.id.rawValue, $0.argumentTypes) }
     }
     for schema in parts.count > 1 ? [parts[parts.count - 2]] : searchPath {
-      let found = catalog.tables.values.filter { $0.schema == schema && $0.function?.name == name }
+      let found = catalog.tables.objects(.function(named: name)).filter { $0.schema == schema }
       if !found.isEmpty {
         return found.map { ($0.id.rawValue, $0.function?.parameters.map(\.type.kind) ?? []) }
       }

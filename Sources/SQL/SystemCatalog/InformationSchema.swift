@@ -20,7 +20,7 @@ enum InformationSchema {
   }
 
   static let tables = VirtualTable(
-    "tables", in: schema,
+    "tables", in: schema, owner: .standard,
     ["table_catalog", "table_schema", "table_name", "table_type", "is_insertable_into", "is_typed"]
   ) { input in
     func row(_ schema: String, _ name: String, isView: Bool) -> Row {
@@ -32,11 +32,11 @@ enum InformationSchema {
     }
     return input.visibleObjects.filter(\.isInInformationSchema)
       .map { row($0.schema, $0.name, isView: $0.view != nil) }
-      + input.views.tables.map { row($0.schema, $0.name, isView: $0.hiddenCount == 0) }
+      + input.systemRelations.map { row($0.schema, $0.name, isView: $0.hiddenCount == 0) }
   }
 
   static let columns = VirtualTable(
-    "columns", in: schema,
+    "columns", in: schema, owner: .standard,
     [
       "table_catalog", "table_schema", "table_name", "column_name", "ordinal_position", "dtd_identifier",
       "is_nullable", "is_self_referencing", "is_identity",
@@ -71,7 +71,6 @@ enum InformationSchema {
       ]
       return Row(parts.joined())
     }
-    let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
     var rows: [Row] = []
     let rights = input.rights
     for object in input.visibleObjects where object.isInInformationSchema {
@@ -96,7 +95,7 @@ enum InformationSchema {
             collation: column.collationOID))
       }
     }
-    for view in input.views.tables {
+    for view in input.systemRelations {
       for (index, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
         rows.append(row(view.schema, view.name, column.name, index + 1, column.type))
       }

@@ -23,7 +23,7 @@ enum InformationSchemaConstraints {
   }
 
   static let tableConstraints = VirtualTable(
-    "table_constraints", in: schema,
+    "table_constraints", in: schema, owner: .standard,
     [
       "constraint_catalog", "constraint_schema", "constraint_name", "table_catalog", "table_schema", "table_name",
       "constraint_type", "is_deferrable", "initially_deferred", "enforced", "nulls_distinct",
@@ -56,7 +56,7 @@ enum InformationSchemaConstraints {
   }
 
   static let keyColumnUsage = VirtualTable(
-    "key_column_usage", in: schema,
+    "key_column_usage", in: schema, owner: .standard,
     [
       "constraint_catalog", "constraint_schema", "constraint_name", "table_catalog", "table_schema", "table_name",
       "column_name", "ordinal_position", "position_in_unique_constraint",

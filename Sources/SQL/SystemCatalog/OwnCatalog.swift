@@ -122,7 +122,7 @@ extension CatalogSnapshot {
     if let type = SQLType(oid: oid), let object = type.composite.flatMap({ tables[TableID($0)] }), object.hasRowType {
       return DeclaredType(object.id, isArray: type.kind != .record)
     }
-    return tables.values.first { $0.domain != nil && $0.partIDs[.rowArrayType] == oid }.map {
+    return tables.objects(.part(oid)).first { $0.domain != nil && $0.partIDs[.rowArrayType] == oid }.map {
       DeclaredType($0.id, isArray: true)
     }
   }

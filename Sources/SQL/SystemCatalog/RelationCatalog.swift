@@ -26,7 +26,7 @@ enum RelationCatalog {
   }
 
   static let classes = VirtualTable(
-    "pg_class",
+    "pg_class", owner: .relation(oid: "oid", name: "relname"),
     [
       "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
       "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
@@ -57,12 +57,12 @@ enum RelationCatalog {
         partitionBound.map { .text($0) } ?? .null,
       ]
     }
-    var rows: [Row] = input.views.tables.map { view in
+    var rows: [Row] = input.systemRelations.map { view in
       let isView = view.hiddenCount == 0
       return row(view.oid, view.name, view.schema, isView ? "v" : "r", view.columns.count - view.hiddenCount)
         + rest(method: isView ? 0 : 2, isView: isView)
     }
-    for object in catalog.sortedObjects {
+    for object in input.chosen ?? catalog.sortedObjects {
       let (oid, type) = (object.id.rawValue, SQLType(composite: object.id.rawValue).oid)
       // Its own row is the first; those of its indexes follow.
       let first = rows.count
@@ -132,7 +132,7 @@ enum RelationCatalog {
   }
 
   static let attributes = VirtualTable(
-    "pg_attribute", owner: "attrelid",
+    "pg_attribute", owner: .table(oid: "attrelid"),
     [
       "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
       "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
@@ -160,7 +160,7 @@ enum RelationCatalog {
       ("ctid", 27), ("xmin", 28), ("cmin", 29), ("xmax", 28), ("cmax", 29), ("tableoid", 26),
     ]
     var rows: [Row] = []
-    for view in input.chosen == nil ? input.views.tables : [] {
+    for view in input.systemRelations {
       for (place, column) in view.columns.dropLast(view.hiddenCount).enumerated() {
         rows.append(row(view.oid, column.name, column.type, place + 1))
       }
@@ -212,7 +212,8 @@ enum RelationCatalog {
     return rows
   }
 
-  static let defaults = VirtualTable("pg_attrdef", owner: "adrelid", ["oid", "adrelid", "adnum", "adbin"]) { input in
+  static let defaults = VirtualTable("pg_attrdef", owner: .table(oid: "adrelid"), ["oid", "adrelid", "adnum", "adbin"])
+  { input in
     (input.chosen ?? input.catalog.sortedObjects).flatMap { object in
       input.catalog.listedDefaults(of: object).map { own -> Row in
         [.oid(own.oid), .oid(object.id.rawValue), .int2(Int16(own.number)), .text(own.value.stored ?? "")]
@@ -286,7 +287,9 @@ extension CatalogSnapshot {
   }
 
   /// Those of users, without one that was dropped.
-  package var schemas: [TableDescriptor] { sortedObjects.filter(\.isSchema) }
+  package var schemas: [TableDescriptor] {
+    tables.objects(.schema).filter { !$0.name.isEmpty && !$0.isOfOtherDatabase }
+  }
 }
 
 extension ColumnDescriptor {

@@ -151,7 +151,9 @@ extension VirtualTables.Input {
   /// The objects that `information_schema` lists: those that the role owns, or has a privilege on.
   var visibleObjects: [TableDescriptor] {
     let rights = rights
-    return catalog.sortedObjects.filter { rights.owns($0) || rights.has($0.accessClass.privileges, onAnyColumnOf: $0) }
+    return (chosen ?? catalog.sortedObjects).filter {
+      rights.owns($0) || rights.has($0.accessClass.privileges, onAnyColumnOf: $0)
+    }
   }
 
   var visibleTables: [TableDescriptor] { visibleObjects.map(catalog.presented).filter(\.isTable) }

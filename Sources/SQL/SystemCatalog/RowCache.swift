@@ -82,27 +82,9 @@ final class RowCache: Sendable {
   }
 }
 
-extension VirtualTables.Input {
-  /// The few tables to which the filter restricts a column; nil where it leaves more, or other objects. Their rows are made
-  /// alone, so that a look at one table after a change of the catalog does not make the rows of all.
-  package func tables(namedBy column: Int) -> [TableDescriptor]? {
-    guard let values = filter?.conjuncts.compactMap(\.listedValues).first(where: { $0.column == column })?.values,
-      values.count <= 4
-    else { return nil }
-    var tables: [TableDescriptor] = []
-    for value in values {
-      guard case .oid(let oid) = value, let table = catalog.tables[TableID(oid)], table.isTable,
-        !table.isOfOtherDatabase
-      else { return nil }
-      if !tables.contains(where: { $0.id == table.id }) { tables.append(table) }
-    }
-    return tables.sorted { $0.id < $1.id }
-  }
-}
-
 extension Expression {
   /// The column that this is about, and the only values for which it holds.
-  fileprivate var listedValues: (column: Int, values: [Datum])? {
+  var listedValues: (column: Int, values: [Datum])? {
     func value(_ expression: Expression) -> Datum? {
       if case .constant(let value, _) = expression { value } else { nil }
     }
@@ -112,6 +94,12 @@ extension Expression {
       let values = elements.compactMap(value)
       return values.count == elements.count ? (column, values) : nil
     case .call(let function, let operands, _) where operands.count == 2:
+      // psql asks for a plain name by the regular expression `^(name)$`.
+      if case .column(let column, _) = operands[0], case .text(let pattern)? = value(operands[1]),
+        ["nameregexeq", "textregexeq"].contains(FunctionCatalog.function(function)?.name)
+      {
+        return pattern.wholeMatch(of: #/\^\(([A-Za-z0-9_]+)\)\$/#).map { (column, [.text(String($0.1))]) }
+      }
       for (a, b) in [(operands[0], operands[1]), (operands[1], operands[0])] {
         guard case .column(let column, let type) = a, let value = value(b),
           function == FunctionCatalog.equality(of: type.kind)

@@ -11,7 +11,7 @@ enum TriggerCatalog {
   static let classID: UInt32 = 2620
 
   private static let triggers = VirtualTable(
-    "pg_trigger", owner: "tgrelid",
+    "pg_trigger", owner: .table(oid: "tgrelid"),
     [
       "oid", "tgrelid", "tgname", "tgfoid", "tgtype", "tgenabled", "tgisinternal", "tgdeferrable", "tginitdeferred",
       "tgnargs", "tgattr", "tgargs", "tgqual", "tgoldtable", "tgnewtable",
@@ -110,7 +110,7 @@ enum TriggerCatalog {
 extension CatalogNames {
   /// The trigger that has this id, and its relation.
   func trigger(_ oid: UInt32) -> (trigger: TriggerDescriptor, table: TableDescriptor)? {
-    for table in catalog.tables.values {
+    for table in catalog.tables.objects(.part(oid)) {
       if let trigger = table.triggers.first(where: { table.partIDs[.trigger($0.name)] == oid }) {
         return (trigger, catalog.presented(table))
       }

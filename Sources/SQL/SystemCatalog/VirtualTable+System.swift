@@ -28,9 +28,9 @@ extension VirtualTable {
   /// A relation of PostgreSQL's, with all columns that it has there.
   /// - Parameters:
   ///   - filled: the columns that `rows` yields, in its order; all others have their standard value.
-  ///   - owner: the column with the table that a row is about, where `rows` can go by `Input.chosen`.
+  ///   - owner: the columns that name the object that a row is about, where `rows` can go by `Input.chosen`.
   init(
-    _ name: String, in schema: String = "pg_catalog", from source: Source = .catalog, owner: String? = nil,
+    _ name: String, in schema: String = "pg_catalog", from source: Source = .catalog, owner: RowOwner? = nil,
     _ filled: [String] = [],
     rows: @escaping @Sendable (VirtualTables.Input) -> [Row] = { _ in [] }
   ) {
@@ -51,10 +51,10 @@ extension VirtualTable {
     var columns: [(name: String, type: SQLType)] = relation.columns.map { ($0.name, $0.type) }
     if hasTableOID { columns.append((name: "tableoid", type: .oid)) }
     let cache = RowCache(source)
-    let ownerPlace = relation.columns.firstIndex { $0.name == owner }
+    let names = relation.columns.map(\.name)
     self.init(schema: schema, name: name, oid: relation.oid, columns: columns) { input in
       var input = input
-      input.chosen = ownerPlace.flatMap { input.tables(namedBy: $0) }
+      input.chosen = owner?.chosen(by: input, columns: names)
       return cache.rows(for: input, where: input.filter) {
         rows(input).map { values in
           var row = standard

@@ -48,6 +48,37 @@ extension ClusterTests {
     try reader.execute("COMMIT")
   }
 
+  @Test(
+    "A cursor outlives the changes of its table that leave its rows as they are",
+    arguments: [("READ COMMITTED", "id > 0"), ("READ COMMITTED", "k >= 0 ORDER BY k"), ("REPEATABLE READ", "id > 0")])
+  func cursorAmongDefinitions(isolation: String, condition: String) throws {
+    let cluster = try SharedCluster.running()
+    let (reader, writer) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
+    try reader.execute("CREATE TABLE outlived (id int PRIMARY KEY, k int, v int, pad text)")
+    defer { _ = try? writer.execute("DROP TABLE IF EXISTS outlived_child, outlived") }
+    try reader.execute("CREATE INDEX ON outlived (k)")
+    try reader.execute("INSERT INTO outlived SELECT g, g, 0, repeat('x', 500) FROM generate_series(1, 12000) g")
+    func rest(after changes: String...) throws -> [[String?]] {
+      try reader.execute(
+        "BEGIN ISOLATION LEVEL \(isolation); DECLARE c CURSOR FOR SELECT v, pad FROM outlived WHERE \(condition)")
+      defer { _ = try? reader.execute("ROLLBACK") }
+      try reader.execute("FETCH 10 FROM c")
+      for change in changes { try writer.execute(change) }
+      return try reader.execute("FETCH ALL FROM c").rows.map { [$0[0]] }
+    }
+    #expect(
+      try rest(
+        after: "CREATE INDEX CONCURRENTLY ON outlived (v)", "CREATE TABLE outlived_child (id int REFERENCES outlived)",
+        "ALTER TABLE outlived ADD more int DEFAULT 1", "UPDATE outlived SET v = 1 WHERE id > 11990")
+        == Array(repeating: ["0"], count: 11_990))
+    guard condition == "id > 0" else { return }
+    let load = "INSERT INTO outlived SELECT g, g, 2, repeat('y', 500) FROM generate_series(1, 9000) g"
+    let old = try rest(after: "DROP TABLE outlived_child", "DELETE FROM outlived", load)
+    #expect(old.count == 11_990 && !old.contains(["2"]))
+    let error = #expect(throws: PostgresError.self) { try rest(after: "ALTER TABLE outlived DROP v") }
+    #expect(error?.sqlState == "40001")
+  }
+
   @Test("A portal does not see what its transaction writes between two fetches", arguments: ["k >= 0", "id > 0"])
   func portalAmongOwnWrites(condition: String) throws {
     let cluster = try SharedCluster.running()

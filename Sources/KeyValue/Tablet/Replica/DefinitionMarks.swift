@@ -21,6 +21,7 @@ extension CatalogSnapshot {
 /// The changes of definitions that a host has seen.
 struct SeenDefinitions {
   var catalogVersion: UInt64 = 0
+  var objects: ObjectTable = [:]
   /// The time of the last change, for each tablet whose replica is not open yet.
   var unopened: [TabletID: HybridTime] = [:]
 }
@@ -32,8 +33,11 @@ extension TabletHost {
     guard catalog.version > seen, !isStopped else { return }
     definitions.catalogVersion = catalog.version
     var times = definitions.unopened.filter { catalog.tablets[$0.key] != nil }
-    for (id, revision) in catalog.revisions.objects where revision.version > seen {
-      guard let object = catalog.tables[id] else { continue }
+    let changed = catalog.tables.ids(changedSince: definitions.objects)
+    definitions.objects = catalog.tables
+    for id in changed {
+      guard let object = catalog.tables[id], let revision = catalog.revisions.objects[id], revision.version > seen
+      else { continue }
       for part in catalog.ranges(definedBy: object).flatMap({ catalog.map.parts(of: $0.range) }) {
         times[part.tablet] = max(times[part.tablet] ?? .zero, revision.time)
       }

@@ -55,7 +55,7 @@ extension Rights {
 extension CatalogSnapshot {
   /// The policies of all tables that pass a test, in the order of the tables' ids.
   package func policies(where isMeant: (Policy) -> Bool) -> [(table: TableDescriptor, policy: Policy)] {
-    tables.values.filter { !$0.traits.policies.isEmpty }.sorted { $0.id < $1.id }.flatMap { table in
+    tables.objects(.hasPolicies).flatMap { table in
       table.traits.policies.filter(isMeant).map { (table, $0) }
     }
   }

@@ -26,7 +26,7 @@ package struct RightsHistory: Sendable {
   }
 
   /// The oldest first. Nil stands for a time at which the object did not exist, or of which nothing is known.
-  private var earlier: [TableID: [(until: HybridTime, allowance: Allowance?)]] = [:]
+  private var earlier = ShardedMap<TableID, [(until: HybridTime, allowance: Allowance?)]>.byID
   package private(set) var lastChange = HybridTime.zero
   private static let versionsMax = 16
 
@@ -47,7 +47,7 @@ package struct RightsHistory: Sendable {
   }
 
   /// The objects with only those of their grants and memberships that they also had at a time.
-  package func limiting(_ objects: [TableID: TableDescriptor], to time: HybridTime) -> [TableID: TableDescriptor] {
+  package func limiting(_ objects: ObjectTable, to time: HybridTime) -> ObjectTable {
     var limited = objects
     for (id, versions) in earlier {
       guard let version = versions.first(where: { $0.until > time }), var object = objects[id] else { continue }

@@ -102,7 +102,7 @@ package struct Dependents {
 
   // MARK: - Searching
 
-  /// Who needs what, in one pass over the catalog.
+  /// Who needs what, among the objects that may need one of those that were asked for.
   private struct Users {
     struct User {
       var part: Part
@@ -116,90 +116,94 @@ package struct Dependents {
     private(set) var members: TextMap<[User]> = [:]
 
     private let needs: TypeNeeds
+    private let catalog: CatalogSnapshot
+    private var added: Set<TableID> = []
 
     init(_ catalog: CatalogSnapshot) {
+      self.catalog = catalog
       needs = TypeNeeds(catalog)
-      for object in catalog.tables.values {
-        let whole = User(part: .object(object), order: (object.id.rawValue, 0))
-        if !object.isSchema, !object.isIndex { members[object.schema, default: []].append(whole) }
-        if let owner = object.indexedTable ?? object.sequenceOwner?.table
-          ?? object.partition.map({ $0.parent ?? $0.table })
-        {
-          var owned = whole
-          owned.isOwned = true
-          users[owner, default: []].append(owned)
+    }
+
+    private mutating func add(_ object: TableDescriptor) {
+      let whole = User(part: .object(object), order: (object.id.rawValue, 0))
+      if !object.isSchema, !object.isIndex { members[object.schema, default: []].append(whole) }
+      if let owner = object.indexedTable ?? object.sequenceOwner?.table
+        ?? object.partition.map({ $0.parent ?? $0.table })
+      {
+        var owned = whole
+        owned.isOwned = true
+        users[owner, default: []].append(owned)
+      }
+      if let base = object.domain?.base?.id ?? object.domain?.type.kind.ownEnumeration.map({ TableID($0) }) {
+        users[base, default: []].append(whole)
+      }
+      for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
+      for function in object.functionsOfDefaults where catalog.tables[function]?.function != nil {
+        users[function, default: []].append(whole)
+      }
+      for needed in needs.of(whole: object) + catalog.needs(ofAuxiliary: object) {
+        users[needed, default: []].append(whole)
+      }
+      for relation in Set(object.dependencies.map(\.relation)) {
+        users[relation, default: []].append(whole)
+      }
+      if let partition = object.partition, !partition.ownDefaults.isEmpty {
+        for column in catalog.shape(of: object).visibleColumns
+        where partition.ownDefaults.contains(where: { $0.column == column.id }) { addDefault(of: column, in: object) }
+      }
+      for check in object.domain?.checks ?? object.checks {
+        let user = User(part: .check(object, check), order: (object.partIDs[.constraint(check.name)] ?? 0, 0))
+        for function in check.expression.recordedFunctions + needs.of(check.expression, in: object) {
+          users[function, default: []].append(user)
         }
-        if let base = object.domain?.base?.id ?? object.domain?.type.kind.ownEnumeration.map({ TableID($0) }) {
-          users[base, default: []].append(whole)
-        }
-        for type in object.function?.typesOfUsers ?? [] { users[type, default: []].append(whole) }
-        for function in object.functionsOfDefaults where catalog.tables[function]?.function != nil {
-          users[function, default: []].append(whole)
-        }
-        for needed in needs.of(whole: object) + catalog.needs(ofAuxiliary: object) {
-          users[needed, default: []].append(whole)
-        }
-        for relation in Set(object.dependencies.map(\.relation)) {
-          users[relation, default: []].append(whole)
-        }
-        if let partition = object.partition, !partition.ownDefaults.isEmpty {
-          for column in catalog.shape(of: object).visibleColumns
-          where partition.ownDefaults.contains(where: { $0.column == column.id }) { addDefault(of: column, in: object) }
-        }
-        for check in object.domain?.checks ?? object.checks {
-          let user = User(part: .check(object, check), order: (object.partIDs[.constraint(check.name)] ?? 0, 0))
-          for function in check.expression.recordedFunctions + needs.of(check.expression, in: object) {
-            users[function, default: []].append(user)
+      }
+      for trigger in object.triggers {
+        let user = User(part: .trigger(object, trigger.name), order: (object.partIDs[.trigger(trigger.name)] ?? 0, 0))
+        let owner = needs.installed(owning: trigger.function.rawValue, for: object)
+        for function in trigger.functions + (owner.map { [$0] } ?? []) { users[function, default: []].append(user) }
+      }
+      for policy in object.traits.policies {
+        let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))
+        for id in Set(policy.dependencies.map(\.relation)) { users[id, default: []].append(user) }
+      }
+      guard object.isTable || object.isComposite else { return }
+      for index in object.indexes {
+        guard let relation = catalog.tables[index.relation] else { continue }
+        let user = User(part: .object(relation), order: (relation.id.rawValue, 0))
+        let parts = index.keys.map(\.expression) + (index.predicate.map { [$0.expression] } ?? [])
+        for key in index.method?.keys ?? [] {
+          if let owner = needs.installed(owning: key.operatorClass, for: object) {
+            users[owner, default: []].append(user)
           }
         }
-        for trigger in object.triggers {
-          let user = User(part: .trigger(object, trigger.name), order: (object.partIDs[.trigger(trigger.name)] ?? 0, 0))
-          let owner = needs.installed(owning: trigger.function.rawValue, for: object)
-          for function in trigger.functions + (owner.map { [$0] } ?? []) { users[function, default: []].append(user) }
+        for function in index.recordedFunctions + Set(parts.flatMap { needs.of($0, in: object) }).sorted() {
+          users[function, default: []].append(user)
         }
-        for policy in object.traits.policies {
-          let user = User(part: .policy(object, policy), order: (object.partIDs[.policy(policy.name)] ?? 0, 0))
-          for id in Set(policy.dependencies.map(\.relation)) { users[id, default: []].append(user) }
+      }
+      for key in object.foreignKeys {
+        users[key.referencedPartition?.id ?? key.referencedTable, default: []].append(
+          User(part: .foreignKey(object, key), order: (object.partIDs[.constraint(key.name)] ?? 0, 0)))
+      }
+      for (place, column) in object.columns.enumerated() where !column.isHidden {
+        if let type = column.type.kind.ownEnumeration {
+          users[TableID(type), default: []].append(
+            User(
+              part: .column(object, column), order: (object.id.rawValue, place + 1),
+              isOfArray: column.type.kind.enumeration == nil))
         }
-        guard object.isTable || object.isComposite else { continue }
-        for index in object.indexes {
-          guard let relation = catalog.tables[index.relation] else { continue }
-          let user = User(part: .object(relation), order: (relation.id.rawValue, 0))
-          let parts = index.keys.map(\.expression) + (index.predicate.map { [$0.expression] } ?? [])
-          for key in index.method?.keys ?? [] {
-            if let owner = needs.installed(owning: key.operatorClass, for: object) {
-              users[owner, default: []].append(user)
-            }
-          }
-          for function in index.recordedFunctions + Set(parts.flatMap { needs.of($0, in: object) }).sorted() {
-            users[function, default: []].append(user)
-          }
+        for needed in object.view == nil ? needs.of(column, in: object) : [] {
+          users[needed, default: []].append(
+            User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
         }
-        for key in object.foreignKeys {
-          users[key.referencedPartition?.id ?? key.referencedTable, default: []].append(
-            User(part: .foreignKey(object, key), order: (object.partIDs[.constraint(key.name)] ?? 0, 0)))
+        if let domain = column.domain {
+          users[domain.id, default: []].append(
+            User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
         }
-        for (place, column) in object.columns.enumerated() where !column.isHidden {
-          if let type = column.type.kind.ownEnumeration {
-            users[TableID(type), default: []].append(
-              User(
-                part: .column(object, column), order: (object.id.rawValue, place + 1),
-                isOfArray: column.type.kind.enumeration == nil))
-          }
-          for needed in object.view == nil ? needs.of(column, in: object) : [] {
-            users[needed, default: []].append(
-              User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
-          }
-          if let domain = column.domain {
-            users[domain.id, default: []].append(
-              User(part: .column(object, column), order: (object.id.rawValue, place + 1)))
-          }
-          if case .generated(let value, _)? = column.defaultValue {
-            let user = User(part: .column(object, column), order: (object.id.rawValue, place + 1))
-            for function in value.recordedFunctions { users[function, default: []].append(user) }
-          }
-          addDefault(of: column, in: object)
+        if case .generated(let value, _)? = column.defaultValue {
+          let user = User(part: .column(object, column), order: (object.id.rawValue, place + 1))
+          for function in value.recordedFunctions { users[function, default: []].append(user) }
         }
+        addDefault(of: column, in: object)
       }
     }
 
@@ -215,7 +219,8 @@ package struct Dependents {
     }
 
     /// In the order in which PostgreSQL drops them.
-    func users(of object: TableDescriptor) -> [User] {
+    mutating func users(of object: TableDescriptor) -> [User] {
+      for user in catalog.possibleUsers(of: object) where added.insert(user.id).inserted { add(user) }
       let all = (users[object.id] ?? []) + (object.isSchema ? members[object.name] ?? [] : [])
       return all.sorted { a, b in
         // The type of a type's arrays is older than the type itself.
@@ -227,7 +232,7 @@ package struct Dependents {
 
   private struct Search {
     let named: Set<TableID>
-    let users: Users
+    var users: Users
     var gone: Set<TableID> = []
     var found: [Found] = []
 

@@ -20,8 +20,8 @@ extension CatalogSnapshot {
 
   /// The index of a partition that has this name in a schema.
   package func partitionIndex(schema: String, name: String) -> (partition: TableDescriptor, held: HeldPart)? {
-    for (_, partitions) in partitionsByTable.sorted(by: { $0.key < $1.key }) {
-      for object in partitions where object.schema == schema {
+    for table in tables.ids(.partitioned) {
+      for object in partitions(ofTable: table) where object.schema == schema {
         let found = parts(ofPartition: object).first { held in
           held.part.role.isIndex && held.part.state != .missing && held.part.name.utf8.elementsEqual(name.utf8)
         }
@@ -114,6 +114,26 @@ extension CatalogSnapshot {
       }
       if !isTaken(front + middle + end) { return front + middle + end }
       number += 1
+    }
+  }
+}
+
+/// Finds the indexes and constraints of partitions, which have no descriptors of their own.
+package struct PartitionPartIndex: Sendable {
+  /// The partition that has each object id.
+  package private(set) var owners: [UInt32: TableID] = [:]
+  package private(set) var indexes: [CatalogSnapshot.QualifiedName: UInt32] = [:]
+
+  init(_ catalog: CatalogSnapshot) {
+    // Those of other databases have a mark in the names of their schemas.
+    for object in catalog.tables.ids(.partitioned).flatMap(catalog.partitions(ofTable:))
+    where !object.schema.utf8.contains(0x1f) {
+      for held in catalog.parts(ofPartition: object) where held.part.state != .missing {
+        owners[held.constraintOID] = object.id
+        guard held.part.role.isIndex else { continue }
+        owners[held.indexOID] = object.id
+        indexes[CatalogSnapshot.QualifiedName(schema: object.schema, name: held.part.name)] = held.indexOID
+      }
     }
   }
 }

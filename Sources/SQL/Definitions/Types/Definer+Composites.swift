@@ -156,12 +156,12 @@ extension CatalogSnapshot {
   /// What has a column of the type, a domain over it, and for a composite type the stored SQL that names it.
   fileprivate func users(ofRowType id: TableID) -> [TableDescriptor] {
     let isComposite = tables[id]?.isComposite == true
-    return tables.values.filter { user in
+    return tables.objects(.mentions(id)).filter { user in
       !user.isIndex
         && (user.domain?.type.composite == id.rawValue
           || user.columns.contains { !$0.isHidden && $0.type.composite == id.rawValue }
           || isComposite && user.dependencies.contains { $0.relation == id })
-    }.sorted { $0.id < $1.id }
+    }
   }
 
   /// - Throws: 42P16 where an object would hold rows of its own type, 54001 where rows would lie too deep in each other.

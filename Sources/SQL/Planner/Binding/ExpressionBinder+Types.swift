@@ -69,7 +69,7 @@ extension BindingContext {
       own = catalog.type(named: names, searchPath: searchPath) { $0.isType || $0.isTable || $0.view != nil }
       if let own { return own.domain?.type ?? (own.hasOwnType ? SQLType(own.ownType) : rowType(of: own)) }
       if let provided = extensionType(named: names) { return SQLType(provided) }
-      isMultirange = catalog.tables.values.contains { $0.rangeType?.multirangeName == names.last }
+      isMultirange = catalog.tables.objects(.typeObject).contains { $0.rangeType?.multirangeName == names.last }
       return isMultirange ? .text : nil
     }
     if isMultirange { throw .unsupported("the multirange of a user's range type", at: syntax.location) }

@@ -209,7 +209,7 @@ extension BindingContext {
     if isStored, names.count == 1, let id = StoredQuery.id(of: RelationSyntax(name: name)) {
       return catalog.tables[id].map { [$0] } ?? []
     }
-    let named = catalog.tables.values.filter { $0.function?.name == name }.sorted { $0.id < $1.id }
+    let named = catalog.tables.objects(.function(named: name))
     var searched: TextSet = []
     return searchPath.schemas(for: names).filter { searched.insert($0) }.flatMap { schema in
       named.filter { $0.schema == schema }

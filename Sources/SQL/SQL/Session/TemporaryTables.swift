@@ -42,7 +42,7 @@ extension SQLSession {
   /// `DISCARD TEMP`, which a rollback undoes. The schema stays.
   func discardTemporaryTables() async throws(SQLError) {
     guard let temporarySchema, !isAlone else { return await dropTemporaryTables() }
-    let ids = catalog.tables.values.filter { $0.schema == temporarySchema && !$0.isIndex }.map(\.id)
+    let ids = catalog.objects(in: temporarySchema).filter { !$0.isIndex }.map(\.id)
     if ids.isEmpty { return }
     _ = try await beginData().change(.dropObjects(ids.sorted(), cascade: true), deadline: statementDeadline())
   }

@@ -80,6 +80,13 @@ extension MemoryDataPlane.State {
     rows = rows.filter { current.contains($0.key) }
     let new = CatalogSnapshot(
       version: version, tables: tables, tablets: tablets, nodes: catalog.nodes, tablespaces: tablespaces)
+    for case .table(let put) in plan.puts {
+      for target in tables[put.id].map(new.references)?.compactMap({ tables[$0.target] }) ?? [] {
+        precondition(
+          new.possibleUsers(of: target).contains { $0.id == put.id },
+          "no tag says that \(put.name) needs \(target.name)")
+      }
+    }
     catalog = CatalogSnapshot(
       version: version, tables: tables, tablets: tablets.filter { new.isCurrent($0.value) }, nodes: catalog.nodes,
       tablespaces: tablespaces, statistics: statistics, clusterVersion: ClusterVersion.applications)

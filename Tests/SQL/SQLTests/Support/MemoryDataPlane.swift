@@ -264,7 +264,10 @@ final class MemoryDataPlane: DataPlane {
   /// Each row is said to take 100 bytes.
   func relationSizes() async -> [TableID: UInt64] {
     state.withLock { state in
-      state.catalog.tables.filter(\.value.isStored).mapValues { UInt64(state.rows[$0.storage]?.count ?? 0) * 100 }
+      Dictionary(
+        uniqueKeysWithValues: state.catalog.tables.values.filter(\.isStored).map {
+          ($0.id, UInt64(state.rows[$0.storage]?.count ?? 0) * 100)
+        })
     }
   }
 
