@@ -8,8 +8,8 @@ struct Apus: AsyncParsableCommand {
     abstract: "A distributed SQL database that speaks PostgreSQL.",
     version: "apus \(ApusVersion.text)",
     subcommands: [
-      StartCommand.self, DemoCommand.self, SQLCommand.self, StatusCommand.self, TransactionsCommand.self,
-      WorkloadCommand.self,
+      StartCommand.self, SetupCommand.self, DemoCommand.self, SQLCommand.self, StatusCommand.self,
+      TransactionsCommand.self, WorkloadCommand.self,
       ChaosCommand.self, SimulateCommand.self, TopologyCommand.self, PlacementCommand.self, NodeCommand.self,
       TabletCommand.self, BalanceCommand.self, CheckCommand.self, UpgradeCommand.self, CertCommand.self,
       BackupCommand.self, RestoreCommand.self, BranchCommand.self, RecoverCommand.self,
