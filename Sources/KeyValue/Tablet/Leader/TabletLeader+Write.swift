@@ -417,15 +417,16 @@ extension TabletLeader {
     let changed = try keys(operation.keys, changedSince: snapshot, for: operation, evaluator, store)
     if changed.isEmpty { return }
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)
-    if operation.isInsert, context.isolation != .serializable, !isOfIndex(operation) {
-      // A row that is gone is in the way of none that takes its key.
+    if operation.isInsert {
       let unapplied = unapplied.documents(among: changed)
       var isThere = false
       for key in changed where !isThere {
         isThere =
           if let document = unapplied[key] { document.packedRow != nil } else { try reader.get(key, at: .max) != nil }
       }
-      if !isThere { return }
+      // A row that is gone is in the way of none that takes its key. But a new entry would hide the snapshot's row from its index.
+      if !isThere, context.isolation != .serializable, !isOfIndex(operation) { return }
+      if !isThere { throw .statement(.keyInSnapshot(evaluator.codec.table.name)) }
     }
     // Rows that the statement names and its snapshot does not have, or not as its condition says, are none of its own.
     if meansRows(operation), context.isolation != .serializable {

@@ -285,6 +285,13 @@ extension SQLError {
     return error
   }
 
+  /// PostgreSQL has no such error, so a session runs a block's first statement again.
+  static func keyInSnapshot(_ table: String) -> SQLError {
+    var error = writeConflict(table)
+    error.message = "could not serialize access: a new row has a key that was freed after the snapshot"
+    return error
+  }
+
   package static func readConflict(_ table: String) -> SQLError {
     var error = SQLError(
       .serializationFailure,

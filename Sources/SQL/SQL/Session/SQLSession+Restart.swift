@@ -83,7 +83,8 @@ extension SQLSession {
   /// Whether PostgreSQL's client gets this 40001, too. The snapshot of a block is that of its first statement, also if that loses.
   private func isFinal(_ error: SQLError, in data: (any Transaction)?) -> Bool {
     if error.message == SQLError.movedToOtherPartition.message { return true }
-    return transaction?.phase == .block && data?.options.isolation ?? .readCommitted > .readCommitted
+    return transaction?.phase == .block && transaction?.isStale == false
+      && data?.options.isolation ?? .readCommitted > .readCommitted
       && error.message.hasPrefix("could not serialize access due to")
   }
 

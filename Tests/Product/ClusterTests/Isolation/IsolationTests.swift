@@ -7,9 +7,8 @@ extension ClusterTests {
   /// to four SQL sessions on different nodes, after the cases of the Hermitage suite. What is expected, waits included, is
   /// what PostgreSQL 15 says.
   ///
-  /// Where a level stands a second time, "on Apus", the two differ by one rule: the first statement of a block that loses
-  /// against another transaction runs again on a new snapshot, for nothing of the old one was shown; PostgreSQL says 40001.
-  /// Such a script has a twin, "… after a read", where the snapshot was shown and 40001 must come.
+  /// Where a level stands a second time, "on Apus", the two differ as the manual says. A twin "… after a read" has its snapshot from an
+  /// earlier statement.
   ///
   /// `APUS_ISOLATION_TARGET=host:port:user:database` runs them on any server; with `APUS_REWRITE_SCRIPTS=1` what it says
   /// goes into the files: what PostgreSQL says, and of Apus the texts of its own. `APUS_ISOLATION_SCRIPT` names one file.
