@@ -55,6 +55,13 @@ package struct WriteBatch: Sendable {
     add(.delete(.points(keys.sortedOnce), filter: .or(choices)), to: relation)
   }
 
+  /// Has the tablets check the rows of a table under a session's times and settings.
+  package mutating func check(_ table: TableID, in session: SessionContext) {
+    for place in mutations.indices where mutations[place].table == table && !mutations[place].isBlind {
+      mutations[place].session = session
+    }
+  }
+
   package mutating func append(_ other: WriteBatch) { mutations += other.mutations }
 
   private mutating func add(_ mutation: Mutation, to relation: TableDescriptor, isBlind: Bool = false) {

@@ -13,7 +13,7 @@ extension MutationRun {
     }
     for row in rows {
       // The rules come before the key, as in PostgreSQL: a bad row fails even where it would be skipped.
-      try Self.checking { () throws(SQLError) in try evaluator.rules.check(row, context) }
+      try Self.checking { () throws(SQLError) in try evaluator.rules.check(row, checkContext) }
       let key = try key(of: row)
       var isTaken = pending[key] != nil
       if !isTaken { isTaken = try (rows.count == 1 ? storedRow(at: key) : storedRow(at: key, by: &lookup)) != nil }

@@ -8,6 +8,8 @@ import Values
 struct MutationRun {
   let evaluator: MutationEvaluator
   let reader: RowReader
+  /// What the table's checks see.
+  let checkContext: EvaluationContext
   private let time: HybridTime
   private let returning: [CompiledExpression]?
   private(set) var pending: PendingWrites
@@ -23,6 +25,7 @@ struct MutationRun {
     self.evaluator = evaluator
     self.reader = reader
     self.time = time
+    checkContext = evaluator.context.of(mutation.session)
     returning = mutation.returning?.map { CompiledExpression($0) }
     wantsChanges = mutation.wantsChanges
     movesRows = mutation.movesRows

@@ -134,7 +134,7 @@ package final class Gateway: DataPlane, Sendable {
         route.uses.allSatisfy({ blocker(ofWritesTo: $0.relation.id, by: nil) == nil }),
         !router.runtime.faults.perturb("carry out a statement in steps")
       else { return nil }
-    } else if case .rows(let mutation) = payload, mutation.isBlind {
+    } else if case .rows(let mutation) = payload, catalog.clusterVersion < ClusterVersion.blindWrites {
       payload = .rows(sendable(mutation, of: route.table))
     }
     switch try await router.mutate(tablet, payload, whole: route.standsAlone ? nil : route.whole, deadline: deadline) {
@@ -156,7 +156,7 @@ package final class Gateway: DataPlane, Sendable {
 
   /// A mutation in a form that all nodes know.
   func sendable(_ mutation: TableMutation, of relation: TableDescriptor) -> TableMutation {
-    mutation.isBlind && catalog.clusterVersion < ClusterVersion.blindWrites
+    (mutation.isBlind || mutation.session != nil) && catalog.clusterVersion < ClusterVersion.blindWrites
       ? mutation.forVersion11(of: relation) : mutation
   }
 

@@ -21,10 +21,27 @@ package struct ObjectIDValues {
   }
 
   /// Whether the rows of a table, or the entries of one of its indexes, can get new ids one by one. They cannot where something
-  /// stored was computed from the old numbers: a partition, a term of an inverted index, or the result of a cast.
+  /// stored was computed from the old numbers: a partition, a term of an inverted index, or the result of a cast. Tables that a
+  /// foreign key joins by such values get new ids together, or not at all.
   package func canRenumber(_ relation: TableDescriptor) -> Bool {
     guard catalog.clusterVersion >= ClusterVersion.renumberedRows else { return false }
-    let table = relation.indexedTable.flatMap(catalog.anyTable) ?? relation
+    var waiting = [relation.indexedTable.flatMap(catalog.anyTable) ?? relation]
+    var met = Set(waiting.map(\.id))
+    while let table = waiting.popLast() {
+      guard derivesNothing(in: table) else { return false }
+      for child in [table] + catalog.referencing(table.id) {
+        for key in child.foreignKeys where child.id == table.id || key.referencedTable == table.id {
+          guard let parent = catalog.anyTable(key.referencedTable) else { continue }
+          let own = key.columns.map { mayBeIn(child.columns[$0].type) }
+          guard own == key.referencedColumns.map({ mayBeIn(parent.columns[$0].type) }) else { return false }
+          if own.contains(true) { waiting += [child, parent].filter { met.insert($0.id).inserted } }
+        }
+      }
+    }
+    return true
+  }
+
+  private func derivesNothing(in table: TableDescriptor) -> Bool {
     var stored: [Expression] = []
     for (position, column) in table.columns.enumerated() {
       guard case .generated(let value, _)? = column.defaultValue else { continue }

@@ -323,12 +323,12 @@ struct ConstraintBuilder {
     if wanted.count == positions.count {
       let key = table.userKeyPositions
       if table.hasUserKey, key.count == wanted.count, Set(key) == wanted { return nil }
-      let index = table.indexes.first { index in
+      let fitting = table.indexes.filter { index in
         let keys = index.userKeys(of: table)
         return index.isUnique && index.predicate == nil && index.state.isReadable && keys.count == wanted.count
           && Set(keys.compactMap(\.column)) == wanted
       }
-      if let index {
+      if let index = fitting.first(where: { $0.deferral == .never }) ?? fitting.first {
         guard index.deferral == .never else {
           throw SQLError(
             .objectNotInPrerequisiteState,

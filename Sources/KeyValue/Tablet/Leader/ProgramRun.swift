@@ -100,11 +100,11 @@ final class ProgramRun: LocalTransaction {
       assert(leader.locks.isFree(wish, for: operation.owner), "a lock was taken during a program")
       leader.locks.take(free: wish, owner: operation.owner, statement: statement)
     }
-    if case .hold = operation.request.payload {
+    if operation.onlyHolds {
       // What is left are the keys that only the step has locked.
-      let own = Set(wishes.flatMap(\.keys))
-      operation.evaluatedKeys.removeAll(where: own.contains)
+      operation.evaluatedKeys.removeAll(where: Set(wishes.flatMap(\.keys)).contains)
     }
+    operation.lockedByProgram = locked
     guard let transaction = operation.transaction, let statement else { return operation.documents += writes }
     for codec in written {
       transaction.note(

@@ -414,6 +414,8 @@ extension TabletLeader {
     guard let context = operation.request.transaction, context.isolation > .readCommitted,
       let snapshot = context.readTime
     else { return }
+    // The entry's row was compared with the snapshot. A build may have written the entry itself later.
+    if operation.isBlind, isOfIndex(operation) { return }
     let changed = try keys(operation.keys, changedSince: snapshot, for: operation, evaluator, store)
     if changed.isEmpty { return }
     let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: tablet.historyCutoff)

@@ -39,6 +39,8 @@ final class WriteOperation {
   var evaluatedCount = 0
   /// Those of the slice that was evaluated last.
   var evaluatedKeys: [[UInt8]] = []
+  /// Keys that its program has locked. They stay locked also where its step has no use for them.
+  var lockedByProgram: [[UInt8]] = []
   /// The last entry of the log with which one of its locks was handed on to it: its answer waits until that is applied.
   var answeredAfter: UInt64 = 0
   /// Where the rows lie that it writes; set when it is evaluated, as what follows.
@@ -111,7 +113,7 @@ final class WriteOperation {
     case .update(.points, _, _), .delete(.points, _): if !hasOneView || hasWaited || mutation.hasFoundKeys { return [] }
     case .insert(_, .doNothing): break
     }
-    return Set(evaluatedKeys).subtracting(documents.map(\.documentKey))
+    return Set(evaluatedKeys).subtracting(documents.map(\.documentKey)).subtracting(lockedByProgram)
   }
 
   /// What one slice of it has come to.

@@ -8,6 +8,10 @@ extension ByteWriter {
     write(OperationsFormat.version)
     writeVarint(UInt64(mutation.table.rawValue))
     writeVarint(UInt64(mutation.schemaVersion))
+    if let session = mutation.session {
+      write(TableMutation.sessionMark)
+      PlanArguments(parameters: [], session: session).write(to: &self)
+    }
     if mutation.isBlind { write(TableMutation.blindMark) }
     switch mutation.mutation {
     case .insert(let rows, let onConflict):
@@ -65,14 +69,17 @@ extension ByteReader {
   package mutating func readTableMutation() throws(CodingError) -> TableMutation {
     try readFormat(OperationsFormat.version, of: "mutation")
     let (table, version): (TableID, UInt32) = (try readTableID(), try readNarrow())
-    let first = try readByte()
+    var (first, session): (UInt8, SessionContext?) = (try readByte(), nil)
+    if first == TableMutation.sessionMark {
+      (session, first) = (try PlanArguments(from: &self).session, try readByte())
+    }
     let isBlind = first == TableMutation.blindMark
     var mutation = TableMutation(
       table: table, schemaVersion: version, mutation: try readMutation(isBlind ? try readByte() : first),
       returning: try readOptional { reader throws(CodingError) in
         try reader.readArray { reader throws(CodingError) in try reader.readExpression() }
       }, wantsChanges: try readBool())
-    mutation.isBlind = isBlind
+    (mutation.isBlind, mutation.session) = (isBlind, session)
     mutation.movesRows = try readBool()
     mutation.hasFoundKeys = try readBool()
     return mutation
@@ -126,4 +133,6 @@ extension ByteReader {
 extension TableMutation {
   /// Stands before the kind of a blind one.
   fileprivate static let blindMark: UInt8 = 4
+  /// Stands before a session, which comes first.
+  fileprivate static let sessionMark: UInt8 = 5
 }

@@ -14,7 +14,24 @@ package struct Assignment: Sendable {
   }
 }
 
+extension EvaluationContext {
+  /// The same clock and chance, with the times and settings of a session.
+  package func of(_ session: SessionContext?) -> EvaluationContext {
+    guard let session else { return self }
+    return EvaluationContext(
+      statementTime: session.statementTime, transactionTime: session.transactionTime, settings: session.settings,
+      random: random, clock: clock, isCanceled: isCanceled)
+  }
+}
+
 extension TableDescriptor {
+  /// Whether a check of the table or of a domain reads the time or a setting, such as the time zone.
+  package var hasStableChecks: Bool {
+    func isStable(_ check: Expression?) -> Bool { check?.volatility ?? .immutable != .immutable }
+    return checks.contains { isStable($0.expression) }
+      || columns.indices.contains { columns[$0].domain?.rules.contains { isStable($0.check?.expression) } ?? false }
+  }
+
   /// Whether rows get other keys by this.
   package func hasKeyColumn(among assignments: [Assignment]) -> Bool {
     assignments.contains { keyPositions.contains($0.column) }
@@ -68,6 +85,8 @@ package struct TableMutation: Sendable {
   /// Whether the leader writes without a look at what is there, and checks nothing. An insert then replaces rows, and a delete of
   /// keys leaves a tombstone at each. From cluster version 12.
   package var isBlind = false
+  /// For a table with `hasStableChecks`: the times and settings under which they hold. From cluster version 12.
+  package var session: SessionContext?
   package init(
     table: TableID, schemaVersion: UInt32, mutation: Mutation, returning: [Expression]?, wantsChanges: Bool = false
   ) {

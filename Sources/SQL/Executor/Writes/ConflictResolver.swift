@@ -142,7 +142,9 @@ final class ConflictResolver {
   }
 
   private func conflicts(of rows: [Row], seeing sight: KeyValueTransaction.Sight) async throws(SQLError) -> Conflicts {
-    var conflicts = try Conflicts(of: rows, by: arbiter)
+    // A lock on the key alone would not mind that the row has new values.
+    let watched = sight == .snapshot ? RowLocking(strength: .share, policy: .waitOnly) : nil
+    var conflicts = try Conflicts(of: rows, by: arbiter, watching: watched)
     while let next = conflicts.nextLookUp {
       try conflicts.take(try await store.keyValues.lock(next.keys, in: next.relation, next.locking, seeing: sight))
     }

@@ -22,6 +22,8 @@ struct Conflicts {
   }
 
   private let arbiter: Arbiter
+  /// How the rows are looked up; nil where the entry of an index says enough.
+  private let rowLocking: RowLocking?
   private var indexLookUps: ArraySlice<LookUp> = []
   /// The keys of the table that are still to be looked up, behind the indexes.
   private var documents: [[UInt8]] = []
@@ -33,8 +35,9 @@ struct Conflicts {
   /// It locks nothing, but waits for a transaction that is taking a key away.
   static let waiting = RowLocking(strength: .keyShare, policy: .waitOnly)
 
-  init(of proposed: [Row], by arbiter: Arbiter) throws(SQLError) {
-    self.arbiter = arbiter
+  /// - Parameter watched: how `DO NOTHING` looks at each row that it meets, where that has to be as the snapshot has it.
+  init(of proposed: [Row], by arbiter: Arbiter, watching watched: RowLocking? = nil) throws(SQLError) {
+    (self.arbiter, rowLocking) = (arbiter, arbiter.updates ? arbiter.locking : watched)
     if arbiter.hasPrimaryKey {
       documents = try proposed.map { row throws(SQLError) in try arbiter.table.documentKey(for: row) }
     }
@@ -48,7 +51,8 @@ struct Conflicts {
   /// Nil once all are made.
   var nextLookUp: LookUp? {
     if let first = indexLookUps.first { return first }
-    return documents.isEmpty ? nil : LookUp(keys: documents, relation: arbiter.table, locking: arbiter.locking)
+    return documents.isEmpty
+      ? nil : LookUp(keys: documents, relation: arbiter.table, locking: rowLocking ?? Self.waiting)
   }
 
   /// - Parameter found: the rows of `nextLookUp`.
@@ -58,14 +62,14 @@ struct Conflicts {
         guard let entry = found[key] else { continue }
         let document = try arbiter.table.documentKey(
           keyValues: arbiter.ownerPositions(in: lookUp.relation).map { entry[$0] })
-        if arbiter.updates { documents.append(document) } else { owners[key] = document }
+        if rowLocking != nil { documents.append(document) } else { owners[key] = document }
       }
       return
     }
     for document in documents {
       guard let row = found[document] else { continue }
       // A row may have got other keys before it was locked.
-      for key in arbiter.updates ? try arbiter.keys(of: row) : [document] { owners[key] = document }
+      for key in rowLocking != nil ? try arbiter.keys(of: row) : [document] { owners[key] = document }
     }
     (documents, rows) = ([], found)
   }

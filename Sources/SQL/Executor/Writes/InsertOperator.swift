@@ -137,7 +137,7 @@ final class InsertOperator: WriteOperator {
     guard !isDeclined, !rows.isEmpty, !statement.hasParts, inserter.isQuiet, plan.table.isStored, plan.fitsLeader else {
       return false
     }
-    let write = WritePlan.insert(rows, plan, executor.evaluation)
+    let write = WritePlan.insert(rows, plan, executor.evaluation, hasStableChecks: plan.table.hasStableChecks)
     guard let result = try await executor.runAtLeader(write, on: plan.table) else { return false }
     try await output.append(result.returned, count: result.affectedCount)
     return true

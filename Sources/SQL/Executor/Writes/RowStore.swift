@@ -1,3 +1,4 @@
+import Expressions
 import KeyValueLayer
 import Keys
 import Schema
@@ -18,8 +19,9 @@ struct RowStore: Sendable {
   }
 
   /// - Throws: 23505 or 23P01 for a claim that is refused.
-  func write(_ changes: [RowChange], _ parts: Parts = .all) async throws(SQLError) {
-    let own = try writes.writes(of: changes, parts)
+  func write(_ changes: [RowChange], _ parts: Parts = .all, in session: SessionContext? = nil) async throws(SQLError) {
+    var own = try writes.writes(of: changes, parts)
+    if let session { own.batch.check(table.id, in: session) }
     _ = try await keyValues.lock(own.rekeyed, in: table, TableWrites.Writes.locking, seeing: .newest)
     do throws(SQLError) {
       // The holder of an exclusion constraint's lock must meet no entry of a writer that waits for it.

@@ -94,7 +94,7 @@ final class RowWriter {
     let admitted = try await operation.admit(given) { () throws(SQLError) in
       try await giveUp(old, lockedAt: lockedAt, as: "deleted")
       try requireUndisturbed()
-      try await send([RowChange(old: old, new: nil)], .all)
+      try await send([RowChange(old: old, new: nil)], [.all, .leaving])
       hasLeft = true
     }
     guard let admitted else { return }
@@ -252,7 +252,7 @@ final class RowWriter {
       sources.add(.points(rows.compactMap { try? table.documentKey(for: $0) }.sortedOnce), in: executor.catalog)
     }
     if parts.contains(.rows) || !table.indexes.isEmpty { executor.counters?.countWrite() }
-    try await store.write(changes, parts)
+    try await store.write(changes, parts, in: table.hasStableChecks ? executor.evaluation.session : nil)
     lastWrite = store.keyValues.mark()
   }
 

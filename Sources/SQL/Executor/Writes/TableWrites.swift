@@ -22,6 +22,9 @@ struct TableWrites: Sendable {
     /// The stronger locks of rows whose unique keys change.
     static let locks = Parts(rawValue: 16)
 
+    /// With `rows`: those that are deleted are on their way to another partition.
+    static let leaving = Parts(rawValue: 32)
+
     static let claims: Parts = [.rowClaims, .entryClaims]
     static let indexes: Parts = [.entries, .entryClaims]
     /// What is left where a tablet has written the rows.
@@ -96,7 +99,7 @@ struct TableWrites: Sendable {
         if let old = change.old { writes.rekeyed.append(try table.documentKey(for: old)) }
       }
     }
-    if parts.contains(.rows) { try addRows(of: changes, to: &writes.batch) }
+    if parts.contains(.rows) { try addRows(of: changes, areLeaving: parts.contains(.leaving), to: &writes.batch) }
     if parts.contains(.rowClaims) {
       writes.batch.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table)
     }
@@ -122,7 +125,7 @@ struct TableWrites: Sendable {
     return writes
   }
 
-  private func addRows(of changes: [RowChange], to batch: inout WriteBatch) throws(SQLError) {
+  private func addRows(of changes: [RowChange], areLeaving: Bool, to batch: inout WriteBatch) throws(SQLError) {
     var (deleted, moved, replaced): ([[UInt8]], [[UInt8]], [Row]) = ([], [], [])
     for change in changes {
       guard let old = change.old else { continue }
@@ -132,7 +135,7 @@ struct TableWrites: Sendable {
       }
       if change.keeps(keyPositions) { replaced.append(new) } else { moved.append(try table.documentKey(for: old)) }
     }
-    batch.delete(deleted, from: table)
+    batch.delete(deleted, from: table, areMoved: areLeaving)
     batch.delete(moved, from: table, areMoved: true)
     batch.put(replaced, into: table)
   }

@@ -147,13 +147,22 @@ final class AdvisoryLocks {
       let read = table.read([0], of: .points([try table.documentKey(for: row)]), where: nil)
       return try await transaction.read(read, locking: locking, deadline: deadline).next() != nil
     }
-    // The first that asks for a key brings its row, which stays.
+    // The first that asks for a key brings its row, which stays. Another session may bring it too, and lock it at once.
     func create(_ row: Row) async throws(SQLError) {
       let table = try await table(in: dataPlane)
-      _ = try await dataPlane.mutate(
-        TableMutation(
-          table: table.id, schemaVersion: table.version, mutation: .insert(rows: [row], onConflict: .doNothing),
-          returning: nil), deadline: deadline)
+      let insert = TableMutation(
+        table: table.id, schemaVersion: table.version, mutation: .insert(rows: [row], onConflict: .doNothing),
+        returning: nil)
+      let creator = dataPlane.begin(TransactionOptions(lockTimeoutMilliseconds: 10))
+      do throws(SQLError) {
+        _ = try await creator.mutateAlone(insert, deadline: deadline)
+        try await creator.commit(deadline: deadline)
+      } catch {
+        if error.state != .statementCompletionUnknown { await creator.rollback() }
+        guard [.lockNotAvailable, .serializationFailure, .statementCompletionUnknown].contains(error.state) else {
+          throw error
+        }
+      }
     }
     let (common, mark): (Row, SavepointMark) = ([.int2(key.space), .int8(key.number)], transaction.mark())
     // A session may hold the common row since before the upgrade, so every lock passes through it.

@@ -37,12 +37,14 @@ package final class WritePlan: Sendable {
   private let returning: [Expression]?
   /// The primary key in the entries of `index`.
   private let entryColumns: [Expression]
+  private let hasStableChecks: Bool
 
   private init(
     _ table: TableDescriptor, _ tag: CommandTag, _ action: Action, rows: RowChoice, filter: Expression?,
     returning: [Expression]?
   ) {
     self.table = table
+    hasStableChecks = table.hasStableChecks
     self.tag = tag
     self.action = action
     self.filter = filter
@@ -118,7 +120,7 @@ package final class WritePlan: Sendable {
         try constraints.check(rows[index], replacing: nil, evaluation)
       }
     } catch { return .fails(rows) }
-    return .send(Self.insert(rows, plan, evaluation))
+    return .send(Self.insert(rows, plan, evaluation, hasStableChecks: hasStableChecks))
   }
 
   /// Of all but an insert.
@@ -161,18 +163,22 @@ package final class WritePlan: Sendable {
     }
   }
 
-  static func insert(_ rows: [Row], _ plan: InsertPlan, _ evaluation: EvaluationContext) -> WholeWrite {
+  static func insert(_ rows: [Row], _ plan: InsertPlan, _ evaluation: EvaluationContext, hasStableChecks: Bool)
+    -> WholeWrite
+  {
+    let session = hasStableChecks ? evaluation.session : nil
     let (id, version) = (plan.table.id, plan.table.version)
     let returning = plan.returning?.expressions.map { $0.foldConstants(evaluation) }
     if case .fail = plan.onConflict {
-      return WholeWrite(
-        .change(
-          TableMutation(
-            table: id, schemaVersion: version, mutation: .insert(rows: rows, onConflict: .fail), returning: returning)))
+      var mutation = TableMutation(
+        table: id, schemaVersion: version, mutation: .insert(rows: rows, onConflict: .fail), returning: returning)
+      mutation.session = session
+      return WholeWrite(.change(mutation))
     }
-    let upsert = Upsert(
+    var upsert = Upsert(
       table: id, version: version, rows: rows, action: plan.onConflict.mapped { $0.foldConstants(evaluation) },
       returning: returning, hasPrimaryKey: plan.arbiter.hasPrimaryKey, indexes: plan.arbiter.indexes.map(\.relation))
+    upsert.session = session
     return WholeWrite(.upsert(upsert))
   }
 
@@ -181,6 +187,7 @@ package final class WritePlan: Sendable {
       table: table.id, schemaVersion: table.version, mutation: change,
       returning: returning?.map { $0.foldConstants(evaluation) })
     mutation.hasFoundKeys = index != nil
+    if hasStableChecks { mutation.session = evaluation.session }
     return WholeWrite(.change(mutation), keySource: source)
   }
 

@@ -57,6 +57,8 @@ package struct Upsert: WriteProgram {
   var hasPrimaryKey: Bool
   /// The relations of the indexes among its arbiters.
   var indexes: [TableID]
+  /// As a mutation's.
+  var session: SessionContext?
 
   /// The log's entry has the result, too.
   private static let resultBytesMax = 4 << 20
@@ -70,8 +72,10 @@ package struct Upsert: WriteProgram {
   }
 
   private var mutation: TableMutation {
-    TableMutation(
+    var mutation = TableMutation(
       table: table, schemaVersion: version, mutation: .insert(rows: rows, onConflict: action), returning: returning)
+    mutation.session = session
+    return mutation
   }
 
   private var updates: Bool { if case .update = action { true } else { false } }
@@ -105,7 +109,7 @@ package struct Upsert: WriteProgram {
   {
     guard let table = LeaderTable.of(table, version: version, in: tablet.catalog) else { throw .needsSteps }
     let keyValues = LocalKeyValues(tablet)
-    var conflicts = try Conflicts(of: rows, by: try arbiter(in: table))
+    var conflicts = try Conflicts(of: rows, by: try arbiter(in: table), watching: Conflicts.waiting)
     while let next = conflicts.nextLookUp {
       try conflicts.take(try keyValues.lock(next.keys, in: next.relation, next.locking))
     }
@@ -145,7 +149,7 @@ package struct Upsert: WriteProgram {
       new[assignment.column] = try assignment.value.evaluate(row: both, context)
     }
     try table.constraints.generate(in: &new, context)
-    try table.constraints.check(new, replacing: old, context)
+    try table.constraints.check(new, replacing: old, context.of(session))
     return RowChange(old: old, new: new)
   }
 }
@@ -167,5 +171,6 @@ extension Upsert {
       table: mutation.table, version: mutation.schemaVersion, rows: rows, action: action, returning: mutation.returning,
       hasPrimaryKey: try reader.readBool(),
       indexes: try reader.readArray { reader throws(CodingError) in try reader.readTableID() })
+    session = mutation.session
   }
 }

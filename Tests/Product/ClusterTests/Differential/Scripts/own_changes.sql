@@ -53,3 +53,17 @@ CREATE FUNCTION keeps() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL
 CREATE TRIGGER keeps BEFORE DELETE ON ranged FOR EACH ROW EXECUTE FUNCTION keeps()
 UPDATE low SET id = 15 WHERE id = 2 -- fails
 UPDATE ranged SET id = 15 WHERE id = 2
+CREATE TABLE doubled (code int UNIQUE DEFERRABLE)
+CREATE UNIQUE INDEX ON doubled (code)
+CREATE TABLE pointing (code int REFERENCES doubled (code))
+INSERT INTO pointing VALUES (1) -- fails
+CREATE TABLE dated (id int PRIMARY KEY, at timestamptz CHECK (at::date <= '2020-01-01'))
+INSERT INTO dated VALUES (1), (2)
+SET timezone = 'Asia/Tokyo'
+UPDATE dated SET at = '2020-01-01 20:00+00' WHERE id = 1 -- fails
+INSERT INTO dated VALUES (2) ON CONFLICT (id) DO UPDATE SET at = '2020-01-01 20:00+00' -- fails
+SET timezone = 'America/New_York'
+INSERT INTO dated VALUES (3, '2020-01-01 23:00')
+WITH other AS (DELETE FROM dated WHERE id = 2) INSERT INTO dated VALUES (4, '2020-01-01 23:00')
+UPDATE dated SET at = '2020-01-01 23:00' WHERE id = 1
+SET timezone = 'UTC'
