@@ -219,14 +219,18 @@ package final class ClusterWatch {
     try awaitRemovalOfForeignIntents()
     try takeIn()
     var unseen: [TabletID: StoreCopy] = [:]
-    for node in cluster.members {
-      let copies = try cluster.run(on: node) { core in
+    let copiesByNode = try cluster.members.map { node in
+      try cluster.run(on: node) { core in
         var copies: [StoreCopy] = []
         for host in core.tablets.hosts {
           copies.append(contentsOf: try await StoreCopy.all(of: host, core.catalog.current))
         }
         return copies
       }
+    }
+    let lacking = Set(
+      copiesByNode.joined().filter { logs.lacksEntries(of: $0.tablet, upTo: $0.appliedIndex) }.map(\.tablet))
+    for (node, copies) in zip(cluster.members, copiesByNode) {
       for copy in copies {
         if logs.lacksEntries(of: copy.tablet, upTo: copy.appliedIndex) {
           // Applied, flushed and cut between two looks, and then the node went down: nobody can show them any more. What
@@ -244,7 +248,10 @@ package final class ClusterWatch {
           throw cluster.failed("\(copy.tablet) on node \(node) remembers other requests than the log has (I-ONCE)")
         }
         let tablets = cluster.registry.core(of: node)?.catalog.current.tablets ?? [:]
-        if let problem = logs.unfinished(in: copy.tablet, isRemoved: { $0 != .catalog && tablets[$0] == nil }) {
+        func mayLackEnd(_ tablet: TabletID) -> Bool {
+          lacking.contains(tablet) || tablet != .catalog && tablets[tablet] == nil
+        }
+        if let problem = logs.unfinished(in: copy.tablet, mayLackEnd: mayLackEnd) {
           throw cluster.failed("\(problem) (I-TXN)")
         }
         guard

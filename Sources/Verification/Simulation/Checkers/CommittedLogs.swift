@@ -193,15 +193,15 @@ package struct CommittedLogs {
 
   /// What is wrong with the transactions of a log that was seen whole, when all is quiet: something is still staged, or
   /// was decided without every participant's being prepared by then.
-  /// - Parameter isRemoved: whether a tablet is gone. The end of its log may never have been seen.
-  func unfinished(in tablet: TabletID, isRemoved: (TabletID) -> Bool) -> String? {
+  /// - Parameter mayLackEnd: whether the end of a tablet's log may never have been seen: it is gone, or has cut its log.
+  func unfinished(in tablet: TabletID, mayLackEnd: (TabletID) -> Bool) -> String? {
     guard let log = logs[tablet] else { return nil }
     if let left = log.spilled.keys.min() { return "intents of transaction \(left) are still in \(tablet)" }
     if let left = log.staged.keys.min() { return "transaction \(left) is still staged in \(tablet)" }
     for (id, decision) in log.decisions.sorted(by: { $0.key < $1.key }) {
       for participant in decision.participants {
         guard let other = logs[participant], other.ahead.isEmpty else { continue }
-        if isRemoved(participant), other.prepared[id] == nil, other.lastTime < decision.commitTime { continue }
+        if mayLackEnd(participant), other.prepared[id] == nil, other.lastTime < decision.commitTime { continue }
         guard let time = other.prepared[id], time <= decision.commitTime else {
           return "transaction \(id) committed at \(decision.commitTime) and was not prepared in \(participant) by then"
         }
