@@ -4,7 +4,7 @@
 # The minutes that a first build takes: its CPU seconds over the cores, but no less than its longest chain of modules. The seconds are
 # those of a 2 GHz Xeon.
 first_build_minutes() { # configuration
-  local work=2300 chain=1100 seconds
+  local work=1800 chain=900 seconds
   [ "$1" = release ] || work=950 chain=180
   seconds=$((work * 5 / 4 / $(core_count)))
   echo $((((seconds > chain ? seconds : chain) + 59) / 60))
