@@ -15,13 +15,13 @@ final class ClusterMembers: Sendable {
     /// Of nodes that introduced themselves: what a node says itself is the newest.
     var said: [NodeID: Address] = [:]
     var catalogIsCurrent = false
+    var changed: @Sendable () -> Void = {}
   }
   private let state = Mutex(State())
   /// Those of the configuration, this node included.
   private let configured: [NodeID: Address]
   /// The configured addresses are from the time when this node joined, so the catalog's are newer.
   private let areRemembered: Bool
-  private let changed = Mutex<@Sendable () -> Void>({})
 
   init(_ configured: [NodeID: Address], areRemembered: Bool) {
     self.configured = configured
@@ -29,7 +29,7 @@ final class ClusterMembers: Sendable {
   }
 
   /// Calls `body` when anything is not as it was; from any thread.
-  func onChange(_ body: @escaping @Sendable () -> Void) { changed.withLock { $0 = body } }
+  func onChange(_ body: @escaping @Sendable () -> Void) { state.withLock { $0.changed = body } }
 
   /// The nodes that may talk to this one, and itself.
   var addresses: [NodeID: Address] { state.withLock { addresses($0) } }
@@ -60,7 +60,7 @@ final class ClusterMembers: Sendable {
       body(&state)
       return before != (addresses(state), state.catalogIsCurrent)
     }
-    if isNews { changed.withLock { $0 }() }
+    if isNews { state.withLock { $0.changed }() }
   }
 
   func follow(_ catalog: CatalogSnapshot) {

@@ -74,7 +74,9 @@ final class AcceptedLink: @unchecked Sendable {
   }
 
   private func answerJoin(_ frame: Frame) {
-    guard let handler = core.joinHandler.withLock({ $0 }) else { return stream.close(because: "the node is starting") }
+    guard let handler = core.joins.withLock({ $0.handler }) else {
+      return stream.close(because: "the node is starting")
+    }
     phase = .joining
     let (proof, remote, core) = (stream.proof, stream.remote, core)
     core.loop.spawn { [self] in

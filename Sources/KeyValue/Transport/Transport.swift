@@ -201,7 +201,7 @@ package final class Transport: @unchecked Sendable {
   }
 
   /// Answers new nodes that ask to join.
-  package func handleJoins(_ handler: @escaping JoinHandler) { core.joinHandler.withLock { $0 = handler } }
+  package func handleJoins(_ handler: @escaping JoinHandler) { core.joins.withLock { $0.handler = handler } }
 
   // MARK: Peers
 

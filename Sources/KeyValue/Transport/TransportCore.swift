@@ -21,7 +21,9 @@ final class TransportCore: @unchecked Sendable {
   let peerSaidAddress: @Sendable (NodeID, Address) -> Void
   let folders: FolderProgress
   let versions: @Sendable () -> NodeVersions
-  let joinHandler = Mutex<JoinHandler?>(nil)
+  /// In a struct, since a closure that is a mutex's whole value gets more thunks around it at each `withLock`.
+  struct Joins { var handler: JoinHandler? }
+  let joins = Mutex(Joins())
   private let observers = Mutex<[@Sendable (NodeID, PeerChange) -> Void]>([])
   private let meters = Mutex<[NodeID: PeerMeter]>([:])
   private var limiter = LogLimiter()

@@ -13,11 +13,13 @@ package struct TabletDirectory: Sendable {
   private let programs = Programs()
 
   private final class Programs: Sendable {
-    let decoder = Mutex<WriteProgramDecoder?>(nil)
+    /// A closure that is a mutex's whole value gets two more thunks around it at each `withLock`. One in a struct does not.
+    struct State { var decoder: WriteProgramDecoder? }
+    let state = Mutex(State())
   }
 
   package func acceptPrograms(decodedBy decoder: @escaping WriteProgramDecoder) {
-    programs.decoder.withLock { $0 = decoder }
+    programs.state.withLock { $0.decoder = decoder }
   }
 
   package init(hosts: [TabletHost]) {
@@ -51,7 +53,7 @@ package struct TabletDirectory: Sendable {
       }
     }
     transport.handle(NodeService.mutate.rawValue, on: loop) { origin, bytes, _ in
-      let request = try MutateRequest(decoding: bytes, programs: self.programs.decoder.withLock { $0 })
+      let request = try MutateRequest(decoding: bytes, programs: self.programs.state.withLock { $0.decoder })
       let answer = await self.host(of: request.tablet).mutate(request, from: origin)
       return answer.encoded { $0.write($1) }
     }
