@@ -76,5 +76,6 @@ def benches(ways: list[Way], directory: Path, port: int, timeout: float) -> Iter
             if way.settings:
                 # SET takes any name with a dot, so an older program would run this way with its optimizations.
                 administer(clusters[way.is_split], DATABASE, "SHOW apus.optimize")
-            found[way] = stack.enter_context(closing(Bench(clusters[way.is_split], timeout, way.settings, is_apus=True, is_split=way.is_split)))
+            bench = Bench(clusters[way.is_split], timeout, way.settings, is_apus=True, is_split=way.is_split)
+            found[way] = stack.enter_context(closing(bench))
         yield reference, found

@@ -39,7 +39,8 @@ extension ClusterTests {
       #expect(throws: Never.self) {
         let speaker = try PostgresConnection(targets[number % 3])
         for _ in 0..<rounds {
-          try speaker.execute("WITH u AS (UPDATE turns SET n = n + 1 RETURNING n) SELECT pg_notify('turns', n::text) FROM u")
+          try speaker.execute(
+            "WITH u AS (UPDATE turns SET n = n + 1 RETURNING n) SELECT pg_notify('turns', n::text) FROM u")
         }
       }
     }
