@@ -79,6 +79,8 @@ final class RowWriter {
   /// Whether a trigger or a function of the command has written to a row that the command has locked, and not changed.
   func wasChangedByTrigger(_ key: [UInt8]) async throws(SQLError) -> Bool {
     guard foreignWriteCount > 0, let store else { return false }
+    // A leader on this loop answers at once, so nothing else would let others run between the rows.
+    try await Pace.breathe()
     return try await store.keyValues.hasWritten(to: key, in: table, since: beginning)
   }
 
