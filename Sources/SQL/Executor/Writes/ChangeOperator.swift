@@ -116,11 +116,13 @@ final class ChangeOperator: WriteOperator {
         if run.writer.changedKeys?.hasChanged(key) == true { return try refuseSecondChange() }
         let current = try await locks.row(at: key, strength) { await self.keys(ahead: $0, lockedFor: strength, run) }
         lockedAt = run.writer.foreignWriteCount
-        if try await isChangedByTrigger(key, now: current, run) {
+        let isSame = current?.isIdentical(to: old) == true
+        // A write of the same values costs two reads to find, so only a command that makes calls between rows looks for it.
+        if !isSame || run.writer.isRowByRow, try await isChangedByTrigger(key, now: current, run) {
           throw SQLError.changedByTrigger(
             plan.command == .merge ? "updated or deleted" : new == nil ? "deleted" : "updated")
         }
-        if current?.isIdentical(to: old) != true {
+        if !isSame {
           row.replaceSubrange(..<columnCount, with: current ?? Row(repeating: .null, count: columnCount))
           isMatched = false
           if current != nil { isMatched = try await run.conditions.holds(for: row) }

@@ -42,6 +42,7 @@ final class RowWriter {
   private var held: HeldClaims?
   private var lastWrite: SavepointMark
   private var foreignWrites = 0
+  let isRowByRow: Bool
 
   private static let windowBytesMax = 4 << 20
 
@@ -59,6 +60,7 @@ final class RowWriter {
     )
     store = table.isStored ? try RowStore(table, keyValues) : nil
     let isRowByRow = statement.isRowByRow || operations.contains(where: \.callsBetweenRows)
+    self.isRowByRow = isRowByRow
     windowRows = isRowByRow ? 1 : executor.limits.queriedBatchRows
     self.holdsClaims = holdsClaims
     standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)
