@@ -51,7 +51,7 @@ extension GatewayTransaction {
       let context = state.withLock({ $0.nextContext(of: id, options.isolation, route, in: catalog) })
     else { return nil }
     noteReads(of: route, in: catalog)
-    let ticket = router.ids.next()
+    let ticket = router.ids.next(in: id)
     defer { router.ids.finished(ticket.id) }
     let request = MutateRequest(
       tablet: route.tablet, id: ticket.id, floor: ticket.floor, payload: route.payload, whole: route.whole,

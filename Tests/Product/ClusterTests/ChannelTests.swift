@@ -29,6 +29,19 @@ extension ClusterTests {
     #expect(busy.takeNotifications().map(\.payload) == ["one", "two", "three"])
   }
 
+  @Test("A listener that stays in a transaction loses its connection before its notifications fill the node")
+  func idleListener() throws {
+    let cluster = try SharedCluster.running()
+    let (speaker, listener) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[0]))
+    try listener.execute("LISTEN flood")
+    try listener.execute("BEGIN")
+    for _ in 0..<11 {
+      try speaker.execute("SELECT pg_notify('flood', repeat('x', 7900) || g) FROM generate_series(1, 200) g")
+    }
+    try Wait.until("the listener's connection ends") { (try? listener.execute("SELECT 1")) == nil }
+    #expect(!listener.isUsable)
+  }
+
   @Test("transactions that wait for one row are heard in the order of their commits")
   func notificationsInCommitOrder() throws {
     let cluster = try SharedCluster.running()

@@ -85,6 +85,11 @@ extension TabletHost {
     replicas[tablet].map { tablet == .catalog ? $0.appliedTime : $0.historyCutoff } ?? .zero
   }
 
+  /// How many answers a leader keeps for the retries of open transactions.
+  package func answerCount(of tablet: TabletID) -> Int {
+    replicas[tablet]?.leader?.transactions.values.reduce(0) { $0 + $1.answerCount } ?? 0
+  }
+
   /// The requests that a replica remembers, as its meta record would hold them. Rows are left out: each replica erases
   /// those in its own time.
   package func rememberedRequests(of tablet: TabletID) -> [UInt8] {

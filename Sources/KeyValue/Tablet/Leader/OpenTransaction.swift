@@ -147,6 +147,8 @@ final class OpenTransaction {
     }
   }
 
+  var answerCount: Int { answers.count }
+
   func answer(to request: RequestID) -> MutateAnswer? { answers[request] }
 
   func remember(_ answer: MutateAnswer, of request: RequestID, floor: UInt64) {
