@@ -42,6 +42,10 @@ struct SimulateCommand: ParsableCommand {
   @Flag(name: .long, help: "Make backups and branches beside the workload, and compare each copy with what was read.")
   var backups = false
 
+  @Flag(
+    name: .customLong("progress"), help: "Also give one node a fault that lasts; the others have to go on committing.")
+  var checksProgress = false
+
   @Flag(name: .long, help: "Go on after a seed that fails.")
   var keepGoing = false
 
@@ -73,7 +77,7 @@ struct SimulateCommand: ParsableCommand {
   func run() throws {
     let workloads = WorkloadKind(rawValue: workload).map { [$0] } ?? WorkloadKind.allCases
     var campaign = Campaign(workloads: workloads, nodes: nodes, scale: scale)
-    (campaign.families, campaign.backsUp) = (try families(), backups)
+    (campaign.families, campaign.backsUp, campaign.checksProgress) = (try families(), backups, checksProgress)
     campaign.logLevel = Logger.Level(rawValue: log) ?? .critical
     let first = seed ?? (minutes == nil ? 1 : UInt64.random(in: 1...1_000_000_000))
     let count = minutes != nil ? 1 << 60 : seeds ?? (seed == nil ? 100 : 1)
@@ -120,7 +124,7 @@ struct SimulateCommand: ParsableCommand {
     say("seeds from \(seeds.lowerBound) on")
     let options =
       ["--workload", workload, "--nodes", "\(nodes)", "--scale", "\(scale)", "--log", log]
-      + (faults.map { ["--faults", $0] } ?? []) + (backups ? ["--backups"] : [])
+      + (faults.map { ["--faults", $0] } ?? []) + switches
     let run = SeedRun(seeds, jobs: jobs, end: minutes.map { began + $0 * 60 }, goesOn: keepGoing, options)
     run.wait { outcomes, totals, failures in
       for outcome in outcomes {
@@ -132,6 +136,8 @@ struct SimulateCommand: ParsableCommand {
     if run.failures > 0 { throw ExitCode(1) }
   }
 
+  private var switches: [String] { (backups ? ["--backups"] : []) + (checksProgress ? ["--progress"] : []) }
+
   /// Written at once, also into a pipe.
   private func say(_ text: String) { FileHandle.standardOutput.write(Data("\(text)\n".utf8)) }
 
@@ -139,7 +145,7 @@ struct SimulateCommand: ParsableCommand {
     """
     FAILED \(campaign.workload(of: seed).rawValue) \(failure)
     replay with: apus simulate --seed \(seed) --workload \(workload) --nodes \(nodes) --scale \(scale)\
-    \(faults.map { " --faults \($0)" } ?? "")\(backups ? " --backups" : "")
+    \(faults.map { " --faults \($0)" } ?? "")\(switches.map { " \($0)" }.joined())
     """
   }
 

@@ -229,6 +229,7 @@ extension RaftGroup {
     if timer.elapsed >= settings.electionTicks {
       timer.elapsed = 0
       guard !settings.checkQuorum || checkQuorum() else {
+        if settings.namesSuccessor { nameSuccessor(effects: &effects) }
         becomeFollower(of: nil, in: term, effects: &effects)
         return
       }

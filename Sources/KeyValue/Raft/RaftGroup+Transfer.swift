@@ -1,6 +1,8 @@
 /// Leadership on its way to another replica.
 struct Transfer: Hashable, Sendable {
   var target: ReplicaID
+  /// Whether TimeoutNow waits until the target has acknowledged the whole log.
+  var awaitsLog: Bool
   /// Whether TimeoutNow was sent.
   var isOffered = false
   /// Whether it was there at the last check: a transfer gets one to two election timeouts.
@@ -13,12 +15,16 @@ extension RaftGroup {
 
   /// Hands leadership to a voter: proposals stop, the target gets what it lacks, this leader gives up its lease and
   /// tells the target to campaign. If that does not happen within two election timeouts, this leader goes on.
-  package mutating func transferLeadership(to target: ReplicaID, effects: inout [Effect]) -> TransferResult {
+  /// - Parameter awaitsLog: false sends TimeoutNow right behind the entries, which saves a round trip. A target that
+  ///   lacks entries all the same may lose its election, and the group then holds another one.
+  package mutating func transferLeadership(
+    to target: ReplicaID, awaitsLog: Bool = true, effects: inout [Effect]
+  ) -> TransferResult {
     guard let current = leadership else { return .notLeader(hint: leader) }
     guard current.transfer == nil else { return .transferring }
     guard target != id else { return .alreadyLeader }
     guard configuration.voters.contains(target), let position = current.position(of: target) else { return .notVoter }
-    leadership?.transfer = Transfer(target: target)
+    leadership?.transfer = Transfer(target: target, awaitsLog: awaitsLog)
     sendEntries(to: position, effects: &effects)
     continueTransfer(effects: &effects)
     return .started
@@ -26,11 +32,18 @@ extension RaftGroup {
 
   mutating func continueTransfer(effects: inout [Effect]) {
     guard let current = leadership, let transfer = current.transfer, !transfer.isOffered,
-      current.replication(of: transfer.target)?.match == log.last.index
+      !transfer.awaitsLog || current.replication(of: transfer.target)?.match == log.last.index
     else { return }
     leadership?.rounds.release()
     leadership?.transfer?.isOffered = true
     send(.timeoutNow(round: current.rounds.current), to: transfer.target, effects: &effects)
+  }
+
+  /// Called by a leader that is about to step down.
+  mutating func nameSuccessor(effects: inout [Effect]) {
+    let voters = progress().filter { !$0.isLearner && $0.id != id }
+    guard let heir = voters.max(by: { ($0.round, $0.match) < ($1.round, $1.match) }) else { return }
+    _ = transferLeadership(to: heir.id, awaitsLog: false, effects: &effects)
   }
 
   /// Called once an election timeout.

@@ -26,6 +26,8 @@ package struct RaftSettings: Hashable, Sendable {
   package var preVote = true
   /// A leader that hears no quorum for an election timeout steps down (thesis §6.2).
   package var checkQuorum = true
+  /// It then tells a voter to campaign. Behind a slow link its last heartbeats would delay the election.
+  package var namesSuccessor = false
 
   package init() {}
 

@@ -12,11 +12,21 @@ extension Gateway {
     if catalogIsCurrent { return }
     router.runtime.faults.probe("a statement waits for the catalog")
     while !catalogIsCurrent {
+      try requireDiskForCatalog()
       guard router.now < giveUp else { throw catalogUnheard }
       guard await router.loop.sleep(nanoseconds: 20_000_000) else {
         throw SQLError(.queryCanceled, "canceling statement due to user request")
       }
     }
+  }
+
+  /// A version of the catalog reaches this node through its disk. A statement that waited for a stalled one would keep its client
+  /// from the other nodes, and its transaction's locks from other clients.
+  func requireDiskForCatalog() throws(SQLError) {
+    guard router.tablets.isDiskStalled else { return }
+    throw SQLError(
+      .cannotConnectNow, "the disk of this node has stalled, so the node cannot follow changes of the catalog",
+      detail: "Nothing was changed.", hint: "Ask another node.")
   }
 
   /// Several elections, in nanoseconds: a node that is cut off says so rather than keep its clients.

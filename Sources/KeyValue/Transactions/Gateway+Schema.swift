@@ -38,6 +38,7 @@ extension Gateway {
     _ change: CatalogChange, for transaction: GatewayTransaction?, deadline: Deadline?
   ) async throws(SQLError) -> CatalogChangeOutcome {
     while true {
+      try requireDiskForCatalog()
       let owner = transaction.map {
         CatalogChangeRequest.Owner(transaction: $0.id, statement: $0.beginSchemaStatement())
       }

@@ -75,6 +75,7 @@ package final class Router: Sendable {
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
     var full: Set<NodeID> = []
+    var avoided: (node: NodeID, until: UInt64)?
     while true {
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
       let time = now
@@ -122,7 +123,15 @@ package final class Router: Sendable {
         lastReason = reason
         target = member(after: node, of: tablet, members)
       }
-      if waitsForLock() { giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds) }
+      if waitsForLock() {
+        giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds)
+      } else if case .answer = result, node != self.node, now - time > settings.slowRefusalNanoseconds {
+        // A leader behind a slow link is about to go, and the other members know its successor first.
+        avoided = (node, now + 2 * settings.slowRefusalNanoseconds)
+      }
+      if let avoided, target == avoided.node, now < avoided.until {
+        (target, wait) = (member(after: avoided.node, of: tablet, members), true)
+      }
       if wait {
         // Between half and the whole of it, so that many waiting requests do not come back together.
         let pause = backoff / 2 + runtime.random.next() % (backoff / 2 + 1)
@@ -316,6 +325,8 @@ package struct RouterSettings: Sendable {
   package var attemptNanoseconds: UInt64 = 5_000_000_000
   /// One attempt that may have to look at very many rows. That a node is gone shows sooner, by its connection.
   package var longAttemptNanoseconds: UInt64 = 60_000_000_000
+  /// A node that takes so long to refuse a request is not asked again for twice as long.
+  package var slowRefusalNanoseconds: UInt64 = 800_000_000
   package var backoffNanoseconds: UInt64 = 4_000_000
   package var backoffMaxNanoseconds: UInt64 = 200_000_000
   /// Rows and bytes of one batch of a read.

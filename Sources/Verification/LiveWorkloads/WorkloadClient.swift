@@ -41,7 +41,7 @@ final class WorkloadClient {
       return .done(result)
     } catch {
       run.failed(with: error)
-      if !connection.isUsable { giveUp() }
+      if !connection.isUsable || error.isOfNode { giveUp() }
       return error.outcomeIsUnknown ? .unknown(error) : .failed(error)
     }
   }
@@ -68,7 +68,7 @@ final class WorkloadClient {
       run.failed(with: error)
       // Without COMMIT nothing happens, whatever became of the session.
       if connection.isUsable { _ = try? connection.execute("ROLLBACK", timeout: timeout) }
-      if !connection.isUsable { giveUp() }
+      if !connection.isUsable || error.isOfNode { giveUp() }
       return .aborted
     }
     do throws(PostgresError) {
@@ -79,7 +79,7 @@ final class WorkloadClient {
       return isCommitted ? .committed : .aborted
     } catch {
       run.failed(with: error)
-      if !connection.isUsable { giveUp() }
+      if !connection.isUsable || error.isOfNode { giveUp() }
       return error.outcomeIsUnknown ? .unknown : .aborted
     }
   }
@@ -109,4 +109,9 @@ final class WorkloadClient {
     moveOn()
     usleep(20_000)
   }
+}
+
+extension PostgresError {
+  /// Whether the node says that it cannot serve now. Another one may.
+  fileprivate var isOfNode: Bool { sqlState == "57P03" }
 }

@@ -7,6 +7,8 @@ package struct Campaign: Sendable {
   package var nodes: Int
   package var scale: Int
   package var backsUp = false
+  /// Whether each seed also has a `ProgressRun`.
+  package var checksProgress = false
   package var logLevel = Logger.Level.critical
   /// Nil for those that each seed draws.
   package var families: [FaultPlan.Family]?
@@ -47,6 +49,7 @@ package struct Campaign: Sendable {
   /// - Throws: `SimulationFailure`.
   @discardableResult
   package func run(seed: UInt64) throws -> SimulationRun.Report {
+    if checksProgress { try ProgressRun.run(seed: seed, nodes: nodes, logLevel: logLevel) }
     var settings = SimulationRun.Settings(workload: workload(of: seed))
     settings.nodes = nodes
     settings.scale = scale

@@ -288,6 +288,19 @@ struct StoryTests {
     #expect(votes(nil, at: start + 1_000_000_000))
   }
 
+  @Test("A leader that hears no quorum names a successor as it steps down, without a wait for its log")
+  func successor() {
+    var settings = RaftSettings()
+    settings.namesSuccessor = true
+    var leader = Replica.leader(settings: settings)
+    for _ in 0..<100 where leader.group.role == .leader {
+      #expect(!leader.group.isTransferring)
+      leader.step { group, effects in group.tick(now: StoryTests.second, effects: &effects) }
+    }
+    #expect(leader.group.role != .leader)
+    #expect(leader.sent.count { if case .timeoutNow = $0 { true } else { false } } == 1)
+  }
+
   @Test("A follower that lost the connection to its leader campaigns when its promise is over")
   func brokenConnection() {
     let (start, tick) = (StoryTests.second, StoryTests.second / 5)

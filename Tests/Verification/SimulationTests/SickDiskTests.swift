@@ -33,6 +33,34 @@ struct SickDiskTests {
     #expect(try OpenSession(on: sick, of: cluster).run("SELECT v FROM t") == "8")
   }
 
+  @Test("it sends its own clients away and frees their rows, if its syncs hang and the catalog changes")
+  func stalledGateway() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let sick = try cluster.leaderOfTable() % 3 + 1
+    let (own, other) = (try OpenSession(on: sick, of: cluster), try OpenSession(on: sick % 3 + 1, of: cluster))
+    try own.run("INSERT INTO t VALUES (1, 0)")
+    try own.run("BEGIN; UPDATE t SET v = 1")
+    cluster.world.disk(of: sick).slowFactor = 10_000_000
+    try other.run("CREATE TABLE u (k int)")
+    let began = cluster.world.nowNanoseconds
+    let error = #expect(throws: SQLError.self) { try own.run("UPDATE t SET v = 2") }
+    #expect(error?.state == .cannotConnectNow)
+    try other.run("UPDATE t SET v = 3")
+    #expect(cluster.world.nowNanoseconds - began < Self.second)
+  }
+
+  @Test("it refuses to change the schema, if its syncs hang")
+  func stalledDefinition() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let session = try OpenSession(on: 2, of: cluster)
+    cluster.world.disk(of: 2).slowFactor = 10_000_000
+    try session.run("INSERT INTO t VALUES (1, 0)")
+    cluster.advance(seconds: 3)
+    let error = #expect(throws: SQLError.self) { try session.run("ALTER TABLE t ADD w int") }
+    #expect(error?.state == .cannotConnectNow)
+    try session.run("INSERT INTO t VALUES (2, 0)")
+  }
+
   @Test("commits become fast again, if its syncs are slow", arguments: 1...3)
   func slow(seed: UInt64) throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: seed)
@@ -49,6 +77,24 @@ struct SickDiskTests {
     #expect(times.max() ?? 0 < 5 * Self.second, "SEED=\(seed)")
     #expect(times.suffix(100).allSatisfy { $0 < Self.second / 5 }, "SEED=\(seed)")
     #expect(try session.run("SELECT v FROM t") == "\(times.count)")
+  }
+
+  @Test("the node ends, and no acknowledged write is lost, if a sync fails", arguments: 1...3)
+  func failedSync(sick: Int) throws {
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: 1)
+    let session = try OpenSession(on: sick % 3 + 1, of: cluster)
+    cluster.world.disk(of: sick).syncsToFail = .max
+    let write = try session.start("INSERT INTO t VALUES (1, 0)")
+    cluster.advance(seconds: 1)
+    #expect(cluster.registry.takeFailure()?.hasPrefix("node \(sick) ended") == true)
+    cluster.crash(sick, .kill)
+    while cluster.registry.takeFailure() != nil {}
+    _ = try write()
+    cluster.world.disk(of: sick).syncsToFail = 0
+    try cluster.start(sick)
+    try watch.settle()
+    try watch.checkStores()
+    #expect(try OpenSession(on: sick, of: cluster).run("SELECT count(*) FROM t") == "1")
   }
 
   @Test("no leader leaves, if all disks are as slow")

@@ -129,6 +129,8 @@ package struct TabletSettings: Sendable {
   package var fullDiskPatienceNanoseconds: UInt64 = 3_000_000_000
   /// How long the log waits for a sync before the disk counts as stalled, in nanoseconds.
   package var stallNanoseconds: UInt64 = 2_000_000_000
+  /// The same before a leader goes whose followers have synced: as long as they would wait for a silent one.
+  package var leaderStallNanoseconds: UInt64 = 1_000_000_000
   /// Bytes of its stores that a node reads in a second, to find damage.
   package var scrubBytesPerSecond = 4 << 20
   /// Ticks before the first pass over all stores, and between two passes.
@@ -224,11 +226,14 @@ package struct TabletSettings: Sendable {
     raft = RaftSettings()
     raft.electionTicks = 5
     raft.heartbeatTicks = 1
+    raft.namesSuccessor = true
     raft.horizonReserve = 400_000 << HybridTime.logicalBits
   }
 }
 
 extension TabletSettings {
+  package var ticksPerSecond: Int { Int(1_000_000_000 / tickNanoseconds) }
+
   /// The length of a window in which load is measured.
   package var windowNanoseconds: UInt64 { UInt64(workTicks) * tickNanoseconds }
 

@@ -31,7 +31,7 @@ extension TabletLeader {
       let heir = preferred.first(where: { wanted in
         progress.contains {
           $0.id == wanted && canCampaign(wanted) && $0.isActive && !$0.isLearner && $0.state == .streaming
-            && !disks.isSuspect(wanted) && $0.match.raw + Self.lackedEntriesMax >= tablet.raft.lastPosition.index.raw
+            && !lag.isSuspect(wanted) && $0.match.raw + Self.lackedEntriesMax >= tablet.raft.lastPosition.index.raw
         }
       })
     else { return false }

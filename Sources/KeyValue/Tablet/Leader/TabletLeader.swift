@@ -63,7 +63,9 @@ final class TabletLeader {
   var late: [(index: UInt64, operation: WriteOperation, answer: TabletAnswer<MutateAnswer>)] = []
   var readWaiters: [ReadWaiter] = []
   var spares = SpareFollowers()
-  var disks = DiskLag()
+  var lag = MemberLag()
+  /// Ticks in a row at which its lease was over, transfers aside.
+  var ticksWithoutLease = 0
   /// The time of the last record of `markDefinitions`.
   var lastMark = HybridTime.zero
   /// Since when each follower has answered without a break of its connection, in monotonic nanoseconds.

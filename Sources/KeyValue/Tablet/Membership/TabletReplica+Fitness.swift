@@ -12,28 +12,40 @@ extension TabletHost {
 }
 
 extension TabletReplica {
-  /// Gives the lead away if this replica's disk holds the group up, or its store is damaged. Comes with each tick of a leader.
+  /// Gives the lead away if this replica's disk or links hold the group up, or its store is damaged. Comes with each tick of a leader.
   func leaveIfUnfit() {
-    let members = raft.progress()
+    guard let leader else { return }
+    let (members, settings) = (raft.progress(), environment.settings)
     let round = members.first { $0.id == replica }?.round ?? 0
-    leader?.disks.tick(members, round: round, committed: raft.commitIndex)
-    // The followers have committed without this disk, so theirs are sound.
-    if isDamaged || raft.commitIndex > raft.persistedIndex && environment.isDiskStalled {
-      // A planned hand-over needs the log and the store. Open transactions are lost, as in a crash.
-      let voters = members.filter {
-        $0.isActive && !$0.isLearner && $0.id != replica && $0.match >= raft.commitIndex
-      }
-      guard !voters.isEmpty, !raft.isTransferring else { return }
-      // By chance: the likeliest heir may decline again and again, as it is unfit too.
-      let heir = voters[Int(environment.runtime.random.next() % UInt64(voters.count))].id
-      guard raft.transferLeadership(to: heir, effects: &effects) == .started else { return }
-      probe(isDamaged ? "a leader with a damaged store hands over" : "a leader with a stalled disk hands over")
-    } else if let leader, leader.disks.isSlow(replica), leader.handOver == nil, let heir = leader.likelyHeir,
-      !leader.disks.isSuspect(heir), leader.fitsHandOver,
-      leader.preferenceTried.map({ now >= $0 + 2 * environment.settings.drainNanoseconds }) ?? true
+    leader.lag.tick(members, round: round, committed: raft.commitIndex)
+    leader.ticksWithoutLease = raft.isTransferring || now < raft.leaseEnd ?? 0 ? 0 : leader.ticksWithoutLease + 1
+    if isDamaged {
+      if abandonLead(to: members) { probe("a leader with a damaged store hands over") }
+    } else if raft.commitIndex > raft.persistedIndex,
+      environment.log.stallNanoseconds >= settings.leaderStallNanoseconds
+    {
+      // The followers have committed without this disk, so theirs are sound.
+      if abandonLead(to: members) { probe("a leader with a stalled disk hands over") }
+    } else if leader.ticksWithoutLease >= settings.raft.electionTicks {
+      // Answers come, but too late for a lease. Heartbeats go on arriving too, so no follower would campaign.
+      if abandonLead(to: members, awaitsLog: false) { probe("a leader with slow links hands over") }
+    } else if leader.lag.isSlow(replica), leader.handOver == nil, let heir = leader.likelyHeir,
+      !leader.lag.isSuspect(heir), leader.fitsHandOver,
+      leader.preferenceTried.map({ now >= $0 + 2 * settings.drainNanoseconds }) ?? true
     {
       probe("a leader with a slow disk hands over")
       leader.beginHandOver(to: heir, isFinal: false)
     }
+  }
+
+  /// Transfers the leadership without a planned hand-over, which needs the log, the store and a lease. Open transactions are lost,
+  /// as in a crash.
+  /// - Returns: whether a transfer has begun.
+  private func abandonLead(to members: [ReplicaProgress], awaitsLog: Bool = true) -> Bool {
+    let voters = members.filter { $0.isActive && !$0.isLearner && $0.id != replica && $0.match >= raft.commitIndex }
+    guard !voters.isEmpty, !raft.isTransferring else { return false }
+    // By chance: the likeliest heir may decline again and again, as it is unfit too.
+    let heir = voters[Int(environment.runtime.random.next() % UInt64(voters.count))].id
+    return raft.transferLeadership(to: heir, awaitsLog: awaitsLog, effects: &effects) == .started
   }
 }

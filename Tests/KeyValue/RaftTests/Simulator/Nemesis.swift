@@ -93,7 +93,10 @@ extension World {
   private mutating func transfer() throws {
     guard let leader = leaders.randomElement(using: &random) else { return }
     let target = random.pick(leader.configuration.voters)
-    try step(leader.id) { group, _, effects in _ = group.transferLeadership(to: target, effects: &effects) }
+    let awaitsLog = leader.id.raw % 3 != 0
+    try step(leader.id) { group, _, effects in
+      _ = group.transferLeadership(to: target, awaitsLog: awaitsLog, effects: &effects)
+    }
   }
 
   private mutating func changeMembership() throws {
