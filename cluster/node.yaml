@@ -41,4 +41,5 @@ tablet_merge_mib: 4            # quiet neighbouring tablets are merged if two ha
 history_window: 900            # seconds for which old row versions stay readable, as for AS OF SYSTEM TIME
 history_hold_max: 86400        # seconds for which an open snapshot, a cursor or a statement keeps them (sys.history_holds)
 copy_mib_per_second: 64        # what the node sends and fetches of data for new replicas
+scrub_interval: 86400          # seconds between two passes over all stores that look for damage, at 4 MiB/s
 connections_max: 10000         # SQL clients at once; fewer where ulimit -n is low, of which the node keeps a third

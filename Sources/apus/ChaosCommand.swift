@@ -31,6 +31,9 @@ struct ChaosCommand: ParsableCommand {
   @Option(help: "How long at most, in seconds, in place of what the profile says.")
   var seconds: Int?
 
+  @Flag(help: "Have each fault once, until its alert of cluster/monitoring/alerts.yml fires. Needs promtool.")
+  var alerts = false
+
   @Option(help: "Where the page goes.")
   var report: String?
 
@@ -53,6 +56,7 @@ struct ChaosCommand: ParsableCommand {
       throw ValidationError("--scripts \(scripts): there is no script start; name the repository's folder cluster")
     }
     var settings = try readProfile()
+    if alerts { (settings.checksAlerts, settings.rounds) = (true, settings.faults.count) }
     if let rounds { settings.rounds = rounds }
     if let seconds { settings.limit = .seconds(seconds) }
     var chaos = try Chaos(cluster: cluster, seed: seed, profile: settings)
@@ -87,7 +91,8 @@ struct ChaosCommand: ParsableCommand {
     let path = report ?? FileManager.default.temporaryDirectory.appendingPathComponent("apus-chaos-\(seed).html").path
     let page = ChaosPage(
       title: "Apus under \(profile), seed \(seed)",
-      command: "tools/faults \(profile) --seed \(seed) --rounds \(settings.rounds)", record: record)
+      command: "tools/faults \(profile) --seed \(seed) --rounds \(settings.rounds)\(alerts ? " --alerts" : "")",
+      record: record)
     do {
       try page.html.write(toFile: path, atomically: true, encoding: .utf8)
       print("what happened, as a page: \(path)")

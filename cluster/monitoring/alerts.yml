@@ -22,6 +22,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not reach node {{ $labels.peer }}"
           description: If both nodes run, check the network, the clocks and the certificates.
+      - alert: ApusLinkSlow
+        expr: apus_peer_round_trip_seconds > 0.025 + 2 * min_over_time(apus_peer_round_trip_seconds[1d]) or apus_peer_round_trip_seconds > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A round trip from {{ $labels.instance }} to node {{ $labels.peer }} takes {{ $value | humanizeDuration }}"
+          description: That is far more than usual, or half of a lease. Check the network, and the CPU load of both nodes.
       - alert: ApusReplicasMissing
         expr: max by (job) (apus_replicas_missing) > 0
         for: 5m
@@ -49,7 +56,10 @@ groups:
           summary: "A sync on {{ $labels.instance }} has not returned for {{ $value | humanizeDuration }}"
           description: The node acknowledges no writes, so a further failure may stop tablets. Check its disk or volume.
       - alert: ApusDataDamaged
-        expr: apus_replicas_damaged > 0 or increase(apus_stores_damaged_total[1h]) > 0
+        # A node may repair what it finds at its start before the first scrape, so no counter is seen to grow.
+        expr: >-
+          apus_replicas_damaged > 0 or increase(apus_stores_damaged_total[1h]) > 0
+          or (apus_replicas_rebuilt_total > 0 and changes(process_start_time_seconds[1h]) > 0)
         for: 5m
         labels: {severity: warning}
         annotations:

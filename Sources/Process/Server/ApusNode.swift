@@ -96,6 +96,8 @@ package final class ApusNode: Sendable {
     core.tablets.historyHoldMicroseconds = UInt64(configuration.historyHoldMaxSeconds) * 1_000_000
     core.tablets.mergeBytes = configuration.tabletMergeMebibytes << 20
     core.tablets.copyBytesPerSecond = configuration.copyMebibytesPerSecond << 20
+    let scrubTicks = configuration.scrubIntervalSeconds * core.tablets.ticksPerSecond
+    core.tablets.scrubTicks = (first: min(core.tablets.scrubTicks.first, scrubTicks), later: scrubTicks)
     core.processorTimes = ProcessFacts.processorTimes
     var engine = RocksDBEngine.Settings()
     engine.blockCacheBytes = configuration.blockCacheMebibytes << 20

@@ -80,6 +80,8 @@ package struct NodeConfiguration: Sendable, Equatable {
   package var tabletMergeMebibytes = TabletSettings().mergeBytes >> 20
   /// What the node sends and fetches of checkpoints in a second, in MiB.
   package var copyMebibytesPerSecond = TabletSettings().copyBytesPerSecond >> 20
+  /// Between two passes over all stores that look for damage, in seconds.
+  package var scrubIntervalSeconds = TabletSettings().scrubTicks.later / TabletSettings().ticksPerSecond
   /// Clients at once.
   package var connectionsMax = 10_000
 
@@ -211,6 +213,9 @@ extension NodeConfiguration {
     ) { $0.tabletMergeMebibytes = $1 },
     number("copy_mib_per_second", "What the node sends and fetches of data for new replicas.", 1...65_536) {
       $0.copyMebibytesPerSecond = $1
+    },
+    number("scrub_interval", "Seconds between two passes over all stores that look for damage.", 1...31_536_000) {
+      $0.scrubIntervalSeconds = $1
     },
     number("connections_max", "SQL clients at once.", 1...1_000_000) { $0.connectionsMax = $1 },
   ]

@@ -7,11 +7,13 @@ extension Chaos {
     switch fault {
     case .kill:
       try kill(node, workload)
+      try awaitAlert(of: node)
       try cluster.node(node, "start")
       say("node \(node) is back")
     case .killEach:
       for node in 1...cluster.nodes {
         try kill(node, workload)
+        try awaitAlert(of: node)
         try cluster.node(node, "start")
         say("node \(node) is back")
       }
@@ -20,6 +22,7 @@ extension Chaos {
       cluster.killAll()
       // The processes are gone before the scripts look at them.
       while (1...cluster.nodes).contains(where: cluster.isRunning) { usleep(10_000) }
+      for node in 1...cluster.nodes { try awaitAlert(of: node) }
       try cluster.start()
       say("all nodes are back")
       try wait(workload, "every client is served", limit: .seconds(30))
@@ -34,6 +37,7 @@ extension Chaos {
       // A client of the paused node notices by its own time limit alone.
       try waitInTime(workload, profile.budget + workload.options.statementTimeout + .seconds(2))
       while ContinuousClock.now < end { usleep(10_000) }
+      try awaitAlert(of: node)
       cluster.signal(node, SIGCONT)
       say("SIGCONT of node \(node)")
     case .restart:
@@ -44,6 +48,7 @@ extension Chaos {
       try waitInTime(workload, profile.budget)
     case .isolate, .halves, .bridge, .ring, .oneWay, .slowLinks: try disturbLinks(fault, node, workload)
     case .clock:
+      if profile.checksAlerts { try setClockFarOff(of: node, workload) }
       // As far as the cluster allows two clocks to differ.
       let milliseconds = Int.random(in: -240...240, using: &generator)
       try kill(node, workload)
@@ -57,11 +62,14 @@ extension Chaos {
       say("node \(node) has lost its disk")
       try cluster.node(node, "start")
       say("node \(node) is rebuilt")
+      try awaitAlert(of: node)
     case .damage:
+      if profile.checksAlerts { try stopAndStart(node) }
       try kill(node, workload)
       say("a byte of \(try damageFile(of: node)) of node \(node) is another one")
       try cluster.node(node, "start")
       say("node \(node) is back")
+      try awaitAlert(of: node)
     case .fullDisk:
       _ = workload.takeLongestGap()
       disks?.fill(node)
@@ -69,6 +77,7 @@ extension Chaos {
       defer { disks?.empty(node) }
       // What it leads it has to hand over first.
       try waitInTime(workload, profile.budget + .seconds(4))
+      try awaitAlert(of: node)
       try kill(node, workload)
       try cluster.node(node, "start")
       say("node \(node) has started on its full disk")
@@ -80,9 +89,7 @@ extension Chaos {
     case .stalledDisk: try delaySyncs(of: node, by: .seconds(3_600), workload)
     case .slowDisk: try delaySyncs(of: node, by: .milliseconds(500), workload)
     case .flippedBits:
-      // A stop flushes the stores.
-      try cluster.node(node, "stop")
-      try cluster.node(node, "start")
+      try stopAndStart(node)
       for file in files(of: node, ending: ["sst"]) { try changeByte(of: file) }
       say("a byte of each table file of node \(node) is another one")
       let other = node % cluster.nodes + 1
@@ -90,6 +97,10 @@ extension Chaos {
       try loseDisk(of: other)
       try cluster.node(other, "start")
       say("node \(other) has lost its disk, and is rebuilt")
+      try awaitAlert(of: other, keepsRecord: true)
+      // These small files lie in the node's caches, where neither a read nor the scrubber meets the changed bytes.
+      if profile.checksAlerts { try stopAndStart(node) }
+      try awaitAlert(of: node)
     }
     try wait(workload, "round \(round) is over", limit: .seconds(30))
   }
@@ -116,6 +127,19 @@ extension Chaos {
     _ = workload.takeLongestGap()
     try cluster.node(node, "kill")
     try waitInTime(workload, profile.budget)
+  }
+
+  /// A clock within the allowed skew needs no alert. This one is two seconds behind, so its node serves nothing.
+  private mutating func setClockFarOff(of node: Int, _ workload: WorkloadRun) throws {
+    try kill(node, workload)
+    cluster.environment["APUS_WALL_SKEW_US"] = "-2000000"
+    try cluster.node(node, "start", "--no-wait")
+    cluster.environment["APUS_WALL_SKEW_US"] = nil
+    say("node \(node) is back, its clock 2 s behind")
+    try awaitAlert(of: node)
+    try cluster.node(node, "kill")
+    try cluster.node(node, "start")
+    try wait(workload, "the clock of node \(node) is right", limit: .seconds(60))
   }
 
   // MARK: Links
@@ -164,6 +188,7 @@ extension Chaos {
     // A client of a node that is cut off notices by its own time limit alone.
     try waitInTime(workload, profile.budget + workload.options.statementTimeout + .seconds(4))
     while ContinuousClock.now < end { usleep(10_000) }
+    try awaitAlert(of: fault == .bridge ? others[0] : node)
     proxy.faults = LinkProxy.Faults()
     say("all links are whole")
     _ = workload.takeLongestGap()
@@ -187,6 +212,7 @@ extension Chaos {
       if trace.contains(".wal>") { throw Stuck(description: "node \(node) goes on after its log has failed") }
       return say("node \(node) goes on: it has written no log meanwhile")
     }
+    try awaitAlert(of: node)
     try cluster.node(node, "start")
     say("node \(node) has ended itself, and is back")
   }
@@ -196,6 +222,12 @@ extension Chaos {
     guard let process = cluster.processID(of: node) else { throw Stuck(description: "node \(node) does not run") }
     say("each sync of node \(node) takes \(WorkloadReport.seconds(delay)) s")
     _ = workload.takeLongestGap()
+    // A node cannot take in a change of the catalog without its disk.
+    let healthy = cluster.targets[node % cluster.nodes]
+    Thread.detachNewThread {
+      sleep(4)
+      _ = try? PostgresConnection(healthy).execute("CREATE TEMPORARY TABLE beside_fault (k int)")
+    }
     let injection = "inject=fsync,fdatasync:delay_enter=\(Int(delay / .microseconds(1)))"
     let trace = try Program.run(
       "/usr/bin/timeout", ["15", "strace", "-f", "-e", "trace=fsync,fdatasync", "-e", injection, "-p", "\(process)"]
@@ -203,6 +235,7 @@ extension Chaos {
     try requireAttached(trace)
     say("the disk of node \(node) is sound")
     try waitInTime(workload, profile.budget)
+    try awaitAlert(of: node)
   }
 
   private func requireAttached(_ trace: String) throws {
@@ -210,6 +243,12 @@ extension Chaos {
     throw ChaosProfile.Mistake(
       description: "a failing disk needs strace, and a user who may trace processes: \(trace)"
         + "hint: tools/install-dependencies strace; sudo tools/faults …")
+  }
+
+  /// Flushes the node's stores, and empties its caches.
+  private func stopAndStart(_ node: Int) throws {
+    try cluster.node(node, "stop")
+    try cluster.node(node, "start")
   }
 
   /// What is left is what an operator writes: settings, and the log for people.
@@ -223,7 +262,9 @@ extension Chaos {
   /// Changes a byte in the middle of a file of the log or of a store.
   /// - Returns: the file's name.
   private mutating func damageFile(of node: Int) throws -> String {
-    guard let file = files(of: node, ending: ["wal", "sst"]).randomElement(using: &generator) else { return "no file" }
+    // A byte of the log may lie in a part that is no longer needed, or in a tail that counts as torn. No alert is due then.
+    let endings = profile.checksAlerts ? ["sst"] : ["wal", "sst"]
+    guard let file = files(of: node, ending: endings).randomElement(using: &generator) else { return "no file" }
     try changeByte(of: file)
     return String(file.name.dropFirst(cluster.directory.appendingPathComponent("node\(node)").path.count + 1))
   }

@@ -8,11 +8,15 @@ package struct Chaos {
   package let profile: ChaosProfile
   var generator: SeededGenerator
   let clock = ContinuousClock.now
-  private var slow: [String] = []
+  private var problems: [String] = []
   private var write: (String) -> Void = { _ in }
   let proxy: LinkProxy
   /// Where one of the faults is a full disk.
   private(set) var disks: SmallDisks?
+  /// Where the profile checks alerts.
+  private var alerts: AlertWatch?
+  /// The alert that names the fault of this round.
+  private var dueAlert: String?
   package private(set) var record = ChaosRecord()
 
   package init(cluster: LocalCluster, seed: UInt64, profile: ChaosProfile) throws {
@@ -26,6 +30,10 @@ package struct Chaos {
       Dictionary(uniqueKeysWithValues: numbers.map { ($0, (cluster.linkPort(of: $0), cluster.nodePort(of: $0))) }))
     self.cluster.environment["APUS_MEMBERS"] = numbers.map { "\($0)=127.0.0.1:\(cluster.linkPort(of: $0))" }
       .joined(separator: ",")
+    guard profile.checksAlerts else { return }
+    // Each node has data that a fault can meet, and reads it soon.
+    self.cluster.environment["APUS_REPLICATION_FACTOR"] = "\(min(7, (profile.nodes - 1) | 1))"
+    self.cluster.environment["APUS_SCRUB_INTERVAL"] = "5"
   }
 
   /// Starts the cluster, does the rounds, stops it, and checks.
@@ -44,13 +52,18 @@ package struct Chaos {
     try workload.start()
     let sampler = Sampler(workload)
     defer { record.samples = sampler.stop() }
+    defer { alerts?.stop() }
     do {
       try wait(workload, "the workloads run", limit: .seconds(30))
+      if profile.checksAlerts { try beginAlerts() }
       // Every fault comes once before any comes again.
       var bag: [ChaosFault] = []
       for round in 1...profile.rounds where ContinuousClock.now - clock < profile.limit {
         if bag.isEmpty { bag = profile.faults.shuffled(using: &generator) }
-        try play(bag.removeLast(), round, workload)
+        let fault = bag.removeLast()
+        dueAlert = fault.alert
+        alerts?.begin(minutes: 2)
+        try play(fault, round, workload)
       }
     } catch {
       _ = workload.finish()
@@ -59,10 +72,39 @@ package struct Chaos {
     say("the faults are over")
     try wait(workload, "every client is served", limit: .seconds(30))
     var report = workload.finish()
-    report.problems += slow + cluster.busyLoops()
+    report.problems += problems + cluster.busyLoops()
     record.report = report
     write(report.text)
     return report.isGood
+  }
+
+  // MARK: Alerts
+
+  /// No alert of a fault may fire before the first fault.
+  private mutating func beginAlerts() throws {
+    let alerts = try AlertWatch(of: cluster)
+    self.alerts = alerts
+    alerts.begin(minutes: 20)
+    let (fired, ofFaults) = (try alerts.fired(), ChaosFault.allCases.compactMap(\.alert))
+    say("alerts without a fault: \(Self.list(fired))")
+    problems += fired.filter { ofFaults.contains($0.name) }.map { "\($0) fires without a fault" }.sorted()
+  }
+
+  /// Where the profile checks alerts, lets the fault last until its alert fires for a node.
+  /// - Parameter keepsRecord: whether the next alert may have fired already.
+  mutating func awaitAlert(of node: Int, keepsRecord: Bool = false) throws {
+    guard let alerts, let dueAlert else { return }
+    let alert = AlertWatch.Alert(dueAlert, node: node)
+    let fired = try alerts.wait(for: alert)
+    let others = Self.list(fired.filter { $0.name != dueAlert })
+    say("\(alert) \(fired.contains(alert) ? "fires" : "DOES NOT FIRE"); others: \(others)")
+    if !fired.contains(alert) { problems.append("\(alert) did not fire, seen at \(time)") }
+    // A round may have several faults, and a long record takes long to evaluate.
+    if !keepsRecord { alerts.begin(minutes: 0) }
+  }
+
+  private static func list(_ alerts: Set<AlertWatch.Alert>) -> String {
+    alerts.isEmpty ? "none" : Set(alerts.map(\.name)).sorted().joined(separator: ", ")
   }
 
   // MARK: Waiting
@@ -75,7 +117,7 @@ package struct Chaos {
     let gap = workload.takeLongestGap()
     say("longest time without an answer: \(WorkloadReport.seconds(gap)) s")
     if gap > budget {
-      slow.append("a client had no answer for \(WorkloadReport.seconds(gap)) s, seen at \(time)")
+      problems.append("a client had no answer for \(WorkloadReport.seconds(gap)) s, seen at \(time)")
       say("LONGER THAN \(WorkloadReport.seconds(budget)) s")
     }
   }

@@ -38,6 +38,22 @@ package enum ChaosFault: String, CaseIterable, Sendable, Codable {
   case slowDisk = "slow-disk"
   /// A byte of each store of a running node changes, and another node loses its disk.
   case flippedBits = "flipped-bits"
+
+  /// The alert of `cluster/monitoring/alerts.yml` that names it; nil for a fault that does not last.
+  package var alert: String? {
+    switch self {
+    case .restart: nil
+    // A node whose log fails ends itself.
+    case .kill, .killEach, .killAll, .pause, .failingWrites, .failingSyncs: "ApusNodeDown"
+    case .isolate, .halves, .bridge, .ring, .oneWay: "ApusPeerUnreachable"
+    case .slowLinks: "ApusLinkSlow"
+    case .clock: "ApusClockOff"
+    case .loseDisk, .damage, .flippedBits: "ApusDataDamaged"
+    case .fullDisk: "ApusDiskFull"
+    case .stalledDisk: "ApusDiskStalled"
+    case .slowDisk: "ApusDiskSlow"
+    }
+  }
 }
 
 /// What a run of `Chaos` does: the files in `cluster/faults`.
@@ -49,6 +65,8 @@ package struct ChaosProfile: Sendable {
   /// How long clients may go without an answer while a majority lives.
   package var budget = Duration.seconds(4)
   package var faults: [ChaosFault] = [.kill, .killEach, .killAll, .restart, .pause]
+  /// Whether each fault lasts until its alert fires.
+  package var checksAlerts = false
 
   package init() {}
 

@@ -37,6 +37,8 @@ package struct LocalCluster: Sendable {
   package func nodePort(of number: Int) -> Int { sqlPort + 2_000 + number - 1 }
   package func linkPort(of number: Int) -> Int { sqlPort + 4_000 + number - 1 }
 
+  package func httpPort(of number: Int) -> Int { sqlPort + 3_000 + number - 1 }
+
   // MARK: The scripts
 
   @discardableResult

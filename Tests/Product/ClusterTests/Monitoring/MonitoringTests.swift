@@ -189,6 +189,20 @@ struct MonitoringTests {
     #expect(test.status == 0, "\(test.text)")
   }
 
+  @Test("Each fault that lasts has an alert, and those of a killed node fire on what the nodes say")
+  func alertsOfFaults() throws {
+    let rules = try String(contentsOf: Self.files.appendingPathComponent("alerts.yml"), encoding: .utf8)
+    for alert in ChaosFault.allCases.compactMap(\.alert) { #expect(rules.contains("- alert: \(alert)\n")) }
+    let watch = try AlertWatch(of: cluster)
+    defer { watch.stop() }
+    watch.begin(minutes: 1)
+    try cluster.node(3, "kill")
+    defer { _ = try? cluster.node(3, "start") }
+    for alert in [AlertWatch.Alert("ApusNodeDown", node: 3), AlertWatch.Alert("ApusPeerUnreachable", node: 1)] {
+      #expect(try watch.wait(for: alert).contains(alert))
+    }
+  }
+
   @Test("postgres_exporter scrapes a node without errors")
   func postgresExporter() throws {
     let exporter = try Daemon(

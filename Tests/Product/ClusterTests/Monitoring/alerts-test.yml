@@ -11,6 +11,9 @@ tests:
       - {series: 'process_start_time_seconds{job="apus", instance="good"}', values: '5x20'}
       - {series: 'apus_peer_connected{job="apus", instance="bad"}', values: '0x20'}
       - {series: 'apus_peer_connected{job="apus", instance="good"}', values: '1x20'}
+      - {series: 'apus_peer_round_trip_seconds{job="apus", instance="bad"}', values: '0.001x5 0.04x15'}
+      - {series: 'apus_peer_round_trip_seconds{job="apus", instance="good"}', values: '0.15x5 0.2x15'}
+      - {series: 'apus_replicas_rebuilt_total{job="apus", instance="good"}', values: '3x20'}
       - {series: 'apus_replicas_missing{job="apus", instance="bad"}', values: '3x20'}
       - {series: 'apus_disk_full{job="apus", instance="bad"}', values: '1x20'}
       - {series: 'apus_disk_full{job="apus", instance="good"}', values: '0x20'}
@@ -75,7 +78,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 20m
-        exp_samples: [{value: 25}]
+        exp_samples: [{value: 26}]
       - expr: ALERTS{instance="good"}
         eval_time: 20m
         exp_samples: []
