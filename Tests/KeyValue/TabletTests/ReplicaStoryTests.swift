@@ -148,6 +148,21 @@ struct ReplicaStoryTests {
     #expect([group.result(read), group[write]] == ["done", "2"])
   }
 
+  @Test("brings no old value back when a resolution comes again, also at the next leader")
+  func repeatedResolution() throws {
+    _ = try group.increase(1, in: a)
+    #expect(group.result(group.step(.prepare(anchor: TabletID(2_000), lastKept: 1), of: a)) == "done")
+    let resolution = TransactionStep.resolve(commitTime: group.clock.now())
+    #expect(group.result(group.step(resolution, of: a)) == "done")
+    #expect(group.result(try group.increase(1)) == "2")
+    #expect(group.result(group.step(resolution, of: a)) == "done")
+    let next = group.replace(leader: 0)
+    #expect(group.result(group.step(resolution, of: a, at: next)) == "done")
+    let last = try group.increase(1, at: next)
+    group.deliver()
+    #expect(group[last] == "3")
+  }
+
   @Test("has no statement wait for a row outside of its snapshot, also while that time is not safe yet")
   func unseenRow() throws {
     _ = group.write(.insert(rows: [[.int8(3), .int8(0)]], onConflict: .fail), in: a)

@@ -144,6 +144,25 @@ struct DataFolderTests {
     try ClusterWatch(cluster).settle()
   }
 
+  @Test("A new cluster begins although nodes crash and links break during its first start", arguments: 1...12)
+  func foundingUnderFaults(seed: UInt64) throws {
+    let cluster = SimulatedCluster(seed: seed)
+    let watch = ClusterWatch(cluster)
+    let plan = FaultPlan(
+      families: [.crash, .blackout, .partition, .oneWay, .reset], intervalNanoseconds: 5_000_000 << (seed % 6))
+    var nemesis = Nemesis(plan: plan, seed: seed, now: 0)
+    for node in cluster.members { cluster.launch(node) }
+    for _ in 0..<400 {
+      cluster.world.advance(nanoseconds: plan.intervalNanoseconds / 20)
+      try watch.look()
+      nemesis.step(cluster)
+    }
+    try nemesis.healAll(cluster)
+    try watch.settle()
+    try OpenSession(on: 1, of: cluster).run("CREATE TABLE t AS SELECT 1")
+    #expect(try OpenSession(on: 3, of: cluster).run("SELECT count(*) FROM t") == "1", "SEED=\(seed)")
+  }
+
   @Test("Workloads stay correct while a node loses data")
   func workloads() async throws {
     let faults = FaultPlan(families: [.dataLoss, .crash, .blackout], intervalNanoseconds: 600_000_000)

@@ -26,6 +26,22 @@ struct LockWaitTests {
     #expect(try holder.run("SELECT v FROM t") == "7", "SEED=\(seed)")
   }
 
+  @Test("that form a cycle over two nodes end within two seconds", arguments: 1...3)
+  func deadlock(seed: UInt64) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: seed)
+    let (older, younger) = (try OpenSession(on: 1, of: cluster), try OpenSession(on: 2, of: cluster))
+    try older.run("CREATE TABLE u AS SELECT 0 v; INSERT INTO t VALUES (1, 0)")
+    try older.run("BEGIN; UPDATE t SET v = 1")
+    try younger.run("BEGIN; UPDATE u SET v = 2")
+    let survivor = try older.start("UPDATE u SET v = 1; COMMIT")
+    let began = cluster.world.nowNanoseconds
+    let error = #expect(throws: SQLError.self) { try younger.run("UPDATE t SET v = 2") }
+    #expect(error?.state == SQLState(code: "40P01"))
+    #expect(cluster.world.nowNanoseconds - began < 2_000_000_000, "SEED=\(seed)")
+    try younger.run("ROLLBACK")
+    _ = try survivor()
+  }
+
   @Test("keep no answers of other sessions in the retry table")
   func retryTable() throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 1)

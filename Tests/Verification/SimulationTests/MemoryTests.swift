@@ -26,4 +26,22 @@ struct MemoryTests {
       #expect(bytes < 64 << 10, "node \(node)")
     }
   }
+
+  @Test("Idle tablets take no more memory or log as time goes by")
+  func idleTablets() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    try OpenSession(on: 1, of: cluster).run("INSERT INTO t VALUES (1, 1)")
+    func bytes() throws -> [Int] {
+      try cluster.members.map { node in
+        try cluster.run(on: node) { core in
+          let memory = await core.tablets.memory
+          return memory.logs + memory.memtables + memory.transactions + core.log.metrics.bytesOnDisk
+        }
+      }
+    }
+    cluster.advance(seconds: 60)
+    let before = try bytes()
+    cluster.advance(seconds: 600)
+    #expect(zip(try bytes(), before).allSatisfy { $0 <= $1 + (8 << 10) }, "\(before)")
+  }
 }

@@ -41,6 +41,27 @@ struct PastReadTests {
     #expect("\(rows)" == "\([[Datum.int4(100)]])")
   }
 
+  @Test("miss nothing at a follower that has just restarted, and is still behind", arguments: 1...3)
+  func afterRestart(seed: UInt64) throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: seed) { $0.copyBytesPerSecond = 2_000 }
+    let leader = try cluster.leaderOfTable()
+    let (follower, writer) = (leader % 3 + 1, try OpenSession(on: leader, of: cluster))
+    let count = "SET apus.read_staleness = '1s'; SELECT count(*) FROM t"
+    cluster.advance(seconds: 2)
+    #expect(try OpenSession(on: follower, of: cluster).run(count) == "0")
+    cluster.crash(follower)
+    for key in 1...100 { try writer.run("INSERT INTO t VALUES (\(key), 0)") }
+    cluster.advance(seconds: 2)
+    try cluster.start(follower)
+    let reader = try OpenSession(on: follower, of: cluster)
+    let served = cluster.world.faults.probeCount("a follower serves a read")
+    for _ in 0..<600 where cluster.world.faults.probeCount("a follower serves a read") == served {
+      #expect(try reader.run(count) == "100", "SEED=\(seed)")
+      cluster.world.advance(nanoseconds: 50_000_000)
+    }
+    #expect(cluster.world.faults.probeCount("a follower serves a read") > served)
+  }
+
   @Test("are left to the leader by a follower whose catalog has a split before its log does")
   func splitInCatalog() throws {
     let (cluster, _) = try SimulatedCluster.withTable(seed: 2)
