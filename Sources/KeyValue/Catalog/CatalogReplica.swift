@@ -50,12 +50,12 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   package func position(of sequence: TableID) -> SequencePosition? { state.withLock { $0.sequences[sequence] } }
   package func note(_ note: BackupNote) -> [UInt8]? { state.withLock { $0.notes[note] } }
 
-  package func applied(_ batches: [[DocumentWrite]]) {
+  package func applied(_ batches: [AppliedWrite]) {
     let before = state.withLock { $0.version }
     state.withLock { state in
       for batch in batches {
         var replaced: [TableID: TableDescriptor?] = [:]
-        for document in batch {
+        for document in batch.documents {
           if case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey), !replaced.keys.contains(id) {
             replaced.updateValue(state.tables[id], forKey: id)
           }
@@ -64,7 +64,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         // The version is among the last documents of a batch.
         for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
           let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
-          state.revisions.note(revision, of: id, from: old, to: new)
+          state.revisions.note(revision, of: id, from: old, to: new, committed: batch.time)
         }
       }
     }
@@ -93,7 +93,7 @@ package final class CatalogReplica: ApplyObserver, Sendable {
       // Any object may have been dropped lately: a compaction leaves no trace of it.
       for (id, time) in written + [(TableID(0), .zero)] {
         let (revision, object) = (Revisions.Revision(version: state.version, time: time), state.tables[id])
-        state.revisions.note(revision, of: id, from: nil, to: object)
+        state.revisions.note(revision, of: id, from: nil, to: object, committed: time)
       }
     }
     publish(ifNewerThan: 0)
@@ -111,7 +111,9 @@ package final class CatalogReplica: ApplyObserver, Sendable {
         case .sequence(let id): state.sequences[id] = nil
         case .pending(let id): state.pending[id] = nil
         case .tablespace(let id): state.tablespaces[id] = nil
-        case .retired(let storage): state.retired[storage] = nil
+        case .retired(let storage):
+          guard let id = state.retired.removeValue(forKey: storage)?.relation.id, state.tables[id] == nil else { break }
+          state.revisions.note(Revisions.Revision(version: state.version, time: .zero), of: id, isRemoval: true)
         case .nodeNumber(let id): state.nodeNumbers[id] = nil
         case .statistics(let id): state.statistics[id] = nil
         case .note(let note): state.notes[note] = nil

@@ -263,16 +263,32 @@ extension GatewayTransaction {
     throw Self.tooNew(relation)
   }
 
-  /// A further read of a running statement, such as a cursor's, under the version that its table has by now, if that reads alike.
+  /// A further read of a running statement, such as a cursor's, under the version that its table has by now, if that yields the
+  /// same rows.
   func continued(_ read: TableRead) -> TableRead {
     let newest = gateway.catalog
-    guard let version = newest.tables[read.table]?.version, version != read.schemaVersion,
-      newest.readsAlike(read.table, since: read.schemaVersion), state.withLock({ $0.snapshot != nil }),
-      newest.pending[read.table]?.owner != id, catalog.tables[read.table]?.version == version
+    guard let table = newest.tables[read.table], table.version != read.schemaVersion,
+      let snapshot = state.withLock({ $0.snapshot }),
+      newest.letsRead(table, plannedAt: read.schemaVersion, asOf: snapshot),
+      newest.pending[read.table]?.owner != id, catalog.tables[read.table]?.version == table.version
     else { return read }
     var later = read
-    later.schemaVersion = version
+    later.schemaVersion = table.version
     return later
+  }
+
+  /// For such a read of an index that was dropped after the statement's snapshot: its relation. It had all entries until then.
+  func droppedIndex(of read: TableRead) -> TableDescriptor? {
+    let newest = gateway.catalog
+    guard newest.tables[read.table] == nil, !changesSchema, catalog.tables[read.table] == nil,
+      let snapshot = state.withLock({ $0.snapshot })
+    else { return nil }
+    return newest.retired.values.first { former in
+      let index = former.relation
+      return index.id == read.table && index.isIndex && snapshot < former.until
+        && (index.version == read.schemaVersion
+          || newest.letsRead(index, plannedAt: read.schemaVersion, asOf: snapshot))
+    }?.relation
   }
 
   /// - Throws: also 40001 where the read needs a column that was filled after the snapshot.

@@ -156,8 +156,9 @@ package final class GatewayTransaction: Transaction {
   ) async throws(SQLError) -> any RowBatches {
     try requireActive()
     if locking != nil { try await gateway.awaitWritable(read.table, for: self, deadline: deadline) }
-    let read = locking == nil ? continued(read) : read
-    let table = try table(of: read)
+    var read = locking == nil ? continued(read) : read
+    let table = if locking == nil, let index = droppedIndex(of: read) { index } else { try table(of: read) }
+    read.schemaVersion = table.version
     if read.pipeline.needsCatalog {
       return try await readThroughGateway(read, of: table, locking: locking, deadline: deadline)
     }

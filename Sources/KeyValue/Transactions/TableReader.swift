@@ -15,7 +15,7 @@ actor TableReader: RowBatches {
   }
 
   private let gateway: Gateway
-  /// Both follow the relation to later versions that read alike.
+  /// Both follow the relation to later versions that yield the same rows.
   private var table: TableDescriptor
   private var read: TableRead
   private let deadline: Deadline?
@@ -170,7 +170,7 @@ actor TableReader: RowBatches {
   }
 
   /// A tablet's leader knows another version of the relation. A read that has its time asks again, under the newest version that
-  /// reads alike. Any other one has yielded nothing, so its statement can run again.
+  /// yields the same rows. Any other one has yielded nothing, so its statement can run again.
   private func followDefinition() async throws(SQLError) {
     let (catalog, now) = (gateway.catalog, gateway.router.now)
     let since = refusedSince ?? now
@@ -194,7 +194,10 @@ actor TableReader: RowBatches {
     let catalog = transaction?.catalog ?? gateway.catalog
     // Groups and first rows are made of a share as a whole, so these can only begin anew.
     let canGoOn = if case .rows = read.pipeline.output { true } else { share.resume == nil }
-    guard canGoOn, catalog.tables[table.id].map(table.readsAlike) == true,
+    guard canGoOn, let newest = catalog.tables[table.id],
+      table.readsAlike(in: newest)
+        || time.map({ gateway.catalog.letsRead(newest, plannedAt: table.version, asOf: $0) }) == true
+          && gateway.catalog.tables[table.id]?.version == newest.version,
       catalog.tablets[share.tablet.id]?.upper != share.tablet.upper
     else { throw Gateway.changed(table.name) }
     gateway.router.runtime.faults.probe("a read follows rows to a new tablet")

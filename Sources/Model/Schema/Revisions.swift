@@ -11,8 +11,8 @@ package struct Revisions: Sendable {
     package var version: UInt64
     /// Not before the change was committed.
     package var time: HybridTime
-    /// Of a relation: a version of its descriptor since which all have read alike (`readsAlike`). Nil where none is known.
-    package var readsAlikeSince: UInt32?
+    /// Of a relation that has changed.
+    var readLimits: ReadLimits?
 
     package init(version: UInt64, time: HybridTime) {
       self.version = version
@@ -36,13 +36,22 @@ package struct Revisions: Sendable {
   }
 
   /// Notes all that follows from one change of an object.
-  package mutating func note(_ revision: Revision, of id: TableID, from old: TableDescriptor?, to new: TableDescriptor?)
-  {
+  /// - Parameter committed: the time of the change itself.
+  package mutating func note(
+    _ revision: Revision, of id: TableID, from old: TableDescriptor?, to new: TableDescriptor?, committed: HybridTime
+  ) {
     var revision = revision
-    if let old, let new, old.readsAlike(in: new) {
-      revision.readsAlikeSince = objects[id]?.readsAlikeSince ?? old.version
+    let limits = objects[id]?.readLimits
+    if let old, let new, old.isStored {
+      revision.readLimits = limits ?? ReadLimits(from: old.version)
+      revision.readLimits?.note(from: old, to: new, at: committed)
     }
     note(revision, of: id, isRemoval: new == nil)
+    // Reads go on in the retired relation. The entry goes with that one.
+    if new == nil, let limits {
+      revision.readLimits = limits
+      objects[id] = revision
+    }
     rights.note(id, from: old, to: new, at: revision.time)
   }
 }

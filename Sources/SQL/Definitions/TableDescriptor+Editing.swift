@@ -31,6 +31,8 @@ extension TableDescriptor {
     comments[.column(column.id)] = nil
     access.columns[column.id] = nil
     columns[position] = .dropped(column, at: position)
+    // Running cursors still read it. A value of a user's type could outlive that type.
+    if column.type.ownObject == nil { columns[position].missingValue = column.missingValue }
   }
 
   /// The same column under another id: its values were stored under that one.

@@ -57,4 +57,30 @@ struct ObjectTableTests {
     #expect(!readsAlike { $0.storage = StorageID(table: 99) })
     #expect(!readsAlike { $0.traits.hasRowSecurity = true })
   }
+
+  @Test("A read goes on beyond a dropped column only as of an earlier time, and beyond another type never")
+  func laterReads() {
+    var versions = [Make.table([.int4, .int4], id: 7)]
+    var revisions = Revisions()
+    func change(at microseconds: UInt64, _ change: (inout TableDescriptor) -> Void) {
+      let (old, time) = (versions[versions.count - 1], HybridTime(microseconds: microseconds))
+      var new = old
+      new.version += 1
+      change(&new)
+      revisions.note(.init(version: microseconds, time: time), of: old.id, from: old, to: new, committed: time)
+      versions.append(new)
+    }
+    func goesOn(from place: Int, asOf microseconds: UInt64) -> Bool {
+      let tables = ObjectTable(versions.suffix(1))
+      let catalog = CatalogSnapshot(version: 1, tables: tables, tablets: [:], nodes: [:], revisions: revisions)
+      return catalog.continuation(of: versions[place], at: HybridTime(microseconds: microseconds)) != nil
+    }
+    change(at: 10) { $0.columns[1].isHidden = true }
+    change(at: 20) { $0.isFrozen = true }
+    #expect(goesOn(from: 0, asOf: 9) && !goesOn(from: 0, asOf: 10) && goesOn(from: 1, asOf: 25))
+    change(at: 30) { $0.columns[1].missingValue = .int4(1) }
+    #expect(!goesOn(from: 0, asOf: 9) && !goesOn(from: 2, asOf: 25) && goesOn(from: 3, asOf: 35))
+    change(at: 40) { $0.columns[1].type = .int8 }
+    #expect(!goesOn(from: 3, asOf: 35))
+  }
 }

@@ -75,8 +75,53 @@ extension ClusterTests {
     let load = "INSERT INTO outlived SELECT g, g, 2, repeat('y', 500) FROM generate_series(1, 9000) g"
     let old = try rest(after: "DROP TABLE outlived_child", "DELETE FROM outlived", load)
     #expect(old.count == 11_990 && !old.contains(["2"]))
-    let error = #expect(throws: PostgresError.self) { try rest(after: "ALTER TABLE outlived DROP v") }
-    #expect(error?.sqlState == "40001")
+  }
+
+  @Test(
+    "Cursors outlive a new partition, a dropped index or column, and new names, with the rows of their snapshot",
+    arguments: ["READ COMMITTED", "REPEATABLE READ"])
+  func cursorAmongRemovals(isolation: String) throws {
+    let cluster = try SharedCluster.running()
+    let (reader, writer) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
+    try reader.execute(
+      """
+      CREATE SCHEMA removals; SET search_path = removals;
+      CREATE TABLE t (id int PRIMARY KEY, k int CONSTRAINT positive CHECK (k > 0), v int) PARTITION BY RANGE (id);
+      CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (5000);
+      CREATE TABLE t2 PARTITION OF t FOR VALUES FROM (5000) TO (10000); CREATE INDEX by_k ON t (k);
+      CREATE TABLE plain (id int PRIMARY KEY, k int, v int); CREATE INDEX plain_k ON plain (k)
+      """)
+    defer {
+      _ = try? reader.execute("ROLLBACK")
+      _ = try? writer.execute("DROP SCHEMA removals CASCADE")
+    }
+    try writer.execute("SET search_path = removals")
+    for table in ["t", "plain"] {
+      try reader.execute("INSERT INTO \(table) SELECT g, g, 1 FROM generate_series(1, 9000) g")
+      try reader.execute("ALTER TABLE \(table) ADD more int DEFAULT 2")
+    }
+    // A scan, an index with look-ups, an index alone, and reads that begin after the changes.
+    let queries = ["t", "plain"].flatMap { table in
+      [
+        "SELECT v + more FROM \(table)", "SELECT v + more FROM \(table) WHERE k > 0 ORDER BY k",
+        "SELECT 3 FROM \(table) WHERE k > 0",
+        "SELECT 3 FROM generate_series(1, 8990) UNION ALL SELECT v + more FROM \(table) WHERE k > 8990",
+      ]
+    }
+    try reader.execute("BEGIN ISOLATION LEVEL \(isolation)")
+    for (number, query) in queries.enumerated() {
+      try reader.execute("DECLARE c\(number) CURSOR FOR \(query); FETCH 10 FROM c\(number)")
+    }
+    for change in [
+      "CREATE TABLE t3 PARTITION OF t FOR VALUES FROM (10000) TO (20000)", "UPDATE t SET id = 10000 WHERE id = 9000",
+      "DROP INDEX by_k", "DROP INDEX CONCURRENTLY plain_k", "ALTER TABLE t DROP CONSTRAINT positive",
+      "ALTER TABLE t DROP v", "ALTER TABLE plain DROP v, DROP more", "ALTER TABLE plain RENAME k TO other",
+      "ALTER TABLE t RENAME TO renamed", "INSERT INTO plain VALUES (9001, 9001)",
+    ] { try writer.execute(change) }
+    for (number, query) in queries.enumerated() {
+      let rows = try reader.execute("FETCH ALL FROM c\(number)").rows
+      #expect(rows.count == 8_990 && rows.allSatisfy { $0 == ["3"] }, "\(query)")
+    }
   }
 
   @Test("A portal does not see what its transaction writes between two fetches", arguments: ["k >= 0", "id > 0"])

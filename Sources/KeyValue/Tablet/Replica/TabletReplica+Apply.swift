@@ -68,7 +68,7 @@ extension TabletReplica {
   /// What committed entries do to the store, in one atomic batch.
   struct AppliedEntries {
     var batch: WriteBatch
-    var documents: [[DocumentWrite]]
+    var documents: [AppliedWrite]
     /// Transactions that have nothing staged here any more.
     var ended: [TransactionID]
     var last: LogPosition
@@ -80,7 +80,7 @@ extension TabletReplica {
   ///   or where it has runs that are not in the store yet.
   private func digest(_ entries: [Entry], into store: any Store) throws -> AppliedEntries? {
     var batch = WriteBatch()
-    var all: [[DocumentWrite]] = []
+    var all: [AppliedWrite] = []
     var ended: [TransactionID] = []
     var last: LogPosition?
     /// Transactions whose intents the batch changes.
@@ -137,7 +137,9 @@ extension TabletReplica {
             }
           }
           garbage.wrote(WriteTally(of: outcome.documents))
-          all.append(outcome.documents)
+          // A transaction that was prepared everywhere commits before the time of its decision's entry.
+          let time = if case .decide(let decision, _) = write.effect { decision.commitTime } else { outcome.time }
+          all.append((outcome.documents, time))
         }
         if let spilled = outcome.spilled {
           spilled.intents.put(into: &batch, mark: spilled.mark)

@@ -248,9 +248,12 @@ package final class TabletReplica {
   }
 }
 
+/// The documents of one write, and the time at which it was committed.
+package typealias AppliedWrite = (documents: [DocumentWrite], time: HybridTime)
+
 /// Told of every write when it is applied, in log order, on every replica, and again after a restart.
 package protocol ApplyObserver: AnyObject, Sendable {
-  func applied(_ batches: [[DocumentWrite]])
+  func applied(_ batches: [AppliedWrite])
   /// The store was replaced by a checkpoint, or opened at start: read everything anew.
   func reloaded(from store: any Store) throws(StorageError)
 }
