@@ -52,6 +52,7 @@ struct StartCommand: AsyncParsableCommand {
     LoggingSystem.bootstrap { _ in log.handler(level: level) }
     FileDescriptors.raiseLimit()
     Thread.detachNewThread { ProgramCode.useHugePages() }
+    Thread.detachNewThread { FreeMemory.keepReleasing() }
     if configuration.certificateDirectory != nil {
       // Operators send this after they have replaced a certificate; the node notices that by itself.
       signal(SIGHUP, SIG_IGN)
