@@ -15,7 +15,8 @@ extension CatalogPlanner {
     }
     var found = changed
     while !found.isEmpty {
-      let holders = (catalog.tables.values + catalog.retired.values.map(\.relation)).filter {
+      let users = found.flatMap { catalog.tables.objects(.mentions(TableID($0))) }
+      let holders = (users + catalog.retired.values.map(\.relation)).filter {
         $0.columns.contains { $0.isOf(rowTypes: found) }
       }
       found = Set(holders.map(\.id.rawValue)).subtracting(changed)

@@ -112,7 +112,7 @@ extension CatalogPlanner {
     if new.isSchema, isMoved {
       for var member in catalog.objects(in: old.name) {
         member.schema = new.name
-        plan.put(member)
+        plan.puts.append(.table(member))
       }
     }
     if old.isTable { try follow(new, from: old, plan: &plan) }
@@ -221,35 +221,42 @@ extension CatalogPlanner {
       plan.put(try TableAlteration.dropIndex(relation: index.id).applied(to: try table(id, after: plan), in: catalog))
     }
     try forgetPartitions(dependents.gone, in: &plan)
-    for id in dependents.gone.sorted() {
-      guard let object = catalog.tables[id] else { continue }
-      // Tables that it referred to need not look after it any more.
-      for id in Set(object.foreignKeys.map(\.referencedTable)).subtracting(dependents.gone).sorted() {
-        var referenced = try table(id, after: plan)
-        referenced.version += 1
-        plan.put(referenced)
-      }
-      remove(object, from: &plan)
-      retire(object, in: &plan)
+    let gone = dependents.gone.sorted().compactMap { catalog.tables[$0] }
+    // Tables that they referred to need not look after them any more.
+    for id in Set(gone.flatMap(\.foreignKeys).map(\.referencedTable)).subtracting(dependents.gone).sorted() {
+      var referenced = try table(id, after: plan)
+      referenced.version += 1
+      plan.put(referenced)
     }
+    remove(gone, from: &plan)
+    for object in gone { retire(object, in: &plan) }
     return plan
   }
 
-  func remove(_ object: TableDescriptor, from plan: inout Plan) {
-    if object.id == TableDescriptor.publicSchema.id {
-      // Without a record it would be there.
-      var dropped = object
-      dropped.name = ""
-      dropped.version += 1
-      return plan.put(dropped)
+  func remove(_ object: TableDescriptor, from plan: inout Plan) { remove([object], from: &plan) }
+
+  /// Looks through the plan once, however many they are.
+  func remove(_ objects: [TableDescriptor], from plan: inout Plan) {
+    var keys: [CatalogRecord.Key] = []
+    for object in objects {
+      if object.id == TableDescriptor.publicSchema.id {
+        // Without a record it would be there.
+        var dropped = object
+        dropped.name = ""
+        dropped.version += 1
+        plan.put(dropped)
+        continue
+      }
+      // Its tablets stay until no transaction needs them any more (`CatalogService.sweep`).
+      keys.append(.table(object.id))
+      if object.sequence != nil { keys.append(.sequence(object.id)) }
+      if catalog.statistics[object.id] != nil { keys.append(.statistics(object.id)) }
     }
-    // Its tablets stay until no transaction needs them any more (`CatalogService.sweep`).
-    var keys: [CatalogRecord.Key] = [.table(object.id)]
-    if object.sequence != nil { keys.append(.sequence(object.id)) }
-    if catalog.statistics[object.id] != nil { keys.append(.statistics(object.id)) }
-    for key in keys where !plan.removals.contains(key) { plan.removals.append(key) }
-    // It may have been changed by the same step before.
-    plan.puts.removeAll { $0.key == .table(object.id) }
+    var removed = Set(plan.removals)
+    for key in keys where removed.insert(key).inserted { plan.removals.append(key) }
+    // The same step may have changed them before.
+    let ids = Set(objects.map(\.id)).subtracting([TableDescriptor.publicSchema.id])
+    plan.puts.removeAll { if case .table(let table) = $0 { ids.contains(table.id) } else { false } }
   }
 }
 

@@ -168,7 +168,7 @@ extension CatalogPlanner {
 
   private func publish(_ owner: TransactionID) -> Plan {
     var plan = Plan()
-    var stored: [TableDescriptor] = []
+    var (stored, dropped): ([TableDescriptor], [TableDescriptor]) = ([], [])
     let rowTypes = rowTypesChanged(by: owner)
     for (id, pending) in catalog.pending.sorted(by: { $0.key < $1.key }) where pending.owner == owner {
       plan.removals.append(.pending(id))
@@ -200,12 +200,13 @@ extension CatalogPlanner {
         // A table has become a partition.
         if !table.isStored, catalog.statistics[id] != nil { plan.removals.append(.statistics(id)) }
       } else if let base = catalog.tables[id] {
-        remove(base, from: &plan)
+        dropped.append(base)
       } else {
         removeSequence(id, of: pending, from: &plan)
       }
       if let base = catalog.tables[id], base.storage != pending.newest?.storage { retire(base, in: &plan) }
     }
+    remove(dropped, from: &plan)
     passOnTablets(to: stored, in: &plan)
     closeRetiredColumns(ofRowTypes: rowTypes, in: &plan)
     if !plan.isEmpty { plan.puts.append(.version(catalog.version + 1)) }
@@ -258,7 +259,7 @@ extension CatalogPlanner {
       }
       plan.removals.append(.pending(id))
       if let base {
-        plan.put(base)
+        plan.puts.append(.table(base))
       } else {
         removeSequence(id, of: pending, from: &plan)
       }

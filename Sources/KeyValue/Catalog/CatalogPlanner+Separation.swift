@@ -8,8 +8,7 @@ extension CatalogPlanner {
   package func separate() -> Plan {
     var (plan, counters) = (Plan(), counters)
     var cuts: [TabletID: [[UInt8]]] = [:]
-    let placed = catalog.tables.values.filter { $0.partition != nil || $0.tablespace != $0.storage.home }
-    for (relation, range) in placed.sorted(by: { $0.id < $1.id }).flatMap(catalog.rangesAwayFromHome) {
+    for (relation, range) in catalog.tables.objects(.placed).flatMap(catalog.rangesAwayFromHome) {
       let tablets = catalog.tablets(in: range)
       guard let first = tablets.first, let last = tablets.last, tablets.allSatisfy({ $0.table == nil }) else {
         continue

@@ -40,9 +40,6 @@ package actor CatalogService {
   private let blocking: any BlockingWorkers
   private var leases = CatalogLeases()
   private var unfinished = UnfinishedRelations()
-  /// What is unfinished in the catalog's version that was looked through last: an idle cluster with very many tables does not
-  /// look through them again and again.
-  private var known: (version: UInt64, relations: [TableID]) = (0, [])
   let ids: RequestIDSource
   /// Tablets that are to take over others, and those that were taken over.
   private var merging = TabletAges()
@@ -116,7 +113,7 @@ package actor CatalogService {
       do throws(SQLError) {
         if case .removeNode(let node) = change { try await requireNoVote(of: node) }
         let decision: CatalogPlanner.Decision?
-        if case .adopt(let adoption) = change.unwrapped, adoption.objects.count > Self.objectsOnLoopMax {
+        if change.objectCount(in: catalog) > Self.objectsOnLoopMax {
           decision = try await offLoop { [planner] () throws(SQLError) in try planner.decide(change, owner: owner) }
         } else {
           decision = try planner.decide(change, owner: owner)
@@ -323,10 +320,8 @@ package actor CatalogService {
   /// What a statement had begun whose node has stopped.
   private func takeBackUnfinished() async {
     guard let leadingSince = await host.leadingSince(.catalog) else { return }
-    let catalog = box.current
-    if known.version != catalog.version { known = (catalog.version, Array(catalog.unfinishedRelations.keys)) }
     let abandoned = unfinished.abandoned(
-      among: known.relations, leadingSince: leadingSince, now: clock.monotonicNanoseconds())
+      among: box.current.unfinishedRelations.keys, leadingSince: leadingSince, now: clock.monotonicNanoseconds())
     for relation in abandoned { await takeBack(relation) }
   }
 
@@ -525,6 +520,23 @@ extension TabletAnswer {
     case .outcomeUnknown: .outcomeUnknown
     case .noRoom: .noRoom
     case .notReady, .unknownTablet, .schemaMismatch, .moved: .notReady
+    }
+  }
+}
+
+extension CatalogChange {
+  /// About how many objects its plan has.
+  fileprivate func objectCount(in catalog: CatalogSnapshot) -> Int {
+    func count(_ id: TableID) -> Int {
+      guard let object = catalog.tables[id] else { return 1 }
+      return 1 + catalog.tables.ids(object.isSchema ? .member(of: object.name) : .mentions(id)).count
+    }
+    return switch unwrapped {
+    case .adopt(let adoption): adoption.objects.count
+    case .dropObjects(let ids, _): ids.reduce(0) { $0 + count($1) }
+    case .redefine(let object) where object.isSchema && catalog.tables[object.id]?.name != object.name: count(object.id)
+    case .setAccess(let objects): objects.count
+    default: 1
     }
   }
 }

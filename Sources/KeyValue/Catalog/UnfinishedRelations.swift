@@ -33,7 +33,7 @@ extension CatalogSnapshot {
   /// What is unfinished, and the change that takes it back; what a transaction has begun ends with that.
   var unfinishedRelations: [TableID: CatalogChange] {
     var changes: [TableID: CatalogChange] = [:]
-    for table in tables.values where pending[table.id] == nil {
+    for table in tables.objects(.unfinished) where pending[table.id] == nil {
       if table.isSchema, TemporarySchema.processID(of: table.name) != nil {
         changes[table.id] = .dropObjects([table.id], cascade: true)
       }

@@ -139,6 +139,13 @@ extension CatalogSnapshot {
     for object in objects {
       for id in tables.ids(.name(QualifiedName(schema: object.schema, name: object.name))) { tables[id] = nil }
     }
+    lazy var states = Dictionary(
+      grouping: retired.values.flatMap { old in ([old.relation] + old.partitions).map { (object: $0, until: old.until) }
+      },
+      by: { $0.object.id })
+    func lastState(of object: TableDescriptor) -> TableDescriptor? {
+      states[object.id]?.filter { $0.object.hasColumnIDs(of: object) }.max { $0.until < $1.until }?.object
+    }
     for var object in objects {
       // Privileges are today's, also for a read of the past; of a dropped relation, its last ones.
       let newest = self.tables[object.id].flatMap { $0.hasColumnIDs(of: object) ? $0 : nil } ?? lastState(of: object)
@@ -173,15 +180,6 @@ extension CatalogSnapshot {
       }
     }
     return parents
-  }
-
-  fileprivate func lastState(of object: TableDescriptor) -> TableDescriptor? {
-    let states = retired.values.compactMap { retired in
-      ([retired.relation] + retired.partitions).first { $0.hasColumnIDs(of: object) }.map {
-        (object: $0, until: retired.until)
-      }
-    }
-    return states.max { $0.until < $1.until }?.object
   }
 }
 

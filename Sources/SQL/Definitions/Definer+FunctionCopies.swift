@@ -27,7 +27,7 @@ struct FunctionCopies {
       hasOtherValues || old.isSecurityDefiner != new.isSecurityDefiner || old.searchPath != new.searchPath
         || old.traits.settings != new.traits.settings
     else { return }
-    for user in catalog.tables.values.sorted(by: { $0.id < $1.id }) {
+    for user in catalog.possibleUsers(of: object) {
       let generated = user.columns.flatMap { column -> [TableID] in
         if case .generated(let value, _)? = column.defaultValue { value.recordedFunctions } else { [] }
       }

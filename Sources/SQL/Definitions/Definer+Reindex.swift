@@ -12,9 +12,7 @@ extension Definer {
     let context = bindingContext()
     if let relation {
       let schemas = context.schemas(of: relation)
-      let isIndex = context.catalog.listedIndexes.contains {
-        $0.name == relation.name && schemas.contains($0.table.schema)
-      }
+      let isIndex = schemas.contains { context.catalog.hasIndex(named: relation.name, in: $0) }
       if type == .index, !isIndex {
         _ = try context.relation(relation)
         throw SQLError(.wrongObjectType, "\"\(relation.name)\" is not an index")

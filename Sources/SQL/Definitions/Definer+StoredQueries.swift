@@ -19,7 +19,7 @@ extension Definer {
 
   /// The same before a label of an enumeration changes: such views have its text.
   func protectOldViews(naming label: String, _ changes: SchemaChanges) async throws(SQLError) {
-    try await storeAgain(changes.catalog.tables.values, changes) { view in
+    try await storeAgain(changes.catalog.tables.objects(.view), changes) { view in
       view.dependencies.allSatisfy { $0.names == nil } && view.sql.utf8.firstRange(of: label.utf8) != nil
     }
   }
@@ -49,12 +49,14 @@ extension Definer {
   ) async throws(SQLError) {
     try await protectOldViews(reading: relation, changes)
     let catalog = changes.catalog
-    let readers = catalog.tables.values.filter { object in
+    let users = ([relation] + catalog.partitions(of: relation)).flatMap(catalog.possibleUsers)
+    let callers = users.filter { $0.function != nil }.flatMap(catalog.possibleUsers)
+    let readers = Set((users + callers).map(\.id)).sorted().compactMap { catalog.tables[$0] }.filter { object in
       object.dependencies.contains { dependency in
         dependency.hasColumns(of: relation, in: catalog)
           || catalog.tables[dependency.relation]?.function?.declaredResult?.id == relation.id
       }
-    }.sorted { $0.id < $1.id }
+    }
     let working = readers.filter { isWorking($0.id) }
     for reader in readers {
       try await changes.redefine(reader.id) { reader in
@@ -76,7 +78,7 @@ extension Definer {
   func droppingKey(
     of table: TableDescriptor, cascade: Bool, _ changes: SchemaChanges, _ drop: () async throws(SQLError) -> Void
   ) async throws(SQLError) {
-    let readers = catalog.sortedObjects.filter {
+    let readers = catalog.possibleUsers(of: table).filter {
       $0.dependencies.contains { $0.relation == table.id } && isWorking($0.id)
     }
     try await drop()

@@ -9,6 +9,7 @@ import Values
 package final class CommonRows: Sendable {
   private let rows = Mutex<[ObjectIdentifier: KeptRows]>([:])
   private let recursions = Mutex<[ObjectIdentifier: Recursion]>([:])
+  private let systemRows = Mutex<[any AnyObject & Sendable]>([])
   /// Those of the query around a subquery, whose rows do not change with the subquery's parameters.
   private var around: CommonRows? { outer ?? owner }
   private let outer: CommonRows?
@@ -33,6 +34,11 @@ package final class CommonRows: Sendable {
   package subscript(recursion table: CommonTable) -> Recursion? {
     get { recursions.withLock { $0[ObjectIdentifier(table)] } ?? around?[recursion: table] }
     set { recursions.withLock { $0[ObjectIdentifier(table)] = newValue } }
+  }
+
+  /// Keeps the rows of a system relation alive, which the statement may read again.
+  func keep(_ rows: any AnyObject & Sendable) {
+    systemRows.withLock { kept in if !kept.contains(where: { $0 === rows }) { kept.append(rows) } }
   }
 
   /// Where rows are kept that no parameter of a subquery changes.

@@ -258,9 +258,10 @@ package struct Executor: Sendable {
     if filter?.isNeverTrue == true { return ListCursor([]) }
     switch source {
     case .view(let view):
-      let input = VirtualTables.Input(
+      var input = VirtualTables.Input(
         catalog: catalog, dataPlane: dataPlane, settings: settings, facts: facts, registry: registry,
         views: session.virtualTables, filter: filter)
+      input.keepForStatement = { [owner = commonRows.outermost] in owner.keep($0) }
       return ListCursor(await view.rows(input))
     case .functions(let functions, let hasOrdinality):
       return try FunctionCursor(functions, hasOrdinality: hasOrdinality, evaluation)

@@ -6,19 +6,13 @@ import Values
 // Questions about the catalog that planning, execution and definitions share.
 
 extension CatalogSnapshot {
-  /// Tables, views, sequences and schemas, by id; not the relations of indexes, nor the system's own tables, which a dump must not have.
-  package var sortedObjects: [TableDescriptor] {
-    tables.values.filter { !$0.isIndex && !$0.name.isEmpty && !$0.isOfOtherDatabase && $0.schema != "sys" }.sorted {
-      $0.id < $1.id
-    }
-  }
+  /// Those that `isListed`, by id.
+  package var sortedObjects: [TableDescriptor] { tables.values.filter(\.isListed).sorted { $0.id < $1.id } }
+
+  /// Those of them that have a tag.
+  package func listed(_ tag: ObjectTag) -> [TableDescriptor] { tables.objects(tag).filter(\.isListed) }
 
   package var sortedTables: [TableDescriptor] { sortedObjects.filter(\.isTable) }
-
-  /// Tables and partitions, as users see them (`presented`).
-  package var presentedTables: [TableDescriptor] {
-    sortedObjects.filter { $0.isTable || $0.partition != nil }.map(presented)
-  }
 
   /// A table whose rows are changed, and those that follow it by their foreign keys.
   package func tablesChanged(with table: TableDescriptor, isDelete: Bool) -> [TableDescriptor] {
@@ -70,6 +64,9 @@ extension CatalogSnapshot {
 }
 
 extension TableDescriptor {
+  /// Whether the system catalog has it: not the relation of an index, nor one of the system's own tables, which a dump must not have.
+  package var isListed: Bool { !isIndex && !name.isEmpty && !isOfOtherDatabase && schema != "sys" }
+
   /// Whether it is a type that a user made.
   package var isType: Bool { hasOwnType || domain != nil || isComposite }
 

@@ -12,7 +12,18 @@ package struct VirtualTable: Sendable {
   package var columns: [(name: String, type: SQLType)]
   /// How many of the last columns are no part of `*`.
   package var hiddenCount = 0
+  /// The columns by whose values it finds rows without making all.
+  package var keys: [Int: Reach] = [:]
   package var rows: @Sendable (VirtualTables.Input) async -> [Row]
+
+  /// Which objects one value of a key leads to.
+  package enum Reach: Sendable {
+    case object
+    /// Up to one in each schema.
+    case namesakes
+    /// All of a schema.
+    case schema
+  }
 
   package init(
     schema: String, name: String, oid: UInt32, columns: [(name: String, type: SQLType)], hiddenCount: Int = 0,
@@ -39,12 +50,14 @@ package struct VirtualTables: Sendable {
     package var views: VirtualTables
     /// Rows for which it does not hold are not needed.
     package var filter: Expression?
-    /// Set where only the rows about these tables are needed.
-    package var chosen: [TableDescriptor]?
+    /// Set where the filter leaves only the rows about some objects.
+    package var choice: Choice?
+    /// Keeps an object alive until the statement ends.
+    package var keepForStatement: @Sendable (any AnyObject & Sendable) -> Void = { _ in }
 
     package init(
       catalog: CatalogSnapshot, dataPlane: any DataPlane, settings: Settings, facts: SessionFacts,
-      registry: SessionRegistry, views: VirtualTables, filter: Expression? = nil, chosen: [TableDescriptor]? = nil
+      registry: SessionRegistry, views: VirtualTables, filter: Expression? = nil
     ) {
       self.catalog = catalog
       self.dataPlane = dataPlane
@@ -53,11 +66,21 @@ package struct VirtualTables: Sendable {
       self.registry = registry
       self.views = views
       self.filter = filter
-      self.chosen = chosen
     }
 
     package var rights: Rights { facts.rights(of: settings.role, in: catalog) }
-    package var tables: [TableDescriptor] { chosen ?? catalog.sortedTables }
+  }
+
+  /// The objects that rows are needed about.
+  package struct Choice: Sendable {
+    /// Of the catalog, by id.
+    package var objects: [TableDescriptor] = []
+    /// Of objects that are built in: the ids, names and schemas that they may have. Nil allows any.
+    package var ids: Set<UInt32>?
+    package var names: Set<String>?
+    package var schemas: Set<String>?
+
+    package init() {}
   }
 
   package let tables: [VirtualTable]

@@ -84,17 +84,19 @@ enum ActivityStatistics {
     }
   }
 
+  private static let keys: [String: RowKey] = ["relid": .id, "schemaname": .member, "relname": .name]
+
   private static let tables =
     forEachKind(["pg_stat_*_tables"]) { name, hasRows in
       VirtualTable(
-        name, from: .moment,
+        name, from: .moment, keys: keys,
         [
           "relid", "schemaname", "relname", "n_tup_ins", "n_tup_upd", "n_tup_del", "n_live_tup", "n_mod_since_analyze",
         ]
       ) { input in
         guard hasRows else { return [] }
         let changes = input.registry.rowsChanged
-        return input.catalog.sortedTables.map { table in
+        return input.tables.map { table in
           let (total, recent) = changes.counts(of: table.id)
           let rowCount = input.catalog.statistics(of: table).map { Datum.int8(Int64($0.rowCount)) }
           return [
@@ -105,22 +107,22 @@ enum ActivityStatistics {
       }
     }
     + forEachKind(["pg_statio_*_tables"]) { name, hasRows in
-      VirtualTable(name, ["relid", "schemaname", "relname"]) { input in
-        !hasRows ? [] : input.catalog.sortedTables.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
+      VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"]) { input in
+        !hasRows ? [] : input.tables.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
       }
     }
     + forEachKind(["pg_statio_*_sequences"]) { name, hasRows in
-      VirtualTable(name, ["relid", "schemaname", "relname"]) { input in
-        let sequences = hasRows ? input.catalog.sortedObjects.filter { $0.sequence != nil } : []
+      VirtualTable(name, keys: keys, ["relid", "schemaname", "relname"]) { input in
+        let sequences = hasRows ? input.objects.filter { $0.sequence != nil } : []
         return sequences.map { [.oid($0.id.rawValue), .text($0.schema), .text($0.name)] }
       }
     }
 
   private static let indexes = forEachKind(["pg_stat_*_indexes", "pg_statio_*_indexes"]) { name, hasRows in
-    VirtualTable(name, ["relid", "indexrelid", "schemaname", "relname", "indexrelname"]) { input in
+    VirtualTable(name, keys: keys, ["relid", "indexrelid", "schemaname", "relname", "indexrelname"]) { input in
       !hasRows
         ? []
-        : input.catalog.listedIndexes.map { index in
+        : input.listedIndexes.map { index in
           [
             .oid(index.table.id.rawValue), .oid(index.oid), .text(index.table.schema), .text(index.table.name),
             .text(index.name),

@@ -49,7 +49,7 @@ enum AuxiliaryCatalog {
   }
 
   static func ranges(in catalog: CatalogSnapshot) -> [Row] {
-    catalog.sortedObjects.compactMap { object -> Row? in
+    catalog.listed(.typeObject).compactMap { object -> Row? in
       guard let own = object.rangeType else { return nil }
       return [
         .oid(object.ownType.oid), .oid(own.subtype.oid), .oid(object.partIDs[.rowArrayType] ?? 0),

@@ -56,7 +56,7 @@ package final class CatalogNames: ObjectNames.Source {
     case .regtype:
       TypeCatalog.kind(oid: oid).map { naming(TypeCatalog.format(SQLType($0)).replacingBlankPadded()) }
         ?? catalog.declaredType(oid: oid).map { naming($0.mark) } ?? multirangeName(oid)
-    case .regnamespace: schemas.first { $0.value == oid }.map { Deparser.quoted($0.key) }
+    case .regnamespace: catalog.schemaName(oid).map(Deparser.quoted)
     case .regrole: facts.name(of: RoleID(oid), in: catalog).map(Deparser.quoted)
     case .regproc, .regprocedure: functionName(oid, withArguments: type == .regprocedure)
     case .regoper, .regoperator: operatorName(oid, withOperands: type == .regoperator)
@@ -115,7 +115,8 @@ package final class CatalogNames: ObjectNames.Source {
     case .regprocedure: return try procedureID(named: name)
     case .regnamespace:
       let schema = try Self.onlyPart(of: name)
-      guard let oid = schemas[schema] else {
+      let oid = RelationCatalog.schemaOID(schema, in: catalog)
+      guard catalog.schemaName(oid) != nil else {
         throw SQLError(SQLState(code: "3F000"), "schema \"\(schema)\" does not exist")
       }
       return oid
@@ -173,13 +174,6 @@ package final class CatalogNames: ObjectNames.Source {
     format.names = ObjectNames(self)
     return BindingContext(
       catalog: catalog, virtualTables: views, searchPath: searchPath, format: format, now: 0, facts: facts)
-  }
-
-  private var schemas: TextMap<UInt32> {
-    var schemas: TextMap<UInt32> = [:]
-    for schema in RelationCatalog.systemSchemas { schemas[schema.name] = schema.oid }
-    for schema in catalog.schemas { schemas[schema.name] = schema.id.rawValue }
-    return schemas
   }
 
   private static func onlyPart(of name: String) throws(SQLError) -> String {

@@ -15,14 +15,14 @@ enum ConstraintCatalog {
   }
 
   static let index = VirtualTable(
-    "pg_index", owner: .table(oid: "indrelid"),
+    "pg_index", keys: ["indexrelid": .id, "indrelid": .id],
     [
       "indexrelid", "indrelid", "indnatts", "indnkeyatts", "indisunique", "indnullsnotdistinct", "indisprimary",
       "indimmediate", "indisvalid", "indisready", "indislive", "indkey", "indcollation", "indclass", "indoption",
       "indexprs", "indpred", "indisreplident", "indisexclusion",
     ]
   ) { input in
-    (input.chosen ?? input.catalog.presentedTables).flatMap { input.catalog.listedIndexes(of: $0) }.map { listed in
+    input.listedIndexes.map { listed in
       let keys = listed.keys
       let expressions = keys.filter { $0.column == nil }.map(\.sql)
       let state = listed.index?.state ?? .ready
@@ -55,7 +55,11 @@ enum ConstraintCatalog {
   }
 
   static let constraint = VirtualTable(
-    "pg_constraint", owner: .table(oid: "conrelid"),
+    "pg_constraint",
+    keys: [
+      "oid": .id, "conrelid": .optionalID, "contypid": .optionalID, "confrelid": .target, "conname": .name,
+      "connamespace": .member,
+    ],
     [
       "oid", "conname", "connamespace", "contype", "condeferrable", "condeferred", "convalidated", "conrelid",
       "conindid", "confrelid", "confupdtype", "confdeltype", "confmatchtype", "conislocal", "conkey", "confkey",
@@ -66,7 +70,9 @@ enum ConstraintCatalog {
       guard let positions, !positions.isEmpty else { return .null }
       return .array(ArrayValue(positions.map { .int2(Int16(clamping: $0 + 1)) }, of: .int2))
     }
-    let all = input.chosen?.flatMap { input.catalog.listedConstraints(of: $0) } ?? input.catalog.listedConstraints
+    let all = input.objects.filter { $0.isTable || $0.partition != nil }.flatMap {
+      input.catalog.listedConstraints(of: $0)
+    }
     return all.map { listed in
       let key = listed.foreignKey
       return [
@@ -80,12 +86,13 @@ enum ConstraintCatalog {
         .oid(0), .int4(listed.parent == nil ? 0 : 1), .oid(listed.kind == .check ? 0 : listed.parent ?? 0),
         numbers(key?.columnsSetOnDelete),
       ]
-    } + (input.chosen == nil ? OwnCatalog.constraints(in: input.catalog) : [])
+    } + OwnCatalog.constraints(of: input.objects(.valueType), in: input.catalog)
   }
 
   /// What clients look for: which column a sequence belongs to, which constraint an index, which relations a view reads.
   static let dependencies = VirtualTable(
-    "pg_depend", ["classid", "objid", "objsubid", "refclassid", "refobjid", "refobjsubid", "deptype"]
+    "pg_depend", keys: ["objid": .id, "refobjid": .target],
+    ["classid", "objid", "objsubid", "refclassid", "refobjid", "refobjsubid", "deptype"]
   ) { input in
     let (classes, defaults, constraints, rules): (UInt32, UInt32, UInt32, UInt32) = (1259, 2604, 2606, 2618)
     func row(
@@ -101,10 +108,11 @@ enum ConstraintCatalog {
       row(relation, object, on: extensions, ProgramCatalog.languageExtension, "e")
     }
     var rows = [builtIn(schemas, RelationCatalog.schemaOID("sys", in: input.catalog))]
-    rows += TypeObjectCatalog.dependencies(in: input.catalog)
+    let objects = input.objects
+    rows += TypeObjectCatalog.dependencies(of: objects, in: input.catalog)
     rows.append(builtIn(2612, RoutineTraits.Language.plpgsql.oid))
     rows += input.views.tables.filter { $0.schema == "sys" }.map { builtIn(classes, $0.oid) }
-    for object in input.catalog.sortedObjects {
+    for object in objects {
       let oid = object.id.rawValue
       if let owner = object.sequenceOwner {
         let position =

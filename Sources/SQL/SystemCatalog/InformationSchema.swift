@@ -20,7 +20,7 @@ enum InformationSchema {
   }
 
   static let tables = VirtualTable(
-    "tables", in: schema, owner: .standard,
+    "tables", in: schema, keys: RowKey.ofTable,
     ["table_catalog", "table_schema", "table_name", "table_type", "is_insertable_into", "is_typed"]
   ) { input in
     func row(_ schema: String, _ name: String, isView: Bool) -> Row {
@@ -36,7 +36,7 @@ enum InformationSchema {
   }
 
   static let columns = VirtualTable(
-    "columns", in: schema, owner: .standard,
+    "columns", in: schema, keys: RowKey.ofTable,
     [
       "table_catalog", "table_schema", "table_name", "column_name", "ordinal_position", "dtd_identifier",
       "is_nullable", "is_self_referencing", "is_identity",
@@ -164,7 +164,7 @@ enum InformationSchema {
   }
 
   static let schemata = VirtualTable(
-    "schemata", in: schema, ["catalog_name", "schema_name", "schema_owner"]
+    "schemata", in: schema, keys: ["schema_name": .schema], ["catalog_name", "schema_name", "schema_owner"]
   ) { input in
     let system = RelationCatalog.systemSchemas.map { (name: $0.name, owner: RoleID.superuser) }
     let own = input.visibleObjects.filter(\.isSchema).map { (name: $0.name, owner: $0.access.owner) }
@@ -174,7 +174,7 @@ enum InformationSchema {
   }
 
   static let views = VirtualTable(
-    "views", in: schema, from: .moment,
+    "views", in: schema, from: .moment, keys: RowKey.ofTable,
     [
       "table_catalog", "table_schema", "table_name", "view_definition", "check_option", "is_updatable",
       "is_insertable_into", "is_trigger_updatable", "is_trigger_deletable", "is_trigger_insertable_into",
@@ -196,7 +196,7 @@ enum InformationSchema {
   }
 
   static let sequences = VirtualTable(
-    "sequences", in: schema,
+    "sequences", in: schema, keys: ["sequence_schema": .member, "sequence_name": .name],
     [
       "sequence_catalog", "sequence_schema", "sequence_name", "data_type", "numeric_precision",
       "numeric_precision_radix", "numeric_scale", "start_value", "minimum_value", "maximum_value", "increment",

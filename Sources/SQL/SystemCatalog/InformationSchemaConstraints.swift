@@ -23,7 +23,7 @@ enum InformationSchemaConstraints {
   }
 
   static let tableConstraints = VirtualTable(
-    "table_constraints", in: schema, owner: .standard,
+    "table_constraints", in: schema, keys: RowKey.ofTableConstraint,
     [
       "constraint_catalog", "constraint_schema", "constraint_name", "table_catalog", "table_schema", "table_name",
       "constraint_type", "is_deferrable", "initially_deferred", "enforced", "nulls_distinct",
@@ -56,7 +56,7 @@ enum InformationSchemaConstraints {
   }
 
   static let keyColumnUsage = VirtualTable(
-    "key_column_usage", in: schema, owner: .standard,
+    "key_column_usage", in: schema, keys: RowKey.ofTableConstraint,
     [
       "constraint_catalog", "constraint_schema", "constraint_name", "table_catalog", "table_schema", "table_name",
       "column_name", "ordinal_position", "position_in_unique_constraint",
@@ -82,7 +82,7 @@ enum InformationSchemaConstraints {
   }
 
   static let referentialConstraints = VirtualTable(
-    "referential_constraints", in: schema,
+    "referential_constraints", in: schema, keys: RowKey.ofConstraint,
     [
       "constraint_catalog", "constraint_schema", "constraint_name", "unique_constraint_catalog",
       "unique_constraint_schema", "unique_constraint_name", "match_option", "update_rule", "delete_rule",
@@ -103,7 +103,8 @@ enum InformationSchemaConstraints {
   }
 
   static let checkConstraints = VirtualTable(
-    "check_constraints", in: schema, ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
+    "check_constraints", in: schema, keys: RowKey.ofConstraint,
+    ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: ["public"], facts: input.facts)
     return input.visibleTables.flatMap { table in
@@ -128,7 +129,7 @@ enum InformationSchemaConstraints {
   }
 
   static let columnUsage = VirtualTable(
-    "constraint_column_usage", in: schema,
+    "constraint_column_usage", in: schema, keys: RowKey.ofConstraint,
     [
       "table_catalog", "table_schema", "table_name", "column_name", "constraint_catalog", "constraint_schema",
       "constraint_name",
@@ -147,7 +148,7 @@ enum InformationSchemaConstraints {
   }
 
   static let tableUsage = VirtualTable(
-    "constraint_table_usage", in: schema,
+    "constraint_table_usage", in: schema, keys: RowKey.ofConstraint,
     ["table_catalog", "table_schema", "table_name", "constraint_catalog", "constraint_schema", "constraint_name"]
   ) { input in
     input.visibleConstraints.filter { $0.kind != .check }.map { listed in

@@ -96,10 +96,6 @@ extension CatalogSnapshot {
     }
     return constraints
   }
-
-  package var listedConstraints: [ListedConstraint] {
-    sortedObjects.filter { $0.isTable || $0.partition != nil }.flatMap { listedConstraints(of: $0) }
-  }
 }
 
 extension ConstraintDeferral {

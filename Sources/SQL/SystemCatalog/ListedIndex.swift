@@ -111,6 +111,14 @@ extension CatalogSnapshot {
     return object.partition == nil && object.partitioning == nil ? listed : listed.map { placed($0, of: object) }
   }
 
+  package func hasIndex(named name: String, in schema: String) -> Bool {
+    let holders = namesakes(name).joined().compactMap { tables[$0] }
+    return holders.contains { object in
+      object.schema == schema && (object.isTable || object.partition != nil)
+        && listedIndexes(of: object).contains { $0.name == name }
+    }
+  }
+
   private func indexes(of table: TableDescriptor) -> [ListedIndex] {
     let secondary = table.indexes.map { index in
       ListedIndex(
@@ -124,6 +132,4 @@ extension CatalogSnapshot {
       hashColumnCount: table.primaryKey.hashColumnCount, tablespace: table.tablespace)
     return [key] + secondary
   }
-
-  package var listedIndexes: [ListedIndex] { presentedTables.flatMap { listedIndexes(of: $0) } }
 }

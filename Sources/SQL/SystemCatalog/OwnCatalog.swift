@@ -37,8 +37,8 @@ enum OwnCatalog {
   }
 
   /// The rows of `pg_constraint` about domains, in the order of `ConstraintCatalog.constraint`.
-  static func constraints(in catalog: CatalogSnapshot) -> [Row] {
-    catalog.sortedObjects.flatMap { object in
+  static func constraints(of objects: [TableDescriptor], in catalog: CatalogSnapshot) -> [Row] {
+    objects.flatMap { object in
       (object.domain?.checks ?? []).map { check -> Row in
         let front: Row = [
           .oid(object.partIDs[.constraint(check.name)] ?? 0), .text(check.name),

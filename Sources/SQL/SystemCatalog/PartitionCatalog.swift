@@ -7,9 +7,11 @@ import Values
 enum PartitionCatalog {
   static let all = [inherits, tables]
 
-  static let inherits = VirtualTable("pg_inherits", ["inhrelid", "inhparent", "inhseqno", "inhdetachpending"]) {
-    input in
-    input.catalog.sortedObjects.flatMap { object -> [Row] in
+  static let inherits = VirtualTable(
+    "pg_inherits", keys: ["inhrelid": .id, "inhparent": .target],
+    ["inhrelid", "inhparent", "inhseqno", "inhdetachpending"]
+  ) { input in
+    input.objects(.placed).flatMap { object -> [Row] in
       guard let partition = object.partition else { return [] }
       var pairs: [(UInt32, UInt32)] = [(object.id.rawValue, (partition.parent ?? partition.table).rawValue)]
       pairs += input.catalog.listedIndexes(of: object).compactMap { index in index.parent.map { (index.oid, $0) } }
@@ -18,10 +20,11 @@ enum PartitionCatalog {
   }
 
   static let tables = VirtualTable(
-    "pg_partitioned_table", ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs", "partexprs"]
+    "pg_partitioned_table", keys: ["partrelid": .id],
+    ["partrelid", "partstrat", "partnatts", "partdefid", "partattrs", "partexprs"]
   ) { input in
     let catalog = input.catalog
-    return catalog.sortedObjects.compactMap { object in
+    return input.objects.compactMap { object in
       guard let partitioning = object.partition?.partitioning ?? object.partitioning,
         let table = object.partition.map({ catalog.tables[$0.table] }) ?? object
       else { return nil }

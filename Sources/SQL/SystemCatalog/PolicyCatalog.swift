@@ -13,7 +13,7 @@ enum PolicyCatalog {
   /// `USING` and `WITH CHECK` of each policy, for the session's search path.
   private static func rows(_ input: VirtualTables.Input, _ front: (TableDescriptor, Policy) -> Row) -> [Row] {
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    return input.catalog.sortedObjects.flatMap { table in
+    return input.objects(.hasPolicies).flatMap { table in
       table.traits.policies.map { policy -> Row in
         let conditions = [policy.using, policy.check].map { stored -> Datum in
           guard let stored else { return .null }
@@ -26,7 +26,7 @@ enum PolicyCatalog {
   }
 
   private static let policy = VirtualTable(
-    "pg_policy", from: .moment,
+    "pg_policy", from: .moment, keys: ["polrelid": .id],
     ["oid", "polname", "polrelid", "polcmd", "polpermissive", "polroles", "polqual", "polwithcheck"]
   ) { input in
     rows(input) { table, policy in
@@ -39,7 +39,7 @@ enum PolicyCatalog {
   }
 
   private static let policies = VirtualTable(
-    "pg_policies", from: .moment,
+    "pg_policies", from: .moment, keys: RowKey.named("tablename"),
     ["schemaname", "tablename", "policyname", "permissive", "roles", "cmd", "qual", "with_check"]
   ) { input in
     rows(input) { table, policy in

@@ -22,7 +22,7 @@ enum ProgramCatalog {
   private static func oids(_ numbers: [UInt32]) -> Datum { .array(ArrayValue(numbers.map { .oid($0) }, of: .oid)) }
 
   static let types = VirtualTable(
-    "pg_type",
+    "pg_type", keys: ["oid": .id, "typname": .name, "typnamespace": .member],
     [
       "oid", "typname", "typnamespace", "typtype", "typcategory", "typrelid", "typelem", "typarray", "typalign",
       "typstorage", "typsubscript", "typinput", "typoutput", "typreceive", "typsend", "typlen", "typbyval",
@@ -32,7 +32,9 @@ enum ProgramCatalog {
   ) { input in
     let end: Row = [.owner, .bool(true), .int4(-1), .bool(false), .null, .null]
     var rows: [Row] = TypeCatalog.all.compactMap { entry in
-      guard let place = input.catalog.schema(ofBuiltIn: entry.oid) else { return nil }
+      guard let place = input.catalog.schema(ofBuiltIn: entry.oid),
+        input.needs(entry.oid, named: entry.internalName, in: place)
+      else { return nil }
       let schema = Datum.oid(RelationCatalog.schemaOID(place, in: input.catalog))
       let names: Row = [
         .oid(entry.oid), .text(entry.internalName), schema, .text(String(entry.type)), .text(String(entry.category)),
@@ -49,7 +51,7 @@ enum ProgramCatalog {
       ]
       return names + functions + rest + end
     }
-    for object in input.catalog.sortedObjects {
+    for object in input.objects {
       // The type's own row is the first; that of its arrays follows.
       let first = rows.count
       defer {
@@ -104,8 +106,10 @@ enum ProgramCatalog {
     ]
   }
 
-  static let labels = VirtualTable("pg_enum", ["oid", "enumtypid", "enumsortorder", "enumlabel"]) { input in
-    input.catalog.sortedObjects.flatMap { type in
+  static let labels = VirtualTable(
+    "pg_enum", keys: ["enumtypid": .id], ["oid", "enumtypid", "enumsortorder", "enumlabel"]
+  ) { input in
+    input.objects(.valueType).flatMap { type in
       (type.labels ?? []).enumerated().map { place, label in
         [.oid(label.number), .oid(type.ownType.oid), .float4(Float(place + 1)), .text(label.name)]
       }
@@ -123,7 +127,7 @@ enum ProgramCatalog {
     // These rows serve every search path.
     let names = CatalogNames(catalog: input.catalog, searchPath: [], facts: input.facts)
     return builtIn + TypeObjectCatalog.functionRows(in: input.catalog)
-      + input.catalog.sortedObjects.compactMap { object in
+      + input.objects(.routine).compactMap { object in
         object.function.map {
           OwnCatalog.function(object, $0, body: names.body(of: object), in: input.catalog) + [
             input.acl(object.access.grants)
@@ -197,7 +201,7 @@ enum ProgramCatalog {
       "aggfinalmodify", "aggmfinalmodify",
     ]
   ) { input in
-    let own = input.catalog.sortedObjects.compactMap { object -> Row? in
+    let own = input.objects(.routine).compactMap { object -> Row? in
       guard let aggregate = object.traits.aggregate else { return nil }
       let declared = input.catalog.tables[TableID(aggregate.step)]?.function?.parameters.first?.declared
       let state = declared.map { input.catalog.oid(of: $0) } ?? aggregate.state.kind.oid

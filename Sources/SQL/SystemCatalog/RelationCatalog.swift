@@ -17,16 +17,18 @@ enum RelationCatalog {
     systemSchemas.first { $0.name == name }?.oid ?? catalog.schema(named: name)?.id.rawValue ?? 0
   }
 
-  static let namespace = VirtualTable("pg_namespace", ["oid", "nspname", "nspowner", "nspacl"]) { input in
+  static let namespace = VirtualTable(
+    "pg_namespace", keys: ["oid": .id, "nspname": .schema], ["oid", "nspname", "nspowner", "nspacl"]
+  ) { input in
     var rows: [Row] = systemSchemas.map { [.oid($0.oid), .text($0.name), .owner] }
-    for schema in input.catalog.schemas {
+    for schema in input.objects(.schema) where schema.isSchema {
       rows.append([.oid(schema.id.rawValue), .text(schema.name), schema.ownerOID, input.acl(schema.access.grants)])
     }
     return rows
   }
 
   static let classes = VirtualTable(
-    "pg_class", owner: .relation(oid: "oid", name: "relname"),
+    "pg_class", keys: ["oid": .id, "reltype": .optionalID, "relname": .name, "relnamespace": .member],
     [
       "oid", "relname", "relnamespace", "relkind", "relnatts", "relowner", "relpersistence", "relispopulated",
       "relreplident", "relam", "reltype", "relfilenode", "reltablespace", "reltuples", "relhasindex", "relchecks",
@@ -62,7 +64,7 @@ enum RelationCatalog {
       return row(view.oid, view.name, view.schema, isView ? "v" : "r", view.columns.count - view.hiddenCount)
         + rest(method: isView ? 0 : 2, isView: isView)
     }
-    for object in input.chosen ?? catalog.sortedObjects {
+    for object in input.objects {
       let (oid, type) = (object.id.rawValue, SQLType(composite: object.id.rawValue).oid)
       // Its own row is the first; those of its indexes follow.
       let first = rows.count
@@ -132,7 +134,7 @@ enum RelationCatalog {
   }
 
   static let attributes = VirtualTable(
-    "pg_attribute", owner: .table(oid: "attrelid"),
+    "pg_attribute", keys: ["attrelid": .id],
     [
       "attrelid", "attname", "atttypid", "attlen", "attnum", "atttypmod", "attndims", "attbyval", "attalign",
       "attstorage", "attcollation", "attstattarget", "attcacheoff", "attislocal", "attnotnull", "atthasdef",
@@ -165,7 +167,7 @@ enum RelationCatalog {
         rows.append(row(view.oid, column.name, column.type, place + 1))
       }
     }
-    for object in input.chosen ?? input.catalog.sortedObjects {
+    for object in input.objects {
       let table = input.catalog.presented(object)
       for (place, var column) in table.columns.prefix(table.lastVisibleNumber).enumerated() {
         if !column.isListed {
@@ -179,7 +181,8 @@ enum RelationCatalog {
           object.id.rawValue, column.name, column.type, place + 1, isNotNull: column.isNotNull,
           collation: column.collation ?? input.catalog.collation(of: column.domain),
           [
-            .bool(column.defaultValue?.isListed ?? false), .bool(column.missingValue != nil), .text(identity),
+            .bool(column.defaultValue?.isListed ?? false), .bool(column.missingValue != nil && !column.isHidden),
+            .text(identity),
             .text(generated), .bool(column.isHidden),
           ])
         if let domain = column.domain {
@@ -212,9 +215,10 @@ enum RelationCatalog {
     return rows
   }
 
-  static let defaults = VirtualTable("pg_attrdef", owner: .table(oid: "adrelid"), ["oid", "adrelid", "adnum", "adbin"])
-  { input in
-    (input.chosen ?? input.catalog.sortedObjects).flatMap { object in
+  static let defaults = VirtualTable(
+    "pg_attrdef", keys: ["oid": .id, "adrelid": .id], ["oid", "adrelid", "adnum", "adbin"]
+  ) { input in
+    input.objects.flatMap { object in
       input.catalog.listedDefaults(of: object).map { own -> Row in
         [.oid(own.oid), .oid(object.id.rawValue), .int2(Int16(own.number)), .text(own.value.stored ?? "")]
       }
@@ -222,10 +226,10 @@ enum RelationCatalog {
   }
 
   static let sequences = VirtualTable(
-    "pg_sequence",
+    "pg_sequence", keys: ["seqrelid": .id],
     ["seqrelid", "seqtypid", "seqstart", "seqincrement", "seqmax", "seqmin", "seqcache", "seqcycle"]
   ) { input in
-    input.catalog.sortedObjects.compactMap { object in
+    input.objects.compactMap { object in
       object.sequence.map {
         [
           .oid(object.id.rawValue), .oid($0.type.oid), .int8($0.start), .int8($0.increment), .int8($0.maximum),
@@ -238,9 +242,9 @@ enum RelationCatalog {
   static let descriptions = DumpedSharding.added(to: comments)
 
   private static let comments = VirtualTable(
-    "pg_description", ["objoid", "classoid", "objsubid", "description"]
+    "pg_description", keys: ["objoid": .id], ["objoid", "classoid", "objsubid", "description"]
   ) { input in
-    input.catalog.sortedObjects.flatMap { object in
+    input.objects.flatMap { object in
       var listed = input.catalog.presented(object).listedComments
       // PostgreSQL's has this from the start, and a dump would say that it was taken away.
       if object.isSchema, object.name == TableDescriptor.publicSchema.name, object.version == 1, listed.isEmpty {
@@ -258,9 +262,10 @@ enum RelationCatalog {
   }
 
   static let rules = VirtualTable(
-    "pg_rewrite", ["oid", "rulename", "ev_class", "ev_type", "ev_enabled", "is_instead"]
+    "pg_rewrite", keys: ["oid": .id, "ev_class": .id],
+    ["oid", "rulename", "ev_class", "ev_type", "ev_enabled", "is_instead"]
   ) { input in
-    input.catalog.sortedObjects.filter { $0.view != nil }.map { view in
+    input.objects(.view).filter { $0.view != nil }.map { view in
       [
         .oid(view.partIDs[.viewRule] ?? 0), .text("_RETURN"), .oid(view.id.rawValue), .text("1"), .text("O"),
         .bool(true),
@@ -284,11 +289,6 @@ extension CatalogSnapshot {
       let derived = 1 << 31 | (object.id.rawValue &* 1_024 &+ UInt32(place))
       return (object.partIDs[.columnDefault(column.id)] ?? derived, place + 1, value)
     }
-  }
-
-  /// Those of users, without one that was dropped.
-  package var schemas: [TableDescriptor] {
-    tables.objects(.schema).filter { !$0.name.isEmpty && !$0.isOfOtherDatabase }
   }
 }
 

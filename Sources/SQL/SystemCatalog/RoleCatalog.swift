@@ -151,7 +151,7 @@ extension VirtualTables.Input {
   /// The objects that `information_schema` lists: those that the role owns, or has a privilege on.
   var visibleObjects: [TableDescriptor] {
     let rights = rights
-    return (chosen ?? catalog.sortedObjects).filter {
+    return objects.filter {
       rights.owns($0) || rights.has($0.accessClass.privileges, onAnyColumnOf: $0)
     }
   }

@@ -7,7 +7,7 @@ import Synchronization
 import Values
 
 /// The rows of a system relation, kept as long as what they follow from is the same: clients read several relations in a row,
-/// and the same ones again, mostly for the few rows about one object.
+/// and the same ones again. Very many rows are kept only while a statement that has read them runs.
 final class RowCache: Sendable {
   /// A value by which rows are found. Texts that Unicode takes for the same may share a key: conditions are tested after
   /// that as always.
@@ -25,7 +25,7 @@ final class RowCache: Sendable {
   }
 
   private struct Entry {
-    var catalog: CatalogSnapshot
+    weak var catalog: CatalogSnapshot?
     var user: String
     var role: RoleID
     var database: String
@@ -55,59 +55,49 @@ final class RowCache: Sendable {
       return keys.flatMap { places[column]?[$0] ?? [] }.sorted().map { rows[$0] }
     }
   }
+
+  private final class Kept: Sendable {
+    let entry: Mutex<Entry>
+    init(_ entry: Entry) { self.entry = Mutex(entry) }
+  }
+
+  private struct Latest {
+    weak var kept: Kept?
+    /// The same, unless it is large.
+    var lasting: Kept?
+  }
+
+  /// More than any relation has of what is built in.
+  private static let lastingValuesMax = 200_000
+
   private let source: VirtualTable.Source
-  private let entry = Mutex<Entry?>(nil)
+  private let latest = Mutex(Latest())
 
   init(_ source: VirtualTable.Source) { self.source = source }
 
-  /// - Parameter filter: rows for which it does not hold may be missing.
-  func rows(for input: VirtualTables.Input, where filter: Expression?, _ make: () -> [Row]) -> [Row] {
-    if source == .moment || input.chosen != nil { return make() }
-    let choice = filter?.conjuncts.lazy.compactMap(\.listedValues).first
-    func chosen(_ entry: inout Entry) -> [Row] {
-      choice.flatMap { entry.rows(with: $0.values, in: $0.column) } ?? entry.rows
+  /// Rows for which the input's filter does not hold may be missing.
+  func rows(for input: VirtualTables.Input, _ make: () -> [Row]) -> [Row] {
+    if source == .moment || input.choice != nil { return make() }
+    let kept = current(for: input) ?? keep(make(), for: input)
+    input.keepForStatement(kept)
+    let listed = input.filter?.conjuncts.lazy.compactMap(\.listedValues).first
+    return kept.entry.withLock { entry in
+      listed.flatMap { entry.rows(with: $0.values, in: $0.column) } ?? entry.rows
     }
-    let known = entry.withLock { kept -> [Row]? in
-      guard var entry = kept.take(), entry.isOf(input, source) else { return nil }
-      defer { kept = entry }
-      return chosen(&entry)
-    }
-    if let known { return known }
-    var new = Entry(
-      catalog: input.catalog, user: input.facts.user, role: input.settings.role, database: input.facts.database,
-      rows: make())
-    let rows = chosen(&new)
-    entry.withLock { [new] in $0 = new }
-    return rows
   }
-}
 
-extension Expression {
-  /// The column that this is about, and the only values for which it holds.
-  var listedValues: (column: Int, values: [Datum])? {
-    func value(_ expression: Expression) -> Datum? {
-      if case .constant(let value, _) = expression { value } else { nil }
-    }
-    switch self {
-    case .isBool(let condition, expected: true): return condition.listedValues
-    case .inList(.column(let column, _), let elements):
-      let values = elements.compactMap(value)
-      return values.count == elements.count ? (column, values) : nil
-    case .call(let function, let operands, _) where operands.count == 2:
-      // psql asks for a plain name by the regular expression `^(name)$`.
-      if case .column(let column, _) = operands[0], case .text(let pattern)? = value(operands[1]),
-        ["nameregexeq", "textregexeq"].contains(FunctionCatalog.function(function)?.name)
-      {
-        return pattern.wholeMatch(of: #/\^\(([A-Za-z0-9_]+)\)\$/#).map { (column, [.text(String($0.1))]) }
-      }
-      for (a, b) in [(operands[0], operands[1]), (operands[1], operands[0])] {
-        guard case .column(let column, let type) = a, let value = value(b),
-          function == FunctionCatalog.equality(of: type.kind)
-        else { continue }
-        return (column, [value])
-      }
-      return nil
-    default: return nil
-    }
+  private func current(for input: VirtualTables.Input) -> Kept? {
+    guard let kept = latest.withLock({ $0.kept }), kept.entry.withLock({ $0.isOf(input, source) }) else { return nil }
+    return kept
+  }
+
+  private func keep(_ rows: [Row], for input: VirtualTables.Input) -> Kept {
+    let kept = Kept(
+      Entry(
+        catalog: input.catalog, user: input.facts.user, role: input.settings.role, database: input.facts.database,
+        rows: rows))
+    let isLarge = rows.count * (rows.first?.count ?? 0) > Self.lastingValuesMax
+    latest.withLock { $0 = Latest(kept: kept, lasting: isLarge ? nil : kept) }
+    return kept
   }
 }

@@ -70,12 +70,12 @@ package enum ServerCatalog {
   }
 
   package static let tables = VirtualTable(
-    "pg_tables",
+    "pg_tables", keys: RowKey.named("tablename"),
     [
       "schemaname", "tablename", "tableowner", "tablespace", "hasindexes", "hasrules", "hastriggers", "rowsecurity",
     ]
   ) { input in
-    input.catalog.presentedTables.filter { !$0.isMaterializedView }.map { table in
+    input.presentedTables.filter { !$0.isMaterializedView }.map { table in
       [
         .text(table.schema), .text(table.name), input.ownerName(of: table),
         tablespace(table.tablespace, in: input.catalog), .bool(table.hasUserKey || !table.indexes.isEmpty),
@@ -85,10 +85,10 @@ package enum ServerCatalog {
   }
 
   static let views = VirtualTable(
-    "pg_views", from: .moment, ["schemaname", "viewname", "viewowner", "definition"]
+    "pg_views", from: .moment, keys: RowKey.named("viewname"), ["schemaname", "viewname", "viewowner", "definition"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    return input.catalog.sortedObjects.compactMap { object in
+    return input.objects(.view).compactMap { object in
       guard object.view != nil, !object.isMaterializedView else { return nil }
       return [
         .text(object.schema), .text(object.name), input.ownerName(of: object),
@@ -98,11 +98,11 @@ package enum ServerCatalog {
   }
 
   static let materializedViews = VirtualTable(
-    "pg_matviews", from: .moment,
+    "pg_matviews", from: .moment, keys: RowKey.named("matviewname"),
     ["schemaname", "matviewname", "matviewowner", "tablespace", "hasindexes", "ispopulated", "definition"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    return input.catalog.sortedTables.compactMap { object in
+    return input.tables.compactMap { object in
       guard case .materializedView(_, let isPopulated) = object.kind else { return nil }
       return [
         .text(object.schema), .text(object.name), input.ownerName(of: object),
@@ -113,10 +113,11 @@ package enum ServerCatalog {
   }
 
   package static let indexes = VirtualTable(
-    "pg_indexes", from: .moment, ["schemaname", "tablename", "indexname", "tablespace", "indexdef"]
+    "pg_indexes", from: .moment, keys: ["schemaname": .member, "tablename": .name, "indexname": .name],
+    ["schemaname", "tablename", "indexname", "tablespace", "indexdef"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: input.settings.searchPath, facts: input.facts)
-    return input.catalog.listedIndexes.map { listed in
+    return input.listedIndexes.map { listed in
       [
         .text(listed.table.schema), .text(listed.table.name), .text(listed.name),
         tablespace(listed.tablespace, in: input.catalog), .text(names.naming(listed.definition())),
@@ -125,13 +126,13 @@ package enum ServerCatalog {
   }
 
   package static let sequences = VirtualTable(
-    "pg_sequences",
+    "pg_sequences", keys: RowKey.named("sequencename"),
     [
       "schemaname", "sequencename", "sequenceowner", "data_type", "start_value", "min_value", "max_value",
       "increment_by", "cycle", "cache_size",
     ]
   ) { input in
-    input.catalog.sortedObjects.compactMap { object in
+    input.objects.compactMap { object in
       guard let sequence = object.sequence else { return nil }
       return [
         .text(object.schema), .text(object.name), input.ownerName(of: object), .oid(sequence.type.oid),

@@ -6,13 +6,13 @@ import Values
 enum StatisticsView {
   /// A node samples the values of confined tables while the catalog stays the same.
   static let columns = VirtualTable(
-    "pg_stats", from: .moment,
+    "pg_stats", from: .moment, keys: RowKey.named("tablename"),
     [
       "schemaname", "tablename", "attname", "null_frac", "avg_width", "n_distinct", "most_common_vals",
       "most_common_freqs", "histogram_bounds",
     ]
   ) { input in
-    input.catalog.sortedTables.flatMap { table -> [Row] in
+    input.tables.flatMap { table -> [Row] in
       guard let statistics = input.catalog.statistics(of: table) else { return [] }
       let rights = input.rights
       if rights.isLimited(byPoliciesOf: table) { return [] }

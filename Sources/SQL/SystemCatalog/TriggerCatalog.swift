@@ -11,13 +11,13 @@ enum TriggerCatalog {
   static let classID: UInt32 = 2620
 
   private static let triggers = VirtualTable(
-    "pg_trigger", owner: .table(oid: "tgrelid"),
+    "pg_trigger", keys: ["tgrelid": .id],
     [
       "oid", "tgrelid", "tgname", "tgfoid", "tgtype", "tgenabled", "tgisinternal", "tgdeferrable", "tginitdeferred",
       "tgnargs", "tgattr", "tgargs", "tgqual", "tgoldtable", "tgnewtable",
     ]
   ) { input in
-    input.catalog.withTriggers(input.catalog.sortedObjects).flatMap { table in
+    input.catalog.withTriggers(input.objects(.hasTriggers)).flatMap { table in
       table.triggers.map { row(of: $0, on: table) }
     }
   }
@@ -44,6 +44,7 @@ enum TriggerCatalog {
 
   private static let standardTriggers = VirtualTable(
     "triggers", in: "information_schema", from: .moment,
+    keys: ["event_object_schema": .member, "event_object_table": .name],
     [
       "trigger_catalog", "trigger_schema", "trigger_name", "event_manipulation", "event_object_catalog",
       "event_object_schema", "event_object_table", "action_condition", "action_statement", "action_orientation",

@@ -22,7 +22,7 @@ enum TypeObjectCatalog {
     ]
   ) { input in
     predefined
-      + input.catalog.sortedObjects.compactMap { object in
+      + input.objects(.typeObject).compactMap { object in
         object.collation.map { own in
           let schema = RelationCatalog.schemaOID(object.schema, in: input.catalog)
           return [.oid(object.id.rawValue), .text(object.plainName), .oid(schema), object.ownerOID] + row(of: own)
@@ -112,7 +112,7 @@ enum TypeObjectCatalog {
   // MARK: - Dependencies
 
   /// Rows of `pg_depend`. pg_dump leaves out the members of an extension, and orders composite types by the rest.
-  static func dependencies(in catalog: CatalogSnapshot) -> [Row] {
+  static func dependencies(of objects: [TableDescriptor], in catalog: CatalogSnapshot) -> [Row] {
     func row(
       _ relation: UInt32, _ object: UInt32, column: Int = 0, on other: UInt32, _ referenced: UInt32, _ type: String
     ) -> Row {
@@ -132,7 +132,7 @@ enum TypeObjectCatalog {
         row(types, $0.oid, on: extensionClass, id, "e")
       }
     }
-    for object in catalog.sortedObjects {
+    for object in objects {
       let id = object.id.rawValue
       if object.isComposite || object.isTable || object.view != nil {
         let type = SQLType(composite: id).oid
@@ -169,7 +169,7 @@ extension Extension {
 extension CatalogSnapshot {
   /// By id, without `plpgsql`.
   fileprivate var installedExtensions: [(object: TableDescriptor, known: Extension)] {
-    sortedObjects.compactMap { object in object.extensionName.flatMap(Extension.named).map { (object, $0) } }
+    listed(.typeObject).compactMap { object in object.extensionName.flatMap(Extension.named).map { (object, $0) } }
   }
 
   fileprivate func has(_ known: Extension) -> Bool {
@@ -191,7 +191,7 @@ extension CatalogSnapshot {
   /// With their schemas.
   var collationNames: [(schema: String, name: String)] {
     (PredefinedCollation.byteOrders + PredefinedCollation.ofLanguages).map { ("pg_catalog", $0.name) }
-      + sortedObjects.filter { $0.collation != nil }.map { ($0.schema, $0.plainName) }
+      + listed(.typeObject).filter { $0.collation != nil }.map { ($0.schema, $0.plainName) }
   }
 }
 

@@ -28,21 +28,23 @@ extension VirtualTable {
   /// A relation of PostgreSQL's, with all columns that it has there.
   /// - Parameters:
   ///   - filled: the columns that `rows` yields, in its order; all others have their standard value.
-  ///   - owner: the columns that name the object that a row is about, where `rows` can go by `Input.chosen`.
+  ///   - keys: the columns that lead to the objects that rows are about, where `rows` goes by `Input.choice`.
   init(
-    _ name: String, in schema: String = "pg_catalog", from source: Source = .catalog, owner: RowOwner? = nil,
+    _ name: String, in schema: String = "pg_catalog", from source: Source = .catalog, keys: [String: RowKey] = [:],
     _ filled: [String] = [],
     rows: @escaping @Sendable (VirtualTables.Input) -> [Row] = { _ in [] }
   ) {
     guard let relation = SystemRelation.named(name, in: schema) else {
       preconditionFailure("PostgreSQL has no relation \(schema).\(name)")
     }
-    let places = filled.map { column -> Int in
-      guard let place = relation.columns.firstIndex(where: { $0.name == column }) else {
+    func place(of column: String) -> Int {
+      guard let found = relation.columns.firstIndex(where: { $0.name == column }) else {
         preconditionFailure("\(schema).\(name) has no column \(column)")
       }
-      return place
+      return found
     }
+    let places = filled.map(place)
+    let keysByPlace = Dictionary(uniqueKeysWithValues: keys.map { (place(of: $0.key), $0.value) })
     // Tables know their own id, by which `pg_description` and its like name them.
     let hasTableOID = !relation.isView
     var values = relation.columns.map(\.standard)
@@ -51,11 +53,10 @@ extension VirtualTable {
     var columns: [(name: String, type: SQLType)] = relation.columns.map { ($0.name, $0.type) }
     if hasTableOID { columns.append((name: "tableoid", type: .oid)) }
     let cache = RowCache(source)
-    let names = relation.columns.map(\.name)
     self.init(schema: schema, name: name, oid: relation.oid, columns: columns) { input in
       var input = input
-      input.chosen = owner?.chosen(by: input, columns: names)
-      return cache.rows(for: input, where: input.filter) {
+      input.choice = keysByPlace.isEmpty ? nil : VirtualTables.Choice(by: keysByPlace, input)
+      return cache.rows(for: input) {
         rows(input).map { values in
           var row = standard
           for (place, value) in zip(places, values) { row[place] = value }
@@ -63,6 +64,7 @@ extension VirtualTable {
         }
       }
     }
+    self.keys = keysByPlace.mapValues(\.reach)
     hiddenCount = hasTableOID ? 1 : 0
   }
 }

@@ -5,6 +5,8 @@ import Values
 /// What an object is looked up by, other than its id. An object's tags follow from its own descriptor alone.
 package enum ObjectTag: Hashable, Sendable {
   case name(CatalogSnapshot.QualifiedName)
+  /// In any schema: it has this name, or an index or a constraint of this name. The relation of an index lacks the tag.
+  case named(String)
   /// A table whose primary key has this name.
   case primaryKey(CatalogSnapshot.QualifiedName)
   /// The schema is in the name's `schema`, and the rest is empty: see `member(of:)`.
@@ -25,7 +27,16 @@ package enum ObjectTag: Hashable, Sendable {
   case auxiliary
   /// An extension, a collation, or a composite or range type.
   case typeObject
+  /// A domain or an enumeration.
+  case valueType
+  case routine
+  case view
+  /// A partition, or a relation that was put into another tablespace than that of its storage.
+  case placed
+  /// A schema of temporary tables, a frozen table, or one with an index that is not ready.
+  case unfinished
   case hasPolicies
+  case hasTriggers
   case hasTruncateTrigger
 
   package static func member(of schema: String) -> Self { .member(.init(schema: schema, name: "")) }
@@ -39,16 +50,33 @@ extension TableDescriptor {
     tags.insert(isSchema ? .schema : .member(of: schema))
     if isTable, hasUserKey { tags.insert(.primaryKey(.init(schema: schema, name: primaryKey.constraintName))) }
     tags.formUnion(partIDs.values.lazy.map(ObjectTag.part))
-    if let function { tags.insert(.function(named: function.name)) }
+    if let function { tags.formUnion([.routine, .function(named: function.name)]) }
+    if !isIndex { tags.formUnion(ownNames.map(ObjectTag.named)) }
     for key in foreignKeys { tags.insert(.references(key.referencedTable)) }
     if let owner = sequenceOwner { tags.insert(.sequence(of: owner.table)) }
     if let partition { tags.insert(.partition(of: partition.table)) }
     if partitioning != nil { tags.insert(.partitioned) }
     if auxiliary != nil { tags.insert(.auxiliary) }
     if extensionName != nil || collation != nil || isComposite || rangeType != nil { tags.insert(.typeObject) }
+    if domain != nil || labels != nil { tags.insert(.valueType) }
+    if view != nil { tags.insert(.view) }
+    if partition != nil || tablespace != storage.home { tags.insert(.placed) }
+    if isFrozen || indexes.contains(where: { $0.state != .ready })
+      || isSchema && TemporarySchema.processID(of: name) != nil
+    {
+      tags.insert(.unfinished)
+    }
+    if !triggers.isEmpty { tags.insert(.hasTriggers) }
     if !traits.policies.isEmpty { tags.insert(.hasPolicies) }
     if triggers.contains(where: { $0.operations.contains(.truncate) }) { tags.insert(.hasTruncateTrigger) }
     return tags
+  }
+
+  private var ownNames: [String] {
+    let checks: [String] = (checks + (domain?.checks ?? [])).map(\.name)
+    let key: [String] = isTable && hasUserKey ? [primaryKey.constraintName] : []
+    let others: [String] = indexes.map(\.name) + foreignKeys.map(\.name)
+    return [name] + key + checks + others
   }
 
   /// At least the objects that `references(of:)` and `Dependents` find in this descriptor.

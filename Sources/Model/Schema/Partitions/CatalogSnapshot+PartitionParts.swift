@@ -123,6 +123,8 @@ package struct PartitionPartIndex: Sendable {
   /// The partition that has each object id.
   package private(set) var owners: [UInt32: TableID] = [:]
   package private(set) var indexes: [CatalogSnapshot.QualifiedName: UInt32] = [:]
+  /// The partitions that have an index or a constraint of each name, ascending.
+  package private(set) var partitions: [String: [TableID]] = [:]
 
   init(_ catalog: CatalogSnapshot) {
     // Those of other databases have a mark in the names of their schemas.
@@ -130,10 +132,12 @@ package struct PartitionPartIndex: Sendable {
     where !object.schema.utf8.contains(0x1f) {
       for held in catalog.parts(ofPartition: object) where held.part.state != .missing {
         owners[held.constraintOID] = object.id
+        partitions[held.part.name, default: []].append(object.id)
         guard held.part.role.isIndex else { continue }
         owners[held.indexOID] = object.id
         indexes[CatalogSnapshot.QualifiedName(schema: object.schema, name: held.part.name)] = held.indexOID
       }
     }
+    partitions = partitions.mapValues { $0.sorted() }
   }
 }

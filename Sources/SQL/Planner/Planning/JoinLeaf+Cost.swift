@@ -20,6 +20,12 @@ extension RowEstimator {
   /// How a table's rows are found by values of one of its columns; nil where they are not found by it.
   package func lookup(in source: RowSource, by column: Expression) -> Lookup? {
     if case .subquery(let inner) = source, inner.securedTable != nil { return lookup(in: inner.source, by: column) }
+    if case .view(let view) = source, case .column(let place, _) = column, let known = SystemRows(of: view, in: catalog)
+    {
+      return known.count(ofKey: place).map {
+        Lookup(rowCount: known.count, rowsOfKey: $0, isByIndex: false, isGuess: true)
+      }
+    }
     guard case .table(let table, _) = source, case .column(_, let type) = column else { return nil }
     let probe = Expression.inList(column, [.constant(.null, type), .constant(.null, type)])
     let isByIndex: Bool
@@ -53,7 +59,9 @@ extension RowEstimator {
     case .joined(let tree): return tree.leaves.reduce(0) { $0 + rowsLookedAt(by: $1.query) }
     case .setOperation(let operation): return operation.branches.reduce(0) { $0 + rowsLookedAt(by: $1) }
     case .common(let table): return table.queries.reduce(0) { $0 + rowsLookedAt(by: $1) }
-    case .nothing, .index, .indexOnly, .view, .functions, .values: return rows(of: query.source)
+    case .view(let view):
+      return SystemRows(of: view, in: catalog)?.count(where: query.filter) ?? SystemRows.unknownCount
+    case .nothing, .index, .indexOnly, .functions, .values: return rows(of: query.source)
     }
   }
 }

@@ -130,7 +130,9 @@ extension ExpressionBinder {
       context.catalog.clusterVersion >= ClusterVersion.applications
     else { return false }
     return subqueries == nil
-      || context.catalog.tables.values.contains { $0.indexes.contains { $0.recordedFunctions.contains(call.id) } }
+      || context.catalog.tables.objects(.mentions(call.id)).contains {
+        $0.indexes.contains { $0.recordedFunctions.contains(call.id) }
+      }
   }
 
   /// The body of a function that reads no table; nil for any other.

@@ -33,6 +33,9 @@ package struct RowEstimator {
     if case .table(let table, let keys) = query.source {
       rows *= fraction(of: keys, in: table, besides: query.filter, selectivity)
     }
+    if case .view(let view) = query.source, let known = SystemRows(of: view, in: catalog) {
+      rows = min(rows, known.count(where: query.filter))
+    }
     return max(1, rows)
   }
 
@@ -90,7 +93,7 @@ package struct RowEstimator {
     case .values(let rows): Double(rows.count)
     case .functions(let functions, _):
       functions.contains { $0.call.isSetReturning } ? Self.unknownRows : 1
-    case .view: 100
+    case .view(let view): SystemRows(of: view, in: catalog)?.count ?? SystemRows.unknownCount
     case .subquery(let query): rows(of: query)
     case .joined(let tree): tree.leaves.reduce(1) { max($0, rows(of: $1.query)) }
     case .setOperation(let operation): operation.branches.reduce(0) { $0 + rows(of: $1) }
@@ -130,6 +133,11 @@ package struct RowEstimator {
     guard case .column(let place, _) = expression.withoutWidening else { return Self.unknownDistinct }
     if let known = statistics(of: place, in: source) { return max(1, known.distinctCount) }
     if case .table(let table, _) = source, table.isUnique(place) { return rowCount(of: table) }
+    if case .view(let view) = source, let known = SystemRows(of: view, in: catalog),
+      let rowsOfKey = known.count(ofKey: place)
+    {
+      return known.count / rowsOfKey
+    }
     return min(Self.unknownDistinct, rows(of: source))
   }
 
