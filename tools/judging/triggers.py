@@ -40,7 +40,7 @@ class Triggers:
             # A trigger that only assigns and branches can run as part of its statement.
             statements = changes if changes and dice.chance(0.4) else statements + changes
         if dice.chance(0.3):
-            statements.append(self._write(is_for_row))
+            statements.append(self._write(is_for_row, may_be_deferred=bool(kind)))
         if is_for_row and dice.chance(0.08):
             statements.append(f"IF {PAYLOAD} = {dice.randrange(10)} THEN RAISE EXCEPTION 'refused'; END IF;")
         condition = optional(f" WHEN ({self._condition(events)})") if is_for_row and dice.chance(0.3) else ""
@@ -109,7 +109,7 @@ class Triggers:
             changes.append(f"IF {PAYLOAD} % 4 = {dice.randrange(4)} THEN RETURN NULL; END IF;")
         return changes
 
-    def _write(self, is_for_row: bool) -> str:
+    def _write(self, is_for_row: bool, may_be_deferred: bool) -> str:
         dice = self._dice
         table = dice.choice(self._tables).name
         key = dice.choice([ID, f"{ID} + 1", "coalesce(NEW.r, OLD.r)"]) if is_for_row else str(dice.randint(1, 8))
@@ -121,10 +121,11 @@ class Triggers:
                 f"INSERT INTO {table} VALUES (coalesce({key}, 0) + 10, 0, NULL, NULL, 1, 0) ON CONFLICT DO NOTHING": 2,
             }
         )
-        # The setting ends the recursion.
+        # The setting ends the recursion. The events that a deferred trigger causes run after it has returned, so it writes once.
+        end = "" if may_be_deferred else " PERFORM set_config('judge.inside', 'no', true);"
         return (
             f"IF current_setting('judge.inside') = 'no' THEN PERFORM set_config('judge.inside', 'yes', true);\n"
-            f"    {write};\n    PERFORM set_config('judge.inside', 'no', true); END IF;"
+            f"    {write};\n   {end} END IF;"
         )
 
     def _condition(self, events: list[str]) -> str:

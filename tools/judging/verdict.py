@@ -4,6 +4,7 @@ An outcome that equals PostgreSQL's needs no proof. Any other counts as a differ
 outcome in all its layouts, so that neither the order of rows nor a plan decides it.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
@@ -71,17 +72,22 @@ def facts(case: Case, seen: Observation, with_call_order: bool) -> Facts:
     for number, result in enumerate(seen.results):
         answer = result.answer
         # PostgreSQL's manual leaves the order among the parts of WITH open, and so which of them first meets a bad row.
-        is_with = case.steps[number].kind == "with"
-        found[number, Aspect.ERROR] = "a bad row" if is_with and (answer.state or "").startswith(ROW_ERRORS) else answer.state
+        # Its COPY stores rows in batches, whose size decides the order of checks, keys and WHEN conditions.
+        is_unordered = case.steps[number].kind in ("with", "copy")
+        is_bad_row = is_unordered and (answer.state or "").startswith(ROW_ERRORS)
+        found[number, Aspect.ERROR] = "a bad row" if is_bad_row else answer.state
         if answer.state:
             continue
         found[number, Aspect.TAG] = answer.tags
-        found[number, Aspect.ROWS], found[number, Aspect.ROW_ORDER] = Counter(answer.rows), answer.rows
+        found[number, Aspect.ROWS] = Counter(answer.rows)
+        # No layout can restore the order of the rows that one of two sessions has written.
+        if not case.isolation or case.steps[number].kind in ("select", "lock"):
+            found[number, Aspect.ROW_ORDER] = answer.rows
         # A statement that runs again after a wait may repeat its notices. A failed one may have run ahead.
         if not case.isolation and "caught" not in answer.notices:
             found[number, Aspect.CALLS] = Counter(answer.notices)
             # The order of a join's rows is open, and PostgreSQL has few plans for the outer join of MERGE.
-            if with_call_order and not is_with and case.steps[number].kind != "merge":
+            if with_call_order and not is_unordered and case.steps[number].kind != "merge":
                 found[number, Aspect.CALL_NAMES] = [notice.split()[0] for notice in answer.notices]
                 found[number, Aspect.CALL_ORDER] = answer.notices
     found[len(seen.results), Aspect.TABLES] = seen.tables
@@ -103,11 +109,13 @@ def is_open(case: Case, theirs: Observation) -> bool:
 def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) -> str | None:
     """The differences that Differences.md and Roles.md explain."""
     for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
-        if (mine.answer.state, other.answer.state) == (None, "23505") and own.kind in ("update", "merge"):
+        is_refused = other.answer.state == "23505" != mine.answer.state or (
+            "caught" in other.answer.notices and "caught" not in mine.answer.notices and ("log", "(23505,0)") in theirs.tables
+        )
+        if is_refused and re.search(r"(UPDATE \w+ AS t|THEN UPDATE) SET", render(own.text)):
             return "UPDATE and MERGE judge unique keys when all rows are written, so two rows can exchange theirs"
-        is_move = other.answer.message.startswith("moving row to another partition")
-        if is_move and mine.answer.state != "0A000" and "_p" in render(own.text):
-            return "a row that never fitted the partition which its statement names gets 23514, also behind a trigger"
+        if "freed after the snapshot" in mine.answer.message:
+            return "above READ COMMITTED, a unique value that a row of the snapshot still has gets 40001"
         if "(USING expression)" in mine.answer.message and not other.answer.state and "DO UPDATE" in render(own.text):
             return "ON CONFLICT DO UPDATE fails on a hidden row, also where its WHERE would skip that row"
     if not case.isolation:
@@ -120,7 +128,13 @@ def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) 
         )
         if not is_other_error and not is_lost_update:
             return "SERIALIZABLE checks reads at the commit, so another statement or transaction may get the 40001"
-    for mine, other in zip(ours.results[: step + 1], theirs.results, strict=False):
+    first = [each.answer.tags for each, own in zip(theirs.results, case.steps, strict=True) if own.session == 0]
+    is_replaced = re.search(r"(DELETE|MERGE) [1-9].*(INSERT 0|COPY|MERGE) [1-9]", str(first))
+    for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
+        if is_replaced and mine.waited and other.waited and mine.answer.tags != other.answer.tags:
+            return "a row is known by its key, so a statement that has waited takes the new row at a deleted one's key"
+        if other.waited and not mine.waited and re.search("ON CONFLICT.* DO NOTHING", render(own.text)):
+            return "ON CONFLICT DO NOTHING does not wait for an update that leaves the key alone"
         if mine.waited != other.waited and (other if mine.waited else mine).answer.state == "23505":
             return "an INSERT of a taken key waits for a locked row, and not for an updated one"
     return None
