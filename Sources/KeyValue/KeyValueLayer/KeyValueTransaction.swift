@@ -65,6 +65,24 @@ package struct KeyValueTransaction: Sendable {
     return try Self.byKey(try await lock(read(.points(keys.sortedOnce), of: relation), locking, sight), of: relation)
   }
 
+  /// The same, and says which version each row has.
+  /// - Parameter mark: where the command began.
+  package func lock(
+    _ keys: [[UInt8]], in relation: TableDescriptor, _ given: RowLocking, seeing sight: Sight, since mark: SavepointMark
+  ) async throws(SQLError) -> [[UInt8]: LockedRow] {
+    if keys.isEmpty { return [:] }
+    var locking = given
+    locking.tellsVersionsSince = mark
+    var answers = try await lock(read(.points(keys.sortedOnce), of: relation), locking, sight)
+    var found: [[UInt8]: LockedRow] = [:]
+    found.reserveCapacity(answers.count)
+    while let answer = answers.popLast() {
+      let locked = LockedRow(answer, of: relation)
+      found[try relation.documentKey(for: locked.row)] = locked
+    }
+    return found
+  }
+
   /// Keeps other transactions from deleting the rows that are at these keys now.
   /// - Returns: the keys that have a row.
   package func pin(_ keys: [[UInt8]], in relation: TableDescriptor) async throws(SQLError) -> Set<[UInt8]> {
@@ -104,22 +122,6 @@ package struct KeyValueTransaction: Sendable {
   /// Whether the transaction may have written to a relation after a mark.
   package func hasWritten(to relation: TableID, since mark: SavepointMark) -> Bool {
     base.hasWritten(to: relation, since: mark)
-  }
-
-  /// Whether the transaction has written to a key after a mark. It holds the key's lock, and has seen a row there since the mark.
-  package func hasWritten(to key: [UInt8], in relation: TableDescriptor, since mark: SavepointMark)
-    async throws(SQLError) -> Bool
-  {
-    guard hasWritten(to: relation.id, since: mark) else { return false }
-    var earlier = read(.points([key]), of: relation)
-    (earlier.ownWritesThrough, earlier.omitsLaterWrites) = (mark, true)
-    let resume = base.suspendStatement()
-    defer { resume() }
-    // In READ COMMITTED both reads see what the lock has waited for.
-    base.beginStatement()
-    let then = try await base.read(earlier, locking: nil, deadline: deadline).all().first
-    guard let then, let now = try await get([key], in: relation)[key] else { return true }
-    return !then.elementsEqual(now) { $0.isIdentical(to: $1) }
   }
 
   package func rollback(to mark: SavepointMark) async throws(SQLError) { try await base.rollback(to: mark) }

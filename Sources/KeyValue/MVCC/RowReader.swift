@@ -247,6 +247,19 @@ extension RowReader {
     }
   }
 
+  /// Whether the reading transaction has written a document with a later statement than this one.
+  package func hasOwnWrite(of documentKey: [UInt8], after statement: UInt32) throws(MVCCError) -> Bool {
+    if let last = overlay?.lastStatement(writing: documentKey) { return last > statement }
+    guard var later = overlay?.spilled, later.range.contains(documentKey) else { return false }
+    later.drop(after: 0, through: statement)
+    do throws(StorageError) {
+      var cursor = try store.documentCursor(.intents)
+      return try later.write(of: documentKey, by: &cursor) != nil
+    } catch {
+      throw .storage(error)
+    }
+  }
+
   /// Whether one of the documents was deleted after a time, even if it is there again.
   package func wasDeleted(oneOf documentKeys: [[UInt8]], after time: HybridTime) throws(MVCCError) -> Bool {
     do throws(StorageError) {

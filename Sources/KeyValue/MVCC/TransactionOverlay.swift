@@ -297,8 +297,6 @@ package struct OverlayView: Sendable {
   fileprivate var firstNumber = 0
   /// Later entries do not count.
   fileprivate var lastStatement = UInt32.max
-  /// Whether a document with a later entry counts as deleted, where it is looked up by its key.
-  package var omitsLaterWrites = false
   /// In key order; of one for scans.
   fileprivate var sorted: [DocumentWrite] = []
   /// Those that are in the store; what is here is newer.
@@ -347,11 +345,15 @@ package struct OverlayView: Sendable {
     while let number = next, number >= firstNumber {
       let entry = entries[number - firstNumber]
       if entry.statement <= lastStatement { return entry.write }
-      if omitsLaterWrites { return DocumentWrite(documentKey: documentKey, packedRow: nil) }
       next = entry.previous
     }
     let index = firstIndex(notBefore: documentKey)
     return index < sorted.count && sorted[index].documentKey == documentKey ? sorted[index] : nil
+  }
+
+  /// The last statement that has written a document, if that write is in memory.
+  func lastStatement(writing documentKey: [UInt8]) -> UInt32? {
+    latest[HashedKey(documentKey)].map { entries[$0 - firstNumber].statement }
   }
 
   /// Those in a range, in key order; one of those that the view was made for, or a part of one.

@@ -220,6 +220,8 @@ package final class GatewayTransaction: Transaction {
     _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], isNewest: Bool = false, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
     note(reading: shares, of: table)
+    var locking = locking
+    if catalog.clusterVersion < ClusterVersion.rowVersions { locking.tellsVersionsSince = nil }
     let answers = try await statement(
       on: shares.map { share in
         var part = read

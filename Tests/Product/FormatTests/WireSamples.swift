@@ -84,8 +84,11 @@ extension Sample {
         table: TableID(16_384), version: 3, rows: [[.int4(1)]], action: .update(assignments, filter: Example.condition),
         returning: nil, hasPrimaryKey: true, indexes: [TableID(16_390)])
     )
+    var telling = RowLocking(strength: .noKeyUpdate, policy: .wait)
+    telling.tellsVersionsSince = SavepointMark(sequence: 6)
     let wholes: [(String, MutateRequest.Payload, MutateRequest.Whole?)] = [
       ("blind write", .rows(blind), nil),
+      ("lock with versions", .lock(read, telling), nil),
       ("step alone", rows(.delete(points, filter: nil)), MutateRequest.Whole(catalogVersion: 9, keySource: read)),
       (
         "step with a program", rows(.delete(points, filter: nil)),

@@ -107,18 +107,27 @@ struct KeyValueLayerTests {
     }
   }
 
-  @Test("knows a key that was written again with the same row")
-  func writtenKeys() throws {
+  @Test("tells the versions of locked rows apart, whose values are the same")
+  func versions() throws {
     try run { begin, table, keys in
-      let transaction = begin()
-      var (insert, put) = (WriteBatch(), WriteBatch())
-      insert.insert([Self.row(1, 1), Self.row(2, 2)], into: table)
-      put.put([Self.row(1, 1)], into: table)
-      try await transaction.write(insert)
+      func write(_ ids: [Int64], in transaction: KeyValueTransaction) async throws {
+        var batch = WriteBatch()
+        batch.put(ids.map { Self.row($0, 0) }, into: table)
+        try await transaction.write(batch)
+      }
+      let (first, transaction, other) = (begin(), begin(), begin())
+      try await write([1, 2, 3, 4], in: first)
+      try await first.commit()
+      try await write([4], in: transaction)
+      try await transaction.base.takeSnapshot()
       let mark = transaction.mark()
-      try await transaction.write(put)
-      #expect(try await transaction.hasWritten(to: keys[1], in: table, since: mark))
-      #expect(try await !transaction.hasWritten(to: keys[2], in: table, since: mark))
+      try await write([2], in: other)
+      try await other.commit()
+      try await write([3], in: transaction)
+      let locking = RowLocking(strength: .update, policy: .wait)
+      let found = try await transaction.lock(keys, in: table, locking, seeing: .snapshot, since: mark)
+      #expect(keys[1...4].map { found[$0]?.version } == [.seen, .newer, .own, .seen])
+      #expect(Self.pairs(keys.compactMap { found[$0]?.row }) == [[1, 0], [2, 0], [3, 0], [4, 0]])
     }
   }
 

@@ -14,6 +14,8 @@ struct RowEvaluation: Sendable {
   /// As `WriteOperation` has them.
   var readTime: HybridTime?
   var changedRows: ChangedRows?
+  /// The keys by the versions of their rows, where a lock request asks for these.
+  var versions: [RowVersion: [[UInt8]]]?
 
   /// Rows that a statement names, and that have changed since its snapshot.
   struct ChangedRows: Sendable {
@@ -40,9 +42,20 @@ struct RowEvaluation: Sendable {
       return try evaluator.evaluate(
         mutation.restricted(to: keys), reading: store, overlay: overlay, firstKey: keys.first)
     case .lock(let read, _):
-      let found = try evaluator.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
-      return EvaluatedMutation(writes: [], result: found)
+      guard let versions else { return EvaluatedMutation(writes: [], result: try rows(of: read, at: keys)) }
+      var all = MutationResult.none
+      for version in RowVersion.allCases {
+        guard let keys = versions[version] else { continue }
+        var found = try rows(of: read, at: keys)
+        for place in found.returned.indices { found.returned[place].append(.int2(version.rawValue)) }
+        all.add(found)
+      }
+      return EvaluatedMutation(writes: [], result: all)
     }
+  }
+
+  private func rows(of read: TableRead, at keys: [[UInt8]]) throws(MVCCError) -> MutationResult {
+    try evaluator.readLocked(read, keys: keys, reading: store, overlay: overlay, at: readTime ?? .max)
   }
 }
 

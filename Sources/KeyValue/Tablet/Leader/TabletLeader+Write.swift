@@ -288,7 +288,8 @@ extension TabletLeader {
       }
     let rows = RowEvaluation(
       payload: operation.request.payload, keys: keys, evaluator: evaluator, store: store, overlay: overlay,
-      readTime: operation.readTime, changedRows: operation.changedRows)
+      readTime: operation.readTime, changedRows: operation.changedRows,
+      versions: try versions(of: keys, for: operation, evaluator, store, overlay))
     guard let evaluated = try result(of: rows, for: operation) else { return false }
     operation.changedRows = nil
     operation.evaluatedKeys = keys
@@ -304,6 +305,29 @@ extension TabletLeader {
       }
     if missesRows { try requireUnmoved(keys, after: operation.foundAt, evaluator, store, overlay) }
     return true
+  }
+
+  /// - Returns: nil unless the request asks for the versions of its rows.
+  private func versions(
+    of keys: [[UInt8]], for operation: WriteOperation, _ evaluator: MutationEvaluator, _ store: any Store,
+    _ overlay: OverlayView?
+  ) throws(MVCCError) -> [RowVersion: [[UInt8]]]? {
+    guard case .lock(_, let locking) = operation.request.payload, let mark = locking.tellsVersionsSince else {
+      return nil
+    }
+    var newer: Set<[UInt8]> = []
+    // Above READ COMMITTED, `requireSnapshot` has dealt with newer rows.
+    if let context = operation.request.transaction, context.isolation == .readCommitted, let snapshot = context.readTime
+    {
+      newer = Set(try self.keys(keys, changedSince: snapshot, for: operation, evaluator, store))
+    }
+    let reader = RowReader(store: store, codec: evaluator.codec, historyCutoff: .zero, overlay: overlay)
+    var versions: [RowVersion: [[UInt8]]] = [:]
+    for key in keys {
+      let isOwn = try reader.hasOwnWrite(of: key, after: mark.sequence)
+      versions[isOwn ? .own : !newer.isEmpty && newer.contains(key) ? .newer : .seen, default: []].append(key)
+    }
+    return versions
   }
 
   /// - Throws: 40001 where a row that was found has another key by now. Its statement has shown nothing yet, and looks again.

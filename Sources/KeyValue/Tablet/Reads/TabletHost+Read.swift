@@ -94,7 +94,6 @@ extension TabletHost {
       overlay = leader.overlay(
         of: transaction, scanning: request.read.selection, through: request.read.ownWritesThrough)
       if overlay == nil { return .failure(Refusal(.failed(.transactionLost))) }
-      overlay?.omitsLaterWrites = request.read.omitsLaterWrites
     }
     let own = request.transaction?.id
     guard let committed = replica.committedIntents(in: request.read.selection, at: time, except: own) else {

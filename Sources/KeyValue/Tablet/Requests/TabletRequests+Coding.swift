@@ -110,7 +110,6 @@ extension ReadRequest {
     writer.writeCount(maxBytes)
     writer.writeOptional(transaction) { $0.write($1) }
     if let mark = read.ownWritesThrough { writer.writeVarint(UInt64(mark.sequence)) }
-    if read.ownWritesThrough != nil, read.omitsLaterWrites { writer.write(true) }
     return writer.bytes
   }
 
@@ -126,7 +125,6 @@ extension ReadRequest {
     maxBytes = Int(truncatingIfNeeded: min(try reader.readVarint(), 1 << 30))
     transaction = try reader.readOptional { reader throws(CodingError) in try reader.readTransactionReference() }
     if !reader.isAtEnd { read.ownWritesThrough = SavepointMark(sequence: try reader.readNarrow()) }
-    if !reader.isAtEnd { read.omitsLaterWrites = try reader.readBool() }
   }
 }
 

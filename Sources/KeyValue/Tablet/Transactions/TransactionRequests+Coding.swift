@@ -30,8 +30,10 @@ extension ByteWriter {
 
   mutating func write(_ locking: RowLocking) {
     write(locking.strength.rawValue)
-    write(locking.policy.rawValue | (locking.order.isEmpty ? 0 : RowLocking.hasOrderBit))
+    let orderBit = locking.order.isEmpty ? 0 : RowLocking.hasOrderBit
+    write(locking.policy.rawValue | orderBit | (locking.tellsVersionsSince == nil ? 0 : RowLocking.hasMarkBit))
     if !locking.order.isEmpty { writeArray(locking.order) { $0.write($1) } }
+    if let mark = locking.tellsVersionsSince { writeVarint(UInt64(mark.sequence)) }
   }
 
   mutating func write(_ step: TransactionStep) {
@@ -161,13 +163,14 @@ extension ByteReader {
   mutating func readRowLocking() throws(CodingError) -> RowLocking {
     let strength = try readLockStrength()
     let byte = try readByte()
-    guard let policy = LockWaitPolicy(rawValue: byte & ~RowLocking.hasOrderBit) else {
+    guard let policy = LockWaitPolicy(rawValue: byte & ~(RowLocking.hasOrderBit | RowLocking.hasMarkBit)) else {
       throw .malformed(what: "lock wait policy")
     }
     var locking = RowLocking(strength: strength, policy: policy)
     if byte & RowLocking.hasOrderBit != 0 {
       for _ in 0..<(try readCount(minimumSize: 1)) { locking.order.append(try readBytes()) }
     }
+    if byte & RowLocking.hasMarkBit != 0 { locking.tellsVersionsSince = SavepointMark(sequence: try readNarrow()) }
     return locking
   }
 
@@ -286,4 +289,5 @@ extension WaitReport {
 extension RowLocking {
   /// Set in the byte of the policy where the keys of `order` follow.
   fileprivate static let hasOrderBit: UInt8 = 0x80
+  fileprivate static let hasMarkBit: UInt8 = 0x40
 }

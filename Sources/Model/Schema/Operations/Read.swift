@@ -32,9 +32,6 @@ package struct TableRead: Sendable {
   package var isBackward = false
   /// Set where a read without locks must not see what its transaction has written after this mark.
   package var ownWritesThrough: SavepointMark?
-  /// For a read of keys with such a mark: the rows that were written after it are left out. A leader knows that of the writes in its
-  /// memory; of others, and as a node of cluster version 11, it yields the earlier version.
-  package var omitsLaterWrites = false
   /// Counts what the read costs. It stays at the gateway.
   package var meter: ReadMeter?
   /// The session of a read outside of transactions, for its `HistoryHold`. It stays at the gateway.

@@ -10,7 +10,7 @@ import Values
 package struct ReferencedKeys {
   private let key: ForeignKey
   private let table: TableDescriptor
-  private let referenced: TableDescriptor
+  package let referenced: TableDescriptor
   /// The referenced table itself, or the index's relation.
   package let target: TableDescriptor
   private let sources: [Source]

@@ -89,10 +89,23 @@ package struct RowLocking: Hashable, Sendable {
   /// For `SKIP LOCKED` with a limit, in one tablet: the keys of the read, most wanted first. The leader locks the first free rows
   /// that pass the filter, so it returns fewer than the limit only if no other row could be locked. From cluster version 11.
   package var order: [[UInt8]] = []
+  /// Asks for one more column behind each row, its `RowVersion`; the rows then come in any order. The mark is where the command began.
+  /// Below cluster version 12 the column is missing.
+  package var tellsVersionsSince: SavepointMark?
   package init(strength: RowLockStrength, policy: LockWaitPolicy) {
     self.strength = strength
     self.policy = policy
   }
+}
+
+/// Which version of a row a lock has found. Its values cannot tell that, as a write may have kept them.
+package enum RowVersion: Int16, Sendable, CaseIterable {
+  /// The one that the command's snapshot has.
+  case seen = 0
+  /// Another transaction has committed it since the snapshot.
+  case newer = 1
+  /// The transaction has written it since the command began.
+  case own = 2
 }
 
 /// A foreign key or a UNIQUE constraint, by its table and its name.

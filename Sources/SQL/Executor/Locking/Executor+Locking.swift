@@ -44,7 +44,7 @@ extension Executor {
   }
 
   private func batching(of locks: [RowLocking], for plan: SelectPlan) -> LockingCursor.Batching {
-    guard settings.optimizes else { return .single }
+    guard settings.optimizes, !plan.hasEffectsInOutputOnly else { return .single }
     guard !plan.sort.isEmpty, locks.contains(where: \.policy.waits) else { return .any }
     return locks.count == 1 ? .ascending(catalog.map) : .single
   }

@@ -1,5 +1,6 @@
 import Coding
 import Expressions
+import KeyValueLayer
 import Keys
 import Plan
 import Planner
@@ -14,6 +15,7 @@ import Values
 final class JoinLocker: RowLocker {
   private let executor: Executor
   private let locks: [JoinLock]
+  private let beginning: SavepointMark?
   private let recheck: RowRecheck
   /// Yields the output, and behind it the `recheck.columnsRead` of the source.
   private let search: SelectPlan
@@ -34,7 +36,9 @@ final class JoinLocker: RowLocker {
     let recheck = RowRecheck(plan)
     var search = recheck.search(sortedBy: plan.sort)
     var evaluatesLate = false
-    if plan.mayStopEarly, let early = search.withoutEffects(keeping: recheck.outputCount) {
+    if plan.hasEffectsInOutputOnly {
+      (search, evaluatesLate) = (search.withoutOutput(keeping: recheck.outputCount), true)
+    } else if plan.mayStopEarly, let early = search.withoutEffects(keeping: recheck.outputCount) {
       var probe = early
       probe.limit = .constant(.int8(1), .int8)
       // PostgreSQL tests all rows, too, where it has to sort them.
@@ -48,7 +52,7 @@ final class JoinLocker: RowLocker {
     self.recheck = recheck
     self.search = search
     self.evaluatesLate = evaluatesLate
-    locks = plan.joinLocks
+    (locks, beginning) = (plan.joinLocks, executor.beginning ?? executor.transaction?.mark())
     mayLimitSearch = plan.mayStopEarly && !search.isVolatile && search.innermostLocking == nil
   }
 
@@ -117,7 +121,8 @@ final class JoinLocker: RowLocker {
     return (locked, candidates.count)
   }
 
-  /// - Returns: the rows with the newest version of the table's part; none where that is deleted or skipped.
+  /// - Returns: the rows with the newest version of the table's part; none where that is deleted or skipped, or the
+  ///   statement has changed it.
   private func lock(_ rows: [Pending], _ lock: JoinLock) async throws(SQLError) -> [Pending] {
     let table = lock.table
     let keys = try rows.map { row throws(SQLError) in try key(of: lock, in: row.source) }
@@ -125,16 +130,20 @@ final class JoinLocker: RowLocker {
     let read = executor.tableRead(
       table, .points(Set(keys).sorted(by: KeyRange.isLess)),
       RowPipeline(filter: nil, output: .rows(projection: columns, limit: nil)), direction: nil)
-    var newest: [[UInt8]: Row] = [:]
-    let batches = try await executor.read(read, locking: lock.locking)
-    while let batch = try await batches.next() {
-      for row in batch { newest[try table.documentKey(for: row)] = row }
+    var locking = lock.locking
+    locking.tellsVersionsSince = beginning
+    var newest: [[UInt8]: LockedRow] = [:]
+    for answer in try await executor.read(read, locking: locking).all() {
+      let locked = LockedRow(answer, of: table)
+      newest[try table.documentKey(for: locked.row)] = locked
     }
     return zip(rows, keys).compactMap { given, key in
-      guard let version = newest[key] else { return nil }
+      guard let locked = newest[key], locked.version != .own else { return nil }
       var row = given
-      if !row.source[lock.columns].elementsEqual(version, by: { $0.isIdentical(to: $1) }) {
-        row.source.replaceSubrange(lock.columns, with: version)
+      // A lock on the key alone minds no update that has kept the values.
+      let found = row.source[lock.columns]
+      if locking.strength == .keyShare ? !locked.row.isIdentical(to: Array(found)) : !locked.isStill(found) {
+        row.source.replaceSubrange(lock.columns, with: locked.row)
         row.changed.insert(lock.offset)
       }
       return row
@@ -162,6 +171,11 @@ extension SelectPlan {
     if plain.count == conditions.count { return nil }
     var plan = self
     plan.filter = .conjunction(plain)
+    return plan.withoutOutput(keeping: outputCount)
+  }
+
+  fileprivate func withoutOutput(keeping outputCount: Int) -> SelectPlan {
+    var plan = self
     for place in 0..<outputCount where !sort.contains(where: { $0.column == place }) {
       plan.shape.projection[place] = .constant(.null, shape.projection[place].type)
     }

@@ -56,7 +56,7 @@ struct RowRecheck {
     if case .joined(let tree) = query.source {
       plan.source = .joined(reading(source, in: tree, changed: changed))
     } else {
-      plan.source = changed.isEmpty ? .only(source[...], types) : query.source.withTable(replacedBy: source[...])
+      plan.source = changed.max().map { query.source.withTable(replacedBy: source[$0...]) } ?? .only(source[...], types)
     }
     var own = executor
     (own.joinPlans, own.counters) = (nil, nil)

@@ -87,7 +87,7 @@ final class ChangeOperator: WriteOperator {
   private func change(_ found: Row, _ run: Run) async throws(SQLError) {
     try Pace.checkCancellation()
     var (row, isMatched) = (found, isMatched(found))
-    var lockedAt: Int?
+    var (lockedAt, isNewer): (Int?, Bool) = (nil, false)
     while let clause = try await clause(for: row, isMatched: isMatched, run) {
       let old = row.count == columnCount ? row : Array(row[..<columnCount])
       let (operation, new): (RowOperation, Row?)
@@ -113,24 +113,21 @@ final class ChangeOperator: WriteOperator {
 
       if lockedAt == nil, let locks = run.locks, let strength = clause.strength {
         let key = try plan.table.documentKey(for: old)
-        if run.writer.changedKeys?.hasChanged(key) == true { return try refuseSecondChange() }
+        let verb = plan.command == .merge ? "updated or deleted" : new == nil ? "deleted" : "updated"
+        if run.writer.changedKeys?.hasChanged(key) == true { return try await refuseSecondChange(of: key, verb, run) }
         let current = try await locks.row(at: key, strength) { await self.keys(ahead: $0, lockedFor: strength, run) }
         lockedAt = run.writer.foreignWriteCount
-        let isSame = current?.isIdentical(to: old) == true
-        // A write of the same values costs two reads to find, so only a command that makes calls between rows looks for it.
-        if !isSame || run.writer.isRowByRow, try await isChangedByTrigger(key, now: current, run) {
-          throw SQLError.changedByTrigger(
-            plan.command == .merge ? "updated or deleted" : new == nil ? "deleted" : "updated")
-        }
-        if !isSame {
-          row.replaceSubrange(..<columnCount, with: current ?? Row(repeating: .null, count: columnCount))
-          isMatched = false
+        if current?.isStill(old) != true {
+          if try await isChangedByTrigger(key, now: current, run) { throw .changedByTrigger(verb) }
+          row.replaceSubrange(..<columnCount, with: current?.row ?? Row(repeating: .null, count: columnCount))
+          (isMatched, isNewer) = (false, true)
           if current != nil { isMatched = try await run.conditions.holds(for: row) }
           continue
         }
       }
       return try await run.writer.change(
-        RowChange(old: old, new: new), by: operation, lockedAt: lockedAt ?? 0, joined: row[columnCount..<plan.width])
+        RowChange(old: old, new: new), by: operation, lockedAt: lockedAt ?? 0, isNewer: isNewer,
+        joined: row[columnCount..<plan.width])
     }
   }
 
@@ -143,17 +140,23 @@ final class ChangeOperator: WriteOperator {
     return nil
   }
 
-  /// Of several partners of a row, UPDATE and DELETE take the first.
-  private func refuseSecondChange() throws(SQLError) {
+  /// Of several partners of a row, UPDATE and DELETE take the first. PostgreSQL follows a row that another transaction has changed to its
+  /// newest version, and so notices a function's write to it.
+  private func refuseSecondChange(of key: [UInt8], _ verb: String, _ run: Run) async throws(SQLError) {
+    if let written = run.writer.changedKeys?.followed[key], run.writer.foreignWriteCount > 0 {
+      try await run.writer.flush()
+      let current = try await run.writer.store?.keyValues.get([key], in: plan.table)[key]
+      if current?.isIdentical(to: written) == false { throw .changedByTrigger(verb) }
+    }
     guard plan.command == .merge else { return }
     throw SQLError(
       .cardinalityViolation, "MERGE command cannot affect row a second time",
       hint: "Ensure that not more than one source row matches any one target row.")
   }
 
-  private func isChangedByTrigger(_ key: [UInt8], now current: Row?, _ run: Run) async throws(SQLError) -> Bool {
+  private func isChangedByTrigger(_ key: [UInt8], now current: LockedRow?, _ run: Run) async throws(SQLError) -> Bool {
+    if let current { return current.version == .own }
     guard run.writer.foreignWriteCount > 0, let store = run.writer.store else { return false }
-    if current != nil { return try await run.writer.wasChangedByTrigger(key) }
     // A read of the snapshot shows the transaction's own delete, and no other.
     return try await store.keyValues.get([key], in: plan.table)[key] == nil
   }
@@ -198,6 +201,7 @@ final class ChangeOperator: WriteOperator {
     try await executor.transaction?.takeSnapshot()
     let table = plan.table
     let writer = try RowWriter(operations, of: table, output: output, holdsClaims: true, executor)
+    writer.isOfMerge = plan.command == .merge
     if table.isStored {
       let mayMove = table.hasKeyColumn(among: plan.assignments) || operations.contains(where: \.callsBetweenRows)
       writer.changedKeys = statement.changedKeys(in: table.id, isNeeded: plan.isJoined || mayMove)

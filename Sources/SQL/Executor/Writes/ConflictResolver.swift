@@ -20,6 +20,8 @@ final class ConflictResolver {
   private let isReadCommitted: Bool
   /// Whether computing a row may run another part of the statement.
   private let hasParts: Bool
+  /// Of the rows that were looked up last, those that the transaction has written since the statement began.
+  private var ownKeys: Set<[UInt8]> = []
 
   private static let attemptsMax = 100
 
@@ -48,10 +50,15 @@ final class ConflictResolver {
   }
 
   func store(_ rows: [Row]) async throws(SQLError) {
-    if rows.count > 1, writer.windowRows > 1, !hasDeferrableKey, !hasParts || update == nil,
-      try await storeTogether(rows)
-    {
-      return
+    if rows.count > 1, writer.windowRows > 1, !hasDeferrableKey, !hasParts || update == nil {
+      let (mark, lockedAt) = (store.keyValues.mark(), writer.foreignWriteCount)
+      guard let conflicts = try await conflictsIfFree(of: rows) else {
+        // Clients sort their rows to avoid deadlocks. So a row waits only when those before it are stored, and none behind it is locked.
+        try await store.keyValues.rollback(to: mark)
+        try await store(Array(rows.prefix(rows.count / 2)))
+        return try await store(Array(rows.dropFirst(rows.count / 2)))
+      }
+      if try await storeTogether(rows, conflicts, lockedAt: lockedAt) { return }
     }
     for row in rows { try await store(row) }
   }
@@ -95,9 +102,8 @@ final class ConflictResolver {
 
   /// The rule that looks for the conflicts of many rows at once. No function can tell that a row is computed twice.
   /// - Returns: false, with nothing written, where the order of the rows matters.
-  private func storeTogether(_ rows: [Row]) async throws(SQLError) -> Bool {
-    let lockedAt = writer.foreignWriteCount
-    var conflicts = try await conflicts(of: rows)
+  private func storeTogether(_ rows: [Row], _ found: Conflicts, lockedAt: Int) async throws(SQLError) -> Bool {
+    var conflicts = found
     defer { writer.discard() }
     do throws(SQLError) {
       for row in rows {
@@ -123,7 +129,7 @@ final class ConflictResolver {
 
   /// - Returns: nil where the condition leaves the row as it is.
   private func change(of old: Row, at key: [UInt8], meeting proposed: Row) async throws(SQLError) -> RowChange? {
-    guard let update, writer.changedKeys?.hasWritten(key) != true, try await !writer.wasChangedByTrigger(key) else {
+    guard let update, writer.changedKeys?.hasWritten(key) != true, !ownKeys.contains(key) else {
       throw .secondUpdate
     }
     // Before any expression of the statement sees the row.
@@ -135,18 +141,32 @@ final class ConflictResolver {
 
   private func isOfArbiter(_ refusal: SQLError) -> Bool { refusal.constraint.map(names.contains) ?? false }
 
+  /// - Returns: nil where another transaction has locked one of the rows that are met.
+  private func conflictsIfFree(of rows: [Row]) async throws(SQLError) -> Conflicts? {
+    do throws(SQLError) { return try await conflicts(of: rows, mayWait: false) } catch {
+      guard error.state == .lockNotAvailable, update != nil else { throw error }
+      return nil
+    }
+  }
+
   /// A row that has lost its key since the snapshot is no conflict. One that has it must be as the snapshot shows it.
-  private func conflicts(of rows: [Row]) async throws(SQLError) -> Conflicts {
-    let newest = try await conflicts(of: rows, seeing: .newest)
+  private func conflicts(of rows: [Row], mayWait: Bool = true) async throws(SQLError) -> Conflicts {
+    let newest = try await conflicts(of: rows, seeing: .newest, mayWait: mayWait)
     return isReadCommitted || newest.isEmpty ? newest : try await conflicts(of: rows, seeing: .snapshot)
   }
 
-  private func conflicts(of rows: [Row], seeing sight: KeyValueTransaction.Sight) async throws(SQLError) -> Conflicts {
+  private func conflicts(of rows: [Row], seeing sight: KeyValueTransaction.Sight, mayWait: Bool = true)
+    async throws(SQLError) -> Conflicts
+  {
     // A lock on the key alone would not mind that the row has new values.
     let watched = sight == .snapshot ? RowLocking(strength: .share, policy: .waitOnly) : nil
     var conflicts = try Conflicts(of: rows, by: arbiter, watching: watched)
-    while let next = conflicts.nextLookUp {
-      try conflicts.take(try await store.keyValues.lock(next.keys, in: next.relation, next.locking, seeing: sight))
+    while var next = conflicts.nextLookUp {
+      if !mayWait, next.locking.policy == .wait { next.locking.policy = .noWait }
+      let found = try await store.keyValues.lock(
+        next.keys, in: next.relation, next.locking, seeing: sight, since: writer.beginning)
+      ownKeys = Set(found.lazy.filter { $0.value.version == .own }.map(\.key))
+      try conflicts.take(found.mapValues(\.row))
     }
     return conflicts
   }

@@ -60,8 +60,7 @@ struct Conflicts {
     if let lookUp = indexLookUps.popFirst() {
       for key in lookUp.keys {
         guard let entry = found[key] else { continue }
-        let document = try arbiter.table.documentKey(
-          keyValues: arbiter.ownerPositions(in: lookUp.relation).map { entry[$0] })
+        let document = try arbiter.table.owner(of: entry, in: lookUp.relation)
         if rowLocking != nil { documents.append(document) } else { owners[key] = document }
       }
       return
@@ -114,11 +113,6 @@ struct Arbiter {
   /// How a row that is met is locked.
   var locking: RowLocking { updates ? RowLocking(strength: .noKeyUpdate, policy: .wait) : Conflicts.waiting }
 
-  /// An entry of a unique index ends with the primary key of its row, and the tie.
-  func ownerPositions(in index: TableDescriptor) -> [Int] {
-    Array(index.columns.indices.dropLast().suffix(table.primaryKey.columns.count))
-  }
-
   /// The document keys, in the table and in the indexes, that no two rows may share.
   fileprivate func keys(of row: Row) throws(SQLError) -> [[UInt8]] {
     var keys = hasPrimaryKey ? [try table.documentKey(for: row)] : []
@@ -132,5 +126,17 @@ struct Arbiter {
       tie.isEmpty || !Rule.nullsNeverConflict.holds
     else { return nil }
     return try index.relation.documentKey(for: entry)
+  }
+}
+
+extension TableDescriptor {
+  /// An entry of a unique index ends with the primary key of its row, and the tie.
+  func ownerPositions(in index: TableDescriptor) -> [Int] {
+    Array(index.columns.indices.dropLast().suffix(primaryKey.columns.count))
+  }
+
+  /// The key of the row that has an entry of a unique index.
+  func owner(of entry: Row, in index: TableDescriptor) throws(SQLError) -> [UInt8] {
+    try documentKey(keyValues: ownerPositions(in: index).map { entry[$0] })
   }
 }

@@ -25,13 +25,22 @@ struct RowConstraints: Sendable {
     for (column, value) in generated { row[column] = try value.evaluate(row, evaluation) }
   }
 
-  /// Gives a row the number of its partition alone.
+  /// The number of the partition that a row's values ask for; NULL where there is none.
+  func partition(of row: Row, _ evaluation: EvaluationContext) throws(SQLError) -> Datum {
+    try generated.first { $0.column == partitionPosition }?.value.evaluate(row, evaluation) ?? .null
+  }
+
+  /// Gives a new row the number of its partition alone. One that the statement names takes the row whatever its values are.
   /// - Throws: 23514 where it has none.
-  func route(_ row: inout Row, replacing old: Row?, _ evaluation: EvaluationContext) throws(SQLError) {
-    for (column, value) in generated where column == partitionPosition {
-      row[column] = try value.evaluate(row, evaluation)
+  func route(_ row: inout Row, _ evaluation: EvaluationContext) throws(SQLError) {
+    guard let partitionPosition else { return }
+    if case .inList(_, let numbers)? = bounds?.expression, numbers.count == 1, case .constant(let named, _) = numbers[0]
+    {
+      return row[partitionPosition] = named
     }
-    try requirePartition(of: row, replacing: old, evaluation)
+    row[partitionPosition] = try partition(of: row, evaluation)
+    try requirePartition(of: row, replacing: nil, evaluation)
+    try requireBounds(of: row, evaluation)
   }
 
   /// The partition, the domains, NOT NULL and CHECK.
@@ -40,20 +49,19 @@ struct RowConstraints: Sendable {
     try rules.check(row, replacing: old, evaluation)
   }
 
+  /// A statement that names a partition has a check without a name for its bounds.
+  private var bounds: CheckConstraint? { table.checks.first(where: \.name.isEmpty) }
+
   /// - Throws: 23514 where the statement names a partition, and the row is outside of it.
   func requireBounds(of row: Row, _ evaluation: EvaluationContext) throws(SQLError) {
-    guard let bounds = table.checks.first(where: \.name.isEmpty),
-      case .bool(false) = try bounds.expression.evaluate(row: row, evaluation)
-    else { return }
+    guard let bounds else { return }
+    if case .bool(true) = try bounds.expression.evaluate(row: row, evaluation) { return }
     throw table.checkViolation(of: bounds, in: row, evaluation.settings)
   }
 
-  private func requirePartition(of row: Row, replacing old: Row?, _ evaluation: EvaluationContext) throws(SQLError) {
+  func requirePartition(of row: Row, replacing old: Row?, _ evaluation: EvaluationContext) throws(SQLError) {
     guard let partitionPosition, row[partitionPosition].isNull else { return }
-    // A statement that names a partition has a check without a name for its bounds.
-    guard old != nil, let bounds = table.checks.first(where: \.name.isEmpty) else {
-      throw table.missingPartition(for: row)
-    }
-    throw table.checkViolation(of: bounds, in: row, evaluation.settings)
+    if old != nil { try requireBounds(of: row, evaluation) }
+    throw table.missingPartition(for: row)
   }
 }

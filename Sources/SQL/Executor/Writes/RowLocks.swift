@@ -9,7 +9,7 @@ final class RowLocks {
   private let counters: ExecutionCounters?
   private let aheadMax: Int
   /// Rows that are locked and not asked for yet; nil where the key has none.
-  private var locked: [[UInt8]: (strength: RowLockStrength, row: Row?)] = [:]
+  private var locked: [[UInt8]: (strength: RowLockStrength, row: LockedRow?)] = [:]
   private var lockedAt = 0
   private var aheadCount: Int
 
@@ -23,7 +23,8 @@ final class RowLocks {
 
   /// The newest version of a row, locked; nil if it is gone.
   /// - Parameter ahead: gives at most so many keys that will be asked for next.
-  func row(at key: [UInt8], _ strength: RowLockStrength, ahead: (Int) async -> [[UInt8]]) async throws(SQLError) -> Row?
+  func row(at key: [UInt8], _ strength: RowLockStrength, ahead: (Int) async -> [[UInt8]]) async throws(SQLError)
+    -> LockedRow?
   {
     if lockedAt != writer.foreignWriteCount {
       // A function that writes to the table for each row would make every look ahead useless.
@@ -36,7 +37,8 @@ final class RowLocks {
     let next = aheadCount == 0 ? [] : await ahead(aheadCount).filter { $0 != key && locked[$0] == nil }
     counters?.countWrite()
     let rows = try await store.keyValues.lock(
-      [key] + next, in: store.table, RowLocking(strength: strength, policy: .wait), seeing: .snapshot)
+      [key] + next, in: store.table, RowLocking(strength: strength, policy: .wait), seeing: .snapshot,
+      since: writer.beginning)
     for other in next { locked[other] = (strength, rows[other]) }
     return rows[key]
   }

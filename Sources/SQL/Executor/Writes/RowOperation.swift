@@ -20,6 +20,8 @@ final class RowOperation {
   /// False for `ON CONFLICT DO UPDATE`.
   var mayChangePartition = true
 
+  private lazy var order = Array(reactions.indices)
+  private lazy var orderOfMoves = Reaction.orderOfMoves(reactions)
   private let before: [TriggerDescriptor]
   /// For row triggers, a row that moves to another partition is deleted and inserted.
   private let beforeMoves: [TriggerDescriptor]
@@ -83,6 +85,8 @@ final class RowOperation {
     guard let events = statementEvents, !events.hasBegun else { return }
     events.hasBegun = true
     for trigger in triggers where trigger.timing == .before && !trigger.isForEachRow {
+      // The trigger may wait for a transaction whose rows the statement must not see.
+      try await executor.inTransaction().transaction?.takeSnapshot()
       let event = event(trigger, kind, RowChange(old: nil, new: nil))
       if try await statement.session.holds(event) { _ = try await statement.session.fire(event) }
     }
@@ -128,6 +132,15 @@ final class RowOperation {
     return change
   }
 
+  func changesPartition(_ change: RowChange) -> Bool {
+    kind == .update && table.partitionPosition.map { !change.keeps([$0]) } == true
+  }
+
+  /// The places of the reactions, in the order in which a row queues them.
+  func reactionOrder(for change: RowChange) -> [Int] {
+    reactions.count > 1 && changesPartition(change) ? orderOfMoves : order
+  }
+
   /// The policies for a row that `ON CONFLICT` or MERGE has found.
   func requireChangeable(_ stored: Row) async throws(SQLError) {
     if !checks.isEmpty { try await require(.stored, of: stored, isWritten: false) }
@@ -156,23 +169,19 @@ final class RowOperation {
       for position in new.indices where table.columns[position].isGenerated && !table.columns[position].isHidden {
         new[position] = .null
       }
-      if change.old == nil { try constraints.route(&new, replacing: nil, evaluation) }
+      if change.old == nil { try constraints.route(&new, evaluation) }
       change.new = new
     }
     guard let fired = try await fire(before, kind, change) else { return nil }
-    guard let place, var new = fired.new, let routed = change.new?[place] else { return fired }
-    guard let old = fired.old else { return try requireSamePartition(fired, routed) }
-    guard mayChangePartition else { return fired }
-    try constraints.route(&new, replacing: old, evaluation)
+    guard let place, var new = fired.new, let old = fired.old, mayChangePartition else { return fired }
+    new[place] = try constraints.partition(of: new, evaluation)
     guard !new[place].isIdentical(to: old[place]) else { return fired }
     try constraints.requireBounds(of: new, evaluation)
     guard try await fire(beforeMoves, .delete, RowChange(old: old, new: nil)) != nil else { return nil }
     try await leave()
+    try constraints.requirePartition(of: new, replacing: old, evaluation)
     // As in PostgreSQL, the row has left its partition even if the next one does not take it.
-    guard let arrived = try await fire(beforeMoves, .insert, RowChange(old: nil, new: new)) else {
-      return RowChange(old: old, new: nil)
-    }
-    return RowChange(old: old, new: try requireSamePartition(arrived, new[place]).new)
+    return RowChange(old: old, new: try await fire(beforeMoves, .insert, RowChange(old: nil, new: new))?.new)
   }
 
   private func requirePartition(of old: Row, for new: Row) throws(SQLError) {
@@ -182,28 +191,31 @@ final class RowOperation {
       detail: "The result tuple would appear in a different partition than the original tuple.")
   }
 
-  private func requireSamePartition(_ change: RowChange, _ number: Datum) throws(SQLError) -> RowChange {
-    guard var new = change.new, let place = table.partitionPosition else { return change }
-    try? constraints.route(&new, replacing: nil, executor.evaluation)
-    guard new[place].isIdentical(to: number) else {
-      throw SQLError(
-        .featureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")
-    }
-    return change
-  }
-
   private func fire(_ triggers: [TriggerDescriptor], _ operation: TriggerDescriptor.Operation, _ given: RowChange)
     async throws(SQLError) -> RowChange?
   {
     var change = given
+    let place = operation == .insert ? table.partitionPosition : nil
+    var hasLeft = false
     for trigger in triggers
     where trigger.operations.contains(operation) && trigger.applies(to: given.old ?? given.new, of: table) {
       let event = event(trigger, operation, change)
       guard try await statement.session.holds(event) else { continue }
-      guard let row = try await statement.session.fire(event) else { return nil }
+      guard var row = try await statement.session.fire(event) else { return nil }
+      if let place, row[place].isNull, let number = given.new?[place] {
+        hasLeft = try !constraints.partition(of: row, executor.evaluation).isIdentical(to: number)
+        if hasLeft, trigger.owner == nil {
+          throw SQLError(
+            .featureNotSupported,
+            "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported")
+        }
+        row[place] = number
+      }
       if change.new != nil { change.new = row }
     }
-    return change
+    guard hasLeft, let place, case .int2(let number)? = change.new?[place] else { return change }
+    let name = executor.catalog.partitions(of: table).first { $0.partition?.number == number }?.name ?? table.name
+    throw SQLError(.checkViolation, "new row for relation \"\(name)\" violates partition constraint")
   }
 
   private func event(_ trigger: TriggerDescriptor, _ operation: TriggerDescriptor.Operation, _ change: RowChange)

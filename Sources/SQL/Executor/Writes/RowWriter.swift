@@ -25,6 +25,7 @@ final class RowWriter {
   let store: RowStore?
   /// Set where the command may meet a row twice.
   var changedKeys: ChangedKeys?
+  var isOfMerge = false
   let windowRows: Int
   /// Where the command began.
   var beginning: SavepointMark
@@ -78,19 +79,15 @@ final class RowWriter {
     return foreignWrites
   }
 
-  /// Whether a trigger or a function of the command has written to a row that the command has locked, and not changed.
-  func wasChangedByTrigger(_ key: [UInt8]) async throws(SQLError) -> Bool {
-    guard foreignWriteCount > 0, let store else { return false }
-    // A leader on this loop answers at once, so nothing else would let others run between the rows.
-    try await Pace.breathe()
-    return try await store.keyValues.hasWritten(to: key, in: table, since: beginning)
-  }
-
   // MARK: Rows
 
   /// Admits an update or a delete of a locked row, and adds it.
-  /// - Parameter lockedAt: `foreignWriteCount` when the row was read.
-  func change(_ given: RowChange, by operation: RowOperation, lockedAt: Int, joined: ArraySlice<Datum> = [])
+  /// - Parameters:
+  ///   - lockedAt: `foreignWriteCount` when the row was read.
+  ///   - isNewer: whether the old row is newer than the statement's snapshot.
+  func change(
+    _ given: RowChange, by operation: RowOperation, lockedAt: Int, isNewer: Bool = false, joined: ArraySlice<Datum> = []
+  )
     async throws(SQLError)
   {
     guard let old = given.old else { return }
@@ -103,6 +100,9 @@ final class RowWriter {
     }
     guard let admitted else { return }
     if !hasLeft { try await giveUp(old, lockedAt: lockedAt, as: given.new == nil ? "deleted" : "updated") }
+    if isNewer, let changedKeys, let new = admitted.new, store?.writes.moves(admitted) == false {
+      try changedKeys.note(followed: new, at: try table.documentKey(for: new))
+    }
     add(admitted, by: operation, joined: joined)
     window[window.count - 1].hasLeft = hasLeft
     if isFull { try await flush() }
@@ -110,9 +110,13 @@ final class RowWriter {
 
   /// Notes that a version of a row ends, unless a trigger has ended it since it was locked.
   private func giveUp(_ old: Row, lockedAt: Int, as change: String) async throws(SQLError) {
-    guard store != nil, changedKeys != nil || foreignWriteCount != lockedAt else { return }
+    guard let store, changedKeys != nil || foreignWriteCount != lockedAt else { return }
     let key = try table.documentKey(for: old)
-    if foreignWriteCount != lockedAt, try await wasChangedByTrigger(key) { throw .changedByTrigger(change) }
+    if foreignWriteCount != lockedAt {
+      let held = RowLocking(strength: .noKeyUpdate, policy: .wait)
+      let current = try await store.keyValues.lock([key], in: table, held, seeing: .newest, since: beginning)[key]
+      guard current?.isStill(old) == true else { throw .changedByTrigger(change) }
+    }
     try changedKeys?.note(former: key)
   }
 
@@ -275,13 +279,15 @@ final class RowWriter {
       let run = entries[start...].prefix { $0.operation === operation }
       start = run.endIndex
       let (events, hasCheckOptions) = (operation.statementEvents, operation.hasCheckOptions)
-      let keepsRows = operation.triggers.contains(where: \.hasTransitionTable)
+      let keepsRows = operations.contains { $0.triggers.contains(where: \.hasTransitionTable) }
       let unsettled = try await checkAhead(run, of: operation)
       for (index, entry) in run.enumerated() {
         let change = entry.change
         if let store, areClaimed || change.old != nil && !store.writes.moves(change) { try notePresent(change) }
-        if keepsRows, change.new != nil || operation.kind == .delete { try events?.keep(change) }
-        for (place, reaction) in operation.reactions.enumerated() where reaction.concerns(change) {
+        if keepsRows { try keep(change, of: operation) }
+        for place in operation.reactionOrder(for: change) {
+          let reaction = operation.reactions[place]
+          guard reaction.concerns(change) else { continue }
           if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
           if let event = reaction.triggerEvent(for: change),
             try await !statement.session.holds(event) || reaction.isOnlyCondition
@@ -299,6 +305,20 @@ final class RowWriter {
     }
     try await output?.append(returned, count: count)
     try await statement.queue.makeRoom()
+  }
+
+  /// Adds a row to the transition tables. As in PostgreSQL, those of MERGE show a move between partitions as a delete and an insert.
+  private func keep(_ change: RowChange, of operation: RowOperation) throws(SQLError) {
+    func add(_ change: RowChange, to kind: TriggerDescriptor.Operation) throws(SQLError) {
+      try operations.first { $0.kind == kind && $0.triggers.contains(where: \.hasTransitionTable) }?.statementEvents?
+        .keep(change)
+    }
+    guard isOfMerge, operation.changesPartition(change) else {
+      if change.new != nil || operation.kind == .delete { try add(change, to: operation.kind) }
+      return
+    }
+    try add(RowChange(old: change.old, new: nil), to: .delete)
+    if change.new != nil { try add(RowChange(old: nil, new: change.new), to: .insert) }
   }
 
   /// The rule that checks foreign keys with the write, and queues only the rows whose keys are missing. The lock keeps a key that is

@@ -73,6 +73,8 @@ final class ChangedKeys {
   private var former: Set<[UInt8]> = []
   /// Where the rows are that it has inserted or updated.
   private var present: Set<[UInt8]> = []
+  /// What it has made of the rows that another transaction had changed first.
+  private(set) var followed: [[UInt8]: Row] = [:]
   private var byteCount = 0
   private let memory: MemoryShare
 
@@ -94,8 +96,13 @@ final class ChangedKeys {
     if present.insert(key).inserted { try count(key) }
   }
 
-  private func count(_ key: [UInt8]) throws(SQLError) {
-    byteCount += key.count + Self.bytesPerKey
+  func note(followed row: Row, at key: [UInt8]) throws(SQLError) {
+    followed[key] = row
+    try count(key, with: row.sizeEstimate)
+  }
+
+  private func count(_ key: [UInt8], with bytes: Int = 0) throws(SQLError) {
+    byteCount += key.count + bytes + Self.bytesPerKey
     guard memory.holds(byteCount) else { throw .tooMuchMemory("The keys that a statement has changed", memory) }
   }
 }

@@ -10,7 +10,8 @@ package protocol WritingSession: Sendable {
   func transaction() async throws(SQLError) -> any Transaction
   /// Evaluates the trigger's `WHEN`.
   func holds(_ event: TriggerEvent) async throws(SQLError) -> Bool
-  /// - Returns: the row that the trigger's function returns, with all columns of the table.
+  /// - Returns: the row that the trigger's function returns, with all columns of the table. The number of a new row's partition is
+  ///   NULL where the function has assigned to the row, or returns another one.
   func fire(_ event: TriggerEvent) async throws(SQLError) -> Row?
 }
 

@@ -107,6 +107,7 @@ extension StatementBinder {
       let dropsRows = plan.limit != nil || tested.contains { plan.subqueries[$0].isCorrelated }
       if let table = plan.soleTable,
         dropsRows && plan.subqueries.contains(where: \.isCorrelated) || plan.filter?.mustBeTestedOnce == true
+          || plan.hasEffectsInOutputOnly
       {
         return plan.lockAtGateway(table, locking)
       }
@@ -124,6 +125,13 @@ extension StatementBinder {
       if let table = inner.securedTable, case .plain = plan.shape {
         try requireLockable(table)
         return plan.lockAtGateway(table, locking)
+      }
+      if case .plain = plan.shape, inner.sort.isEmpty, inner.limit == nil, inner.offset == nil, !inner.isVolatile,
+        inner.innermostLocking == nil, let table = inner.soleTable, let wide = inner.withTableRow
+      {
+        try requireLockable(table)
+        plan.source = .subquery(wide)
+        return plan.lockAtGateway(table, at: wide.visibleCount - table.columns.count, locking)
       }
       try lock(&inner, locking)
       plan.source = .subquery(inner)

@@ -10,8 +10,13 @@ extension SelectPlan {
     // PostgreSQL computes a column before the sort, unless it is volatile, or costly and the query has a limit.
     func isLate(_ subquery: SubqueryPlan) -> Bool {
       if sort.isEmpty { return subquery.isOrderedCall }
+      // There `currval` is volatile, too.
+      if subquery.isOrderedCall, case .call(let source) = subquery.kind, source.reads.overlaps(.sequences) {
+        return true
+      }
       return subquery.hasEffects || subquery.isOrderedCall && limit != nil && subquery.routineCall != nil
     }
+    if !joinLocks.isEmpty, hasEffectsInOutputOnly { return self }
     guard !isDistinct, !sort.isEmpty || limit != nil || !sets.isEmpty, subqueries.contains(where: isLate) else {
       return self
     }

@@ -30,6 +30,8 @@ final class RoutineFrame {
   var records: Set<Int> = []
   /// A trigger's transition tables.
   var tables: [(name: String, variable: Int)] = []
+  /// Whether a trigger has assigned to `NEW`, be it the same values.
+  var hasAssignedToNew = false
 
   /// What it has returned: one value, or a set.
   private(set) var results: [Datum] = []

@@ -24,7 +24,7 @@ extension SQLSession {
     return if case .bool(true)? = frame.results.first { true } else { false }
   }
 
-  func fire(_ event: TriggerEvent, sink: any ResultSink) async throws(SQLError) -> Row? {
+  func fire(_ event: TriggerEvent, from caller: CallingStatement, sink: any ResultSink) async throws(SQLError) -> Row? {
     let (table, trigger) = (event.table, event.trigger)
     guard let object = trigger.functionObject(in: catalog), let function = object.function else {
       throw SQLError(.undefinedFunction, "the function of trigger \"\(trigger.name)\" was dropped")
@@ -45,6 +45,9 @@ extension SQLSession {
       return routine
     }
     let frame = try self.frame(of: routine, [], sink: sink)
+    if function.volatility != .volatile, event.actionOwner == nil, caller.hasSnapshot {
+      (frame.beginning, frame.snapshot) = (caller.beginning, .ofCaller)
+    }
     let rowType = routine.function.result
     for (place, variable) in TriggerVariable.allCases.enumerated() {
       let number = (routine.program.firstOfTrigger ?? 0) + place
@@ -70,9 +73,12 @@ extension SQLSession {
     guard case .record(let result)? = frame.results.first, var row = event.change.new ?? event.change.old else {
       return nil
     }
+    var isChanged = frame.hasAssignedToNew
     for (position, value) in zip(layout.positions, result.values) {
+      isChanged = isChanged || table.partitioning != nil && !row[position].isIdentical(to: value)
       row[position] = value
     }
+    if isChanged, event.operation == .insert, let place = table.partitionPosition { row[place] = .null }
     return row
   }
 }

@@ -50,8 +50,9 @@ extension SQLSession {
   {
     var executor = given
     attachValues(to: &executor, sink: sink)
+    let caller = CallingStatement(beginning: given.beginning, hasSnapshot: given.transaction != nil)
     executor.writing = WritingStatement(
-      SessionOfWrites(session: self, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
+      SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart, for: executor)
     return executor
   }
@@ -125,6 +126,7 @@ extension SQLSession {
 
 private struct SessionOfWrites: WritingSession {
   let session: SQLSession
+  let caller: CallingStatement
   let sink: any ResultSink
   let scope: @Sendable () -> [KeyRange]
 
@@ -135,7 +137,9 @@ private struct SessionOfWrites: WritingSession {
     return try await session.holds(event, sink: sink)
   }
 
-  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? { try await session.fire(event, sink: sink) }
+  func fire(_ event: TriggerEvent) async throws(SQLError) -> Row? {
+    try await session.fire(event, from: caller, sink: sink)
+  }
 }
 
 extension StatementPlan.Body {

@@ -86,7 +86,7 @@ final class MemoryDataPlane: DataPlane {
     return batches.first ?? []
   }
 
-  private final class ListedBatches: RowBatches {
+  final class ListedBatches: RowBatches {
     private let batches: Mutex<[[Row]]>
     init(_ batches: [[Row]]) { self.batches = Mutex(batches) }
     func next() async throws(SQLError) -> [Row]? {

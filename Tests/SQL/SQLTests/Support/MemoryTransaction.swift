@@ -1,4 +1,5 @@
 import Coding
+import KeyValueLayer
 import Keys
 import Schema
 import Synchronization
@@ -192,7 +193,23 @@ final class MemoryTransaction: Transaction {
       }
       if locking.policy == .skipLocked { read.selection = .points(keys.filter { !others.contains($0) }) }
     }
+    if let mark = locking?.tellsVersionsSince { return try await rowsWithVersions(read, of: view, since: mark) }
     return try await view(at: locking == nil ? read.ownWritesThrough : nil).read(read, deadline: deadline)
+  }
+
+  /// It takes a row for its own write where the values differ from those at the mark.
+  private func rowsWithVersions(_ read: TableRead, of view: MemoryDataPlane, since mark: SavepointMark)
+    async throws(SQLError) -> any RowBatches
+  {
+    let table = try plane.table(read.table)
+    let (then, now) = state.withLock { ($0.marks[Int(mark.sequence)].writes[table.storage], $0.writes[table.storage]) }
+    var rows = try await view.read(read, deadline: nil).all()
+    for (place, row) in rows.enumerated() {
+      let key = try table.documentKey(for: row)
+      let isOwn = then?[key]?.map(Self.bytes) != now?[key]?.map(Self.bytes)
+      rows[place].append(.int2((isOwn ? RowVersion.own : .seen).rawValue))
+    }
+    return MemoryDataPlane.ListedBatches([rows])
   }
 
   /// Where a test has it so.
@@ -261,6 +278,7 @@ final class MemoryTransaction: Transaction {
       state.writes = writes
       for (place, rows) in writes { for (key, row) in rows { state.rows[place, default: [:]][key] = row } }
     }
+    if let mark = locking.tellsVersionsSince { return try await rowsWithVersions(read, of: newest.view, since: mark) }
     return try await newest.view.read(read, deadline: deadline)
   }
 

@@ -22,7 +22,8 @@ package final class DeferredEvents: @unchecked Sendable {
     var named: [DeferrableConstraint: Bool] = [:]
   }
 
-  private var entries: [(event: AfterEvent, byteCount: Int)] = []
+  private var entries: [(event: AfterEvent, rank: Int, byteCount: Int)] = []
+  private var lastRank = 0
   /// The places of the entries that have yet to run, in order.
   private var pending: [Int] = []
   /// Those of the others. After a rollback, what they relied on may be gone, and they run again.
@@ -68,10 +69,16 @@ package final class DeferredEvents: @unchecked Sendable {
     defers(event.reaction) && event.reaction.action(for: event.change)?.kind ?? .noAction == .noAction
   }
 
-  func append(_ given: AfterEvent) throws(SQLError) {
+  /// For the events that a statement has queued together. They run before those of the statements that its other triggers run.
+  func drawRank() -> Int {
+    lastRank += 1
+    return lastRank
+  }
+
+  func append(_ given: AfterEvent, rank: Int) throws(SQLError) {
     let event = AfterEvent(given.reaction, given.reaction.essentials(of: given.change))
     pending.append(entries.count)
-    entries.append((event, event.change.byteCount))
+    entries.append((event, rank, event.change.byteCount))
     byteCount += event.change.byteCount
     guard memory.holds(byteCount) else { throw .tooMuchMemory("The events of deferred constraints", memory) }
   }
@@ -81,7 +88,7 @@ package final class DeferredEvents: @unchecked Sendable {
     if due.isEmpty { return [] }
     pending.removeAll { isDue(entries[$0].event) }
     taken += due
-    return due.map { entries[$0].event }
+    return due.sorted { (entries[$0].rank, $0) < (entries[$1].rank, $1) }.map { entries[$0].event }
   }
 }
 

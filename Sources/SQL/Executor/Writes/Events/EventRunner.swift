@@ -35,9 +35,14 @@ final class EventRunner {
   func drain() async throws(SQLError) {
     repeat {
       while var level = try await statement.queue.takeLevel() {
+        let rank = statement.deferred.drawRank()
         while let events = try await statement.queue.next(of: &level) {
           for event in events {
-            if statement.deferred.defers(event) { try statement.deferred.append(event) } else { try await add(event) }
+            if statement.deferred.defers(event) {
+              try statement.deferred.append(event, rank: rank)
+            } else {
+              try await add(event)
+            }
           }
           try await Pace.breathe()
         }

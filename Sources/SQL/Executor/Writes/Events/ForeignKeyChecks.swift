@@ -26,13 +26,15 @@ struct ForeignKeyChecks {
     try await missing(rows, asksSnapshot: snapshotCounts)
   }
 
-  /// False also where the snapshot is older than the table or an index, and so has none of its keys.
+  /// False also where the snapshot is older than the table or an index, and so has none of its keys. PostgreSQL does not ask the
+  /// snapshot of a partitioned table either.
   private var snapshotCounts: Bool {
     guard keyValues.base.options.isolation > .readCommitted, let parent = catalog.tables[key.referencedTable] else {
       return false
     }
     let start = keyValues.base.id.start
-    return parent.readableFrom <= start && parent.indexes.allSatisfy { $0.readableFrom <= start }
+    return (parent.partitioning == nil || key.referencedPartition != nil) && parent.readableFrom <= start
+      && parent.indexes.allSatisfy { $0.readableFrom <= start }
   }
 
   private func missing(_ rows: [Row], asksSnapshot: Bool) async throws(SQLError) -> [(index: Int, error: SQLError?)] {
@@ -40,6 +42,10 @@ struct ForeignKeyChecks {
     let keys = try ReferencedKeys(of: key, on: child, in: catalog)
     let references = References(of: rows, by: keys)
     let wanted = asksSnapshot ? try await keyValues.present(references.keys, in: keys.target) : references.keys
+    if keys.areEntries {
+      let entries = try await keyValues.lock(wanted, in: keys.target, Conflicts.waiting, seeing: .newest)
+      _ = try await keyValues.pin(try keys.owners(of: entries), in: keys.referenced)
+    }
     let found = try await keyValues.pin(wanted, in: keys.target)
     return references.missing(from: found, goneSinceSnapshot: asksSnapshot ? Set(wanted).subtracting(found) : [])
   }
@@ -163,6 +169,15 @@ extension TableDescriptor {
     var row = Row(repeating: .null, count: columns.count)
     for (position, value) in zip(positions, values) { row[position] = value }
     return row
+  }
+}
+
+extension ReferencedKeys {
+  /// Whether they are those of a unique index. A check then locks the rows before their entries, as a writer of those rows does.
+  var areEntries: Bool { target.id != referenced.id }
+
+  func owners(of entries: [[UInt8]: Row]) throws(SQLError) -> [[UInt8]] {
+    try entries.values.map { entry throws(SQLError) in try referenced.owner(of: entry, in: target) }
   }
 }
 

@@ -92,7 +92,7 @@ final class Reaction: Sendable {
     }
 
     let after = triggers.filter { $0.isForEachRow && $0.timing == .after }
-    let earlyCount = after.count { $0.name.utf8.lexicographicallyPrecedes("RI_ConstraintTrigger".utf8) }
+    let earlyCount = after.count(where: \.precedesForeignKeys)
     let fired = after.map {
       Reaction(.trigger($0, operation), on: table, isOfMoves: operation == .update ? false : nil)
     }
@@ -108,6 +108,21 @@ final class Reaction: Sendable {
       Reaction(.trigger($0, .update), on: table, isOfMoves: true)
     }
     return Array(fired[..<earlyCount]) + own + Array(fired[earlyCount...]) + moved + tested
+  }
+
+  /// The places of an update's reactions in their order for a row that moves to another partition. PostgreSQL queues the events of the
+  /// delete, then those of the insert, and then those of the update.
+  static func orderOfMoves(_ reactions: [Reaction]) -> [Int] {
+    func step(_ reaction: Reaction) -> Int {
+      switch reaction.kind {
+      case .trigger(_, .delete): 0
+      case .trigger(let trigger, .insert): trigger.precedesForeignKeys ? 1 : 3
+      case .referring, .recheck: 2
+      case .referenced: 4
+      case .trigger: 5
+      }
+    }
+    return reactions.indices.sorted { (step(reactions[$0]), $0) < (step(reactions[$1]), $1) }
   }
 
   /// Those of a table's own foreign keys.
@@ -168,4 +183,8 @@ final class Reaction: Sendable {
 extension TableDescriptor {
   /// Older constraints have smaller ids.
   fileprivate func age(of key: ForeignKey) -> UInt32 { partIDs[.constraint(key.name)] ?? 0 }
+}
+
+extension TriggerDescriptor {
+  fileprivate var precedesForeignKeys: Bool { name.utf8.lexicographicallyPrecedes("RI_ConstraintTrigger".utf8) }
 }

@@ -59,7 +59,9 @@ final class LeaderTable: Sendable {
         let keys = try ReferencedKeys(of: key, on: table, in: catalog)
         parents.append((reaction, keys))
         let isPlain = catalog.pending[key.referencedTable] == nil
-        dependents.append(Dependent(role: .parent, relation: keys.target.id, columns: key.columns, isPlain: isPlain))
+        for relation in keys.areEntries ? [keys.referenced, keys.target] : [keys.target] {
+          dependents.append(Dependent(role: .parent, relation: relation.id, columns: key.columns, isPlain: isPlain))
+        }
       case .referenced(let key, let child):
         children.append(reaction)
         cascades = cascades || key.onDelete.changesRows
@@ -112,6 +114,10 @@ final class LeaderTable: Sendable {
     try keyValues.write(own.batch)
     for (reaction, keys) in parents {
       let references = References(of: changes.compactMap { reaction.concerns($0) ? $0.new : nil }, by: keys)
+      if keys.areEntries {
+        let entries = try keyValues.lock(references.keys, in: keys.target, Conflicts.waiting)
+        _ = try keyValues.pin(try keys.owners(of: entries), in: keys.referenced)
+      }
       try require(references.missing(from: try keyValues.pin(references.keys, in: keys.target)).isEmpty)
     }
     for reaction in children where changes.contains(where: reaction.concerns) {

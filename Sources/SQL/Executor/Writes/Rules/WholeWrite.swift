@@ -25,11 +25,12 @@ package struct WholeWrite: Sendable {
     }
   }
 
-  /// Nil where the operator has to run.
-  package func request(in catalog: CatalogSnapshot) -> LeaderWrite? {
+  /// - Parameter isAlone: whether it runs outside of a transaction.
+  /// - Returns: nil where the operator has to run.
+  package func request(in catalog: CatalogSnapshot, isAlone: Bool = false) -> LeaderWrite? {
     switch action {
     case .lock(let read, let locking): return LeaderWrite(.lock(read, locking), keySource: keySource)
-    case .upsert(let upsert): return try? upsert.request(in: catalog)
+    case .upsert(let upsert): return try? upsert.request(in: catalog, isAlone: isAlone)
     case .change(var mutation):
       guard
         let uses = LeaderTable.of(mutation.table, version: mutation.schemaVersion, in: catalog)?.uses(
@@ -60,7 +61,7 @@ extension Executor {
   /// - Returns: nil, with nothing done, where the statement takes several steps.
   package func runAtLeader(_ write: WholeWrite, on table: TableDescriptor) async throws(SQLError) -> MutationResult? {
     guard counters == nil, settings.optimizes, version(of: table.id, planned: table.version) == table.version,
-      let request = write.request(in: catalog)
+      let request = write.request(in: catalog, isAlone: transaction == nil)
     else { return nil }
     limits.spillSpace?.sources?.add(table.allKeys, in: catalog)
     // The leader checks all rows before their index entries. Only the operator knows which row fails first.

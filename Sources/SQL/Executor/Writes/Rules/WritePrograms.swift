@@ -84,20 +84,26 @@ package struct Upsert: WriteProgram {
     try Arbiter(hasPrimaryKey: hasPrimaryKey, indexes: indexes, updates: updates, of: table.writes)
   }
 
-  /// Its step waits for the rows that it is likely to meet, since the program itself cannot wait.
-  func request(in catalog: CatalogSnapshot) throws(SQLError) -> LeaderWrite? {
+  /// Its step waits for the rows that it is likely to meet, since the program itself cannot wait. A transaction keeps its locks
+  /// while it waits, and takes them in key order. So its step names only the first rows, as far as they come in that order.
+  func request(in catalog: CatalogSnapshot, isAlone: Bool) throws(SQLError) -> LeaderWrite? {
     let mutation = mutation
     guard rows.count <= LeaderWrite.rowsMax, mutation.isCheap, !mutation.needsCatalog,
       let own = LeaderTable.of(table, version: version, in: catalog), own.hasCheapConstraints || !updates,
       let uses = own.uses(of: mutation.mutation)
     else { return nil }
     let (arbiter, relation) = (try arbiter(in: own), own.writes.table)
-    let keys = hasPrimaryKey ? try rows.map { row throws(SQLError) in try relation.documentKey(for: row) } : []
+    var keys = hasPrimaryKey ? try rows.map { row throws(SQLError) in try relation.documentKey(for: row) } : []
+    if !isAlone, let end = keys.indices.dropFirst().first(where: { KeyRange.isLess(keys[$0], keys[$0 - 1]) }) {
+      keys.removeSubrange(end...)
+    }
     var write = LeaderWrite(
       .hold(HeldKeys(table: table, schemaVersion: version, keys: keys.sortedOnce, locking: arbiter.locking)))
-    if updates, !hasPrimaryKey, let first = try Conflicts(of: rows, by: arbiter).nextLookUp {
+    if updates, !hasPrimaryKey,
+      let first = try Conflicts(of: isAlone ? rows : Array(rows.prefix(1)), by: arbiter).nextLookUp
+    {
       write.keySource = first.relation.read(
-        arbiter.ownerPositions(in: first.relation), of: .points(first.keys.sortedOnce), where: nil)
+        relation.ownerPositions(in: first.relation), of: .points(first.keys.sortedOnce), where: nil)
     }
     (write.program, write.uses) = (self, uses)
     return write

@@ -77,6 +77,7 @@ extension Interpreter {
 
   func assign(_ value: TypedValue, to target: Program.Target, _ session: isolated SQLSession) async throws(SQLError) {
     let number = target.variable
+    if number == frame.program.firstOfTrigger { frame.hasAssignedToNew = true }
     guard target.fields.isEmpty else {
       let field = try type(of: target, session)
       let new = try await converted(value, to: field.type, field.declared, session)
