@@ -70,7 +70,7 @@ struct BranchTests {
   @Test(
     "A branch shares the files of large tables, and keeps its rows through crashes, splits and the loss of its origin")
   func sharesFiles() throws {
-    let cluster = try SharedCluster.scratch("branches", sqlPort: 27_000 + Int(getpid()) % 900)
+    let cluster = try SharedCluster.scratch("branches")
     try cluster.start()
     defer { _ = try? cluster.destroy() }
     func run(_ sql: String, in database: String, node: Int = 1) throws -> [[String?]] {

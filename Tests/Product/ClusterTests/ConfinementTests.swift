@@ -10,7 +10,7 @@ struct ConfinementTests {
   private static let rowCount = 600
 
   init() throws {
-    var cluster = try SharedCluster.scratch("confined", sqlPort: 25_000 + Int(getpid()) % 900)
+    var cluster = try SharedCluster.scratch("confined")
     cluster.environment["APUS_TRANSACTION_MIB"] = "1"
     self.cluster = cluster
   }

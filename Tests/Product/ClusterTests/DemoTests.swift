@@ -5,7 +5,7 @@ import Testing
 extension ClusterTests {
   @Test("apus demo serves from three nodes, and leaves nothing behind even if it is killed", arguments: [false, true])
   func demo(isKilled: Bool) throws {
-    let scratch = try scratchCluster("demo", 21_000)
+    let scratch = try SharedCluster.scratch("demo")
     let files = FileManager.default
     let temporary = scratch.directory.appendingPathComponent("tmp")
     try files.createDirectory(at: temporary, withIntermediateDirectories: true)
@@ -32,7 +32,7 @@ extension ClusterTests {
 
   @Test("A node names its fault switches in its log and its status")
   func faultSwitches() throws {
-    var cluster = try scratchCluster("switches", 21_000)
+    var cluster = try SharedCluster.scratch("switches")
     cluster.nodes = 1
     defer { _ = try? cluster.destroy() }
     try cluster.start()

@@ -6,7 +6,7 @@ import Testing
 @Suite("Tables that grow and move, on real processes", .serialized)
 struct GrowthTests {
   private static func started(_ name: String, _ environment: [String: String]) throws -> LocalCluster {
-    var cluster = try SharedCluster.scratch(name, sqlPort: 27_000 + Int(getpid()) % 900)
+    var cluster = try SharedCluster.scratch(name)
     cluster.environment.merge(environment) { $1 }
     try cluster.start()
     return cluster

@@ -12,7 +12,7 @@ extension ClusterTests {
 
   @Test("After a loss, every order of starting brings back every acknowledged row")
   func restartOrders() throws {
-    let cluster = try scratchCluster("lost", 27_000)
+    let cluster = try SharedCluster.scratch("lost")
     defer { _ = try? cluster.destroy() }
     try cluster.start()
     try PostgresConnection(cluster.targets[0]).execute("CREATE TABLE kept (id int PRIMARY KEY) SPLIT INTO 1 TABLETS")
@@ -59,10 +59,6 @@ extension ClusterTests {
     let output = try Program.run("/usr/bin/timeout", ["20", cluster.binary.path, "start", "--config", config])
     #expect(output.status == 1 && output.text.contains("this node runs already"), "\(output.text)")
     #expect(try PostgresConnection(cluster.targets[0]).execute("SELECT 1").rows == [["1"]])
-  }
-
-  func scratchCluster(_ name: String, _ port: Int) throws -> LocalCluster {
-    try SharedCluster.scratch(name, sqlPort: port + Int(getpid()) % 900)
   }
 
   private func lose(_ path: String?, of folder: URL) throws {

@@ -7,7 +7,7 @@ import Testing
 @Suite("Nodes on real machines", .serialized)
 struct MachineTests {
   private func cluster(_ name: String, nodes: Int) throws -> LocalCluster {
-    var cluster = try SharedCluster.scratch(name, sqlPort: 22_000 + Int(getpid()) % 900)
+    var cluster = try SharedCluster.scratch(name)
     cluster.nodes = nodes
     return cluster
   }

@@ -7,7 +7,7 @@ import Testing
 @Suite("Nodes that come and go, on real processes", .serialized)
 struct NodeChangeTests {
   private static func cluster(_ name: String, nodes: Int) throws -> LocalCluster {
-    var cluster = try SharedCluster.scratch(name, sqlPort: 28_000 + Int(getpid()) % 900)
+    var cluster = try SharedCluster.scratch(name)
     cluster.nodes = 6
     while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
     cluster.nodes = nodes

@@ -89,7 +89,7 @@ extension ClusterTests {
 
   @Test("A node that has not met its cluster says so, and nothing about tablets")
   func lonelyNode() throws {
-    let cluster = try SharedCluster.scratch("lonely", sqlPort: 24_000)
+    let cluster = try SharedCluster.scratch("lonely")
     defer { _ = try? cluster.destroy() }
     try cluster.start()
     for node in 1...3 { try cluster.node(node, "kill") }
@@ -103,7 +103,7 @@ extension ClusterTests {
 
   @Test("A node whose clock is ten minutes ahead is not ready, and says why")
   func wrongClock() throws {
-    var cluster = try SharedCluster.scratch("clock", sqlPort: 24_000)
+    var cluster = try SharedCluster.scratch("clock")
     defer { _ = try? cluster.destroy() }
     try cluster.start()
     try cluster.node(3, "kill")

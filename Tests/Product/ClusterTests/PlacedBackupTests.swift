@@ -6,7 +6,7 @@ import Testing
 extension BranchTests {
   @Test("Placed rows go to their tablespace's destination, and a branch links them and undoes their drop")
   func placedRows() throws {
-    let cluster = try SharedCluster.scratch("placed-backups", sqlPort: 27_000 + Int(getpid()) % 900)
+    let cluster = try SharedCluster.scratch("placed-backups")
     try cluster.start()
     defer { _ = try? cluster.destroy() }
     let (main, apart) = (cluster.directory.path + "/main", cluster.directory.path + "/apart")

@@ -6,7 +6,7 @@ import Testing
 extension ClusterTests {
   @Test("300 tables with 700 indexes under load: each node stops and starts, and no statement fails")
   func rollingRestart() throws {
-    let cluster = try scratchCluster("rolling", 27_000)
+    let cluster = try SharedCluster.scratch("rolling")
     defer { _ = try? cluster.destroy() }
     try cluster.start()
     let first = try PostgresConnection(cluster.targets[0])

@@ -55,7 +55,7 @@ extension ClusterTests {
   private func secureCluster(_ name: String, nodes: Int, rules: String? = nil, _ body: (SecureCluster) throws -> Void)
     throws
   {
-    var secure = SecureCluster(cluster: try scratchCluster(name, 14_000))
+    var secure = SecureCluster(cluster: try SharedCluster.scratch(name))
     secure.cluster.nodes = nodes
     defer { try? FileManager.default.removeItem(at: secure.cluster.directory) }
     defer { _ = try? secure.cluster.destroy() }
@@ -189,7 +189,7 @@ extension ClusterTests {
 
   @Test("A running cluster becomes secure node by node, under load")
   func becomingSecure() throws {
-    var secure = SecureCluster(cluster: try scratchCluster("becoming", 14_000))
+    var secure = SecureCluster(cluster: try SharedCluster.scratch("becoming"))
     defer { try? FileManager.default.removeItem(at: secure.cluster.directory) }
     defer { _ = try? secure.cluster.destroy() }
     try secure.cluster.start()

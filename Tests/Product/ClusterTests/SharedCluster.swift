@@ -27,7 +27,8 @@ enum SharedCluster {
         try shared.start()
         return shared
       }
-      var new = try scratch("cluster", sqlPort: 26_000 + Int(getpid()) % 900)
+      var new = try scratch("cluster")
+      new.sqlPort = Ports.first
       // So that transactions need not be very large to be too large for the memory.
       new.environment["APUS_TRANSACTION_MIB"] = "1"
       try new.start()
@@ -38,11 +39,12 @@ enum SharedCluster {
   }
 
   /// A cluster that is not started, in a directory of its own.
-  static func scratch(_ name: String, sqlPort: Int) throws -> LocalCluster {
+  static func scratch(_ name: String) throws -> LocalCluster {
     let directory = FileManager.default.temporaryDirectory.appendingPathComponent("apus-\(name)-\(getpid())")
     var cluster = LocalCluster(
-      scripts: repository.appendingPathComponent("cluster"), directory: directory, sqlPort: sqlPort, binary: binary)
-    // Another run's cluster may have the ports.
+      scripts: repository.appendingPathComponent("cluster"), directory: directory, sqlPort: Ports.first + 10,
+      binary: binary)
+    // An earlier test's cluster may have the ports.
     while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
     return cluster
   }
@@ -83,6 +85,19 @@ enum SharedWorkload {
 }
 
 enum Ports {
+  /// The first of a hundred SQL ports that belong to this process. The port of a killed node looks free, so processes that test side by
+  /// side agree by file locks.
+  static let first: Int = {
+    for port in stride(from: 24_000, to: 25_000, by: 100) {
+      let file = open(NSTemporaryDirectory() + "/apus-test-ports-\(port)", O_CREAT | O_RDONLY | O_CLOEXEC, 0o644)
+      if file < 0 { continue }
+      let isUnused = (0..<6).allSatisfy { (try? Wire.Socket(port: port + $0)) == nil }
+      if isUnused, flock(file, LOCK_EX | LOCK_NB) == 0 { return port }
+      close(file)
+    }
+    fatalError("other runs of the tests have all ports from 24,000 to 25,000")
+  }()
+
   static func areFree(of cluster: LocalCluster) -> Bool {
     (0..<cluster.nodes).allSatisfy { node in
       [0, 2000, 3000].allSatisfy { (try? Wire.Socket(port: cluster.sqlPort + node + $0)) == nil }

@@ -6,7 +6,7 @@ import Testing
 extension ClusterTests {
   @Test("A directory that has run alone refuses members and join, and apus recover only reads it")
   func ranAlone() throws {
-    var cluster = try scratchCluster("alone", 27_000)
+    var cluster = try SharedCluster.scratch("alone")
     cluster.nodes = 1
     defer { _ = try? cluster.destroy() }
     try cluster.start()
@@ -40,7 +40,7 @@ extension ClusterTests {
   @Test("A node of one cluster refuses a join that names another one, and takes one that names its own")
   func joinsForeignCluster() throws {
     let foreign = try SharedCluster.running()
-    var cluster = try scratchCluster("foreign", 27_000)
+    var cluster = try SharedCluster.scratch("foreign")
     cluster.nodes = 1
     defer { _ = try? cluster.destroy() }
     try cluster.start()

@@ -8,7 +8,7 @@ extension ClusterTests {
     "A cluster of an earlier release opens whole, and takes writes", arguments: [(9, false), (11, false), (11, true)])
   func storedCluster(format: Int, finalizes: Bool) throws {
     let fixture = StoredFixture(format: format)
-    let cluster = try scratchCluster("stored", 21_000)
+    let cluster = try SharedCluster.scratch("stored")
     defer { _ = try? cluster.destroy() }
     try fixture.unpack("cluster", into: cluster.directory)
     let description = cluster.directory.appendingPathComponent("cluster.conf")
@@ -39,7 +39,7 @@ extension ClusterTests {
   @Test("An encrypted backup of an earlier release restores its end, and a moment inside an increment", arguments: [11])
   func storedBackup(format: Int) throws {
     let fixture = StoredFixture(format: format)
-    let cluster = try scratchCluster("restored", 21_000)
+    let cluster = try SharedCluster.scratch("restored")
     let files = cluster.directory.appendingPathExtension("backup")
     defer {
       _ = try? cluster.destroy()

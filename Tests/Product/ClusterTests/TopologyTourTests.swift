@@ -11,7 +11,7 @@ struct TopologyTourTests {
   private var file: String { cluster.directory.path + ".yaml" }
 
   init() throws {
-    cluster = try SharedCluster.scratch("tour", sqlPort: 23_000 + Int(getpid()) % 900)
+    cluster = try SharedCluster.scratch("tour")
     cluster.nodes = 4
     while !Ports.areFree(of: cluster) { cluster.sqlPort += 10 }
     cluster.environment["APUS_MAX_CLOCK_SKEW_MS"] = "1500"

@@ -5,7 +5,7 @@ import Testing
 extension ClusterTests {
   @Test("Under load, nodes get a later release one by one, one goes back, and after the finalize none can")
   func rollingUpgrade() throws {
-    var cluster = try scratchCluster("upgrade", 21_000)
+    var cluster = try SharedCluster.scratch("upgrade")
     defer { _ = try? cluster.destroy() }
     try cluster.start()
     let version = Int(try cluster.metric("apus_cluster_version", of: 1))

@@ -6,7 +6,7 @@ import Testing
 @Suite("The log of a running node", .serialized)
 struct NodeLogTests {
   private func node(_ name: String, _ environment: [String: String]) throws -> LocalCluster {
-    var cluster = try SharedCluster.scratch(name, sqlPort: 23_000 + Int(getpid()) % 900)
+    var cluster = try SharedCluster.scratch(name)
     (cluster.nodes, cluster.environment) = (1, environment)
     return cluster
   }
