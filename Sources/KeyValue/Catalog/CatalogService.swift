@@ -143,7 +143,12 @@ package actor CatalogService {
       return .done(CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: catalog.version))
     }
     let version = catalog.version + (plan.puts.contains { $0.key == .version } ? 1 : 0)
-    return await write(plan.documents, id: request.id, floor: request.floor).map { _ in
+    // The leader's lease could run out just before the write, at each attempt.
+    let isLarge = plan.puts.count > Self.objectsOnLoopMax
+    guard let documents = isLarge ? try? await offLoop({ [plan] in plan.documents }) : plan.documents else {
+      return .notReady
+    }
+    return await write(documents, id: request.id, floor: request.floor).map { _ in
       CatalogChangeOutcome(result: .done(skipped: plan.skipped), version: version)
     }
   }
