@@ -14,14 +14,16 @@ extension TabletHost {
 extension TabletReplica {
   /// Gives the lead away if this replica's disk or links hold the group up, or its store is damaged. Comes with each tick of a leader.
   func leaveIfUnfit() {
-    guard let leader else { return }
     let (members, settings) = (raft.progress(), environment.settings)
+    // A damaged replica may have let its `TabletLeader` go while it still leads the group.
+    guard let leader, !isDamaged else {
+      if isDamaged, abandonLead(to: members) { probe("a leader with a damaged store hands over") }
+      return
+    }
     let round = members.first { $0.id == replica }?.round ?? 0
     leader.lag.tick(members, round: round, committed: raft.commitIndex)
     leader.ticksWithoutLease = raft.isTransferring || now < raft.leaseEnd ?? 0 ? 0 : leader.ticksWithoutLease + 1
-    if isDamaged {
-      if abandonLead(to: members) { probe("a leader with a damaged store hands over") }
-    } else if raft.commitIndex > raft.persistedIndex,
+    if raft.commitIndex > raft.persistedIndex,
       environment.log.stallNanoseconds >= settings.leaderStallNanoseconds
     {
       // The followers have committed without this disk, so theirs are sound.
