@@ -73,7 +73,10 @@ package final class PostgresServer: Sendable {
   private func listen(host: String, port: Int) async throws {
     if loops.count == 1 { return try await listen(host: host, port: port, on: loops[0], isShared: false) }
     // Sharing would also let a second server have the port, by mistake. A listener that does not share finds out.
-    let probe = try await bootstrap(on: loops[0], isShared: false).bind(host: host, port: port).get()
+    let probe = try await bootstrap(on: loops[0], isShared: false)
+      // It serves no client. One that comes meanwhile is reset when it closes.
+      .serverChannelOption(.autoRead, value: false)
+      .bind(host: host, port: port).get()
     let port = probe.localAddress?.port ?? port
     try await probe.close().get()
     for loop in loops { try await listen(host: host, port: port, on: loop, isShared: true) }
