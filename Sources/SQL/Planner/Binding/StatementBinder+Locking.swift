@@ -127,6 +127,7 @@ extension StatementBinder {
         return plan.lockAtGateway(table, locking)
       }
       if case .plain = plan.shape, inner.sort.isEmpty, inner.limit == nil, inner.offset == nil, !inner.isVolatile,
+        !inner.isBarrier,
         inner.innermostLocking == nil, let table = inner.soleTable, let wide = inner.withTableRow
       {
         try requireLockable(table)

@@ -247,6 +247,8 @@ extension SelectPlan {
     }
     var merged = self
     merged.source = view.source
+    // The view has yielded its table's row behind its own columns.
+    for place in joinLocks.indices { merged.joinLocks[place].offset = 0 }
     let own = filter.map(overTables)?.conjuncts ?? []
     let admitted = own.compactMap(view.admitted)
     guard admitted.count == own.count else { return nil }

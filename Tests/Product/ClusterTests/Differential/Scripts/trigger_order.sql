@@ -65,3 +65,7 @@ INSERT INTO nodes VALUES (1, 1), (2, 1), (3, 2)
 UPDATE nodes SET id = 11 WHERE id = 1 -- fails
 UPDATE nodes SET id = 12 WHERE id = 2
 TABLE nodes
+-- A subquery locks the rows of a view.
+CREATE VIEW open_d AS SELECT id + 1 AS next, id FROM d WHERE id > 0
+UPDATE d SET id = id + 100 WHERE id IN (SELECT id FROM open_d ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id
+SELECT id, (SELECT next FROM open_d o WHERE o.id = d.id FOR UPDATE) FROM d WHERE EXISTS (SELECT FROM open_d o WHERE o.id = d.id FOR SHARE)
