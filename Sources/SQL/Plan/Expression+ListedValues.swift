@@ -10,6 +10,7 @@ extension Expression {
     switch self {
     case .isBool(let condition, expected: true): return condition.listedValues
     case .inList(let operand, let elements):
+      guard elements.allSatisfy({ $0.type.kind.collation?.definition.isDeterministic != false }) else { return nil }
       let values = elements.compactMap(value)
       return values.count == elements.count ? operand.plainColumn.map { ($0, values) } : nil
     case .quantified(let function, let operand, .constant(.array(let array), _), isAll: false):
@@ -75,6 +76,9 @@ extension TypeKind {
   fileprivate var isPlainID: Bool { self == .oid || self == .regclass || self == .regtype || self == .regnamespace }
 
   fileprivate func isComparedAlike(_ other: TypeKind) -> Bool {
-    self == other || isPlainText && other.isPlainText || isPlainID && other.isPlainID
+    if collation?.definition.isDeterministic == false || other.collation?.definition.isDeterministic == false {
+      return false
+    }
+    return self == other || isPlainText && other.isPlainText || isPlainID && other.isPlainID
   }
 }
