@@ -43,12 +43,21 @@ extension GatewayTransaction {
     defer { gateway.commits.leave(ticket) }
     do throws(SQLError) {
       try requireUnchanged(written)
+      if !participants.isEmpty { try requireReadPartitions() }
     } catch {
       // An index or a foreign key came in between, and what was written knows nothing of it.
       await release(participants)
       throw error
     }
     return try await run(participants, ReadSet(readSet), changesSchema: changesSchema, deadline: deadline)
+  }
+
+  /// What a serializable transaction has read says nothing of the rows in a partition that came later.
+  private func requireReadPartitions() throws(SQLError) {
+    for (table, known) in state.withLock({ $0.readPartitions }) {
+      guard let newest = gateway.requiredCatalog.tables[table], !known.isSuperset(of: newest.storages) else { continue }
+      throw Gateway.changed(newest.name)
+    }
   }
 
   /// Sorted by tablet.

@@ -66,6 +66,8 @@ package final class GatewayTransaction: Transaction {
     var lastRead: HybridTime?
     /// What a serializable transaction has read, to be validated when it commits.
     var readSet: [TabletID: ReadSelections] = [:]
+    /// The partitions that those relations had when it first read them.
+    var readPartitions: [TableID: Set<StorageID>] = [:]
     /// Why the running statements have to fail.
     var interruption: SQLError?
     /// The oldest versions of the tables that it has written, as it knew them.
@@ -176,7 +178,11 @@ package final class GatewayTransaction: Transaction {
   ) {
     guard options.isolation == .serializable, !options.isReadOnly else { return }
     let parts = catalog.parts(of: relation)
+    let isPartitioned = catalog.isPartitioned(relation)
     state.withLock { state in
+      if isPartitioned, state.readPartitions[relation.id] == nil {
+        state.readPartitions[relation.id] = Set(relation.storages)
+      }
       for share in shares {
         // Of a relation with partitions, a tablet may have several parts.
         let part = parts.first { part in

@@ -30,6 +30,38 @@ extension ClusterTests {
     try connection.execute("ROLLBACK")
   }
 
+  @Test(
+    "A dump fails where the name of a column that it has locked has passed to another one",
+    arguments: ["DROP v; ALTER TABLE cursed ADD v int DEFAULT 7", "RENAME v TO w; ALTER TABLE cursed RENAME k TO v"])
+  func dumpBesideReusedName(change: String) throws {
+    let cluster = try SharedCluster.running()
+    let (reader, writer) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
+    try createCursedTable(reader)
+    try reader.execute("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK cursed IN ACCESS SHARE MODE; SELECT 1")
+    try writer.execute("ALTER TABLE cursed ADD other int")
+    #expect(try reader.execute("SELECT max(v) FROM cursed").rows == [["0"]])
+    try writer.execute("ALTER TABLE cursed \(change)")
+    #expect(
+      #expect(throws: PostgresError.self) { try reader.execute("SELECT max(v) FROM cursed") }?.sqlState == "40001")
+  }
+
+  @Test("A serializable transaction fails where a table that it has read has got a partition")
+  func newPartitionAfterRead() throws {
+    let cluster = try SharedCluster.running()
+    let (first, second) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
+    try first.execute(
+      """
+      CREATE TABLE skewed (k int PRIMARY KEY) PARTITION BY RANGE (k); CREATE TABLE skewed_sum AS SELECT 0 AS n;
+      CREATE TABLE skewed_1 PARTITION OF skewed FOR VALUES FROM (0) TO (10)
+      """)
+    defer { _ = try? second.execute("DROP TABLE skewed, skewed_sum") }
+    try first.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM skewed")
+    try second.execute("CREATE TABLE skewed_2 PARTITION OF skewed FOR VALUES FROM (10) TO (20)")
+    try second.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE skewed_sum; INSERT INTO skewed VALUES (15); COMMIT")
+    let error = #expect(throws: PostgresError.self) { try first.execute("UPDATE skewed_sum SET n = 1; COMMIT") }
+    #expect(error?.sqlState == "40001")
+  }
+
   @Test("A cursor does not see what others commit after it was opened", arguments: ["k >= 0", "id > 0"])
   func cursorAmongOthers(condition: String) throws {
     let cluster = try SharedCluster.running()

@@ -39,6 +39,7 @@ extension SQLSession {
     // Names mean what they meant at that time.
     if readTime != nil { try beginData() }
     let (plan, slots) = try outputPlan(copy)
+    try requireLockedNames()
     try plan.columns.requireSendable()
     try options.requireNamedColumns(among: plan.columns.map(\.name))
     let writer = CopyWriter(options, columns: plan.columns, settings: formatSettings)

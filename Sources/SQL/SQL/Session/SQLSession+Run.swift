@@ -148,12 +148,19 @@ extension SQLSession {
     if readTime != nil, case .select = statement.statement.syntax { try beginData() }
     let plan = try plan(of: statement)
     if case .utility(.refused(let refusal)) = plan.body { throw refusal }
+    if plan.rowAccess != .none { try requireLockedNames() }
     guard parameters.count >= plan.userParameterCount else {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
     if let frame = routines.frames.last { execution.executor.beginning = frame.beginning }
     return execution
+  }
+
+  /// A transaction that changes definitions may give names away itself.
+  func requireLockedNames() throws(SQLError) {
+    guard let transaction, !transaction.lockedNames.isEmpty, transaction.data?.changesSchema != true else { return }
+    try transaction.lockedNames.requireSame(in: catalog)
   }
 
   func evaluation(parameters: [Datum]) -> EvaluationContext {

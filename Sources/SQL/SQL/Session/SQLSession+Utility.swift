@@ -208,7 +208,10 @@ extension SQLSession {
       try authorize(locking: found, mode: mode)
       if found.isTable { tables.append(found) }
     }
-    if mode <= rowExclusive { return }
+    guard mode > rowExclusive else {
+      if settings.currentCharacteristics.level.isolation > .readCommitted { transaction?.lockedNames.note(tables) }
+      return
+    }
     let changes = try definer(execution, sink: sink).schemaChanges("LOCK TABLE", isOneStep: false)
     // The next statement sets it anew.
     if isNoWait { changes.transaction?.setLockTimeout(milliseconds: 1) }

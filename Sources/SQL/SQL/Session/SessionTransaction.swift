@@ -69,6 +69,7 @@ final class SessionTransaction {
   /// Temporary tables that it made `ON COMMIT DROP`.
   var droppedAtCommit: [TableID] = []
   var mayHaveWritten = false
+  var lockedNames = LockedNames()
   /// The innermost last.
   var savepoints: [Savepoint] = []
   /// What savepoints take, with the settings that they keep.
