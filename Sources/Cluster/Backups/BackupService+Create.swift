@@ -146,6 +146,9 @@ extension BackupService {
     (manifest.catalog, manifest.isCatalogWhole) = try await gateway.exportCatalog(since: name.since, at: name.time)
     let catalog = try await node.catalog(asNewAs: name.time)
     if order.database != nil {
+      if !manifest.isCatalogWhole, let since = name.since {
+        manifest.catalog = try await withSequences(manifest.catalog, asOf: since, in: catalog)
+      }
       manifest.catalog = try catalog.records(manifest.catalog, isIncrement: !manifest.isCatalogWhole, where: isWanted)
     }
     let keys = BackedUpKeys(in: catalog, from: name.since ?? name.time, where: isWanted)
@@ -173,6 +176,31 @@ extension BackupService {
     manifest.chainBytes =
       parent.map { ($0.chainBytes.full, $0.chainBytes.increments + manifest.storedBytes) } ?? (manifest.storedBytes, 0)
     return manifest
+  }
+
+  /// Adds the earlier positions of the sequences whose definitions an increment has. They may have come with a renamed database,
+  /// and then no earlier backup has them.
+  private func withSequences(_ increment: [UInt8], asOf since: HybridTime, in catalog: CatalogSnapshot) async throws
+    -> [UInt8]
+  {
+    var versions: [(key: [UInt8], time: HybridTime, row: [UInt8])] = []
+    var (sequences, entries) = (Set<TableID>(), VersionRun.Entries(of: increment))
+    while try entries.next() {
+      versions.append((Array(entries.key), entries.time, Array(entries.row)))
+      if case .table(let id)? = CatalogRecord.Key(decoding: entries.key), catalog.anyTable(id)?.sequence != nil {
+        sequences.insert(id)
+      }
+    }
+    if sequences.isEmpty { return increment }
+    entries = VersionRun.Entries(of: try await gateway.exportCatalog(since: nil, at: since).run)
+    while try entries.next() {
+      guard case .sequence(let id)? = CatalogRecord.Key(decoding: entries.key), sequences.contains(id) else { continue }
+      versions.append((Array(entries.key), entries.time, Array(entries.row)))
+    }
+    versions.sort { $0.key == $1.key ? $0.time > $1.time : KeyRange.isLess($0.key, $1.key) }
+    var run = VersionRun()
+    for version in versions { run.append(version.key, time: version.time, row: version.row[...]) }
+    return run.bytes
   }
 
   /// - Throws: 40001 unless the backup has all rows of its own time.

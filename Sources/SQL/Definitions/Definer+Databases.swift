@@ -46,6 +46,9 @@ extension Definer {
     try rights.requireOwnership(of: shown(try database(named: name)))
     guard rights.attributes.createsDatabases else { throw .denied("permission denied to rename database") }
     try requireFree(databaseName: newName)
+    if ["template0", "template1"].contains(newName) {
+      throw SQLError("42P04", "database \"\(newName)\" already exists")
+    }
     guard name != facts.database else { throw SQLError(.featureNotSupported, "current database cannot be renamed") }
     guard !facts.clusterDatabases.contains(name) else {
       throw .unsupported("renaming the database \"\(name)\"", hint: "It is the cluster's own.")
@@ -61,6 +64,10 @@ extension Definer {
       let catalog = transaction.catalog
       for var object in catalog.tables.values.filter({ $0.isSchema || $0.isShared }).sorted(by: { $0.id < $1.id }) {
         if object.isSchema, object.name.utf8.starts(with: old.prefix.utf8) {
+          // Only a schema that was never changed shows this comment without having it.
+          if object.name == old.prefix + "public", object.version == 1 {
+            object.comments[.whole] = "standard public schema"
+          }
           object.name = moved(object.name)
         } else if object.database != nil, object.name == name {
           object.name = newName

@@ -56,6 +56,10 @@ struct BranchTests {
       SELECT v, to_regclass('bad'), (SELECT count(*) FROM pg_extension WHERE extname = 'pgcrypto'), current_setting('work_mem') FROM w
       """
     for name in ["swap_live", "swap_back"] { #expect(try rows(query, in: name) == [["Good", nil, "1", "3MB"]]) }
+    let next = try rows(
+      "INSERT INTO s.t (v) VALUES ('next') RETURNING id > 1, obj_description('public'::regnamespace, 'pg_namespace')",
+      in: "swap_back")
+    #expect(next == [["t", "standard public schema"]])
     #expect(try rows("SELECT count(*) FROM bad", in: "swap_broken") == [["0"]])
     #expect(throws: PostgresError.self) { try Self.connect(to: "swap_copy", of: cluster) }
   }
