@@ -77,11 +77,13 @@ package final class Salvage: @unchecked Sendable {
       report.time = cutoff
     }
     image = try Self.image(in: catalog, at: report.time)
-    while let changed = definitionsAhead(of: newest).values.filter({ $0 > cutoff }).min() {
+    // Leaders below version 12 did not log that they knew a definition, so any idle tablet would seem to be behind.
+    let hasMarks = identities.contains { $0.format >= ClusterVersion.definitionMarks }
+    while hasMarks, let changed = definitionsAhead(of: newest).values.filter({ $0 > cutoff }).min() {
       report.time = changed.previous
       image = try Self.image(in: catalog, at: report.time)
     }
-    leaveOutLosses(by: newest)
+    leaveOutLosses(by: newest, hasMarks: hasMarks)
     report.tableCount = image.catalog.tables.values.count(where: \.isTable)
   }
 
@@ -153,11 +155,12 @@ package final class Salvage: @unchecked Sendable {
 
   /// A table that has lost rows keeps the others. Its indexes go, and so do foreign keys to it and indexes that have lost entries.
   /// The same holds for a replica that is behind its definitions for longer than the others have history.
-  private func leaveOutLosses(by newest: CatalogSnapshot) {
+  private func leaveOutLosses(by newest: CatalogSnapshot, hasMarks: Bool) {
     let catalog = image.catalog
     let gone = Set(
       catalog.tables.values.flatMap(catalog.placedRanges).filter { isLost($0.range, by: newest) }.map(\.relation))
-    let lost = gone.union(definitionsAhead(of: newest).keys)
+    let behind = Set(definitionsAhead(of: newest).keys)
+    let lost = hasMarks ? gone.union(behind) : gone
     var losses: [String] = []
     image.edit { tables in
       for var table in catalog.tables.values.sorted(by: { $0.id < $1.id }) where table.isTable {
@@ -166,6 +169,8 @@ package final class Salvage: @unchecked Sendable {
           losses.append("table \(name) has lost rows, or all of them")
         } else if lost.contains(table.id) {
           losses.append("table \(name) may lack rows: its replica is older than its definition")
+        } else if behind.contains(table.id) || table.indexes.contains(where: { behind.contains($0.relation) }) {
+          losses.append("table \(name) may lack rows that its last definition loaded: count them, and run apus check")
         }
         for index in table.indexes where lost.contains(table.id) || lost.contains(index.relation) {
           losses.append("index \(index.name) of \(name) is left out")
@@ -213,4 +218,8 @@ extension BackupService {
       }
     }
   }
+}
+
+extension ClusterVersion {
+  fileprivate static let definitionMarks: UInt32 = 12
 }
