@@ -54,7 +54,19 @@ package struct ObjectIDValues {
       if index.isInverted, index.keys.contains(where: { mayBeIn($0.expression.type) }) { return false }
       stored += index.keys.map(\.expression) + (index.predicate.map { [$0.expression] } ?? [])
     }
+    func named(_ operand: Expression) -> Expression? {
+      if case .cast(let inner, let type, _) = operand, type.kind == .oid { return named(inner) }
+      return mayBeIn(operand.type) ? operand : nil
+    }
     while let node = stored.popLast() {
+      // Two such values are compared as OIDs, and both get new ones.
+      if case .call(let function, let operands, _) = node,
+        ["oideq", "oidne"].contains(FunctionCatalog.function(function)?.name),
+        case let both = operands.compactMap(named), both.count == 2
+      {
+        stored += both
+        continue
+      }
       if case .cast(let operand, let type, _) = node, mayBeIn(operand.type), !mayBeIn(type),
         !operand.columnsUsed.isEmpty
       {
