@@ -116,7 +116,7 @@ extension ClusterDocument {
       let newest = backups.ageSeconds.map { "newest backup \(Self.age($0)) old" } ?? "no backup"
       return backups.schedule == nil ? "\(newest), no schedule" : newest
     }
-    alarms = Self.alarms(status, tablespaces, obstacles: plan?.obstacles ?? [:])
+    alarms = Self.alarms(status, tablespaces, moves, obstacles: plan?.obstacles ?? [:])
   }
 
   private static func age(_ seconds: Double) -> String {
@@ -179,7 +179,7 @@ extension ClusterDocument {
   }
 
   private static func alarms(
-    _ status: StatusDocument, _ tablespaces: [Tablespace], obstacles: [String: String]
+    _ status: StatusDocument, _ tablespaces: [Tablespace], _ moves: [Move], obstacles: [String: String]
   ) -> [Alarm] {
     var alarms: [Alarm] = []
     if let problem = status.problem {
@@ -213,6 +213,15 @@ extension ClusterDocument {
     for tablespace in tablespaces where tablespace.survives.isEmpty && !tablespace.survivesWhenWhole.isEmpty {
       alarms.append(
         Alarm(level: .warning, text: "the data of tablespace \(tablespace.name) survives no further loss of a node"))
+    }
+    for tablespace in tablespaces where tablespace.survivesWhenWhole.isEmpty && status.nodes.count >= 3 {
+      let own = status.tablets.filter { $0.tablespace == tablespace.name }
+      let awaitsCatalog = status.catalogVoters.count < 3 && own.contains { $0.replicas.count >= 3 }
+      guard awaitsCatalog || moves.contains(where: { $0.tablespace == tablespace.name && $0.from.isEmpty }) else {
+        continue
+      }
+      let text = "the data of tablespace \(tablespace.name) survives no loss of a node yet: it is being copied"
+      alarms.append(Alarm(level: .warning, text: text))
     }
     for (tablespace, reason) in obstacles.sorted(by: { $0.key < $1.key }) {
       alarms.append(Alarm(level: .warning, text: "the rule of tablespace \(tablespace) cannot be kept: \(reason)"))

@@ -29,6 +29,13 @@ struct ClusterDocumentTests {
       ])
   }
 
+  @Test("An alarm stands until a tablet has got its further replicas")
+  func awaitsReplicas() throws {
+    let status = try SampleStatus.document(
+      ["c.r.a", "c.r.b", "c.r.c"], tablespaces: [("t", ["survive": "zone"])], tables: [("users", "t", [1])])
+    #expect(ClusterDocument(status).alarms.contains { $0.text.contains("tablespace t survives no loss of a node yet") })
+  }
+
   @Test("A move is shown until it is complete")
   func showsMoves() throws {
     let status = try SampleStatus.document(
