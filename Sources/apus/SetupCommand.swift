@@ -35,6 +35,7 @@ struct SetupCommand: ParsableCommand {
     do {
       let (text, settings) = try newSettings()
       let tokens = join == nil ? try makeCertificates(for: settings) : []
+      if join == nil { try FounderMark(inCertificates: directory.path).prepare() }
       try write(text)
       if !noStart { try startService() }
       print(join == nil ? nextSteps(settings, tokens) : "This node joins the cluster. apus status shows when it has.")

@@ -63,9 +63,12 @@ struct StartCommand: AsyncParsableCommand {
     let directory = URL(fileURLWithPath: configuration.dataDirectory).standardizedFileURL.path
     do {
       var logger = Logger(label: "apus")
+      let mark = configuration.certificateDirectory.map { FounderMark(inCertificates: $0.path) }
+      try mark?.requireData(in: directory, configuration)
       try await Joining(directory: directory).complete(&configuration, logger: logger)
       logger[metadataKey: "node"] = "\(configuration.node)"
       let node = try await ApusNode.start(configuration, absoluteDataDirectory: directory, logger: logger, log: log)
+      mark?.noteStart()
       await TerminationSignal.wait()
       logger.notice("stopping")
       await node.stop()

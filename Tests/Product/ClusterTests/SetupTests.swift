@@ -85,6 +85,8 @@ extension ClusterTests {
     #expect(tokenless.status == 1 && tokenless.text.contains("not a whole token"), "\(tokenless.text)")
 
     for number in [1, 2] { try machines.run("systemctl stop apus", on: number) }
+    let emptied = try machines.run("rm -r /var/lib/apus/*; apus start --config /etc/apus/apus.yaml", on: 1)
+    #expect(emptied.status == 1 && emptied.text.contains("has run in a cluster"), "\(emptied.text)")
     sql = try machines.follow("Recovery.md", "The same with the package and certificates", on: 3, joining: [4])
     try Wait.until("two nodes serve", seconds: 60) { try sql("SELECT count(*) FROM sys.nodes WHERE is_live") == "2\n" }
     #expect(try sql("SELECT count(*) FROM kept") == "100\n")
