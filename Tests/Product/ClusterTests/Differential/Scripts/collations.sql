@@ -93,6 +93,5 @@ INSERT INTO earlies VALUES ('b', 'b') -- fails
 UPDATE earlies SET a = b -- fails
 SELECT domain_name, collation_name FROM information_schema.domains WHERE domain_name ~ '^(early|word)' AND domain_schema = current_schema
 -- A catalog's key does not stand for a comparison that ignores case.
-CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false)
 CREATE TABLE found_caseless ()
 SELECT count(*) FROM pg_class WHERE relname::text COLLATE caseless IN ('FOUND_CASELESS', 'none')
