@@ -21,6 +21,8 @@ package final class Router: Sendable {
   let settings: RouterSettings
   let ids: RequestIDSource
   private let leaders = Mutex<[TabletID: NodeID]>([:])
+  /// The node that was last slow to answer a request that it could not serve, and until when requests begin at another member.
+  private let slowNode = Mutex<(node: NodeID, until: UInt64)?>(nil)
 
   package init(
     node: NodeID, runtime: Runtime, transport: Transport, tablets: TabletDirectory, catalog: CatalogBox,
@@ -72,6 +74,9 @@ package final class Router: Sendable {
     let began = now
     var giveUp = min(deadline?.nanoseconds ?? .max, began + settings.retryNanoseconds)
     var target = leaders.withLock { $0[tablet] } ?? members.first
+    if let slow = slowNode.withLock({ $0 }), target == slow.node, began < slow.until {
+      target = member(after: slow.node, of: tablet, members)
+    }
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
     var full: Set<NodeID> = []
@@ -128,6 +133,7 @@ package final class Router: Sendable {
       } else if case .answer = result, node != self.node, now - time > settings.slowRefusalNanoseconds {
         // A leader behind a slow link is about to go, and the other members know its successor first.
         avoided = (node, now + 2 * settings.slowRefusalNanoseconds)
+        slowNode.withLock { $0 = (node, now + 8 * settings.slowRefusalNanoseconds) }
       }
       if let avoided, target == avoided.node, now < avoided.until {
         (target, wait) = (member(after: avoided.node, of: tablet, members), true)
@@ -325,7 +331,8 @@ package struct RouterSettings: Sendable {
   package var attemptNanoseconds: UInt64 = 5_000_000_000
   /// One attempt that may have to look at very many rows. That a node is gone shows sooner, by its connection.
   package var longAttemptNanoseconds: UInt64 = 60_000_000_000
-  /// A node that takes so long to refuse a request is not asked again for twice as long.
+  /// A node that takes so long to refuse a request is not asked again for twice as long. For eight times as long, other requests
+  /// first ask another member for the leader.
   package var slowRefusalNanoseconds: UInt64 = 800_000_000
   package var backoffNanoseconds: UInt64 = 4_000_000
   package var backoffMaxNanoseconds: UInt64 = 200_000_000
