@@ -109,8 +109,10 @@ package struct ProgressRun {
         world.network.setLatency(from: other, to: sick, latency...latency)
       }
       detail = " of \(latency / 1_000_000) ms each way"
-      // A leader that can keep its lease stays, and a transaction pays for each of its round trips.
-      if 2 * latency < 800_000_000 { gapMax = max(gapMax, 10 * 2 * latency) }
+      // A leader that can keep its lease stays, and a transaction pays for each round trip. Where it leaves, the requests that are
+      // on their way to it still have to come back.
+      let roundTrip = 2 * latency
+      gapMax = roundTrip < 800_000_000 ? max(gapMax, 10 * roundTrip) : gapMax + 2 * roundTrip
     case .isolation: world.network.partition([[sick], others])
     case .muteness: for other in others { world.network.cut(from: sick, to: other) }
     case .pause: world.pause(sick)
