@@ -258,7 +258,7 @@ let suites: [Target] = [
     ["Coding", "Keys", "MVCC", "Raft", "Runtime", "Schema", "Storage", "Tablet", "Values", "WriteAheadLog"]),
   suite(
     "KeyValue/CatalogTests",
-    ["Catalog", "Expressions", "Keys", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
+    ["Catalog", "Expressions", "Keys", "MVCC", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
   suite("KeyValue/TransactionsTests", ["Coding", "Keys", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
   suite("Cluster/BackupFilesTests", ["BackupFiles", "Keys", "MVCC", "Runtime", "Schema", "TestSupport", "Values"]),
   suite("SQL/SyntaxTests", ["CPGQuery", "Syntax", "Values"], exclude: ["Trees"]),

@@ -23,12 +23,14 @@ final class ClusterServices: Sendable {
   let live: LiveNodes
   let members: ClusterMembers
   let replicationFactor: Int
+  private let blocking: any BlockingWorkers
 
   init(
     node: NodeID, router: Router, service: CatalogService, mover: ReplicaMover, replica: CatalogReplica,
     catalog: CatalogBox, tablets: TabletDirectory, transport: Transport, live: LiveNodes, members: ClusterMembers,
-    replicationFactor: Int
+    replicationFactor: Int, blocking: any BlockingWorkers
   ) {
+    self.blocking = blocking
     self.mover = mover
     self.replicationFactor = replicationFactor
     self.node = node
@@ -48,7 +50,8 @@ final class ClusterServices: Sendable {
   func serve(on transport: Transport, commits: CommitGate) {
     let loop = service.loop
     transport.handle(NodeService.changeCatalog.rawValue, on: loop) { _, bytes, _ in
-      await self.change(try CatalogChangeRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
+      let request = try await self.compute(isLong: bytes.count > 64 << 10) { try CatalogChangeRequest(decoding: bytes) }
+      return await self.change(request).encoded { $1.write(to: &$0) }
     }
     transport.handle(NodeService.takeSequence.rawValue, on: loop) { _, bytes, _ in
       await self.service.takeSequence(try SequenceRequest(decoding: bytes)).encoded { $1.write(to: &$0) }
@@ -95,6 +98,16 @@ final class ClusterServices: Sendable {
     return answer
   }
 
+  /// Long work gets a thread of its own: the loop has to send heartbeats meanwhile.
+  private func compute<T: Sendable>(isLong: Bool, _ work: @escaping @Sendable () throws -> T) async throws -> T {
+    guard isLong else { return try work() }
+    let worker = blocking.makeWorker(named: "coding")
+    defer { worker.shutdown() }
+    return try await withCheckedThrowingContinuation { continuation in
+      worker.submit(on: service.loop, work) { continuation.resume(with: $0) }
+    }
+  }
+
   private func ownStatus() async -> OwnStatus {
     OwnStatus(
       catalogVersion: catalog.current.version, replicas: await tablets.status(),
@@ -108,7 +121,11 @@ final class ClusterServices: Sendable {
       members: { self.members.nodes },
       changeCatalog: { node, request, timeout in
         if node == self.node { return .answer(await self.change(request)) }
-        return await self.router.remote(node, .changeCatalog, request.encoded(), timeout: timeout) {
+        let isLong = if case .change(.adopt, _) = request.action { true } else { false }
+        guard let bytes = try? await self.compute(isLong: isLong, { request.encoded() }) else {
+          return .answer(.notReady)
+        }
+        return await self.router.remote(node, .changeCatalog, bytes, timeout: timeout) {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try CatalogChangeOutcome(from: &reader) }
         }
       },

@@ -252,7 +252,7 @@ package final class NodeCore: Sendable {
     let services = ClusterServices(
       node: configuration.node, router: router, service: catalogService, mover: mover, replica: replica,
       catalog: catalog, tablets: tablets, transport: transport, live: live, members: members,
-      replicationFactor: configuration.replicationFactor)
+      replicationFactor: configuration.replicationFactor, blocking: runtime.blocking)
     balancer = LoadBalancer(
       service: catalogService, windowNanoseconds: configuration.tablets.windowNanoseconds, logger: logger
     ) { await services.clusterStatus() }

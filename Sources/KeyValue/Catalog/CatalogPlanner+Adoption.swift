@@ -8,7 +8,7 @@ import Values
 extension CatalogPlanner {
   func adopt(_ adoption: Adoption, counters: inout CatalogCounters) throws(SQLError) -> Plan {
     guard catalog.clusterVersion >= ClusterVersion.backups else { throw .backupsNeedUpgrade }
-    let ids = drawIDs(for: adoption, counters: &counters)
+    let ids = adoption.addingPartitionIndexes(to: drawIDs(for: adoption, counters: &counters))
     let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
     var plan = Plan()
     for old in adoption.tablespaces {
@@ -91,5 +91,28 @@ extension CatalogPlanner {
       ids[id] = TableID(counters.table)
     }
     return ids
+  }
+}
+
+extension Adoption {
+  /// Adds the indexes that partitions have from above. These have no records: their ids follow from those of the partitions.
+  /// - Parameter ids: the new id of each old one.
+  package func addingPartitionIndexes(to ids: [TableID: TableID]) -> [TableID: TableID] {
+    let originals = objects.filter { $0.partitioning != nil || $0.partition != nil }
+    let renumbering = Renumbering { ids[TableID($0)]?.rawValue ?? $0 }
+    let copies = originals.compactMap { try? $0.renumbered(by: renumbering) }
+    let before = CatalogSnapshot(version: 0, tables: ObjectTable(originals), tablets: [:], nodes: [:])
+    let after = CatalogSnapshot(version: 0, tables: ObjectTable(copies), tablets: [:], nodes: [:])
+    var all = ids
+    for original in originals {
+      guard let copy = ids[original.id].flatMap({ after.tables[$0] }) else { continue }
+      for (old, new) in zip(before.parts(ofPartition: original), after.parts(ofPartition: copy))
+      where old.part.role.isIndex && !old.isOwn {
+        // Their OIDs lie among those of enumerations, so `Renumbering.oid` asks for the id that such a type would have.
+        let (from, to) = ((old.indexOID - TypeKind.enumerationBase) / 2, (new.indexOID - TypeKind.enumerationBase) / 2)
+        if all[TableID(from)] == nil { all[TableID(from)] = TableID(to) }
+      }
+    }
+    return all
   }
 }

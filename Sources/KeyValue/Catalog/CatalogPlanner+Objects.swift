@@ -98,6 +98,7 @@ extension CatalogPlanner {
     }
     guard !old.isFrozen else { throw .beingRewritten(old.name) }
     guard old.version == object.version else { throw .changedMeanwhile(old.name) }
+    if old.standsForDatabase, old.name != object.name { return try renameDatabase(from: old.name, to: object.name) }
     var (new, plan) = (object, Plan())
     let isMoved = old.schema != new.schema || old.name != new.name
     if isMoved {

@@ -5,11 +5,13 @@ import Schema
 extension CatalogPlanner {
   /// Gives a new counter to each sequence that the plan sets to a position or changes the options of.
   func renewCounters(in plan: inout Plan, counters: inout CatalogCounters) {
+    var positioned: Set<TableID> = []
+    for case .sequence(let id, _) in plan.puts { positioned.insert(id) }
     for index in plan.puts.indices {
       guard case .table(var object) = plan.puts[index], let new = object.sequence,
         let old = catalog.tables[object.id]?.sequence
       else { continue }
-      if new.countsAlike(old), !plan.puts.contains(where: { $0.key == .sequence(object.id) }) { continue }
+      if new.countsAlike(old), !positioned.contains(object.id) { continue }
       counters.storage += 1
       object.storage = StorageID(table: counters.storage)
       plan.puts[index] = .table(object)

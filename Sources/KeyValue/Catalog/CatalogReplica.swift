@@ -25,10 +25,20 @@ package final class CatalogReplica: ApplyObserver, Sendable {
     var isBalancing = true
     var clusterVersion = ClusterVersion.initial
     var revisions = Revisions()
+    /// Counts the calls that have changed the state.
+    var generation = 0
     var waiters: [(version: UInt64, continuation: CheckedContinuation<Void, Never>)] = []
   }
 
+  /// The state that some writes make of the one of a generation.
+  private struct Prepared {
+    var batches: [AppliedWrite]
+    var generation: Int
+    var state: State
+  }
+
   private let state = Mutex(State())
+  private let prepared = Mutex<Prepared?>(nil)
   private let box: CatalogBox
   private let clock: HybridClock
   private let fatal: @Sendable (String) -> Void
@@ -50,32 +60,49 @@ package final class CatalogReplica: ApplyObserver, Sendable {
   package func position(of sequence: TableID) -> SequencePosition? { state.withLock { $0.sequences[sequence] } }
   package func note(_ note: BackupNote) -> [UInt8]? { state.withLock { $0.notes[note] } }
 
+  package func prepare(_ batches: [AppliedWrite]) {
+    var next = state.withLock { $0 }
+    let generation = next.generation
+    apply(batches, to: &next)
+    prepared.withLock { [next] in $0 = Prepared(batches: batches, generation: generation, state: next) }
+  }
+
   package func applied(_ batches: [AppliedWrite]) {
+    let ready = prepared.withLock { $0.take() }
     let before = state.withLock { $0.version }
     state.withLock { state in
-      for batch in batches {
-        var replaced: [TableID: TableDescriptor?] = [:]
-        for document in batch.documents {
-          if case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey), !replaced.keys.contains(id) {
-            replaced.updateValue(state.tables[id], forKey: id)
-          }
-          apply(document.documentKey, document.packedRow, to: &state)
-        }
-        // The version is among the last documents of a batch.
-        for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
-          let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
-          state.revisions.note(revision, of: id, from: old, to: new, committed: batch.time)
-        }
+      if let ready, ready.generation == state.generation, ready.batches.elementsEqual(batches, by: { $0 == $1 }) {
+        let waiters = state.waiters
+        state = ready.state
+        state.waiters = waiters
+      } else {
+        apply(batches, to: &state)
       }
+      state.generation += 1
     }
     publish(ifNewerThan: before)
   }
 
+  private func apply(_ batches: [AppliedWrite], to state: inout State) {
+    for batch in batches {
+      var replaced: [TableID: TableDescriptor?] = [:]
+      for document in batch.documents {
+        if case .table(let id)? = CatalogRecord.Key(decoding: document.documentKey), !replaced.keys.contains(id) {
+          replaced.updateValue(state.tables[id], forKey: id)
+        }
+        apply(document.documentKey, document.packedRow, to: &state)
+      }
+      // The version is among the last documents of a batch.
+      for (id, old) in replaced.sorted(by: { $0.key < $1.key }) {
+        let (revision, new) = (Revisions.Revision(version: state.version, time: clock.latest()), state.tables[id])
+        state.revisions.note(revision, of: id, from: old, to: new, committed: batch.time)
+      }
+    }
+  }
+
   package func reloaded(from store: any Store) throws(StorageError) {
     try state.withLock { (state) throws(StorageError) in
-      let waiters = state.waiters
-      state = State()
-      state.waiters = waiters
+      state = State(generation: state.generation + 1, waiters: state.waiters)
       var cursor = try store.cursor(
         .regular, lower: CatalogRecord.lower, upper: CatalogRecord.upper, pointPrefix: nil)
       var last: [UInt8] = []

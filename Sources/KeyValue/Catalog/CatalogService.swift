@@ -183,18 +183,20 @@ package actor CatalogService {
   private func commit(
     _ transaction: TransactionID, _ epoch: UInt64, _ commit: CommitStep, _ planner: CatalogPlanner
   ) async -> TabletAnswer<CatalogChangeOutcome> {
-    do throws(SQLError) {
-      let check: @Sendable () throws(SQLError) -> Void = { () throws(SQLError) in
-        try planner.check(planner.publish(transaction, at: planner.time))
-      }
-      if planner.catalog.pending.count <= Self.objectsOnLoopMax {
-        try check()
-      } else if try await offLoop(check) == nil {
-        return .notReady
-      }
-    } catch { return .failed(error) }
     var commit = commit
     commit.documents = { planner.publish(transaction, at: $0).documents }
+    do throws(SQLError) {
+      if planner.catalog.pending.count <= Self.objectsOnLoopMax {
+        try planner.check(planner.publish(transaction, at: planner.time))
+      } else {
+        let prepared: CommitDocuments?? = try await offLoop { () throws(SQLError) -> CommitDocuments? in
+          try planner.check(planner.publish(transaction, at: planner.time))
+          return CommitDocuments(about: planner.time) { planner.publish(transaction, at: $0).documents }
+        }
+        guard let prepared else { return .notReady }
+        if let prepared { commit.documents = { prepared.at($0) } }
+      }
+    } catch { return .failed(error) }
     let request = TransactionRequest(
       tablet: .catalog, transaction: transaction, epoch: epoch, step: .commit(commit))
     switch await host.step(request) {
@@ -534,7 +536,9 @@ extension CatalogChange {
   fileprivate func objectCount(in catalog: CatalogSnapshot) -> Int {
     func count(_ id: TableID) -> Int {
       guard let object = catalog.tables[id] else { return 1 }
-      return 1 + catalog.tables.ids(object.isSchema ? .member(of: object.name) : .mentions(id)).count
+      guard object.isSchema else { return 1 + catalog.tables.ids(.mentions(id)).count }
+      let schemas = object.standsForDatabase ? catalog.schemas(ofDatabase: object.name) : [object]
+      return schemas.reduce(0) { $0 + 1 + catalog.tables.ids(.member(of: $1.name)).count }
     }
     return switch unwrapped {
     case .adopt(let adoption): adoption.objects.count

@@ -81,7 +81,8 @@ extension GatewayTransaction {
       router.runtime.faults.probe("a transaction hears from the catalog's leader that it was given up")
       throw .transactionLost
     }
-    let after = catalog
+    // The view of an adoption may take long to make, so its caller makes that on another thread.
+    let after = if case .adopt = change { gateway.catalog } else { catalog }
     guard keepsChanges(of: before, in: gateway.catalog) else { throw .transactionLost }
     // Either the change had nothing to do, or it is lost already.
     if !hasChanges(in: after), after.version > outcome.version,

@@ -5,6 +5,11 @@ import SessionState
 import Syntax
 import Values
 
+extension ClusterVersion {
+  /// From here on the catalog's leader renames a whole database in one change.
+  fileprivate static let renamedDatabases: UInt32 = 12
+}
+
 /// Creates, renames and drops databases. None of this is part of a transaction block.
 extension Definer {
   package func createDatabase(_ name: String, _ options: [OptionSyntax]) async throws(SQLError) {
@@ -41,7 +46,7 @@ extension Definer {
     }
   }
 
-  /// Gives all its schemas the new prefix, in one transaction.
+  /// Renames the schema that stands for the database. The catalog's leader renames all others with it.
   func renameDatabase(_ name: String, to newName: String) async throws(SQLError) {
     try rights.requireOwnership(of: shown(try database(named: name)))
     guard rights.attributes.createsDatabases else { throw .denied("permission denied to rename database") }
@@ -54,42 +59,17 @@ extension Definer {
       throw .unsupported("renaming the database \"\(name)\"", hint: "It is the cluster's own.")
     }
     try session.requireNoBlock("ALTER DATABASE RENAME")
+    guard catalog.clusterVersion >= ClusterVersion.renamedDatabases else {
+      throw SQLError(
+        .objectNotInPrerequisiteState, "renaming a database needs cluster version \(ClusterVersion.renamedDatabases)",
+        hint: "Upgrade all nodes, then run apus upgrade finalize.")
+    }
     try await awaitNoSessions(in: name)
-    let (old, new) = (DatabaseName(name: name), DatabaseName(name: newName))
-    func moved(_ schema: String) -> String {
-      new.prefix + String(decoding: schema.utf8.dropFirst(old.prefix.utf8.count), as: UTF8.self)
+    guard var schema = dataPlane.cluster.catalog.schema(named: DatabaseName(name: name).prefix) else {
+      throw SQLError(.invalidCatalogName, "database \"\(name)\" does not exist")
     }
-    let transaction = dataPlane.cluster.begin(TransactionOptions())
-    func next() -> TableDescriptor? {
-      let catalog = transaction.catalog
-      for var object in catalog.tables.values.filter({ $0.isSchema || $0.isShared }).sorted(by: { $0.id < $1.id }) {
-        if object.isSchema, object.name.utf8.starts(with: old.prefix.utf8) {
-          // Only a schema that was never changed shows this comment without having it.
-          if object.name == old.prefix + "public", object.version == 1 {
-            object.comments[.whole] = "standard public schema"
-          }
-          object.name = moved(object.name)
-        } else if object.database != nil, object.name == name {
-          object.name = newName
-        } else if object.database?.origin?.database == name {
-          object.database?.origin?.database = newName
-        } else {
-          continue
-        }
-        return object
-      }
-      guard var object = catalog.objects(in: old.outer("pg_catalog")).first else { return nil }
-      object.schema = moved(object.schema)
-      return object
-    }
-    do throws(SQLError) {
-      while let object = next() { _ = try await transaction.change(.redefine(object), deadline: executor.deadline) }
-      try await transaction.commit(deadline: executor.deadline)
-    } catch {
-      // In a task of its own: the statement's may be cancelled.
-      await session.loop.spawn { await transaction.rollback() }.value
-      throw error
-    }
+    schema.name = DatabaseName(name: newName).prefix
+    _ = try await dataPlane.cluster.change(.redefine(schema), deadline: executor.deadline)
   }
 
   /// Gives sessions that are ending five seconds, as PostgreSQL does.
@@ -174,8 +154,8 @@ extension Definer {
     }
     func parts() -> [TableID] {
       let catalog = dataPlane.cluster.catalog
-      let schemas = catalog.tables.values.filter {
-        $0.isSchema && $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
+      let schemas = catalog.tables.objects(.schema).filter {
+        $0.name.utf8.starts(with: database.prefix.utf8) && $0.id != record.id
       }
       let access = catalog.tables[catalog.databaseObject(named: name).id]
       let extensions = catalog.objects(in: database.outer("pg_catalog"))

@@ -14,9 +14,25 @@ extension TabletHost {
   func findDroppedRelations() {
     let catalog = environment.catalog.current
     guard catalog.version != dropped.catalogVersion else { return }
-    let kept = KeptRelations(catalog)
+    dropped.catalogVersion = catalog.version
+    guard catalog.tables.count + catalog.pending.count > Self.objectsOnLoopMax else {
+      return keep(KeptRelations(catalog), of: catalog.version)
+    }
+    flusher.submit(on: loop) {
+      KeptRelations(catalog)
+    } completion: { [weak self, version = catalog.version] result in
+      guard case .success(let kept) = result else { return }
+      self?.assumeIsolated { $0.keep(kept, of: version) }
+    }
+  }
+
+  /// The storages of a larger catalog are listed on another thread.
+  private static let objectsOnLoopMax = 1_000
+
+  private func keep(_ kept: KeptRelations, of version: UInt64) {
+    guard version == dropped.catalogVersion, !isStopped else { return }
     if dropped.kept.map(kept.drops) ?? true { dropped.generation += 1 }
-    (dropped.catalogVersion, dropped.kept) = (catalog.version, kept)
+    dropped.kept = kept
     dropRelationsFromNextStore()
   }
 

@@ -189,6 +189,7 @@ package actor TabletHost {
       case .repair(let replica, let reason): repair(replica, because: reason)
       case .fork(let replica): fork(replica)
       case .ingest(let replica): ingestRuns(of: replica)
+      case .prepare(let replica): prepareEntry(of: replica)
       case .evaluate(let costly): evaluate(costly)
       }
     }

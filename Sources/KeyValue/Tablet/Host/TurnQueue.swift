@@ -27,6 +27,8 @@ package enum ReplicaEffect {
   case fork(TabletReplica)
   /// The replica has to put runs into its store before it goes on.
   case ingest(TabletReplica)
+  /// The replica's observer has to prepare an entry before the replica goes on.
+  case prepare(TabletReplica)
   /// A write has expressions that may take long.
   case evaluate(CostlyEvaluation)
 }

@@ -29,7 +29,8 @@ extension TabletReplica {
       if let unwritten {
         entries = unwritten
       } else {
-        let next = raft.entries(from: raft.appliedIndex.next, through: announced, maxBytes: Self.applyBytesMax)
+        let next = applicable(
+          raft.entries(from: raft.appliedIndex.next, through: announced, maxBytes: Self.applyBytesMax))
         guard let last = next.last else { return }
         do {
           guard let some = try digest(next, into: store) else {

@@ -59,6 +59,7 @@ package final class TabletReplica {
   /// A cut that comes next in the log, and waits for this replica to make one of the new tablet.
   var dueFork: DueFork?
   var dueRuns: DueRuns?
+  var observed: ObservedEntry?
   /// Bytes of runs that were applied since the last flush. The log keeps them until the next one.
   var unflushedRunBytes = 0
   /// When it tried last to cut the tablet, in monotonic nanoseconds.
@@ -166,7 +167,7 @@ package final class TabletReplica {
     // Where the store had no room for what is committed, the ledger is ahead of it: it would let reads through that miss
     // what was just resolved.
     guard let leader, !leader.isSealed, store != nil, !isDamaged, unwritten == nil, !isBehind, !isBeingCut,
-      !awaitsEarlierRuns, standing.hasLease
+      !awaitsEarlierRuns, !awaitsEarlierEntry, standing.hasLease
     else {
       return refusesWrites ? .noRoom : .notReady
     }
@@ -253,6 +254,9 @@ package typealias AppliedWrite = (documents: [DocumentWrite], time: HybridTime)
 
 /// Told of every write when it is applied, in log order, on every replica, and again after a restart.
 package protocol ApplyObserver: AnyObject, Sendable {
+  /// Announces large writes that are probably applied next, so that `applied` can be quick. Runs off the loop, and changes nothing
+  /// that others see.
+  func prepare(_ batches: [AppliedWrite])
   func applied(_ batches: [AppliedWrite])
   /// The store was replaced by a checkpoint, or opened at start: read everything anew.
   func reloaded(from store: any Store) throws(StorageError)
