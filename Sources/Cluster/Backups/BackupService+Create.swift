@@ -146,10 +146,8 @@ extension BackupService {
     (manifest.catalog, manifest.isCatalogWhole) = try await gateway.exportCatalog(since: name.since, at: name.time)
     let catalog = try await node.catalog(asNewAs: name.time)
     if order.database != nil {
-      if !manifest.isCatalogWhole, let since = name.since {
-        manifest.catalog = try await withSequences(manifest.catalog, asOf: since, in: catalog)
-      }
-      manifest.catalog = try catalog.records(manifest.catalog, isIncrement: !manifest.isCatalogWhole, where: isWanted)
+      let since = manifest.isCatalogWhole ? nil : name.since
+      manifest.catalog = try await records(manifest.catalog, since: since, in: catalog, where: isWanted)
     }
     let keys = BackedUpKeys(in: catalog, from: name.since ?? name.time, where: isWanted)
     if keys.byTablespace.keys.contains(where: { catalog.tablespaces[$0]?.backupDestination != nil }) {
@@ -178,29 +176,67 @@ extension BackupService {
     return manifest
   }
 
-  /// Adds the earlier positions of the sequences whose definitions an increment has. They may have come with a renamed database,
-  /// and then no earlier backup has them.
-  private func withSequences(_ increment: [UInt8], asOf since: HybridTime, in catalog: CatalogSnapshot) async throws
-    -> [UInt8]
-  {
-    var versions: [(key: [UInt8], time: HybridTime, row: [UInt8])] = []
-    var (sequences, entries) = (Set<TableID>(), VersionRun.Entries(of: increment))
-    while try entries.next() {
-      versions.append((Array(entries.key), entries.time, Array(entries.row)))
-      if case .table(let id)? = CatalogRecord.Key(decoding: entries.key), catalog.anyTable(id)?.sequence != nil {
-        sequences.insert(id)
+  /// A run of the catalog's records, without those of objects that are not wanted.
+  ///
+  /// An increment also gets the earlier positions of the sequences whose definitions it has. They may have come with a renamed
+  /// database, and then no earlier backup has them.
+  /// - Parameter since: the beginning of an increment; nil where the run has the whole catalog.
+  private func records(
+    _ run: [UInt8], since: HybridTime?, in catalog: CatalogSnapshot, where isWanted: (TableDescriptor) -> Bool
+  ) async throws -> [UInt8] {
+    var (kept, entries) = (VersionRun(), VersionRun.Entries(of: run))
+    var (sequences, earlier): (Set<TableID>, ArraySlice<RecordVersion>) = ([], [])
+    while true {
+      let isAtEnd = try !entries.next()
+      let key = isAtEnd ? nil : CatalogRecord.Key(decoding: entries.key)
+      // All definitions stand before the first position.
+      let isDefinition = if case .table? = key { true } else { false }
+      if !isDefinition, let since, !sequences.isEmpty {
+        earlier = try await positions(of: sequences, at: since)[...]
+        sequences = []
+      }
+      while let first = earlier.first, isAtEnd || KeyRange.isLess(first.key, entries.key) {
+        kept.append(first.key, time: first.time, row: first.row[...])
+        earlier.removeFirst()
+      }
+      if isAtEnd { return kept.bytes }
+      guard let key else { continue }
+      let object: TableDescriptor? =
+        switch entries.row.isEmpty ? nil : try CatalogRecord.decode(key: key, value: entries.row) {
+        case .table(let object)?: object
+        case .retired(let retired)?: retired.relation
+        case .statistics(let id, _)?, .sequence(let id, _)?, .pending(let id, _)?: catalog.anyTable(id)
+        default: nil
+        }
+      if object.map({ $0.isShared || isWanted($0) }) ?? true {
+        kept.append(entries.key, time: entries.time, row: entries.row)
+        if case .table(let id) = key, object?.sequence != nil { sequences.insert(id) }
+      } else if case .table = key, since != nil {
+        // It may have left with a database that was renamed, and an earlier backup has it.
+        kept.append(entries.key, time: entries.time, row: [])
       }
     }
-    if sequences.isEmpty { return increment }
-    entries = VersionRun.Entries(of: try await gateway.exportCatalog(since: nil, at: since).run)
-    while try entries.next() {
-      guard case .sequence(let id)? = CatalogRecord.Key(decoding: entries.key), sequences.contains(id) else { continue }
-      versions.append((Array(entries.key), entries.time, Array(entries.row)))
+  }
+
+  private typealias RecordVersion = (key: [UInt8], time: HybridTime, row: [UInt8])
+
+  /// The records that say how far sequences had counted at a time, in key order.
+  private func positions(of sequences: Set<TableID>, at time: HybridTime) async throws -> [RecordVersion] {
+    guard let first = sequences.min(), let last = sequences.max() else { return [] }
+    let (lower, upper) = (
+      CatalogRecord.Key.sequence(first).encoded, CatalogRecord.Key.sequence(TableID(last.rawValue + 1)).encoded
+    )
+    var (ranges, found): ([KeyRange], [RecordVersion]) = ([KeyRange(lower: lower, upper: upper)], [])
+    while !ranges.isEmpty {
+      var entries = VersionRun.Entries(of: try await gateway.export(firstOf: &ranges, since: nil, at: time).bytes)
+      while try entries.next() {
+        guard case .sequence(let id)? = CatalogRecord.Key(decoding: entries.key), sequences.contains(id) else {
+          continue
+        }
+        found.append((entries.key, entries.time, Array(entries.row)))
+      }
     }
-    versions.sort { $0.key == $1.key ? $0.time > $1.time : KeyRange.isLess($0.key, $1.key) }
-    var run = VersionRun()
-    for version in versions { run.append(version.key, time: version.time, row: version.row[...]) }
-    return run.bytes
+    return found
   }
 
   /// - Throws: 40001 unless the backup has all rows of its own time.
@@ -312,31 +348,5 @@ extension BackupService {
     if writer == node.configuration.node { return progress.compactMap(\.backup) }
     guard var reader = try? ByteReader(await send(.running, to: writer, timeoutSeconds: 2)) else { return nil }
     return try? reader.readArray { reader throws(CodingError) in try reader.readString() }
-  }
-}
-
-extension CatalogSnapshot {
-  /// A run of records, without those of objects that are not wanted.
-  fileprivate func records(
-    _ run: [UInt8], isIncrement: Bool, where isWanted: (TableDescriptor) -> Bool
-  ) throws -> [UInt8] {
-    var (kept, entries) = (VersionRun(), VersionRun.Entries(of: run))
-    while try entries.next() {
-      guard let key = CatalogRecord.Key(decoding: entries.key) else { continue }
-      let object: TableDescriptor? =
-        switch entries.row.isEmpty ? nil : try CatalogRecord.decode(key: key, value: entries.row) {
-        case .table(let object)?: object
-        case .retired(let retired)?: retired.relation
-        case .statistics(let id, _)?, .sequence(let id, _)?, .pending(let id, _)?: anyTable(id)
-        default: nil
-        }
-      if object.map({ $0.isShared || isWanted($0) }) ?? true {
-        kept.append(entries.key, time: entries.time, row: entries.row)
-      } else if case .table = key, isIncrement {
-        // It may have left with a database that was renamed, and an earlier backup has it.
-        kept.append(entries.key, time: entries.time, row: [])
-      }
-    }
-    return kept.bytes
   }
 }

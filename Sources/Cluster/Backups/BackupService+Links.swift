@@ -14,11 +14,12 @@ struct LinkFailure: Error {}
 /// these go on sharing a tablet.
 extension BackupService {
   /// The old keys of those that are to be linked.
-  func rangesToLink(of selection: Selection) async -> [KeyRange] {
+  func rangesToLink(of selection: Selection, in job: Job) async throws -> [KeyRange] {
     let (old, live) = (selection.image.catalog, gateway.catalog)
-    let placed = selection.adoption.objects.compactMap { old.tables[$0.id] }.flatMap(old.placedRanges)
-    let ranges = placed.filter { old.tables[$0.relation].map { Rekeyer.keepsRows(of: $0, in: old) } == true }.map(
-      \.range)
+    let ranges: [KeyRange] = try await job.perform {
+      let placed = selection.adoption.objects.compactMap { old.tables[$0.id] }.flatMap(old.placedRanges)
+      return placed.filter { old.tables[$0.relation].map { Rekeyer.keepsRows(of: $0, in: old) } == true }.map(\.range)
+    }
     var parts: [TabletID: [(place: Int, range: KeyRange)]] = [:]
     for (place, range) in ranges.enumerated() {
       for part in live.map.parts(of: range) { parts[part.tablet, default: []].append((place, part.range)) }

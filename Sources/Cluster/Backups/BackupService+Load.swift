@@ -1,6 +1,8 @@
 import BackupFiles
+import Catalog
 import Coding
 import Keys
+import Logging
 import MVCC
 import Schema
 import Transactions
@@ -43,41 +45,80 @@ extension Selection {
     if adoption.defersPlacement { return nil }
     return adoption.tablespaces.first { $0.id == id } ?? live.tablespaces[adoption.known[id] ?? id]
   }
+
+  /// The new id of each old one, and the tasks that fill the copies which are not linked.
+  /// - Parameter view: has the copies.
+  fileprivate func loads(into view: CatalogSnapshot) -> (
+    ids: [TableID: TableID], tasks: [(LoadTask, TablespaceDescriptor?)]
+  ) {
+    var ids = adoption.known
+    for object in adoption.objects {
+      let copy = view.relation(schema: object.schema, name: object.name)
+      ids[object.id] = copy?.id
+      for (part, id) in object.partIDs { ids[TableID(id)] = copy?.partIDs[part].map { TableID($0) } }
+    }
+    ids = adoption.addingPartitionIndexes(to: ids)
+    let stored = adoption.objects.compactMap { image.catalog.tables[$0.id] }.filter(\.isStored)
+    var tasks: [(LoadTask, TablespaceDescriptor?)] = []
+    for (id, all) in ranges {
+      let ranges = all.subtracting(adoption.linked.merged)
+      let storages = Set(ranges.map { StorageID(startOf: $0.lower) })
+      let relations = stored.filter { $0.storages.contains { storages.contains($0) || ranges.contains($0.keyPrefix) } }
+      let task = LoadTask(
+        catalogVersion: view.version, relations: relations, ids: ids, ranges: ranges, source: .cluster(image.time))
+      tasks.append((task, tablespace(for: id, in: view)))
+    }
+    return (ids, tasks)
+  }
 }
 
 extension BackupService {
+  /// Carries a task out, and returns how many bytes of rows it had. It may choose the task's source.
+  typealias Loader = (LoadTask, TablespaceDescriptor?) async throws -> Int
+
+  private static let attemptsMax: UInt64 = 5
+
   /// Makes the objects of a selection in one transaction, which commits when they have their rows. So a failure at any step, or the
-  /// end of this node, leaves nothing visible.
-  /// - Parameter load: carries a task out, and returns how many bytes of rows it had. It may choose the task's source.
-  func adopt(
-    _ selection: Selection, _ load: (LoadTask, TablespaceDescriptor?) async throws -> Int
-  ) async throws -> RestoreOutcome {
-    let (adoption, old) = (selection.adoption, selection.image.catalog)
+  /// end of this node, leaves nothing visible. A transaction that a change of leader has ended is run again.
+  func adopt(_ selection: Selection, in job: Job, _ load: Loader) async throws -> RestoreOutcome {
+    var attempt: UInt64 = 1
+    while true {
+      do {
+        let (ids, byteCount) = try await adoptOnce(selection, in: job, load)
+        await describe(ids, as: selection.image.catalog)
+        let (adoption, isRenumbered) = (selection.adoption, ids.contains { $0 != $1 })
+        let stale = isRenumbered ? try? await job.perform { self.staleObjectIDs(in: adoption, ids: ids) } : nil
+        return RestoreOutcome(
+          time: selection.image.time.rawValue, tableCount: adoption.objects.count(where: \.isTable),
+          contentBytes: byteCount, warnings: selection.warnings + (stale ?? []))
+      } catch let error as SQLError where error.state == .serializationFailure && attempt < Self.attemptsMax {
+        runtime.faults.probe("a restore or a branch begins again")
+        logger.notice("a restore or a branch begins again", metadata: ["reason": "\(error.message)"])
+        job.repeatPhase()
+        await runtime.sleep(nanoseconds: attempt * 500_000_000)
+        if Task.isCancelled { throw error }
+        attempt += 1
+      }
+    }
+  }
+
+  /// - Returns: the new id of each old one, and the bytes of all rows.
+  private func adoptOnce(_ selection: Selection, in job: Job, _ load: Loader) async throws -> ([TableID: TableID], Int)
+  {
+    let adoption = selection.adoption
     let transaction = gateway.begin(TransactionOptions())
-    var (ids, byteCount) = (adoption.known, 0)
     do {
-      _ = try await transaction.change(.adopt(adoption), deadline: nil)
-      let view = transaction.catalog
-      for object in adoption.objects {
-        let copy = view.relation(schema: object.schema, name: object.name)
-        ids[object.id] = copy?.id
-        for (part, id) in object.partIDs { ids[TableID(id)] = copy?.partIDs[part].map { TableID($0) } }
+      do throws(SQLError) { _ = try await transaction.change(.adopt(adoption), deadline: nil) } catch {
+        // The rollback undoes it in either case.
+        throw error.state == .statementCompletionUnknown ? .transactionLost : error
       }
-      let relations = adoption.objects.compactMap { old.tables[$0.id] }.filter(\.isStored)
+      let (catalog, owner) = (gateway.catalog, transaction.id)
+      let (ids, tasks) = try await job.perform { selection.loads(into: catalog.view(of: owner)) }
       if !adoption.linked.isEmpty { try await link(selection, ids: ids) }
-      for (tablespace, all) in selection.ranges {
-        let ranges = all.subtracting(adoption.linked.merged)
-        let storages = Set(ranges.map { StorageID(startOf: $0.lower) })
-        let task = LoadTask(
-          catalogVersion: view.version,
-          relations: relations.filter {
-            $0.storages.contains { storages.contains($0) || ranges.contains($0.keyPrefix) }
-          },
-          ids: ids,
-          ranges: ranges, source: .cluster(selection.image.time))
-        byteCount += try await load(task, selection.tablespace(for: tablespace, in: view))
-      }
+      var byteCount = 0
+      for (task, tablespace) in tasks { byteCount += try await load(task, tablespace) }
       try await transaction.commit(deadline: nil)
+      return (ids, byteCount)
     } catch {
       await runtime.spawn {
         await transaction.rollback()
@@ -88,11 +129,6 @@ extension BackupService {
       }.value
       throw error
     }
-    await describe(ids, as: old)
-    return RestoreOutcome(
-      time: selection.image.time.rawValue, tableCount: adoption.objects.count(where: \.isTable),
-      contentBytes: byteCount,
-      warnings: selection.warnings + (ids.allSatisfy { $0 == $1 } ? [] : staleObjectIDs(in: adoption, ids: ids)))
   }
 
   /// A warning for each column whose values may still be the ids of the original's objects.
@@ -150,7 +186,8 @@ extension BackupService {
   /// - Returns: how many bytes of rows there were.
   func load(_ task: LoadTask, from feed: RowFeed, in job: Job) async throws -> Int {
     await node.catalogReplica.reached(task.catalogVersion)
-    let (rekeyer, runBytes) = (try Rekeyer(task.relations, ids: task.ids, in: gateway.catalog), settings.runBytes)
+    let (catalog, runBytes) = (gateway.catalog, settings.runBytes)
+    let rekeyer = try await job.perform { try Rekeyer(task.relations, ids: task.ids, in: catalog) }
     var (byteCount, isAtEnd) = (0, false)
     try await withThrowingTaskGroup(of: Void.self) { group in
       while !isAtEnd {

@@ -26,11 +26,13 @@ extension BackupService {
           .objectNotInPrerequisiteState,
           "the backup is of cluster version \(newest.clusterVersion), and this one is older")
       }
-      let image = try await job.perform { try CatalogImage(at: point.time, from: point.catalogRuns) }
-      var selection = try select(scope, of: image, only: newest.database, into: live)
+      var selection = try await job.perform {
+        let image = try CatalogImage(at: point.time, from: point.catalogRuns)
+        return try self.select(scope, of: image, only: newest.database, into: live)
+      }
       selection.adoption.defersPlacement = defersPlacement
       try selection.requireRules(in: live)
-      let parts = selection.ranges
+      let (image, parts) = (selection.image, try await job.perform { [selection] in selection.ranges })
       if let range = parts.flatMap(\.ranges).first(where: { !point.covers($0) }) {
         throw SQLError(
           .invalidParameterValue,
@@ -45,7 +47,7 @@ extension BackupService {
         _ = try await run(.check(access, files), for: selection.tablespace(for: part.tablespace, in: live), in: job)
       }
       job.begin("restoring", totalBytes: total)
-      return try await adopt(selection) { task, tablespace in
+      return try await adopt(selection, in: job) { task, tablespace in
         var task = task
         task.source = .files(access, point.files(for: task.ranges))
         return try await load(task, for: tablespace, in: job)
@@ -92,14 +94,16 @@ extension BackupService {
       }
       let hold = gateway.holdHistory(from: time)
       defer { extendLifetime(hold) }
-      let image = try CatalogImage(at: time, from: [try await gateway.exportCatalog(since: nil, at: time).run])
-      let originName = origin?.name ?? DatabaseDescriptor.ownName
-      var record = record ?? image.catalog.databaseObject(named: originName)
-      record.database?.origin = (originName, time)
-      var selection = try Selection(database: origin, of: image, as: target, record: record, into: gateway.catalog)
-      try await requireRows(of: selection)
+      let (run, live) = (try await gateway.exportCatalog(since: nil, at: time).run, gateway.catalog)
+      var selection = try await job.perform {
+        let (image, originName) = (try CatalogImage(at: time, from: [run]), origin?.name ?? DatabaseDescriptor.ownName)
+        var record = record ?? image.catalog.databaseObject(named: originName)
+        record.database?.origin = (originName, time)
+        return try Selection(database: origin, of: image, as: target, record: record, into: live)
+      }
+      try await requireRows(of: selection, in: job)
       job.begin("branching")
-      selection.adoption.linked = await rangesToLink(of: selection)
+      selection.adoption.linked = try await rangesToLink(of: selection, in: job)
       do { return try await branch(selection, in: job) } catch is LinkFailure {
         runtime.faults.probe("a branch copies what it could not link")
         selection.adoption.linked = []
@@ -109,18 +113,21 @@ extension BackupService {
   }
 
   private func branch(_ selection: Selection, in job: Job) async throws -> RestoreOutcome {
-    try await adopt(selection) { task, tablespace in
+    try await adopt(selection, in: job) { task, tablespace in
       let byteCount = try await load(task, for: tablespace, in: job)
-      try await requireRows(of: selection)
+      try await requireRows(of: selection, in: job)
       return byteCount
     }
   }
 
   /// - Throws: 72000 where the cluster has let go of a relation that was dropped or emptied since the selection's time.
-  private func requireRows(of selection: Selection) async throws {
+  private func requireRows(of selection: Selection, in job: Job) async throws {
     let catalog = try await node.catalog(asNewAs: try await gateway.timeForBackup())
-    let kept = BackedUpKeys(in: catalog, from: .zero) { _ in true }.all
-    guard let lost = selection.ranges.flatMap(\.ranges).merged.subtracting(kept).first else { return }
+    let lost = try await job.perform {
+      let kept = BackedUpKeys(in: catalog, from: .zero) { _ in true }.all
+      return selection.ranges.flatMap(\.ranges).merged.subtracting(kept).first
+    }
+    guard let lost else { return }
     throw SQLError(
       SQLError.snapshotTooOld.state,
       "the rows that \"\(selection.image.catalog.relation(of: lost.lower)?.name ?? "")\" had at that time are gone",

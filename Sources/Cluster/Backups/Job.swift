@@ -29,6 +29,8 @@ final class Job: Sendable {
     progress.withLock { ($0.phase, $0.doneBytes, $0.totalBytes) = (phase, 0, totalBytes) }
   }
 
+  func repeatPhase() { progress.withLock { $0.doneBytes = 0 } }
+
   func did(_ byteCount: Int) { progress.withLock { $0.doneBytes += byteCount } }
 
   /// Waits until so many bytes are due, that were begun with at a monotonic time.

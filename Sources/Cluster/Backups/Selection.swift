@@ -6,7 +6,7 @@ import Synchronization
 import Values
 
 /// Chooses the objects of an image that a restore takes, gives them their new names, and finds what they need in the cluster.
-struct Selection {
+struct Selection: Sendable {
   private(set) var image: CatalogImage
   private let live: CatalogSnapshot
   var adoption = Adoption()

@@ -145,6 +145,10 @@ struct BranchTests {
       CREATE TABLE counted (relation regclass); CREATE INDEX ON counted ((relation::oid::bigint));
       INSERT INTO keyed VALUES ('a', NULL, 'e', '{a,keyed}', ('a', 7)), ('a_pkey', NULL, 'e[]', NULL, NULL),
         ('pg_class', 1, 'a', '{}', NULL), ('named_in_rows'::regrole::oid, NULL, 'int', NULL, NULL);
+      CREATE TABLE parts (k int PRIMARY KEY, v int) PARTITION BY LIST (k); CREATE INDEX ON parts (v);
+      CREATE TABLE part PARTITION OF parts DEFAULT; INSERT INTO keyed VALUES ('part_v_idx', 2, NULL, '{part_pkey}', NULL);
+      CREATE TABLE marked (relation regclass DEFAULT 'part_v_idx', n int); INSERT INTO marked VALUES ('a', 1), ('keyed', 1);
+      CREATE UNIQUE INDEX ON marked (n) WHERE relation = 'a'::regclass;
       INSERT INTO spread SELECT relation FROM keyed; INSERT INTO counted VALUES ('a')
       """)
     defer { _ = try? own.execute("DROP ROLE named_in_rows") }
@@ -157,11 +161,13 @@ struct BranchTests {
       "SELECT relation FROM keyed WHERE type = 'e'::regtype",
       "SELECT * FROM spread WHERE relation = 'a_pkey'::regclass",
       "UPDATE articles SET body = 'larks' WHERE id = 1 RETURNING *",
+      "SELECT * FROM marked WHERE relation = 'a'::regclass AND n = 1",
+      "INSERT INTO marked VALUES ('a', 1), ('keyed', 1), (DEFAULT, 1) ON CONFLICT DO NOTHING RETURNING *",
     ] {
       let rows = try branch.execute(sql).rows
       #expect(try !rows.isEmpty && rows == origin.execute(sql).rows, "\(sql)")
     }
-    for table in ["keyed", "spread", "counted"] {
+    for table in ["keyed", "spread", "counted", "marked"] {
       #expect(try branch.execute("SELECT unnest(apus_check('\(table)'))").rows.isEmpty, "\(table)")
     }
   }

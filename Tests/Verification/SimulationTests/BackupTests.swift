@@ -120,6 +120,85 @@ struct BackupTests {
       return ["public", "b\u{1f}public"].map { core.catalog.current.objects(in: $0).count }
     }
     #expect(counts[0] > 520 && counts[0] == counts[1])
+    #expect(cluster.world.faults.probeCount("an observer prepares a large entry off the loop") >= 2)
+  }
+
+  @Test("a restore outlives the catalog's leader")
+  func lostLeader() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
+    let leads = try cluster.members.map { node in
+      try cluster.run(on: node) { await $0.tablets.host(of: .catalog).isServing(.catalog) }
+    }
+    let leader = try #require(leads.firstIndex(of: true)) + 1
+    let node = leader % 3 + 1
+    let outcome = Mutex<Result<Int, any Error>?>(nil)
+    let catalog = try cluster.run(on: node) { core in
+      _ = try await core.run("INSERT INTO t VALUES (1), (2), (3)", timeout: "9s")
+      let service = Self.service(on: core, storing: FussyDestination())
+      _ = try await service.create(BackupOrder(access: Self.access))
+      core.runtime.loops[0].spawn {
+        do {
+          let made = try await service.restore(.database("apus", as: "copy"), from: Self.access, at: nil)
+          outcome.withLock { $0 = .success(made.contentBytes) }
+        } catch { outcome.withLock { $0 = .failure(error) } }
+      }
+      return core.catalog
+    }
+    try #require(cluster.world.run(until: { !catalog.current.pending.isEmpty }, limitNanoseconds: 9_000_000_000))
+    cluster.crash(leader)
+    _ = cluster.world.run(until: { outcome.withLock { $0 != nil } }, limitNanoseconds: 90_000_000_000)
+    #expect(try #require(outcome.withLock { $0 }).get() > 0)
+    #expect(cluster.world.faults.probeCount("a restore or a branch begins again") > 0)
+    #expect(catalog.current.table(schema: "copy\u{1f}public", name: "t") != nil)
+  }
+
+  @Test("a restore reads each increment twice, to check it and to load it, however little memory it has")
+  func linearReads() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let store = FussyDestination()
+    try cluster.run(on: 1) { core in
+      var settings = BackupService.Settings()
+      settings.changeBytes = 500
+      let service = Self.service(on: core, settings: settings, storing: store)
+      for number in 0..<9 {
+        _ = try await core.run("INSERT INTO t SELECT 9 * g + \(number) FROM generate_series(1, 20) g", timeout: "9s")
+        _ = try await service.create(BackupOrder(access: Self.access))
+      }
+      store.readsOfFiles.withLock { $0 = [:] }
+      let table = RestoreScope.table(
+        database: "apus", schema: "public", name: "t", into: "apus", newSchema: "public", newName: "u")
+      _ = try await service.restore(table, from: Self.access, at: nil)
+    }
+    let reads = store.readsOfFiles.withLock { $0 }.filter { !$0.key.hasPrefix("manifests") }
+    #expect(reads.count >= 9 && reads.values.allSatisfy { $0 <= 2 }, "\(reads)")
+    #expect(try OpenSession(on: 1, of: cluster).run("SELECT count(*) FROM u") == "180")
+  }
+
+  @Test("renaming a database is one change of the catalog, however many schemas it has")
+  func renaming() throws {
+    let (cluster, _) = try SimulatedCluster.withTable(seed: 1, size: 1)
+    let session = try OpenSession(on: 1, of: cluster)
+    for number in 1...5 { try session.run("CREATE SCHEMA s\(number); CREATE TABLE s\(number).t (k serial UNIQUE)") }
+    let catalog = try cluster.run(on: 1) { core in
+      _ = try await Self.service(on: core, storing: FussyDestination()).branch("a", from: nil, at: nil, record: nil)
+      return core.catalog
+    }
+    let before = catalog.current
+    try session.run("ALTER DATABASE a RENAME TO b")
+    let after = catalog.current
+    #expect(after.version == before.version + 1)
+    #expect(after.objects(in: "b\u{1f}s5").map(\.id) == before.objects(in: "a\u{1f}s5").map(\.id))
+    #expect(after.objects(in: "b\u{1f}s5").count == 3 && after.schema(named: "a\u{1f}s5") == nil)
+  }
+
+  private static let access = BackupAccess(location: "/backups")
+
+  private static func service(
+    on core: NodeCore, settings: BackupService.Settings = .init(), storing store: FussyDestination
+  ) -> BackupService {
+    BackupService(on: core, settings: settings, logger: Logger(label: "backups") { _ in SwiftLogNoOpLogHandler() }) {
+      _, _ in store
+    }
   }
 
   @Test("a branch that too few replicas can link copies its rows, and leaves no tablet or file of the attempt")
@@ -152,6 +231,7 @@ struct BackupTests {
 private final class FussyDestination: Destination, Sendable {
   let refusesFull = Atomic(false)
   let reads = Atomic(0)
+  let readsOfFiles = Mutex<[String: Int]>([:])
   let lists = Atomic(0)
   private let files = MemoryDestination()
 
@@ -161,6 +241,7 @@ private final class FussyDestination: Destination, Sendable {
   }
   func get(_ name: String) -> [UInt8]? {
     reads.add(1, ordering: .relaxed)
+    readsOfFiles.withLock { $0[name, default: 0] += 1 }
     return files.get(name)
   }
   func delete(_ name: String) { files.delete(name) }

@@ -204,7 +204,7 @@ extension BackupService {
     try await withJob { job in
       var selection = try Selection(cluster: salvage.image, into: gateway.catalog)
       selection.adoption.defersPlacement = true
-      return try await adopt(selection) { task, _ in
+      return try await adopt(selection, in: job) { task, _ in
         var ranges = task.ranges
         let feed: RowFeed = {
           let (bytes, left) = try await job.perform { [ranges] in
