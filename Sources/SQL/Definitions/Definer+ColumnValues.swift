@@ -115,10 +115,11 @@ extension SchemaChanges {
     try await rewritingInPlace(id) { () throws(SQLError) in
       let table = try self.table(id)
       transaction.beginStatement()
-      let mutation = TableMutation(
+      var mutation = TableMutation(
         table: id, schemaVersion: table.version,
         mutation: .update(.ranges([table.wholeRange]), filter: nil, assignments),
         returning: nil)
+      if table.hasStableChecks { mutation.session = evaluation.session }
       guard mutation.needsCatalog else {
         _ = try await transaction.mutateAlone(mutation, deadline: deadline)
         return

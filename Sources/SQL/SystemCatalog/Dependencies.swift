@@ -18,6 +18,7 @@ struct Dependencies {
     case `operator` = 2617
     case rule = 2618
     case installedExtension = 3079
+    case collation = 3456
     case dictionary = 3600
     case configuration = 3602
   }
@@ -57,6 +58,7 @@ struct Dependencies {
     if object.isComposite { return (.type, SQLType(composite: object.id.rawValue).oid) }
     if object.hasOwnType { return (.type, object.ownType.oid) }
     if let kind = object.auxiliary.flatMap({ Class(rawValue: $0.kind.classID) }) { return (kind, object.id.rawValue) }
+    if object.collation != nil { return (.collation, object.id.rawValue) }
     if object.extensionName != nil { return (.installedExtension, object.id.rawValue) }
     return (object.function != nil ? .function : object.isType ? .type : .relation, object.id.rawValue)
   }

@@ -115,10 +115,11 @@ enum InformationSchema {
     let entry = TypeCatalog.entry(type.kind)
     let isArray = type.kind.element != nil && !type.kind.isVector
     let own = type.ownObject.flatMap { input.catalog.tables[TableID($0)] }
+    let name: String? = own.map { isArray ? input.catalog.arrayTypeName(of: $0) : $0.name }
     let schema = own?.schema ?? input.catalog.schema(ofBuiltIn: type.kind.oid) ?? "pg_catalog"
     return [
       .text(isArray ? "ARRAY" : schema == "pg_catalog" ? entry.sqlName : "USER-DEFINED"), .text(input.facts.database),
-      .text(schema), .text(own.map { (isArray ? "_" : "") + $0.name } ?? entry.internalName),
+      .text(schema), .text(name ?? entry.internalName),
     ]
   }
 

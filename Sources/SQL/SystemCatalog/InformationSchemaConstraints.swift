@@ -107,7 +107,14 @@ enum InformationSchemaConstraints {
     ["constraint_catalog", "constraint_schema", "constraint_name", "check_clause"]
   ) { input in
     let names = CatalogNames(catalog: input.catalog, searchPath: ["public"], facts: input.facts)
-    return input.visibleTables.flatMap { table in
+    var ofDomains: [Row] = []
+    for object in input.objects(.valueType) where input.rights.owns(object) {
+      for check in object.domain?.checks ?? [] {
+        let clause = "(\(names.naming(check.condition)))"
+        ofDomains.append([.text(input.facts.database), .text(object.schema), .text(check.name), .text(clause)])
+      }
+    }
+    let ofTables: [Row] = input.visibleTables.flatMap { table in
       let checks =
         input.catalog.listedConstraints(of: table).filter { $0.kind == .check }
         .map { ($0.name, "(\(names.naming($0.condition ?? "")))") }
@@ -116,6 +123,7 @@ enum InformationSchemaConstraints {
         [.text(input.facts.database), .text(table.schema), .text(check.0), .text(check.1)]
       }
     }
+    return ofTables + ofDomains
   }
 
   /// The table that a constraint is about: for a foreign key the one that it refers to.

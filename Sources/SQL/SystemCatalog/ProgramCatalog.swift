@@ -78,7 +78,8 @@ enum ProgramCatalog {
         function("record_send"),
       ]
       let list: Row = [
-        .oid(array), .text("_\(object.name)"), own, .text("b"), .text("A"), .oid(0), .oid(type), .oid(0), .text("d"),
+        .oid(array), .text(input.catalog.arrayTypeName(of: object)), own, .text("b"), .text("A"), .oid(0), .oid(type),
+        .oid(0), .text("d"),
         .text("x"), function("array_subscript_handler"), function("array_in"), function("array_out"),
         function("array_recv"), function("array_send"),
       ]
@@ -92,7 +93,7 @@ enum ProgramCatalog {
     let (type, array) = (object.ownType.oid, object.ownType.array?.oid ?? 0)
     guard let entry = TypeCatalog.entry(oid: isArray ? array : type) else { return [] }
     let names: Row = [
-      .oid(isArray ? array : type), .text((isArray ? "_" : "") + object.name),
+      .oid(isArray ? array : type), .text(isArray ? catalog.arrayTypeName(of: object) : object.name),
       .oid(RelationCatalog.schemaOID(object.schema, in: catalog)), .text(String(entry.type)),
       .text(String(entry.category)), .oid(0), .oid(isArray ? type : 0), .oid(isArray ? 0 : array),
       .text(String(entry.alignment)), .text(String(entry.storage)),

@@ -140,9 +140,7 @@ extension CatalogSnapshot {
   /// Ascending lists of the objects that `RowKey.name` finds.
   func namesakes(_ name: String) -> [[TableID]] {
     var lists = [tables.ids(.named(name)), partitionPartIndex.partitions[name] ?? []]
-    if name.utf8.first == UInt8(ascii: "_") {
-      lists.append(tables.ids(.named(String(decoding: name.utf8.dropFirst(), as: UTF8.self))))
-    }
+    lists += possibleElements(ofArrayNamed: name)
     // `information_schema` makes this name up from the ids of the schema and the table, and the column's number.
     if name.hasSuffix("_not_null"), let table = name.split(separator: "_").dropFirst().first.flatMap({ UInt32($0) }) {
       lists.append([TableID(table)])

@@ -95,6 +95,10 @@ extension ExpressionBinder {
     if !collation.isByteOrder || value.type.kind.order != nil || context.catalog.tables[TableID(collation.oid)] != nil {
       context.names?.note(collation: TableID(collation.oid), named: names)
     }
+    // The types in a stored expression keep no collation that orders by bytes.
+    if collation.isByteOrder, let own = context.catalog.tables[TableID(collation.oid)] {
+      context.calledFunctions?.note(own.id)
+    }
     return value.collated(like: TypeKind.text.collated(by: collation, isExplicit: true))
   }
 

@@ -213,9 +213,10 @@ final class CopyLoader {
     }
     // Nothing follows from these rows, so several batches can be on their way.
     try await settle(downTo: Self.sendingMax - 1)
-    let mutation = TableMutation(
+    var mutation = TableMutation(
       table: table.id, schemaVersion: table.version, mutation: .insert(rows: rows, onConflict: .fail), returning: nil)
-    begin(lines, on: loop) { [deadline = executor.deadline, isFinal] () throws(SQLError) in
+    if table.hasStableChecks { mutation.session = executor.evaluation.session }
+    begin(lines, on: loop) { [deadline = executor.deadline, isFinal, mutation] () throws(SQLError) in
       try await transaction.fill(mutation, isFinal: isFinal, deadline: deadline).affectedCount
     }
   }

@@ -258,3 +258,19 @@ drop domain if exists email;
 NOTICE: 00000: type "email" does not exist, skipping
 DROP DOMAIN
 
+create domain small as int;
+----
+CREATE DOMAIN
+
+create table smalls (a small[]);
+----
+CREATE TABLE
+
+insert into smalls values ('{1,20}');
+----
+INSERT 0 1
+
+alter domain small add check (value < 10);
+----
+ERROR: 23514: column "a" of table "smalls" contains values that violate the new constraint
+

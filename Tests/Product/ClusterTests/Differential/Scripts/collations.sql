@@ -95,3 +95,16 @@ SELECT domain_name, collation_name FROM information_schema.domains WHERE domain_
 -- A catalog's key does not stand for a comparison that ignores case.
 CREATE TABLE found_caseless ()
 SELECT count(*) FROM pg_class WHERE relname::text COLLATE caseless IN ('FOUND_CASELESS', 'none')
+-- Indexes and checks need a collation that orders by bytes, too.
+CREATE COLLATION plain_bytes FROM "C"
+CREATE TABLE needs_bytes (a text)
+INSERT INTO needs_bytes VALUES ('b'), ('C')
+CREATE INDEX needs_key ON needs_bytes (lower(a) COLLATE plain_bytes)
+DROP COLLATION plain_bytes -- fails
+CREATE INDEX needs_predicate ON needs_bytes (a) WHERE a COLLATE plain_bytes > 'a'
+ALTER TABLE needs_bytes ADD CHECK (a COLLATE plain_bytes > 'A')
+DROP COLLATION plain_bytes -- fails
+SELECT a FROM needs_bytes WHERE a = 'b'
+DROP COLLATION plain_bytes CASCADE
+SELECT count(*) FROM pg_index WHERE indrelid = 'needs_bytes'::regclass
+INSERT INTO needs_bytes VALUES ('0')

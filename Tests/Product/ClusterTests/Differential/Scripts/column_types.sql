@@ -154,3 +154,24 @@ ALTER TABLE lenient ADD n serial
 INSERT INTO lenient VALUES (1, -1) -- fails
 INSERT INTO lenient VALUES (-2, 100) -- fails
 TABLE lenient
+-- The checks of rows that are written anew hold under the session's settings.
+SET TimeZone = 'Asia/Tokyo'
+CREATE TABLE zoned (k int PRIMARY KEY, t timestamptz CHECK (t::date = '2020-01-02'), u int UNIQUE)
+INSERT INTO zoned VALUES (1, '2020-01-01 23:00+00', 1)
+BEGIN ISOLATION LEVEL REPEATABLE READ
+ALTER TABLE zoned ADD r float8 DEFAULT random()
+COMMIT
+CREATE TABLE zoned_parts (k int, t timestamptz CHECK (t::date = '2020-01-02')) PARTITION BY LIST (k)
+CREATE TABLE zoned_rest PARTITION OF zoned_parts DEFAULT
+INSERT INTO zoned_parts VALUES (1, '2020-01-01 23:00+00')
+ALTER TABLE zoned_parts ADD r float8 DEFAULT random()
+ALTER TABLE zoned_parts ALTER t TYPE timestamptz(0)
+SET TimeZone = 'UTC'
+-- The names of array types are cut, and unique.
+CREATE TABLE aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa1 ()
+CREATE TYPE aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa2 AS ENUM ()
+CREATE TABLE twin ()
+CREATE DOMAIN _twin AS int CONSTRAINT twin_positive CHECK (VALUE > 0)
+SELECT t.typname, a.typname FROM pg_type t JOIN pg_type a ON a.oid = t.typarray WHERE t.typname ~ 'aaaaa|twin' AND t.typnamespace = current_schema::regnamespace
+SELECT typelem::regtype::text FROM pg_type WHERE typname IN ('__twin', '___twin', '__aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa') AND typnamespace = current_schema::regnamespace
+SELECT check_clause FROM information_schema.check_constraints WHERE constraint_schema = current_schema AND constraint_name = 'twin_positive'
