@@ -127,6 +127,12 @@ package protocol Store: AnyObject, Sendable {
   /// Bytes on disk of the committed documents in `[lower, upper)`, about.
   func approximateSize(lower: [UInt8], upper: [UInt8]) -> Int
 
+  /// The paths of the files that have its versions and intents now.
+  var tableFiles: [String] { get }
+  /// Reads one of `tableFiles` from the disk, past all caches, and checks its checksums. Blocks.
+  /// - Returns: the file's size; 0 where a compaction has replaced it.
+  func verify(file path: String) throws(StorageError) -> Int
+
   /// Flushes, then makes a copy in a directory that must not exist yet, by hard links. Blocks.
   func checkpoint(to directory: String) throws(StorageError)
 

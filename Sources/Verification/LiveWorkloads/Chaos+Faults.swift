@@ -98,8 +98,6 @@ extension Chaos {
       try cluster.node(other, "start")
       say("node \(other) has lost its disk, and is rebuilt")
       try awaitAlert(of: other, keepsRecord: true)
-      // These small files lie in the node's caches, where neither a read nor the scrubber meets the changed bytes.
-      if profile.checksAlerts { try stopAndStart(node) }
       try awaitAlert(of: node)
     }
     try wait(workload, "round \(round) is over", limit: .seconds(30))

@@ -97,6 +97,39 @@ struct DiskTests {
     #expect(errors > 40)
   }
 
+  @Test(
+    "A check of a file finds a flipped byte that the cache hides from reads, and passes over a file that was replaced")
+  func verification() throws {
+    let scratch = ScratchDirectory()
+    let rows = try makeStore(at: scratch.path + "/store", rows: 1_000)
+    let store = try RocksDBEngine().openStore(at: scratch.path + "/store", options: StoreOptions())
+    defer { store.close() }
+    #expect(try store.contents(.regular).count == rows.count)
+    let path = try #require(store.tableFiles.first)
+    let file = open(path, O_RDWR)
+    defer { close(file) }
+    let size = Int(lseek(file, 0, SEEK_END))
+    #expect(try store.verify(file: path) == size)
+    // Blocks of rows, and the filter, the index and the properties behind them.
+    for place in [0, size / 2] + Array(stride(from: size - 2_500, to: size - 100, by: 200)) {
+      var byte: UInt8 = 0
+      pread(file, &byte, 1, off_t(place))
+      var flipped = byte ^ 0x10
+      pwrite(file, &flipped, 1, off_t(place))
+      defer { pwrite(file, &byte, 1, off_t(place)) }
+      #expect(try store.contents(.regular).count == rows.count)
+      let error = #expect(throws: StorageError.self, "byte \(place)") { try store.verify(file: path) }
+      if let error, case .corrupt = error { continue }
+      Issue.record("byte \(place): \(String(describing: error))")
+    }
+    var batch = WriteBatch()
+    batch.put(.regular, key: version("row 5", 2), value: [1])
+    try store.ingest(batch)
+    for added in store.tableFiles { #expect(try store.verify(file: added) > 0) }
+    try store.compact()
+    #expect(try store.verify(file: path) == 0)
+  }
+
   @Test("A file that is missing, or is no database, is an error at open")
   func missingFile() throws {
     let scratch = ScratchDirectory()

@@ -1,5 +1,5 @@
 // RocksDB recovers by itself from ENOSPC, and takes every other failed write for the end of the database. Its C interface cannot
-// change that, so this file puts a file system in between. It also leaves out the syncs of drafts.
+// change that, so this file puts a file system in between. It also leaves out the syncs of drafts, and checks table files.
 
 #include "CRocksDBFiles.h"
 #include "drafts.h"
@@ -7,6 +7,8 @@
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/options.h>
+#include <rocksdb/sst_file_reader.h>
+#include <rocksdb/table.h>
 
 #include <unistd.h>
 
@@ -117,6 +119,21 @@ class NoLog final : public Logger {
   void Logv(const char *, va_list) override {}
 };
 
+/// With a reader of its own, so that no cache answers for the disk.
+Status verify(const char *path, bool isDirect) {
+  BlockBasedTableOptions table;
+  table.no_block_cache = true;
+  Options options;
+  options.table_factory.reset(NewBlockBasedTableFactory(table));
+  options.use_direct_reads = isDirect;
+  SstFileReader reader(options);
+  const Status opened = reader.Open(path);
+  if (!opened.ok()) return opened;
+  ReadOptions reading;
+  reading.readahead_size = 256 << 10;
+  return reader.VerifyChecksum(reading);
+}
+
 }  // namespace
 
 void apus_rocksdb_options_survive_shortages(rocksdb_options_t *options) {
@@ -126,4 +143,11 @@ void apus_rocksdb_options_survive_shortages(rocksdb_options_t *options) {
   auto *native = reinterpret_cast<Options *>(options);
   native->env = environment;
   native->info_log = std::make_shared<NoLog>();
+}
+
+void apus_rocksdb_verify_file(const char *path, char **error) {
+  Status status = verify(path, true);
+  // Some file systems refuse direct reads.
+  if (status.IsIOError()) status = verify(path, false);
+  if (!status.ok()) *error = strdup(status.ToString().c_str());
 }

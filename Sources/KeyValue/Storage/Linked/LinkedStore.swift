@@ -130,6 +130,16 @@ final class LinkedStore: Store {
     return own.approximateSize(lower: lower, upper: upper) + (linked ?? 0)
   }
 
+  var tableFiles: [String] { own.tableFiles + (source?.store.tableFiles ?? []) }
+
+  func verify(file path: String) throws(StorageError) -> Int {
+    guard path.hasPrefix(Self.sourceDirectory(in: directory)) else { return try own.verify(file: path) }
+    // The files go with the last reference to the source.
+    guard let source else { return 0 }
+    defer { withExtendedLifetime(source) {} }
+    return try source.store.verify(file: path)
+  }
+
   // MARK: Letting go of the link
 
   var linkedKey: [UInt8]? { source.map { $0.store.linkedKey ?? $0.link.range.lower } }

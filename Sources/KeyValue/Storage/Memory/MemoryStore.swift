@@ -111,6 +111,9 @@ final class MemoryStore: PlainStore {
     return size
   }
 
+  var tableFiles: [String] { [directory] }
+  func verify(file path: String) throws(StorageError) -> Int { try withOpen { state in state.diskBytes } }
+
   func checkpoint(to directory: String) throws(StorageError) {
     try withOpen { state throws(StorageError) in
       try persist(&state)

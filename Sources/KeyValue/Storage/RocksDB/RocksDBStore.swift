@@ -1,4 +1,5 @@
 import CRocksDB
+import CRocksDBFiles
 import Keys
 import Synchronization
 
@@ -171,6 +172,34 @@ final class RocksDBStore: PlainStore {
     var value: UInt64 = 0
     let status = unsafe rocksdb_property_int(database.pointer, name, &value)
     return status == 0 ? Int(clamping: value) : 0
+  }
+
+  var tableFiles: [String] { ((try? tableFileSizes()) ?? [:]).keys.sorted() }
+
+  func verify(file path: String) throws(StorageError) -> Int {
+    guard let size = try tableFileSizes()[path] else { return 0 }
+    do {
+      try StorageError.check { unsafe apus_rocksdb_verify_file(path, $0) }
+    } catch {
+      guard case .missing(let message) = error else { throw error }
+      if try tableFileSizes()[path] == nil { return 0 }
+      throw .corrupt(message)
+    }
+    return size
+  }
+
+  /// By path.
+  private func tableFileSizes() throws(StorageError) -> [String: Int] {
+    let database = try openDatabase()
+    let files = unsafe rocksdb_livefiles(database.pointer)
+    defer { unsafe rocksdb_livefiles_destroy(files) }
+    var sizes: [String: Int] = [:]
+    for index in unsafe 0..<rocksdb_livefiles_count(files) {
+      // The name begins with a slash.
+      let name = unsafe String(cString: rocksdb_livefiles_name(files, index))
+      sizes[database.directory + name] = unsafe rocksdb_livefiles_size(files, index)
+    }
+    return sizes
   }
 
   func checkpoint(to directory: String) throws(StorageError) {

@@ -31,6 +31,9 @@ void apus_rocksdb_options_cut_at_relations(struct rocksdb_options_t *options);
 /// Has memtables keep their entries in the list of `skip_list.h`. It takes one writer at a time, and compares keys bytewise.
 void apus_rocksdb_options_use_own_memtable(struct rocksdb_options_t *options);
 
+/// Reads a table file past RocksDB's and the kernel's caches, and checks all its blocks. Reports as RocksDB's C interface does.
+void apus_rocksdb_verify_file(const char *path, char **error);
+
 /// Has an iterator show the database as it is now. It stands nowhere afterwards. Returns 0 where that has failed.
 int apus_rocksdb_iter_refresh(struct rocksdb_iterator_t *iterator);
 
