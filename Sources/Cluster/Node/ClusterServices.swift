@@ -125,13 +125,13 @@ final class ClusterServices: Sendable {
         guard let bytes = try? await self.compute(isLong: isLong, { request.encoded() }) else {
           return .answer(.notReady)
         }
-        return await self.router.remote(node, .changeCatalog, bytes, timeout: timeout) {
+        return await self.router.remote(node, leading: .catalog, .changeCatalog, bytes, timeout: timeout) {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try CatalogChangeOutcome(from: &reader) }
         }
       },
       takeSequence: { node, request, timeout in
         if node == self.node { return .answer(await self.service.takeSequence(request)) }
-        return await self.router.remote(node, .takeSequence, request.encoded(), timeout: timeout) {
+        return await self.router.remote(node, leading: .catalog, .takeSequence, request.encoded(), timeout: timeout) {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try SequenceRange(from: &reader) }
         }
       },
@@ -147,7 +147,7 @@ final class ClusterServices: Sendable {
         if node == self.node { return .answer(await self.service.renewLease(of: node, workingOn: unfinished)) }
         var writer = ByteWriter()
         writer.writeArray(unfinished) { $0.writeFixed($1.rawValue) }
-        return await self.router.remote(node, .renewCatalogLease, writer.bytes, timeout: timeout) {
+        return await self.router.remote(node, leading: .catalog, .renewCatalogLease, writer.bytes, timeout: timeout) {
           try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readVarint() }
         }
       },

@@ -78,7 +78,7 @@ extension Gateway {
       arguments: PlanArguments(of: request.read, withSession: plan.readsSession))
     (remote.time, remote.transaction, remote.listsKeys) = (request.time, request.transaction, request.listsKeys)
     while true {
-      let attempt = await router.remote(node, .leaderRead, remote.encoded(), timeout: timeout) {
+      let attempt = await router.remote(node, leading: remote.tablet, .leaderRead, remote.encoded(), timeout: timeout) {
         try RemoteLeaderRequest.answer(decoding: $0)
       }
       switch attempt {

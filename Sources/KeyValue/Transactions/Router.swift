@@ -21,8 +21,6 @@ package final class Router: Sendable {
   let settings: RouterSettings
   let ids: RequestIDSource
   private let leaders = Mutex<[TabletID: NodeID]>([:])
-  /// The node that was last slow to answer a request that it could not serve, and until when requests begin at another member.
-  private let slowNode = Mutex<(node: NodeID, until: UInt64)?>(nil)
 
   package init(
     node: NodeID, runtime: Runtime, transport: Transport, tablets: TabletDirectory, catalog: CatalogBox,
@@ -74,13 +72,9 @@ package final class Router: Sendable {
     let began = now
     var giveUp = min(deadline?.nanoseconds ?? .max, began + settings.retryNanoseconds)
     var target = leaders.withLock { $0[tablet] } ?? members.first
-    if let slow = slowNode.withLock({ $0 }), target == slow.node, began < slow.until {
-      target = member(after: slow.node, of: tablet, members)
-    }
     var backoff = settings.backoffNanoseconds
     var lastReason = "no replica answered"
     var full: Set<NodeID> = []
-    var avoided: (node: NodeID, until: UInt64)?
     while true {
       if Task.isCancelled { throw SQLError(.queryCanceled, "canceling statement due to user request") }
       let time = now
@@ -128,16 +122,7 @@ package final class Router: Sendable {
         lastReason = reason
         target = member(after: node, of: tablet, members)
       }
-      if waitsForLock() {
-        giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds)
-      } else if case .answer = result, node != self.node, now - time > settings.slowRefusalNanoseconds {
-        // A leader behind a slow link is about to go, and the other members know its successor first.
-        avoided = (node, now + 2 * settings.slowRefusalNanoseconds)
-        slowNode.withLock { $0 = (node, now + 8 * settings.slowRefusalNanoseconds) }
-      }
-      if let avoided, target == avoided.node, now < avoided.until {
-        (target, wait) = (member(after: avoided.node, of: tablet, members), true)
-      }
+      if waitsForLock() { giveUp = min(deadline?.nanoseconds ?? .max, now + settings.retryNanoseconds) }
       if wait {
         // Between half and the whole of it, so that many waiting requests do not come back together.
         let pause = backoff / 2 + runtime.random.next() % (backoff / 2 + 1)
@@ -171,14 +156,17 @@ package final class Router: Sendable {
   }
 
   /// A call to another node, as an attempt.
+  /// - Parameter tablet: the one that the node is taken to lead. Over a lagging link the attempt ends once that has another leader.
   package func remote<Value: Sendable>(
-    _ node: NodeID, _ service: NodeService, _ payload: [UInt8], timeout: UInt64,
+    _ node: NodeID, leading tablet: TabletID? = nil, _ service: NodeService, _ payload: [UInt8], timeout: UInt64,
     _ decode: ([UInt8]) throws -> TabletAnswer<Value>
   ) async -> Attempt<Value> {
     guard payload.count <= transport.payloadBytesMax else { return .answer(.failed(tooLong)) }
+    var isObsolete: (@Sendable () async -> Bool)?
+    if let tablet { isObsolete = { await self.isReplaced(node, in: tablet) } }
     do throws(TransportError) {
       let bytes = try await transport.call(
-        service.rawValue, payload, to: node, timeoutNanoseconds: timeout)
+        service.rawValue, payload, to: node, timeoutNanoseconds: timeout, isObsolete: isObsolete)
       do {
         return .answer(try decode(bytes))
       } catch {
@@ -194,6 +182,21 @@ package final class Router: Sendable {
       case .cancelled: return .lost(mayHaveRun: true, reason: "cancelled")
       }
     }
+  }
+
+  /// Whether another member knows a leader other than this node. Its own refusal would take a slow round trip.
+  private func isReplaced(_ leader: NodeID, in tablet: TabletID) async -> Bool {
+    // Every node has a replica of the catalog.
+    let others = tablet == .catalog ? [node] : (catalog.current.tablets[tablet]?.members ?? []).filter { $0 != leader }
+    if others.isEmpty { return false }
+    let witness = others.contains(node) ? node : others[Int(runtime.random.below(UInt64(others.count)))]
+    switch await membership(MembershipRequest(tablet: tablet), at: witness, timeout: settings.reviewNanoseconds) {
+    case .answer(.done): break
+    case .answer(.notLeader(let hint?)) where hint != leader: break
+    default: return false
+    }
+    runtime.faults.probe("a request leaves a former leader behind a lagging link")
+    return true
   }
 
   // MARK: The requests of a tablet
@@ -213,7 +216,7 @@ package final class Router: Sendable {
     let isLong = request.searchedSelection.map { $0.isRange || !payload.isCheap } ?? false
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<MutateAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).mutate(request)) }
-      return await self.remote(node, .mutate, request.encoded(), timeout: timeout) {
+      return await self.remote(node, leading: tablet.id, .mutate, request.encoded(), timeout: timeout) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readMutateAnswer() }
       }
     }
@@ -243,7 +246,7 @@ package final class Router: Sendable {
   ) async throws(SQLError) -> TabletAnswer<TransactionAnswer> {
     let attempt: @Sendable (NodeID, UInt64) async -> Attempt<TransactionAnswer> = { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: request.tablet).step(request)) }
-      return await self.remote(node, .transaction, request.encoded(), timeout: timeout) {
+      return await self.remote(node, leading: request.tablet, .transaction, request.encoded(), timeout: timeout) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try reader.readTransactionAnswer() }
       }
     }
@@ -273,10 +276,15 @@ package final class Router: Sendable {
   ) async throws(SQLError) -> TabletAnswer<Membership> {
     let deadline = Deadline(nanoseconds: now + Self.briefPatience)
     return try await ask(tablet.id, members: tablet.members, deadline: deadline) { node, timeout in
-      if node == self.node { return .answer(await self.tablets.host(of: tablet.id).membership(request)) }
-      return await self.remote(node, .membership, request.encoded(), timeout: timeout) {
-        try TabletAnswer(decoding: $0) { reader throws(CodingError) in try Membership(from: &reader) }
-      }
+      await self.membership(request, at: node, timeout: timeout)
+    }
+  }
+
+  private func membership(_ request: MembershipRequest, at member: NodeID, timeout: UInt64) async -> Attempt<Membership>
+  {
+    if member == node { return .answer(await tablets.host(of: request.tablet).membership(request)) }
+    return await remote(member, .membership, request.encoded(), timeout: timeout) {
+      try TabletAnswer(decoding: $0) { reader throws(CodingError) in try Membership(from: &reader) }
     }
   }
 
@@ -312,7 +320,7 @@ package final class Router: Sendable {
       isLong: request.read.selection.isRange || !request.read.pipeline.isCheap
     ) { node, timeout in
       if node == self.node { return .answer(await self.tablets.host(of: tablet.id).read(request)) }
-      return await self.remote(node, .read, request.encoded(), timeout: timeout) {
+      return await self.remote(node, leading: tablet.id, .read, request.encoded(), timeout: timeout) {
         try TabletAnswer(decoding: $0) { reader throws(CodingError) in try ReadAnswer(from: &reader) }
       }
     }
@@ -331,9 +339,8 @@ package struct RouterSettings: Sendable {
   package var attemptNanoseconds: UInt64 = 5_000_000_000
   /// One attempt that may have to look at very many rows. That a node is gone shows sooner, by its connection.
   package var longAttemptNanoseconds: UInt64 = 60_000_000_000
-  /// A node that takes so long to refuse a request is not asked again for twice as long. For eight times as long, other requests
-  /// first ask another member for the leader.
-  package var slowRefusalNanoseconds: UInt64 = 800_000_000
+  /// For asking another member whether a leader behind a lagging link still leads.
+  package var reviewNanoseconds: UInt64 = 200_000_000
   package var backoffNanoseconds: UInt64 = 4_000_000
   package var backoffMaxNanoseconds: UInt64 = 200_000_000
   /// Rows and bytes of one batch of a read.

@@ -10,6 +10,7 @@ final class OutgoingCall: @unchecked Sendable {
   let node: NodeID
   let service: UInt8
   let deadlineNanoseconds: UInt64
+  let isObsolete: (@Sendable () async -> Bool)?
   var payload: [UInt8]
   /// Numbers the calls of one link; 0 before it has one.
   var id: UInt64 = 0
@@ -19,7 +20,11 @@ final class OutgoingCall: @unchecked Sendable {
   private var continuation: CheckedContinuation<Answer, Never>?
   private(set) var isFinished = false
 
-  init(node: NodeID, service: UInt8, payload: [UInt8], deadlineNanoseconds: UInt64) {
+  init(
+    node: NodeID, service: UInt8, payload: [UInt8], deadlineNanoseconds: UInt64,
+    isObsolete: (@Sendable () async -> Bool)?
+  ) {
+    self.isObsolete = isObsolete
     self.node = node
     self.service = service
     self.payload = payload

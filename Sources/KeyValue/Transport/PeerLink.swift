@@ -36,6 +36,9 @@ final class PeerLink: @unchecked Sendable {
   /// The last connection fell silent, and none was made since. Then calls do not wait for one: a machine that is off leaves
   /// each attempt to its time limit.
   private var isSilent = false
+  /// When the oldest ping was sent that has no answer, and how long the last answer took.
+  private var unansweredSince: UInt64?
+  private var lastRoundTrip: UInt64 = 0
 
   private var calls: [UInt64: OutgoingCall] = [:]
   private var nextCallID: UInt64 = 1
@@ -217,7 +220,7 @@ final class PeerLink: @unchecked Sendable {
 
   private func ready(_ stream: FrameStream, _ identity: NodeIdentity) {
     phase = .ready(stream)
-    isSilent = false
+    (isSilent, unansweredSince) = (false, nil)
     stream.admitPayloads(upTo: core.settings.payloadBytesMax)
     stream.delayNanoseconds = core.settings.delaysNanoseconds[node] ?? 0
     stream.onDrained = { [self] in writePosts(on: stream) }
@@ -283,7 +286,13 @@ final class PeerLink: @unchecked Sendable {
     }
   }
 
+  private var lags: Bool {
+    guard case .ready = phase else { return true }
+    return max(lastRoundTrip, unansweredSince.map { core.now - $0 } ?? 0) > core.settings.lagNanoseconds
+  }
+
   private func ping(_ stream: FrameStream) {
+    if unansweredSince == nil { unansweredSince = core.now }
     stream.send(Frame(kind: .ping, id: core.now, time: core.clock.now(), argument: core.folders.own()))
   }
 
@@ -292,6 +301,7 @@ final class PeerLink: @unchecked Sendable {
     // The id comes back from outside: only a time that this link can have sent counts.
     guard pong.id <= now, now - pong.id < 3_600_000_000_000 else { return }
     let roundTrip = now - pong.id
+    (lastRoundTrip, unansweredSince) = (roundTrip, nil)
     let wall = Int64(clamping: core.runtime.clock.wallMicroseconds())
     // The peer looked at its clock about half a round trip ago.
     let offset = Int64(clamping: pong.argument)
@@ -358,9 +368,26 @@ final class PeerLink: @unchecked Sendable {
       guard stream.backlogBytes < core.settings.queuedBytesMax else { return call.finish(.failure(.overloaded)) }
       write(call, on: stream)
     }
+    watch(call)
+  }
+
+  /// Sets the call's timer, for its deadline or its next review.
+  private func watch(_ call: OutgoingCall) {
     let now = core.now
     let left = call.deadlineNanoseconds > now ? call.deadlineNanoseconds - now : 0
-    call.timer = core.loop.schedule(after: left) { [self] in end(call) { .timedOut(mayHaveRun: $0) } }
+    guard call.isObsolete != nil, left > core.settings.reviewIntervalNanoseconds else {
+      call.timer = core.loop.schedule(after: left) { [self] in end(call) { .timedOut(mayHaveRun: $0) } }
+      return
+    }
+    call.timer = core.loop.schedule(after: core.settings.reviewIntervalNanoseconds) { [self] in
+      if call.isFinished { return }
+      watch(call)
+      guard lags else { return }
+      core.loop.spawn { [self] in
+        guard await call.isObsolete?() == true else { return }
+        core.onLoop { [self] in end(call) { .timedOut(mayHaveRun: $0) } }
+      }
+    }
   }
 
   private func write(_ call: OutgoingCall, on stream: FrameStream) {

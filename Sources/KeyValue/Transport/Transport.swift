@@ -152,8 +152,10 @@ package final class Transport: @unchecked Sendable {
   // MARK: Calls
 
   /// Sends a request and waits for its answer. A cancellation of the task reaches the handler.
+  /// - Parameter isObsolete: asked again and again while the link lags; true ends the call as timed out.
   package func call(
-    _ service: UInt8, _ payload: [UInt8], to node: NodeID, timeoutNanoseconds: UInt64
+    _ service: UInt8, _ payload: [UInt8], to node: NodeID, timeoutNanoseconds: UInt64,
+    isObsolete: (@Sendable () async -> Bool)? = nil
   ) async throws(TransportError) -> [UInt8] {
     guard payload.count <= core.settings.payloadBytesMax else {
       throw .refused(reason: "a request of \(payload.count) bytes is too long")
@@ -161,7 +163,8 @@ package final class Transport: @unchecked Sendable {
     if Task.isCancelled { throw .cancelled }
     let (deadline, overflow) = core.now.addingReportingOverflow(timeoutNanoseconds)
     let call = OutgoingCall(
-      node: node, service: service, payload: payload, deadlineNanoseconds: overflow ? .max : deadline)
+      node: node, service: service, payload: payload, deadlineNanoseconds: overflow ? .max : deadline,
+      isObsolete: isObsolete)
     let answer = await withTaskCancellationHandler {
       await withCheckedContinuation { continuation in
         core.onLoop { [self] in begin(call, continuation) }

@@ -15,6 +15,10 @@ package struct TransportSettings: Sendable {
   /// A connection over which nothing came for this long is taken for dead. A half-open connection, whose other end is
   /// gone without a word, shows in no other way.
   package var silenceMaxNanoseconds: UInt64 = 3_000_000_000
+  /// A link lags while a ping takes longer than this.
+  package var lagNanoseconds: UInt64 = 400_000_000
+  /// How often a call over such a link is asked whether it is still wanted.
+  package var reviewIntervalNanoseconds: UInt64 = 200_000_000
   /// Posts that wait for one peer; beyond either limit the oldest are dropped.
   package var queuedPostsMax = 8192
   package var queuedPostBytesMax = 16 << 20

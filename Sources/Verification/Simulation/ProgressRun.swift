@@ -55,7 +55,7 @@ package struct ProgressRun {
     try watch.settle()
     for node in cluster.members where node != sick { startClient(on: node) }
     world.advance(nanoseconds: random.between(Self.second, 2 * Self.second))
-    let (what, gapMax) = inject(&random)
+    let what = inject(&random)
     cluster.note(what)
     let end = world.nowNanoseconds + Self.duration
     var longest: UInt64 = 0
@@ -65,9 +65,8 @@ package struct ProgressRun {
       try watch.look()
       for (node, last) in commits.last.withLock({ $0.sorted { $0.key < $1.key } }) {
         longest = max(longest, world.nowNanoseconds - last)
-        guard longest <= gapMax else {
-          throw cluster.failed(
-            "\(what), and a client of node \(node) has not committed for \(gapMax / 1_000_000) ms (L-PROGRESS)")
+        guard longest <= Self.gapMax else {
+          throw cluster.failed("\(what), and a client of node \(node) has not committed for 5 s (L-PROGRESS)")
         }
       }
     }
@@ -92,10 +91,10 @@ package struct ProgressRun {
     }
   }
 
-  /// - Returns: the fault in words, and how long a client may go without a commit.
-  private func inject(_ random: inout SeededRandom) -> (what: String, gapMax: UInt64) {
+  /// - Returns: the fault in words.
+  private func inject(_ random: inout SeededRandom) -> String {
     let (world, others) = (cluster.world, cluster.members.filter { $0 != sick })
-    var (detail, gapMax) = ("", Self.gapMax)
+    var detail = ""
     switch fault {
     case .stalledDisk: world.disk(of: sick).slowFactor = 10_000_000
     case .slowDisk:
@@ -109,16 +108,12 @@ package struct ProgressRun {
         world.network.setLatency(from: other, to: sick, latency...latency)
       }
       detail = " of \(latency / 1_000_000) ms each way"
-      // A leader that can keep its lease stays, and a transaction pays for each round trip. Where it leaves, the requests that are
-      // on their way to it still have to come back.
-      let roundTrip = 2 * latency
-      gapMax = roundTrip < 800_000_000 ? max(gapMax, 10 * roundTrip) : gapMax + 2 * roundTrip
     case .isolation: world.network.partition([[sick], others])
     case .muteness: for other in others { world.network.cut(from: sick, to: other) }
     case .pause: world.pause(sick)
     case .powerCut: cluster.crash(sick, .powerCut)
     }
-    return ("node \(sick) has the fault \(fault)\(detail)", gapMax)
+    return "node \(sick) has the fault \(fault)\(detail)"
   }
 }
 

@@ -31,10 +31,11 @@ extension TabletReplica {
     } else if leader.ticksWithoutLease >= settings.raft.electionTicks {
       // Answers come, but too late for a lease. Heartbeats go on arriving too, so no follower would campaign.
       if abandonLead(to: members, awaitsLog: false) { probe("a leader with slow links hands over") }
-    } else if leader.lag.isSlow(replica), leader.handOver == nil, let heir = leader.likelyHeir,
-      !leader.lag.isSuspect(heir), leader.fitsHandOver,
-      leader.preferenceTried.map({ now >= $0 + 2 * settings.drainNanoseconds }) ?? true
-    {
+    } else if leader.lag.isRemote, leader.lag.wasNear || !leader.followsHandOver, let heir = leader.heirOfUnfit {
+      // Where all links are slow, the heir stays.
+      probe("a leader that is far from the others hands over")
+      leader.beginHandOver(to: heir, isFinal: false)
+    } else if leader.lag.isSlow(replica), let heir = leader.heirOfUnfit, !leader.lag.isSuspect(heir) {
       probe("a leader with a slow disk hands over")
       leader.beginHandOver(to: heir, isFinal: false)
     }
@@ -49,5 +50,15 @@ extension TabletReplica {
     // By chance: the likeliest heir may decline again and again, as it is unfit too.
     let heir = voters[Int(environment.runtime.random.next() % UInt64(voters.count))].id
     return raft.transferLeadership(to: heir, awaitsLog: awaitsLog, effects: &effects) == .started
+  }
+}
+
+extension TabletLeader {
+  /// Nil where a planned change cannot begin now, or has failed lately.
+  fileprivate var heirOfUnfit: ReplicaID? {
+    guard handOver == nil, fitsHandOver,
+      preferenceTried.map({ now >= $0 + 2 * environment.settings.drainNanoseconds }) ?? true
+    else { return nil }
+    return likelyHeir
   }
 }
