@@ -31,8 +31,10 @@ extension TableDescriptor {
     comments[.column(column.id)] = nil
     access.columns[column.id] = nil
     columns[position] = .dropped(column, at: position)
-    // Running cursors still read it. A value of a user's type could outlive that type.
-    if column.type.ownObject == nil { columns[position].missingValue = column.missingValue }
+    // Running cursors still read it. An array or a row of a user's type names that type, and could outlive it.
+    if column.type.ownObject == nil || ![.array, .record].contains(column.type.representation) {
+      columns[position].missingValue = column.missingValue
+    }
   }
 
   /// The same column under another id: its values were stored under that one.

@@ -121,7 +121,8 @@ extension ClusterTests {
       CREATE TABLE t (id int PRIMARY KEY, k int CONSTRAINT positive CHECK (k > 0), v int) PARTITION BY RANGE (id);
       CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (5000);
       CREATE TABLE t2 PARTITION OF t FOR VALUES FROM (5000) TO (10000); CREATE INDEX by_k ON t (k);
-      CREATE TABLE plain (id int PRIMARY KEY, k int, v int); CREATE INDEX plain_k ON plain (k)
+      CREATE TABLE plain (id int PRIMARY KEY, k int, v int); CREATE INDEX plain_k ON plain (k);
+      CREATE TYPE mood AS ENUM ('sad', 'ok')
       """)
     defer {
       _ = try? reader.execute("ROLLBACK")
@@ -130,12 +131,12 @@ extension ClusterTests {
     try writer.execute("SET search_path = removals")
     for table in ["t", "plain"] {
       try reader.execute("INSERT INTO \(table) SELECT g, g, 1 FROM generate_series(1, 9000) g")
-      try reader.execute("ALTER TABLE \(table) ADD more int DEFAULT 2")
+      try reader.execute("ALTER TABLE \(table) ADD more int DEFAULT 2, ADD mood mood DEFAULT 'ok'")
     }
     // A scan, an index with look-ups, an index alone, and reads that begin after the changes.
     let queries = ["t", "plain"].flatMap { table in
       [
-        "SELECT v + more FROM \(table)", "SELECT v + more FROM \(table) WHERE k > 0 ORDER BY k",
+        "SELECT v + more FROM \(table) WHERE mood = 'ok'", "SELECT v + more FROM \(table) WHERE k > 0 ORDER BY k",
         "SELECT 3 FROM \(table) WHERE k > 0",
         "SELECT 3 FROM generate_series(1, 8990) UNION ALL SELECT v + more FROM \(table) WHERE k > 8990",
       ]
@@ -147,13 +148,17 @@ extension ClusterTests {
     for change in [
       "CREATE TABLE t3 PARTITION OF t FOR VALUES FROM (10000) TO (20000)", "UPDATE t SET id = 10000 WHERE id = 9000",
       "DROP INDEX by_k", "DROP INDEX CONCURRENTLY plain_k", "ALTER TABLE t DROP CONSTRAINT positive",
-      "ALTER TABLE t DROP v", "ALTER TABLE plain DROP v, DROP more", "ALTER TABLE plain RENAME k TO other",
+      "ALTER TABLE t DROP v, DROP mood", "ALTER TABLE plain DROP v, DROP more, DROP mood",
+      "ALTER TABLE plain RENAME k TO other",
       "ALTER TABLE t RENAME TO renamed", "INSERT INTO plain VALUES (9001, 9001)",
     ] { try writer.execute(change) }
     for (number, query) in queries.enumerated() {
       let rows = try reader.execute("FETCH ALL FROM c\(number)").rows
       #expect(rows.count == 8_990 && rows.allSatisfy { $0 == ["3"] }, "\(query)")
     }
+    // The dropped columns still have a value of this type.
+    try reader.execute("COMMIT; DROP TYPE mood; UPDATE plain SET other = 0 WHERE id = 1")
+    #expect(try reader.execute("SELECT * FROM plain WHERE id < 3 ORDER BY id").rows == [["1", "0"], ["2", "2"]])
   }
 
   @Test("A portal does not see what its transaction writes between two fetches", arguments: ["k >= 0", "id > 0"])
