@@ -243,10 +243,10 @@ let suites: [Target] = [
   suite("Base/RuntimeTests", ["Runtime"]),
   suite("Base/SecurityTests", ["Passwords", "Runtime", "Security", "TestSupport", nio]),
   suite("Model/PlacementRulesTests", ["Keys", "PlacementRules", "TestSupport", "Values"], settings: strict),
-  suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "Values"]),
+  suite("Model/ExpressionsTests", ["Batches", "Coding", "Expressions", "Functions", "TestSupport", "Values"]),
   suite("Model/SchemaTests", ["Coding", "Expressions", "Keys", "Schema", "TestSupport", "Values"]),
   suite("KeyValue/RaftTests", ["Raft", "TestSupport"], exclude: ["Scripts"], settings: strict),
-  suite("KeyValue/StorageTests", ["Keys", "Storage"]),
+  suite("KeyValue/StorageTests", ["Keys", "Storage", "TestSupport"]),
   suite("KeyValue/WriteAheadLogTests", ["Runtime", "WriteAheadLog"]),
   suite("KeyValue/TransportTests", ["Keys", "Runtime", "Transport"]),
   suite(
@@ -260,21 +260,23 @@ let suites: [Target] = [
     "KeyValue/CatalogTests",
     ["Catalog", "Expressions", "Keys", "MVCC", "PlacementRules", "Schema", "Tablet", "TestSupport", "Values"]),
   suite("KeyValue/TransactionsTests", ["Coding", "Keys", "Runtime", "Schema", "Tablet", "Transactions", "Values"]),
-  suite("Cluster/BackupFilesTests", ["BackupFiles", "Keys", "MVCC", "Runtime", "Schema", "TestSupport", "Values"]),
+  suite(
+    "Cluster/BackupFilesTests",
+    ["BackupFiles", "Keys", "MVCC", "Runtime", "S3Client", "Schema", "TestSupport", "Values"]),
   suite("SQL/SyntaxTests", ["CPGQuery", "Syntax", "Values"], exclude: ["Trees"]),
   suite(
     "SQL/SQLTests",
     [
       "Catalog", "Coding", "Executor", "Expressions", "KeyValueLayer", "Keys", "Passwords", "Runtime", "SQL", "Schema",
       "SessionState",
-      "Syntax", "Transactions", "Values",
+      "Syntax", "TestSupport", "Transactions", "Values",
     ], exclude: ["Scripts"]),
   suite(
     "Fronts/PostgresWireTests",
     ["Passwords", "PostgresWire", "Runtime", "SQL", "Security", "SessionState", "Values", nio, nioPosix]),
   suite("Fronts/SQLShellTests", ["PostgresClient", "SQLShell"]),
   suite("Process/ServerTests", ["Histograms", "Keys", "PlacementRules", "Runtime", "Server"]),
-  suite("Verification/CheckersTests", ["Checkers"], settings: strict),
+  suite("Verification/CheckersTests", ["Checkers", "TestSupport"], settings: strict),
   suite(
     "Verification/SimulationTests",
     [

@@ -1,3 +1,5 @@
+import Glibc
+
 /// Numbers that are the same for the same seed (SplitMix64, Steele et al. 2014). A failing test prints its seed.
 public struct Seed: RandomNumberGenerator, CustomStringConvertible, Sendable {
   @usableFromInline let start: UInt64
@@ -10,7 +12,11 @@ public struct Seed: RandomNumberGenerator, CustomStringConvertible, Sendable {
 
   public var description: String { "seed \(start)" }
 
-  public static func sample(_ count: Int) -> [Seed] { (1...count).map { Seed(UInt64($0)) } }
+  /// `SEED_FACTOR`: how many times the usual number of seeds a run takes.
+  public static let factor = max(1, getenv("SEED_FACTOR").flatMap { Int(String(cString: $0)) } ?? 1)
+
+  public static func sample(_ count: Int) -> [Seed] { numbers(count).map(Seed.init) }
+  public static func numbers(_ count: Int) -> [UInt64] { Array(1...UInt64(count * factor)) }
 
   @inlinable public mutating func next() -> UInt64 {
     state &+= 0x9e37_79b9_7f4a_7c15

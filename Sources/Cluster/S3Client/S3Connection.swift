@@ -9,11 +9,8 @@ final class S3Connection {
   private let source: CredentialSource
   private var credentials: S3Settings.Credentials
   private let (base, region): (String, String)
-  /// A store that has never answered is more likely a wrong address than an outage.
   private var hasAnswered = false
 
-  private static let firstAttemptsMax = 6
-  private static let outageMax = Duration.seconds(120)
   /// Newer credentials may mend these.
   private static let expiryCodes = ["ExpiredToken", "InvalidToken", "TokenRefreshRequired", "InvalidAccessKeyId"]
 
@@ -57,7 +54,7 @@ final class S3Connection {
     // A bucket with Object Lock refuses an upload without it.
     if method == "PUT", let digest = Self.md5(of: body) { headers.append("content-md5: \(Base64.encode(digest))") }
     let began = ContinuousClock.now
-    var (attempt, mayRenew) = (1, true)
+    var (schedule, random, mayRenew) = (RetrySchedule(hasAnswered: hasAnswered), SystemRandomNumberGenerator(), true)
     while true {
       let token = credentials.token.map { ["x-amz-security-token: \($0)"] } ?? []
       let response = session.send(method, url, headers: headers + token, body: body, signer: (region, credentials))
@@ -79,11 +76,10 @@ final class S3Connection {
         result != CURLE_OK
         ? result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_URL_MALFORMAT
         : [200, 408, 429].contains(response.status) || response.status >= 500 || code == "RequestTimeout"
-      guard mayPass, hasAnswered ? began.duration(to: .now) < Self.outageMax : attempt < Self.firstAttemptsMax else {
+      guard mayPass, let pause = schedule.pause(after: began.duration(to: .now), using: &random) else {
         throw S3Error(code: code ?? "", description: "\(method) \(base)/\(key): \(response.failure)")
       }
-      usleep(UInt32.random(in: 50_000...100_000) << min(attempt, 6))
-      attempt += 1
+      usleep(UInt32(pause / .microseconds(1)))
     }
   }
 

@@ -1,6 +1,7 @@
 import Foundation
 import LiveWorkloads
 import PostgresClient
+import Synchronization
 import Testing
 
 extension ClusterTests {
@@ -55,6 +56,38 @@ extension ClusterTests {
     #expect(try PostgresConnection(foreign.targets[0]).execute("SELECT count(*) FROM sys.nodes").rows == [["3"]])
     cluster.environment["APUS_JOIN"] = "127.0.0.1:\(cluster.nodePort(of: 1))"
     try cluster.node(added, "start")
+  }
+
+  @Test("A client that connects while a node with several loops starts is served or refused, and does not hang")
+  func connectsDuringStart() throws {
+    var scratch = try SharedCluster.scratch("starting")
+    (scratch.nodes, scratch.environment["APUS_LOOPS"]) = (1, "2")
+    let cluster = scratch
+    defer { _ = try? cluster.destroy() }
+    try cluster.start()
+    for _ in 0..<3 {
+      try cluster.node(1, "stop")
+      let hasStarted = Atomic(false)
+      _ = try onThreads([true, false]) { starts in
+        guard !starts else {
+          defer { hasStarted.store(true, ordering: .relaxed) }
+          try cluster.node(1, "start")
+          return
+        }
+        // Without a pause, so that the first ones come as soon as anything listens.
+        var clients: [Wire.Socket] = []
+        while clients.count < 5, clients.isEmpty || !hasStarted.load(ordering: .relaxed) {
+          let isLast = hasStarted.load(ordering: .relaxed)
+          guard let client = try? Wire.Socket(port: cluster.sqlPort) else {
+            if isLast { throw Wire.SocketError() }
+            continue
+          }
+          client.send(Wire.startup())
+          clients.append(client)
+        }
+        try Wait.until("each client has an answer", seconds: 60) { clients.allSatisfy(\.isReadable) }
+      }
+    }
   }
 
   @Test("tcp_keepalives_idle sets the timer of the session's socket")

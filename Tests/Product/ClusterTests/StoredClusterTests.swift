@@ -1,5 +1,6 @@
 import Foundation
 import LiveWorkloads
+import PostgresClient
 import Testing
 
 /// Clusters and backups that earlier releases have stored. `tools/make-fixture` has made each, with that release's answers.
@@ -59,6 +60,28 @@ extension ClusterTests {
     try run(restore + ["--time", moment, "--only", "apus", "--as", "earlier"], with: cluster)
     try fixture.expectTranscript("earlier", port: cluster.sqlPort, database: "earlier")
     try run(["check", "--port", "\(cluster.sqlPort)"], with: cluster)
+  }
+
+  @Test("apus recover keeps the last rows of an earlier release, whose idle tablets did not log a later definition")
+  func recoveredDirectory() throws {
+    var cluster = try SharedCluster.scratch("recovered")
+    cluster.nodes = 1
+    let old = cluster.directory.appendingPathExtension("old")
+    defer {
+      _ = try? cluster.destroy()
+      try? FileManager.default.removeItem(at: old)
+    }
+    try StoredFixture(format: 11).unpack("idle", into: old)
+    try FileManager.default.createDirectory(at: cluster.directory, withIntermediateDirectories: true)
+    let new = cluster.directory.appendingPathComponent("node1")
+    try run(["recover", old.path + "/node1", "--into", new.path, "--yes"], with: cluster)
+    let settings = try String(contentsOf: new.appendingPathComponent("apus.yaml"), encoding: .utf8)
+    let id = try #require(settings.firstMatch(of: /cluster: '(\w+)'/)).1
+    try "nodes=1\ncluster=\(id)\nsql_port=\(cluster.sqlPort)\n"
+      .write(to: cluster.directory.appendingPathComponent("cluster.conf"), atomically: false, encoding: .utf8)
+    try cluster.start()
+    let counts = "SELECT (SELECT count(*) FROM idle), (SELECT count(*) FROM busy)"
+    #expect(try PostgresConnection(cluster.targets[0]).execute(counts).rows == [["10", "10"]])
   }
 
   /// Runs a command of `apus` that has to succeed.

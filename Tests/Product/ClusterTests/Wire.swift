@@ -56,6 +56,12 @@ enum Wire {
       }
     }
 
+    /// Whether the other side has sent something, or has ended the connection.
+    var isReadable: Bool {
+      var request = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+      return poll(&request, 1, 0) > 0
+    }
+
     func finishSending() { shutdown(descriptor, Int32(SHUT_WR)) }
 
     /// What comes until a message of a type is whole, or as below.
