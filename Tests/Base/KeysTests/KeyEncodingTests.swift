@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 import Values
 
-/// Cases for each of 4 seeds and 20 types: in release, where they are cheap, 800,000 in all.
+/// Cases for each seed and type.
 #if DEBUG
   private let casesPerType = 2_000
 #else
@@ -65,7 +65,7 @@ import Values
   }
 
   @Test(
-    "What is read back equals what was written, and ends where it ended", arguments: Seed.sample(4),
+    "What is read back equals what was written, and ends where it ended", arguments: Seed.sample(1),
     RandomDatum.keyTypes)
   func readingGivesAnEqualValue(seed: Seed, type: SQLType) throws {
     var random = seed

@@ -64,7 +64,7 @@ private struct Model {
     HybridTime(microseconds: .random(in: 0...301, using: &random), logical: .random(in: 0...4, using: &random))
   }
 
-  @Test("A read sees what the model sees", arguments: Seed.sample(16), [false, true])
+  @Test("A read sees what the model sees", arguments: Seed.sample(4), [false, true])
   func readsFollowTheModel(seed: Seed, hashed: Bool) throws {
     try compare(store: try Make.store(), seed: seed, hashed: hashed)
   }

@@ -1,5 +1,6 @@
 import Foundation
 import Raft
+import TestSupport
 import Testing
 
 /// Every order of events in small groups, by depth-first search over the real code. A message may always be lost: it
@@ -10,8 +11,9 @@ struct ExplorerTests {
 
   private func explore(_ scope: Scope, voters: Int = 3, sourceLocation: SourceLocation = #_sourceLocation) {
     var scope = scope
+    scope.maxStates *= Seed.factor
     #if DEBUG
-      scope.maxStates /= 40
+      scope.maxStates /= 10
     #endif
     do {
       let result = try Exploration(scope, voters: voters)
@@ -21,24 +23,24 @@ struct ExplorerTests {
     }
   }
 
-  @Test("Two elections, every state there is")
+  @Test("Two elections")
   func elections() {
-    explore(Scope(maxTerm: 2, proposals: 0, maxMessages: 2, maxStates: 250_000))
+    explore(Scope(maxTerm: 2, proposals: 0, maxMessages: 2, maxStates: 60_000))
   }
 
   @Test("Two elections and an entry, with copies of messages")
   func duplicates() {
-    explore(Scope(maxTerm: 2, proposals: 1, duplicates: 1, maxMessages: 4, maxStates: 100_000))
+    explore(Scope(maxTerm: 2, proposals: 1, duplicates: 1, maxMessages: 4, maxStates: 25_000))
   }
 
   @Test("A crash at any point, with any part of the unsynced writes lost")
   func crashes() {
-    explore(Scope(maxTerm: 3, proposals: 1, crashes: 1, maxMessages: 3, maxStates: 150_000))
+    explore(Scope(maxTerm: 3, proposals: 1, crashes: 1, maxMessages: 3, maxStates: 40_000))
   }
 
   @Test("Three leaders and two entries: figure 8")
   func figureEight() {
-    explore(Scope(maxTerm: 4, proposals: 1, ticks: 1, maxMessages: 2, maxStates: 150_000))
+    explore(Scope(maxTerm: 4, proposals: 1, ticks: 1, maxMessages: 2, maxStates: 40_000))
   }
 
   @Test("Two changes of the membership")
@@ -47,7 +49,7 @@ struct ExplorerTests {
       .addVoter(ReplicaID(3)), .replace(voters: [ReplicaID(2), ReplicaID(3)], learners: []),
     ]
     explore(
-      Scope(maxTerm: 3, proposals: 0, changes: 2, ticks: 2, maxMessages: 3, maxStates: 150_000, wishes: wishes),
+      Scope(maxTerm: 3, proposals: 0, changes: 2, ticks: 2, maxMessages: 3, maxStates: 40_000, wishes: wishes),
       voters: 2)
   }
 

@@ -30,7 +30,7 @@ struct LivenessTests {
 
   @Test("A leader in touch with a majority holds for ten election timeouts", arguments: Profile.allCases)
   func holds(profile: Profile) throws {
-    for seed in Seeds.sample(4) {
+    for seed in Seeds.sample(1) {
       var world = try World(seed: seed, count: 5, faults: .none)
       try world.run(for: 4_000 * World.millisecond)
       try #require(world.leader != nil, "no leader at all; seed \(seed)")

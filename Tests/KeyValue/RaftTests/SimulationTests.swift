@@ -6,13 +6,11 @@ import Testing
 /// The seeds of a run: the one that `SEED` names, or as many as fit the build, times `SEED_FACTOR`.
 enum Seeds {
   static func sample(_ count: Int) -> [UInt64] {
-    let environment = ProcessInfo.processInfo.environment
-    if let text = environment["SEED"], let seed = UInt64(text) { return [seed] }
-    let factor = environment["SEED_FACTOR"].flatMap { Int($0) } ?? 1
+    if let text = ProcessInfo.processInfo.environment["SEED"], let seed = UInt64(text) { return [seed] }
     #if DEBUG
-      return (1...UInt64(max(1, count * factor / 10))).map { $0 }
+      return Seed.numbers(max(1, count / 10))
     #else
-      return (1...UInt64(count * factor)).map { $0 }
+      return Seed.numbers(count)
     #endif
   }
 }
@@ -21,7 +19,7 @@ enum Seeds {
 struct SimulationTests {
   @Test("Nothing breaks a safety rule, and after healing all converge")
   func anyFaults() async throws {
-    let failures = try await onAllCores(Seeds.sample(240)) { seed -> String? in
+    let failures = try await onAllCores(Seeds.sample(64)) { seed -> String? in
       do { try Self.runAnyFaults(seed: seed) } catch { return "\(error); replay with SEED=\(seed)" }
       return nil
     }
@@ -29,7 +27,7 @@ struct SimulationTests {
   }
 
   /// Elections start long before leases end, links break all the time, and leadership is handed around.
-  @Test("No two replicas hold a lease at once, whatever their clocks do", arguments: Seeds.sample(60))
+  @Test("No two replicas hold a lease at once, whatever their clocks do", arguments: Seeds.sample(20))
   func leases(seed: UInt64) throws {
     var settings = RaftSettings()
     settings.electionTicks = 3

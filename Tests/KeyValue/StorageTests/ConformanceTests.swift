@@ -2,11 +2,12 @@ import Glibc
 import Keys
 import Storage
 import Synchronization
+import TestSupport
 import Testing
 
 @Suite("Both engines against a plain model, by random streams of operations")
 struct ConformanceTests {
-  @Test("Reads, flushes, checkpoints, compactions and crashes", arguments: EngineKind.allCases, 0..<6)
+  @Test("Reads, flushes, checkpoints, compactions and crashes", arguments: EngineKind.allCases, 0..<2 * Seed.factor)
   func stream(kind: EngineKind, seed: Int) throws {
     var random = Seeded(UInt64(seed) &+ 99)
     let workload = Workload(seed: UInt64(seed))

@@ -1,6 +1,7 @@
 import Batches
 import Coding
 import Expressions
+import TestSupport
 import Testing
 import Values
 
@@ -14,7 +15,7 @@ struct BatchTests {
     return builder.finish()
   }
 
-  @Test("They give what each row gives, or fail where a row fails", arguments: UInt64(1)...60)
+  @Test("They give what each row gives, or fail where a row fails", arguments: Seed.numbers(15))
   func expressions(seed: UInt64) {
     var generator = Generator(seed: seed)
     for round in 0..<40 {
@@ -60,7 +61,7 @@ struct BatchTests {
     }
   }
 
-  @Test("Keys are numbered as their values are equal", arguments: UInt64(1)...40)
+  @Test("Keys are numbered as their values are equal", arguments: Seed.numbers(10))
   func keys(seed: UInt64) {
     var generator = Generator(seed: seed)
     let places = (0..<generator.random.pick([1, 2, 3])).map { _ in

@@ -1,5 +1,6 @@
 import Expressions
 import Glibc
+import TestSupport
 import Testing
 import Values
 
@@ -10,7 +11,7 @@ struct ExtremeCallTests {
   /// What one call may take; most take no time at all.
   private static let longest = Duration.seconds(8)
 
-  @Test("Every function answers or refuses, soon, with a value of its type", arguments: UInt64(1)...2)
+  @Test("Every function answers or refuses, soon, with a value of its type", arguments: Seed.numbers(1))
   func functions(seed: UInt64) {
     var values = ExtremeValues(seed: seed)
     // Only the planner calls these, with a collation, the step of an aggregate, the id of a function or a query.

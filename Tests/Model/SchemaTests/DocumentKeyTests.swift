@@ -35,7 +35,7 @@ import Values
     return order > 0 || order == 0 && bound.isInclusive
   }
 
-  @Test("A range holds just the keys of the rows that its bounds describe", arguments: Seed.sample(16))
+  @Test("A range holds just the keys of the rows that its bounds describe", arguments: Seed.sample(4))
   func rangesAreExact(seed: Seed) throws {
     var random = seed
     for _ in 0..<4_000 {

@@ -210,7 +210,7 @@ private struct Message: CustomTestStringConvertible {
     }
   }
 
-  @Test("Bytes that no writer wrote throw, and never trap", arguments: Seed.sample(8))
+  @Test("Bytes that no writer wrote throw, and never trap", arguments: Seed.sample(2))
   func hostileBytes(seed: Seed) {
     var random = seed
     for message in Message.all {

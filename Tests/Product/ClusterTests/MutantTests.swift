@@ -7,8 +7,10 @@ import Testing
 @Suite("A broken rule", .serialized)
 struct MutantTests {
   private enum Finder {
-    /// The tests that a filter selects.
+    /// The tests that a filter selects. They end at the first failure.
     case test(String)
+    /// The same for tests with real nodes, which have to run to their end to stop them.
+    case cluster(String)
     /// A script of `IsolationTests`, on real nodes.
     case isolation(String)
     /// Some seed of a workload.
@@ -38,7 +40,7 @@ struct MutantTests {
     case .validatesReads: .simulation("g2")
     case .levelIsChosenLate: .isolation("level-after-savepoint")
     case .writesCutEmptySpans: .simulation("queue")
-    case .cursorsAreSnapshots: .test("cursorAmongOwnWrites")
+    case .cursorsAreSnapshots: .cluster("cursorAmongOwnWrites")
     case .followsMovedRows: .isolation("row-moves")
     case .snapshotsKeepEmptiedTables: .test("RetiredRelationTests/retired")
     case .firstQueryFixesSnapshot: .isolation("snapshot-without-table")
@@ -55,16 +57,16 @@ struct MutantTests {
     case .keepsLogForCopies: .test("CatchUpTests/slowCheckpoint")
     case .countsSuspension: .test("leaseClock")
     case .startsOnFullDisks: .test("FullDiskTests/starts")
-    case .endsFailedStartsCleanly: .test("ClusterTests/foreignData")
+    case .endsFailedStartsCleanly: .cluster("ClusterTests/foreignData")
     case .timesSilence: .test("SilenceTests")
-    case .admitsIgnorance: .test("ClusterTests/lonelyNode")
-    case .reportsWrongClocks: .test("ClusterTests/wrongClock")
+    case .admitsIgnorance: .cluster("ClusterTests/lonelyNode")
+    case .reportsWrongClocks: .cluster("ClusterTests/wrongClock")
     case .refusesAfterStartup: .test("LimitTests/crowded")
-    case .shellHearsInterrupts: .test("ClusterTests/terminal")
+    case .shellHearsInterrupts: .cluster("ClusterTests/terminal")
     case .searchesInLinearTime: .test("PastMistakeTests/longNeedle")
     case .boundsPatternSteps: .test("PastMistakeTests/manyMatches")
     case .queriesStopWhenTold: .test("PastMistakeTests/longQuery")
-    case .costlyWorkLeavesLoops: .test("ClusterTests/costlyStatements")
+    case .costlyWorkLeavesLoops: .cluster("ClusterTests/costlyStatements")
     case .boundsSettings: .test("LimitTests/customSettings")
     case .boundsMemory: .test("SessionMemoryTests")
     case .boundsTerms: .test("extremeTerm")
@@ -85,16 +87,23 @@ struct MutantTests {
     }
     var variables = ["APUS_BINARY": apus, "SWIFT_BACKTRACE": "enable=no"]
     let filter: String
+    var program = [tests]
     switch Self.finder(of: rule) {
     case .simulation(let workload):
-      let output = try Program.run(apus, ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100"])
+      let output = try Program.run(
+        apus, ["simulate", "--workload", workload, "--seed", "1", "--seeds", "100", "--jobs", "1"])
       #expect(output.status == 1 && output.text.contains("--seed "), "\(output.text.suffix(500))")
       return
-    case .test(let name): filter = name
+    case .test(let name):
+      let script = #"set -o pipefail; env --default-signal=PIPE "$0" "$@" 2>&1 | sed '/recorded an issue/q'"#
+      (filter, program) = (name, ["/bin/bash", "-c", script, tests])
+    case .cluster(let name): filter = name
     case .isolation(let script): (filter, variables["APUS_ISOLATION_SCRIPT"]) = ("IsolationTests", script + ".txt")
     }
     let output = try Program.run(
-      tests, ["--testing-library", "swift-testing", "--no-parallel", "--filter", filter], variables)
+      program[0], program.dropFirst() + ["--testing-library", "swift-testing", "--no-parallel", "--filter", filter],
+      variables)
+    try #require(!output.text.contains(Ports.exhausted), "the tests of the mutant did not run")
     // A test fails, or the code traps in the middle of the run.
     let hasTrapped = output.text.contains("started.") && !output.text.contains("Test run with")
     #expect(

@@ -95,8 +95,10 @@ enum Ports {
       if isUnused, flock(file, LOCK_EX | LOCK_NB) == 0 { return port }
       close(file)
     }
-    fatalError("other runs of the tests have all ports from 24,000 to 25,000")
+    fatalError(exhausted)
   }()
+
+  static let exhausted = "other runs of the tests have all ports from 24,000 to 25,000"
 
   static func areFree(of cluster: LocalCluster) -> Bool {
     (0..<cluster.nodes).allSatisfy { node in

@@ -11,6 +11,9 @@ struct RepositoryTests {
     var path: String
     var text: String
     var description: String { path }
+
+    /// By bytes: `String.contains` takes many seconds for all sources.
+    func has(_ word: String) -> Bool { text.withCString { strstr($0, word) != nil } }
   }
 
   static func files(under folder: String, ending: String = ".swift") -> [File] {
@@ -90,7 +93,7 @@ struct RepositoryTests {
   @Test("time, chance and tasks come from Runtime")
   func worldOnlyThroughRuntime() {
     for file in Self.files(under: "Sources") where !Self.isRim(file.path) {
-      guard Self.forbidden.contains(where: file.text.contains) else { continue }
+      guard Self.forbidden.contains(where: file.has) else { continue }
       for (number, line) in file.text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
         let code = line.components(separatedBy: "//")[0]
         for name in Self.forbidden where Self.mentions(code, name) {
@@ -105,7 +108,7 @@ struct RepositoryTests {
     // Other processes can only be asked again and again: `ClusterTests` polls for its conditions, with a pause.
     for file in Self.files(under: "Tests")
     where !file.path.hasPrefix("Tests/Product/RepositoryTests") && !file.path.hasPrefix("Tests/Product/ClusterTests") {
-      for name in ["Task.sleep", "Thread.sleep", "usleep("] {
+      for name in ["Task.sleep", "Thread.sleep", "usleep("] where file.has(name) {
         #expect(!Self.mentions(file.text, name), "\(file.path) sleeps")
       }
     }
@@ -115,10 +118,10 @@ struct RepositoryTests {
   func fileEndings() {
     for file in Self.files(under: "Sources") + Self.files(under: "Tests") {
       #expect(file.text.hasSuffix("\n") && !file.text.hasSuffix("\n\n"), "\(file.path) does not end with one newline")
-      #expect(!file.text.contains("\t"), "\(file.path) has tabs")
+      #expect(!file.has("\t"), "\(file.path) has tabs")
       // Expected output in tests may have such blanks: PostgreSQL's does.
       if file.path.hasPrefix("Sources/") {
-        #expect(!file.text.contains(" \n"), "\(file.path) has blanks at the end of a line")
+        #expect(!file.has(" \n"), "\(file.path) has blanks at the end of a line")
       }
     }
   }
@@ -136,7 +139,7 @@ struct RepositoryTests {
   func unfinished() {
     for file in Self.files(under: "Sources") {
       for word in ["TODO", "FIXME", "XXX:", "HACK", "try!", "fatalError("] {
-        #expect(!file.text.contains(word), "\(file.path) has \(word)")
+        #expect(!file.has(word), "\(file.path) has \(word)")
       }
     }
   }

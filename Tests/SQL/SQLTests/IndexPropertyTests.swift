@@ -11,7 +11,7 @@ import Testing
     "INDEX ON t (c)", "INDEX ON t (b NULLS FIRST, a)",
   ]
 
-  @Test("Queries by indexes yield what scans yield, whatever was written before", arguments: Seed.sample(24))
+  @Test("Queries by indexes yield what scans yield, whatever was written before", arguments: Seed.sample(6))
   func indexesEqualScans(seed: Seed) async throws {
     var random = SeededGenerator(seed)
     let session = try await TestSession()

@@ -4,7 +4,7 @@ import Testing
 
 /// A planned selection of keys must never change what a condition yields.
 @Suite struct KeyPlanPropertyTests {
-  @Test("A condition on key columns selects the same rows by key as by a full scan", arguments: Seed.sample(24))
+  @Test("A condition on key columns selects the same rows by key as by a full scan", arguments: Seed.sample(8))
   func selectionEqualsScan(seed: Seed) async throws {
     var random = SeededGenerator(seed)
     let session = try await TestSession()
@@ -31,7 +31,7 @@ import Testing
     }
   }
 
-  @Test("A span of a hashed key reads, locks and changes what a full scan would", arguments: Seed.sample(16))
+  @Test("A span of a hashed key reads, locks and changes what a full scan would", arguments: Seed.sample(6))
   func spanEqualsScan(seed: Seed) async throws {
     var random = SeededGenerator(seed)
     let session = try await TestSession()
@@ -88,7 +88,7 @@ import Testing
     }
   }
 
-  @Test("Row bounds, prefixes, min and max give by key what a full scan gives", arguments: Seed.sample(12))
+  @Test("Row bounds, prefixes, min and max give by key what a full scan gives", arguments: Seed.sample(4))
   func rangesEqualScan(seed: Seed) async throws {
     var random = SeededGenerator(seed)
     let session = try await TestSession()

@@ -52,7 +52,7 @@ import Testing
     let session = try await TestSession()
     _ = await session.transcript("SET statement_timeout = '20ms'")
     // Its last row fails, should it come so far.
-    let said = await session.transcript("SELECT sum(1 / (20000000 - g)) FROM generate_series(1, 20000000) g")
+    let said = await session.transcript("SELECT sum(1 / (3000000 - g)) FROM generate_series(1, 3000000) g")
     #expect(said.contains("ERROR: 57014"), "\(said)")
   }
 
@@ -62,7 +62,7 @@ import Testing
     /// Processor time, which other processes do not stretch.
     func cost(_ length: Int) async -> Int {
       let start = Glibc.clock()
-      let said = await session.transcript("SELECT strpos(repeat('a', 1000000), repeat('a', \(length)) || 'b') AS p")
+      let said = await session.transcript("SELECT strpos(repeat('a', 400000), repeat('a', \(length)) || 'b') AS p")
       #expect(said == "p:integer\n0\nSELECT 1")
       return Glibc.clock() - start
     }

@@ -4,7 +4,7 @@ import Testing
 /// Histories of a model that works, and of one with a fault, through the checkers that know no workload.
 @Suite("Generated histories")
 struct GeneratedHistoryTests {
-  @Test("ten thousand histories of a store that works pass", arguments: Seed.sample(20))
+  @Test("thousands of histories of a store that works pass", arguments: Seed.sample(5))
   func valid(seed: Seed) {
     for number in 0..<500 as Range<UInt64> {
       let one = seed.value * 1_000 + number

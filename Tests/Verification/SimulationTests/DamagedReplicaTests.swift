@@ -62,8 +62,7 @@ struct DamagedReplicaTests {
   @Test("is rebuilt while clients work and nodes crash")
   func heals() async throws {
     let faults = FaultPlan(families: [.logDamage, .crash], intervalNanoseconds: 400_000_000)
-    let workloads = try await EveryWorkload.run(seeds: 1...1, under: faults)
-    #expect(workloads.count { $0.reports.hits("damaged replica rebuilt") > 0 } > workloads.count / 2)
+    try await Workloads.run(share: 1, seeds: 1...1, under: faults) { $0.mostlyHit("damaged replica rebuilt") }
   }
 
   private func begin(_ cluster: SimulatedCluster, _ watch: ClusterWatch) throws -> Cast {

@@ -3,6 +3,7 @@ import Runtime
 import Schema
 import Simulation
 import Tablet
+import TestSupport
 import Testing
 import Values
 
@@ -144,7 +145,7 @@ struct DataFolderTests {
     try ClusterWatch(cluster).settle()
   }
 
-  @Test("A new cluster begins although nodes crash and links break during its first start", arguments: 1...12)
+  @Test("A new cluster begins although nodes crash and links break during its first start", arguments: Seed.numbers(12))
   func foundingUnderFaults(seed: UInt64) throws {
     let cluster = SimulatedCluster(seed: seed)
     let watch = ClusterWatch(cluster)
@@ -166,8 +167,7 @@ struct DataFolderTests {
   @Test("Workloads stay correct while a node loses data")
   func workloads() async throws {
     let faults = FaultPlan(families: [.dataLoss, .crash, .blackout], intervalNanoseconds: 600_000_000)
-    let workloads = try await EveryWorkload.run(seeds: 1...2, under: faults)
-    #expect(workloads.count { $0.reports.hits("damaged replica rebuilt") > 0 } > workloads.count / 2)
+    try await Workloads.run(share: 2, seeds: 1...2, under: faults) { $0.mostlyHit("damaged replica rebuilt") }
   }
 
   private func insert(_ keys: ClosedRange<Int64>, at node: Int, of cluster: SimulatedCluster) throws {

@@ -163,8 +163,7 @@ struct FullDiskTests {
   @Test("Workloads stay correct while disks fill up")
   func workloads() async throws {
     let faults = FaultPlan(families: [.fullDisk, .crash], intervalNanoseconds: 600_000_000)
-    let workloads = try await EveryWorkload.run(seeds: 1...1, under: faults)
-    #expect(workloads.count { $0.reports.hits("full disk hands over") > 0 } > workloads.count / 2)
+    try await Workloads.run(share: 3, seeds: 1...1, under: faults) { $0.mostlyHit("full disk hands over") }
   }
 
   private func insert(_ key: Int64, at node: Int, of cluster: SimulatedCluster) throws {

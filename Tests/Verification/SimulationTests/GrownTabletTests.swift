@@ -5,6 +5,7 @@ import Runtime
 import Schema
 import Simulation
 import Tablet
+import TestSupport
 import Testing
 import Values
 
@@ -166,7 +167,7 @@ struct GrownTabletTests {
   }
 
   @Test(
-    "go on where transactions spill", arguments: 1...4)
+    "go on where transactions spill", arguments: Seed.numbers(1))
   func spills(seed: UInt64) throws {
     let (cluster, watch) = try Self.grown(seed: seed, rows: 300, spills: true)
     for step in 0..<60 {

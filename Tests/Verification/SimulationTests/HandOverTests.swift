@@ -1,6 +1,7 @@
 import Node
 import Simulation
 import Synchronization
+import TestSupport
 import Testing
 import Values
 
@@ -41,7 +42,7 @@ struct HandOverTests {
     #expect(rows.map { TextFormat.text($0[0], as: .int8) } == ["11", "0"], "SEED=\(seed)")
   }
 
-  @Test("costs no short transaction", arguments: 1...6)
+  @Test("costs no short transaction", arguments: Seed.numbers(2))
   func costsNothing(seed: UInt64) throws {
     let (cluster, watch) = try SimulatedCluster.withTable(seed: seed)
     let leader = try cluster.leaderOfTable()

@@ -1,6 +1,7 @@
 import Node
 import Schema
 import Simulation
+import TestSupport
 import Testing
 import Values
 
@@ -41,7 +42,8 @@ struct MemoryTests {
     }
     cluster.advance(seconds: 60)
     let before = try bytes()
-    cluster.advance(seconds: 600)
+    // An hour with `SEED_FACTOR=6`.
+    for _ in 0..<Seed.factor { cluster.advance(seconds: 600) }
     #expect(zip(try bytes(), before).allSatisfy { $0 <= $1 + (8 << 10) }, "\(before)")
   }
 }

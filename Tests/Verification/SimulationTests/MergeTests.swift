@@ -177,9 +177,10 @@ struct MergeTests {
     try watch.checkStores()
   }
 
-  @Test("are right whatever else happens", arguments: WorkloadKind.allCases.indices)
-  func besideFaults(index: Int) throws {
-    var settings = SimulationRun.Settings(workload: WorkloadKind.allCases[index])
+  @Test("are right whatever else happens", arguments: Workloads.share(1))
+  func besideFaults(workload: WorkloadKind) throws {
+    let index = try #require(WorkloadKind.allCases.firstIndex(of: workload))
+    var settings = SimulationRun.Settings(workload: workload)
     settings.families = [.merge, .merge, .split, .crash, .partition]
     _ = try SimulationRun.run(seed: UInt64(index + 1), settings: settings)
   }

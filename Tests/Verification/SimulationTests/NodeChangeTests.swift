@@ -256,7 +256,7 @@ struct NodeChangeTests {
   func workloads() async throws {
     let faults = FaultPlan(
       families: [.join, .join, .nodeLoss, .crash, .partition], intervalNanoseconds: 500_000_000)
-    _ = try await onAllCores(WorkloadKind.allCases) { workload in
+    _ = try await onAllCores(Workloads.share(0)) { workload in
       var settings = SimulationRun.Settings(workload: workload)
       (settings.scale, settings.faults) = (2, faults)
       // A short workload may be over before a node is lost.

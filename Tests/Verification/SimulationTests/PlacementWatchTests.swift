@@ -7,18 +7,20 @@ import Testing
 @Suite("Placement under faults")
 struct PlacementWatchTests {
   @Test("is kept by five nodes while rules change, tablets split and merge, and nodes join, drain and crash")
-  func everyWorkload() async throws {
+  func workloads() async throws {
     let families: [FaultPlan.Family] = [.ruleChange, .stepCrash, .split, .merge, .drain, .join]
     let faults = FaultPlan(families: families, intervalNanoseconds: 800_000_000)
-    let reports = try await EveryWorkload.run(seeds: 1...1, scale: 1, nodes: 5, under: faults).flatMap(\.reports)
-    #expect(reports.hits("a change of members is proposed") > 0)
+    try await Workloads.run(share: 2, seeds: 1...1, scale: 1, nodes: 5, under: faults) {
+      $0.reports.hits("a change of members is proposed") > 0
+    }
   }
 
   @Test("is kept while rules change and a disk or a node is lost", arguments: [FaultPlan.Family.dataLoss, .nodeLoss])
   func losses(loss: FaultPlan.Family) async throws {
     let faults = FaultPlan(families: [.ruleChange, .ruleChange, loss], intervalNanoseconds: 400_000_000)
-    let reports = try await EveryWorkload.run(seeds: 2...2, scale: 1, nodes: 5, under: faults).flatMap(\.reports)
-    #expect(reports.contains { $0.faults[loss] != nil && $0.faults[.ruleChange, default: 0] > 1 })
+    try await Workloads.run(share: loss == .dataLoss ? 3 : 0, seeds: 2...2, scale: 1, nodes: 5, under: faults) { runs in
+      runs.reports.contains { $0.faults[loss] != nil && $0.faults[.ruleChange, default: 0] > 1 }
+    }
   }
 
   @Test("is watched: a gap, an overlap and a replica against its rule are found")

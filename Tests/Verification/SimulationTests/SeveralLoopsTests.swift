@@ -8,9 +8,9 @@ struct SeveralLoopsTests {
     cluster.world.faults.probeCounts.first { $0.name == probe }?.count ?? 0
   }
 
-  @Test("keep every promise, in every workload, under the faults that the seeds draw")
-  func everyWorkload() async throws {
-    let runs = try await EveryWorkload.run(seeds: 1...2, scale: 1, loops: 3, under: nil)
+  @Test("keep every promise under the faults that the seeds draw")
+  func workloads() async throws {
+    let runs = try await Workloads.run(share: 1, seeds: 1...2, scale: 1, loops: 3, under: nil)
     #expect(runs.allSatisfy { $0.reports.allSatisfy { $0.operations > 0 } })
   }
 

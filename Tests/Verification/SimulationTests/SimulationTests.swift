@@ -6,26 +6,33 @@ import Testing
 
 @Suite("Simulated clusters under faults")
 struct SimulationTests {
-  /// `SEED=n swift test` replays one seed of the campaign.
-  static var seeds: [UInt64] {
-    if let text = ProcessInfo.processInfo.environment["SEED"], let seed = UInt64(text) { return [seed] }
-    return Array(1...210)
+  private static let roundSize = UInt64(WorkloadKind.allCases.count)
+  /// Two seeds of each workload, which two tests look at.
+  private static let firstRounds = Task { try await run(1...2 * roundSize) }
+
+  private static func run(_ seeds: ClosedRange<UInt64>) async throws -> [SimulationRun.Report] {
+    try await onAllCores(seeds) { seed in
+      let campaign = Campaign()
+      do {
+        return try campaign.run(seed: seed)
+      } catch { throw Workloads.Failure(workload: campaign.workload(of: seed), cause: error) }
+    }
   }
 
+  /// `SEED=n` replays one seed.
   @Test("keep every promise that clients were given")
-  func campaign() async {
-    do {
-      let reports = try await onAllCores(Self.seeds) { seed in
-        let campaign = Campaign()
-        do {
-          return try campaign.run(seed: seed)
-        } catch { throw EveryWorkload.Failure(workload: campaign.workload(of: seed), cause: error) }
-      }
-      // What transactions come to only under faults was come to.
-      for name in Self.probes where reports.count > 1 {
-        #expect(reports.hits(name) > 0, "no seed hit \"\(name)\"")
-      }
-    } catch { Issue.record("\(error)\nreplay with SEED and the seed's number") }
+  func campaign() async throws {
+    if let seed = ProcessInfo.processInfo.environment["SEED"].flatMap({ UInt64($0) }) {
+      _ = try await Self.run(seed...seed)
+      return
+    }
+    var reports = try await Self.firstRounds.value
+    // It goes on until the faults have brought transactions to each of the probes.
+    var missed: [String] { Self.probes.filter { reports.hits($0) == 0 } }
+    while reports.count < (missed.isEmpty ? 2 : 9) * Int(Self.roundSize) * Seed.factor {
+      reports += try await Self.run(UInt64(reports.count) + 1...UInt64(reports.count) + Self.roundSize)
+    }
+    #expect(missed.isEmpty, "no seed hit these")
   }
 
   private static let probes = [
@@ -47,25 +54,26 @@ struct SimulationTests {
   func neighbours() async throws {
     let faults = FaultPlan(
       families: [.neighbour, .neighbour, .neighbour, .secondProcess, .crash], intervalNanoseconds: 200_000_000)
-    let reports = try await EveryWorkload.run(seeds: 1...1, scale: 1, under: faults).flatMap(\.reports)
-    #expect(reports.hits("a neighbouring table is dropped") >= reports.count)
-    #expect(reports.contains { $0.faults[.secondProcess] != nil })
+    try await Workloads.run(share: 2, seeds: 1...1, scale: 1, under: faults) { runs in
+      runs.reports.hits("a neighbouring table is dropped") >= runs.count
+        && runs.reports.contains { $0.faults[.secondProcess] != nil }
+    }
   }
 
   @Test("do the same again when the seed is the same")
   func isDeterministic() async throws {
-    let first = try await EveryWorkload.run(seeds: 77...78, scale: 1, under: nil)
-    let second = try await EveryWorkload.run(seeds: 77...77, scale: 1, under: nil)
-    for ((workload, runs), (_, again)) in zip(first, second) {
-      #expect(runs[0].eventHash == again[0].eventHash, "\(workload)")
-      #expect(runs[0].steps == again[0].steps, "\(workload)")
-      #expect(runs[0].eventHash != runs[1].eventHash, "\(workload)")
+    let first = try await Self.firstRounds.value
+    for (place, again) in try await Self.run(1...Self.roundSize).enumerated() {
+      let (same, other) = (first[place], first[place + Int(Self.roundSize)])
+      #expect(same.eventHash == again.eventHash, "\(again.workload)")
+      #expect(same.steps == again.steps, "\(again.workload)")
+      #expect(other.eventHash != again.eventHash, "\(again.workload)")
     }
   }
 
   @Test("finish without faults, with every outcome known to those who wait")
   func calm() async throws {
-    for (workload, reports) in try await EveryWorkload.run(seeds: 1...4, scale: 1, under: FaultPlan.none) {
+    for (workload, reports) in try await Workloads.run(share: 3, seeds: 1...4, scale: 1, under: FaultPlan.none) {
       #expect(reports.allSatisfy { $0.committedEntries > 0 }, "\(workload)")
       let (operations, unknown) = reports.reduce((0, 0)) { ($0.0 + $1.operations, $0.1 + $1.unknown) }
       // Connections still break, and in some seeds commits are disturbed at each step.

@@ -2,6 +2,7 @@ import Keys
 import Node
 import Schema
 import Simulation
+import TestSupport
 import Testing
 import Values
 
@@ -23,7 +24,7 @@ struct SnapshotTests {
   }
 
   @Test(
-    "is not refused beside writers, at any level, also with a node down", arguments: 1...6, [false, true])
+    "is not refused beside writers, at any level, also with a node down", arguments: Seed.numbers(3), [false, true])
   func besideWriters(seed: UInt64, isNodeDown: Bool) throws {
     let cluster = try begin(seed: seed)
     try cluster.run(on: 1) { try await $0.insert(0..<40) }

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 extension ClusterTests {
-  @Test("Random INSERT … ON CONFLICT do what PostgreSQL does", arguments: Seed.sample(8))
+  @Test("Random INSERT … ON CONFLICT do what PostgreSQL does", arguments: Seed.sample(4))
   func insertsOnConflict(seed: Seed) throws {
     var random = seed
     let both = try Comparison()

@@ -1,5 +1,6 @@
 import Foundation
 import PostgresClient
+import TestSupport
 import Testing
 
 extension ClusterTests {
@@ -18,7 +19,7 @@ extension ClusterTests {
         print("queries from SEED=\(first) on")
         return (0..<UInt64(max(1, count / queriesOfSeed))).map { first + $0 }
       }
-      return Array(1...20)
+      return Seed.numbers(8)
     }()
 
     @Test("give what PostgreSQL gives")
@@ -54,14 +55,14 @@ extension ClusterTests {
       var states: Set<String> = []
       for seed in Self.seeds {
         var random = RandomFault(seed: seed)
-        for _ in 0..<Self.queriesOfSeed / 2 {
+        for _ in 0..<Self.queriesOfSeed {
           let query = random.next()
           let answers = try trial.askAndUndo(query, isInBlock: false)
           if answers.reference.hasPrefix("ERROR") { states.insert(answers.reference) }
           if answers.differ { Issue.record("SEED=\(seed)\n\(query.text);\n\(answers)") }
         }
       }
-      #expect(states.count >= min(20, Self.seeds.count), "too few kinds of errors")
+      #expect(states.count >= min(20, 3 * Self.seeds.count), "too few kinds of errors")
     }
 
     @Test("are shrunk where they differ")

@@ -8,7 +8,7 @@ extension ClusterTests {
   @Suite("Random values")
   struct RandomValueTests {
     private static let seed = Seed(ProcessInfo.processInfo.environment["SEED"].flatMap { UInt64($0) } ?? 1)
-    private static let count = 1000
+    private static let count = 400 * Seed.factor
 
     @Test("give what PostgreSQL gives", arguments: RandomValue.Subject.allCases)
     func values(_ subject: RandomValue.Subject) throws {

@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 
 /// A seed for one run of a property; `SEED=…` replays a single one.
 struct Seed: Sendable, CustomStringConvertible {
@@ -7,7 +8,7 @@ struct Seed: Sendable, CustomStringConvertible {
 
   static func sample(_ count: Int) -> [Seed] {
     if let given = ProcessInfo.processInfo.environment["SEED"].flatMap({ UInt64($0) }) { return [Seed(value: given)] }
-    return (1...count).map { Seed(value: UInt64($0)) }
+    return TestSupport.Seed.numbers(count).map(Seed.init)
   }
 }
 
