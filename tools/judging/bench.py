@@ -59,6 +59,7 @@ class Layout:
 class Observation:
     results: list[Result] = field(default_factory=list)
     tables: Counter[Row] = field(default_factory=Counter)
+    index_faults: list[str] = field(default_factory=list)
 
 
 def inserts(schema: Schema, tables: Iterable[str], layout: Layout) -> list[str]:
@@ -76,9 +77,13 @@ def stored_tables(schema: Schema) -> list[str]:
     return [*schema.rows, *filter(schema.has, ("log", "counter"))]
 
 
+def sequence_start(number: int) -> int:
+    return 20 + 30 * number
+
+
 def restart_sequence(number: int) -> str:
     """A failed statement may leave any gap, so the sequence is set after each one."""
-    return f"SELECT setval('seq', {20 + 30 * number})"
+    return f"SELECT setval('seq', {sequence_start(number)})"
 
 
 class Bench:
@@ -90,12 +95,15 @@ class Bench:
         self._loaded: tuple[object, ...] = ()
         self._fresh: Counter[Row] = Counter()
         self._changed: set[str] = set()
+        self._is_sequence_fresh = False
         self._layout: Layout | None = None
 
     def _configure(self) -> None:
         self._layout = None
-        for session in (*self._sessions, self._monitor):
+        for session in self._sessions:
             self._must(f"{SETTINGS}; {self._settings}", session)
+        # The monitor loads rows without triggers and foreign keys. It changes no setting later, and so keeps its plans.
+        self._must(f"{SETTINGS}; SET session_replication_role = replica")
 
     def close(self) -> None:
         for session in (*self._sessions, self._monitor):
@@ -124,7 +132,7 @@ class Bench:
     def define(self, schema: Schema) -> None:
         if schema.parts == self._parts:
             return
-        self._parts, self._loaded = None, ()
+        self._parts, self._loaded, self._is_sequence_fresh = None, (), False
         self._must("DROP SCHEMA IF EXISTS judge CASCADE")
         self._must(NAMESPACE)
         # One transaction is cheaper. Part by part, a failure names its part.
@@ -141,23 +149,35 @@ class Bench:
         tables = [table for table in stored_tables(schema) if is_new or table in self._changed]
         self._loaded = ()
         if tables:
-            statements = [*(f"DELETE FROM {table}" for table in tables), *inserts(schema, tables, layout)]
-            self._must(f"BEGIN; SET LOCAL session_replication_role = replica; {'; '.join(statements)}; COMMIT")
+            self._must("; ".join([*(f"DELETE FROM {table}" for table in tables), *inserts(schema, tables, layout)]))
         if is_new:
             self._fresh = self._read(schema)
 
     def _read(self, schema: Schema) -> Counter[Row]:
-        queries = ["SELECT 'setting', current_setting('judge.n')"]
-        for table in schema.rows:
-            queries.append(f"SELECT '{table}', tableoid::regclass || ' ' || ROW({', '.join(COLUMNS)}, g)::text FROM {table}")
-            queries.append(f"SELECT '{table}', 'by u ' || ROW(id, u)::text FROM {table} WHERE u BETWEEN -99 AND 99")
-        queries += [f"SELECT '{table}', {table}::text FROM {table}" for table in stored_tables(schema)[len(schema.rows) :]]
-        return Counter(self._must(" UNION ALL ".join(queries), self._sessions[0]).rows)
+        queries = []
+        for table in stored_tables(schema):
+            columns = ", ".join(("tableoid::regclass", *COLUMNS, "g")) if table in schema.rows else "*"
+            queries.append(f"SELECT '{table}', {columns} FROM {table}")
+        rows = self._must("; ".join(queries)).rows if queries else []
+        return Counter((table, " ".join(value or "NULL" for value in values)) for table, *values in rows)
 
-    def _index_faults(self, schema: Schema) -> Counter[Row]:
+    def _index_faults(self, schema: Schema) -> list[str]:
         """A query finds a wrong entry only if it happens to use the index."""
-        queries = [f"SELECT '{table}', unnest(apus_check('{table}'))" for table in schema.rows]
-        return Counter(self._must(" UNION ALL ".join(queries)).rows)
+        tables = [table for table in schema.indexed if self.is_apus and table in self._changed]
+        return [str(row[0]) for table in tables for row in self._must(f"SELECT unnest(apus_check('{table}'))").rows]
+
+    def _end_case(self, case: Case) -> Row:
+        """Resets the sessions, and returns the setting that the case has left."""
+        for session in self._sessions:
+            if session.status != "I":
+                session.run("ROLLBACK")
+        if case.isolation:
+            self._must("SET judge.n = 0", self._sessions[1])
+        drawn = "currval('seq')" if self._is_sequence_fresh else "0"
+        query = f"SELECT current_setting('judge.n'), {drawn}; RESET ROLE; SET judge.n = 0"
+        setting, value = self._must(query, self._sessions[0]).rows[0]
+        self._is_sequence_fresh = value == str(sequence_start(0))
+        return "setting", setting
 
     def run(self, schema: Schema, case: Case, layout: Layout | None = None) -> Observation:
         """A layout is for PostgreSQL."""
@@ -172,27 +192,22 @@ class Bench:
             results = Schedule(self._monitor, [(self._sessions[step.session], render(step.text)) for step in case.steps]).run()
         else:
             results = [Result(answer) for answer in self._run_alone(schema, case.steps, layout)]
-        for session in self._sessions:
-            if session.status != "I":
-                session.run("ROLLBACK")
-        self._must("RESET ROLE", self._sessions[0])
-        tables = self._read(schema)
-        if self.is_apus and tables != self._fresh:
-            tables += self._index_faults(schema)
-        for session in self._sessions[: 2 if case.isolation else 1]:
-            self._must("SET judge.n = 0", session)
+        setting, tables = self._end_case(case), self._read(schema)
         self._changed = {row[0] or "" for row in (tables - self._fresh) + (self._fresh - tables)}
+        faults = self._index_faults(schema)
+        tables[setting] += 1
         # A write that leaves the same values still moves its row in PostgreSQL.
         self._changed |= set(schema.rows) if self._layout else set()
         self._loaded = (schema.rows, layout.order)
-        return Observation(results, tables)
+        return Observation(results, tables, faults)
 
     def _run_alone(self, schema: Schema, steps: Iterable[Step], layout: Layout) -> Iterable[Answer]:
         session, has_gap = self._sessions[0], True
         for number, step in enumerate(steps):
             if session.status != "E":
-                if has_gap and schema.has("seq"):
+                if has_gap and schema.has("seq") and (number or not self._is_sequence_fresh):
                     self._must(restart_sequence(number), session)
+                    self._is_sequence_fresh = True
                 has_gap = False
                 if layout.rewrites and number and not step.is_control:
                     self._rewrite(schema, layout)

@@ -63,6 +63,12 @@ class Schema:
     def has(self, name: str) -> bool:
         return any(part.name == name for part in self.parts)
 
+    @property
+    def indexed(self) -> list[str]:
+        """The tables with an index beside their primary key."""
+        indexes = [part.text for part in self.parts if words(part.text) & {"INDEX", "UNIQUE"}]
+        return [table for table in self.rows if any(table in words(text) for text in indexes)]
+
     def without(self, names: set[str]) -> "Schema":
         while more := {part.name for part in self.parts if words(part.text) & names} - names:
             names = names | more

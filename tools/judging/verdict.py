@@ -110,9 +110,11 @@ def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) 
     """The differences that Differences.md and Roles.md explain."""
     for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
         is_refused = other.answer.state == "23505" != mine.answer.state or (
-            "caught" in other.answer.notices and "caught" not in mine.answer.notices and ("log", "(23505,0)") in theirs.tables
+            "caught" in other.answer.notices and "caught" not in mine.answer.notices and ("log", "23505 0") in theirs.tables
         )
-        if is_refused and re.search(r"(UPDATE \w+ AS t|THEN UPDATE) SET", render(own.text)):
+        # It takes two rows to exchange a key. The tag of a block or of a query with WITH does not count them.
+        is_of_one_row = own.kind not in ("block", "with") and any(tag.endswith((" 0", " 1")) for tag in mine.answer.tags)
+        if is_refused and not is_of_one_row and re.search(r"(UPDATE \w+ AS t|THEN UPDATE) SET", render(own.text)):
             return "UPDATE and MERGE judge unique keys when all rows are written, so two rows can exchange theirs"
         if "freed after the snapshot" in mine.answer.message:
             return "above READ COMMITTED, a unique value that a row of the snapshot still has gets 40001"
@@ -128,8 +130,8 @@ def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) 
         )
         if not is_other_error and not is_lost_update:
             return "SERIALIZABLE checks reads at the commit, so another statement or transaction may get the 40001"
-    first = [each.answer.tags for each, own in zip(theirs.results, case.steps, strict=True) if own.session == 0]
-    is_replaced = re.search(r"(DELETE|MERGE) [1-9].*(INSERT 0|COPY|MERGE) [1-9]", str(first))
+    first = " ".join(render(own.text) for own in case.steps if own.session == 0)
+    is_replaced = re.search("DELETE.*INSERT", first, re.DOTALL)
     for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
         if is_replaced and mine.waited and other.waited and mine.answer.tags != other.answer.tags:
             return "a row is known by its key, so a statement that has waited takes the new row at a deleted one's key"
@@ -159,6 +161,8 @@ class Judge:
         theirs = theirs or self.reference(schema, case)
         is_self_check = self.subject is self.postgresql
         ours = self.subject.run(schema, case, self._usable(OTHER_LAYOUT, case, theirs) if is_self_check else None)
+        if ours.index_faults:
+            return Judgment(Verdict.DIFFERS, f"a wrong index: {ours.index_faults[0]}", ours=ours, theirs=theirs)
         expected = facts(case, theirs, self.with_call_order)
         suspects = differing(expected, facts(case, ours, self.with_call_order))
         if not suspects:
