@@ -225,7 +225,9 @@ package final class GatewayTransaction: Transaction {
     _ read: TableRead, _ locking: RowLocking, _ table: TableDescriptor,
     _ shares: [(tablet: TabletDescriptor, selection: KeySelection)], isNewest: Bool = false, deadline: Deadline?
   ) async throws(SQLError) -> any RowBatches {
-    note(reading: shares, of: table)
+    // A look at keys that only waits decides nothing: its caller goes on to claim them, lock them, or read them in the snapshot.
+    let onlyLooks = if case .points = read.selection { isNewest && locking.policy == .waitOnly } else { false }
+    if !onlyLooks { note(reading: shares, of: table) }
     var locking = locking
     if catalog.clusterVersion < ClusterVersion.rowVersions { locking.tellsVersionsSince = nil }
     let answers = try await statement(

@@ -58,6 +58,12 @@ extension LockTable {
     return (key, owners.isEmpty ? lock.waiters.map(\.owner) : owners)
   }
 
+  /// The other owners whose locks on a key conflict with a strength.
+  func holders(of key: [UInt8], against strength: RowLockStrength, besides owner: Owner) -> [Owner] {
+    locks[HashedKey(key)]?.holders.filter { $0.owner != owner && $0.strength.conflicts(with: strength) }.map(\.owner)
+      ?? []
+  }
+
   /// The most requests that wait for one of the keys.
   package func waiterCount(on keys: [[UInt8]]) -> Int {
     // Nearly always no request waits, and the table looks at no key.

@@ -44,7 +44,7 @@ final class ProgramRun: LocalTransaction {
       context?.isolation == .serializable
       ? keys : locking.policy == .waitOnly ? [] : zip(keys, rows).compactMap { $1 == nil ? nil : $0 }
     if !held.isEmpty {
-      wishes.append(LockTable.Wish(keys: held, strength: locking.strength))
+      wishes.append(LockTable.Wish(keys: held, strength: locking.policy == .waitOnly ? .keyShare : locking.strength))
       locked += held
     }
     return rows

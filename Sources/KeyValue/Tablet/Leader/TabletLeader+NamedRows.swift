@@ -90,6 +90,40 @@ extension TabletLeader {
     operation.answeredAfter = unapplied.lastIndex(of: locked)
   }
 
+  /// Whether another transaction stands in the way of a lock, and may have written the row. One that has only locked it leaves the
+  /// key taken, however it ends.
+  func isWritten(_ key: [UInt8], against strength: RowLockStrength, for owner: LockTable.Owner) -> Bool {
+    locks.holders(of: key, against: strength, besides: owner).contains { holder in
+      guard let transaction = transactionOwners[holder].flatMap({ transactions[$0] }) else { return true }
+      return !transaction.isOpen || transaction.hasSpilled || transaction.overlay.contains(key)
+    }
+  }
+
+  /// An insert of a taken key fails at once where the row is only locked. Rows behind one that it has to wait for do not count yet.
+  func refusal(ofInsert operation: WriteOperation, before wish: LockTable.Wish) -> TabletAnswer<MutateAnswer>? {
+    guard case .rows(var mutation) = operation.request.payload, case .insert(let rows, .fail) = mutation.mutation,
+      !mutation.isBlind, id != .catalog, rows.count <= environment.settings.slicedKeysMax,
+      !locks.isFree(wish, for: operation.owner), let store = tablet.store, tablet.refusal(MutateAnswer.self) == nil,
+      case .success(let evaluator) = evaluator(
+        of: mutation.table, version: mutation.schemaVersion, in: operation.request.transaction),
+      evaluator.isCheap(mutation)
+    else { return nil }
+    let first = rows.prefix { row in
+      (try? evaluator.codec.table.documentKey(for: row)).map { !isWritten($0, against: .update, for: operation.owner) }
+        ?? false
+    }
+    if first.isEmpty { return nil }
+    mutation.mutation = .insert(rows: Array(first), onConflict: .fail)
+    do throws(MVCCError) {
+      _ = try evaluator.evaluate(mutation, reading: store, overlay: overlay(over: wish.keys, of: operation.transaction))
+      return nil
+    } catch {
+      probe("an insert fails without waiting for a lock")
+      operation.answeredAfter = max(operation.answeredAfter, unapplied.lastIndex(of: wish.keys))
+      return tablet.answer(for: error)
+    }
+  }
+
   private func isHeldByOpen(_ key: [UInt8], _ strength: RowLockStrength, _ owner: LockTable.Owner) -> Bool {
     let held = locks.holders(against: LockTable.Wish(keys: [key], strength: strength), for: owner)
     return held?.owners.allSatisfy { transactionOwners[$0].flatMap { transactions[$0] }?.isOpen ?? false } ?? true

@@ -85,6 +85,7 @@ extension TabletLeader {
     }
     defer { giveUp(adopted) }
     if !operation.mayWait, wouldWait(wish, for: operation) { return decline(operation) }
+    if let refusal = refusal(ofInsert: operation, before: wish) { return completeInOrder(operation, refusal) }
     var policy = LockWaitPolicy.wait
     if case .lock(let read, let locking) = operation.request.payload {
       policy = locking.policy
@@ -119,9 +120,10 @@ extension TabletLeader {
       }
     }
     operation.keys = wish.keys
+    if operation.onlyWaits { wish.keys.removeAll { !isWritten($0, against: wish.strength, for: operation.owner) } }
     let statement = operation.transaction?.hasSpilled == false ? operation.request.transaction?.statement : nil
     if wish.keys.count >= environment.settings.rangeLockKeysMin, operation.request.whole == nil,
-      !operation.isLockingRead,
+      !operation.isLockingRead, !operation.onlyWaits,
       locks.acquireRange(wish, owner: operation.owner, statement: statement)
     {
       probe("many rows have one lock")
@@ -451,7 +453,7 @@ extension TabletLeader {
           if let document = unapplied[key] { document.packedRow != nil } else { try reader.get(key, at: .max) != nil }
       }
       // A row that is gone is in the way of none that takes its key. But a new entry would hide the snapshot's row from its index.
-      if !isThere, context.isolation != .serializable, !isOfIndex(operation) { return }
+      if !isThere, !isOfIndex(operation) { return }
       if !isThere { throw .statement(.keyInSnapshot(evaluator.codec.table.name)) }
     }
     // Rows that the statement names and its snapshot does not have, or not as its condition says, are none of its own.

@@ -163,9 +163,7 @@ final class ConflictResolver {
   private func conflicts(of rows: [Row], seeing sight: KeyValueTransaction.Sight, mayWait: Bool = true)
     async throws(SQLError) -> Conflicts
   {
-    // A lock on the key alone would not mind that the row has new values.
-    let watched = sight == .snapshot ? RowLocking(strength: .share, policy: .waitOnly) : nil
-    var conflicts = try Conflicts(of: rows, by: arbiter, watching: watched)
+    var conflicts = try Conflicts(of: rows, by: arbiter, readsRows: sight == .snapshot)
     while var next = conflicts.nextLookUp {
       if !mayWait, next.locking.policy == .wait { next.locking.policy = .noWait }
       let found = try await store.keyValues.lock(

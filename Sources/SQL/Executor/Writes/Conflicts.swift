@@ -22,8 +22,8 @@ struct Conflicts {
   }
 
   private let arbiter: Arbiter
-  /// How the rows are looked up; nil where the entry of an index says enough.
-  private let rowLocking: RowLocking?
+  /// False where the entry of an index says enough.
+  private let readsRows: Bool
   private var indexLookUps: ArraySlice<LookUp> = []
   /// The keys of the table that are still to be looked up, behind the indexes.
   private var documents: [[UInt8]] = []
@@ -34,10 +34,12 @@ struct Conflicts {
 
   /// It locks nothing, but waits for a transaction that is taking a key away.
   static let waiting = RowLocking(strength: .keyShare, policy: .waitOnly)
+  /// The same for a transaction that has written the row in any way. Above `READ COMMITTED` it minds every change since the snapshot.
+  static let watching = RowLocking(strength: .share, policy: .waitOnly)
 
-  /// - Parameter watched: how `DO NOTHING` looks at each row that it meets, where that has to be as the snapshot has it.
-  init(of proposed: [Row], by arbiter: Arbiter, watching watched: RowLocking? = nil) throws(SQLError) {
-    (self.arbiter, rowLocking) = (arbiter, arbiter.updates ? arbiter.locking : watched)
+  /// - Parameter readsRows: whether `DO NOTHING` also looks at the row of each index entry that it meets.
+  init(of proposed: [Row], by arbiter: Arbiter, readsRows: Bool = false) throws(SQLError) {
+    (self.arbiter, self.readsRows) = (arbiter, readsRows || arbiter.updates)
     if arbiter.hasPrimaryKey {
       documents = try proposed.map { row throws(SQLError) in try arbiter.table.documentKey(for: row) }
     }
@@ -52,7 +54,7 @@ struct Conflicts {
   var nextLookUp: LookUp? {
     if let first = indexLookUps.first { return first }
     return documents.isEmpty
-      ? nil : LookUp(keys: documents, relation: arbiter.table, locking: rowLocking ?? Self.waiting)
+      ? nil : LookUp(keys: documents, relation: arbiter.table, locking: arbiter.locking)
   }
 
   /// - Parameter found: the rows of `nextLookUp`.
@@ -61,14 +63,14 @@ struct Conflicts {
       for key in lookUp.keys {
         guard let entry = found[key] else { continue }
         let document = try arbiter.table.owner(of: entry, in: lookUp.relation)
-        if rowLocking != nil { documents.append(document) } else { owners[key] = document }
+        if readsRows { documents.append(document) } else { owners[key] = document }
       }
       return
     }
     for document in documents {
       guard let row = found[document] else { continue }
       // A row may have got other keys before it was locked.
-      for key in rowLocking != nil ? try arbiter.keys(of: row) : [document] { owners[key] = document }
+      for key in readsRows ? try arbiter.keys(of: row) : [document] { owners[key] = document }
     }
     (documents, rows) = ([], found)
   }
@@ -111,7 +113,7 @@ struct Arbiter {
   }
 
   /// How a row that is met is locked.
-  var locking: RowLocking { updates ? RowLocking(strength: .noKeyUpdate, policy: .wait) : Conflicts.waiting }
+  var locking: RowLocking { updates ? RowLocking(strength: .noKeyUpdate, policy: .wait) : Conflicts.watching }
 
   /// The document keys, in the table and in the indexes, that no two rows may share.
   fileprivate func keys(of row: Row) throws(SQLError) -> [[UInt8]] {
