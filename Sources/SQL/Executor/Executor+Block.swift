@@ -72,7 +72,7 @@ extension Executor {
         needed.formUnion(subquery.columnsUsed)
       }
       let kinds = types.map(\.kind)
-      if plan.readsTable,
+      if plan.source.isTable || plan.source.queries.contains(where: \.readsTable),
         plan.subqueries.contains(where: { $0.hasEffects && ($0.routineCall != nil || !$0.isOrderedCall) })
       {
         stages = RelationStage(
@@ -85,7 +85,8 @@ extension Executor {
       let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
       // `WHERE pg_try_advisory_lock(id) LIMIT 1` must take no lock behind its row.
       // And a row makes all its calls before the next one makes any.
-      let interleaves = first.contains(where: \.hasEffects) && (mayEnd || applied.count(where: \.hasEffects) > 1)
+      let effects = applied.count(where: \.hasEffects)
+      let interleaves = mayEnd && effects > 0 || first.contains(where: \.hasEffects) && effects > 1
       // A call has to see the rows that its statement has written before it.
       let seesWrites = writing != nil && plan.subqueries.containsCall(where: \.isOrdered)
       if interleaves || seesWrites || applied.contains(where: \.isInPlace) { stages = RowByRowStage(stages) }

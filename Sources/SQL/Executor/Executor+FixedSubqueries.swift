@@ -68,8 +68,10 @@ extension Executor {
       let mayWait = rowsCanAsk && !subquery.runsFirst
       let isLate = mayWait && !choosing.contains(number)
       do throws(SQLError) {
+        // A policy below it may read a setting that the statement changes.
+        let readsSession = !subquery.isCall && [subquery].containsCall(where: \.isOrdered)
         let waits =
-          isLate && (subquery.hasEffects || subquery.query.hasOrderedCalls)
+          isLate && (subquery.hasEffects || subquery.query.hasOrderedCalls || readsSession)
           || mayWait && subquery.isCall && !settings.optimizes
         results.append(waits ? nil : try await within(PlanStep.expression).running(subquery).result(of: subquery))
       } catch {

@@ -212,6 +212,19 @@ package struct Executor: Sendable {
     return read
   }
 
+  /// A serializable statement also relies on which partitions its tables have, even if it reads none of them. A read of no key
+  /// tells its transaction so.
+  package func notePartitions(readBy plan: StatementPlan) async throws(SQLError) {
+    guard let transaction, transaction.options.isolation == .serializable, !transaction.options.isReadOnly else {
+      return
+    }
+    for table in ReadScope.partitionedTables(of: plan, in: catalog, evaluation) {
+      let nothing = RowPipeline(filter: nil, output: .rows(projection: [], limit: nil))
+      _ = try await transaction.read(
+        tableRead(table, .points([]), nothing, direction: nil), locking: nil, deadline: deadline)
+    }
+  }
+
   /// Whether a leader may run a query over these relations. It shows all that the transaction has written.
   package func seesAllWrites(to relations: [RelationUse]) -> Bool {
     guard let beginning, let transaction else { return true }

@@ -7,7 +7,7 @@ extension StatementPlan {
   /// Whether each row has to be written before the next is computed, because a call could tell the difference.
   package var writesRowByRow: Bool {
     let parts = parts
-    if parts.count > 1, runsRoutines { return true }
+    if parts.count > 1, runsRoutines || shareSequence(parts) { return true }
     return parts.contains { part in
       var late = part.returning?.subqueries ?? []
       // An upsert of several rows may compute them twice.
@@ -18,6 +18,13 @@ extension StatementPlan {
       func shows(_ call: SlotSource) -> Bool { !call.onlyDraws && (parts.count > 1 ? call.isOrdered : call.isVolatile) }
       return part.subqueries.containsCall(where: shows) || part.source?.containsCall(where: shows) == true
     }
+  }
+
+  /// Whether two parts may take numbers of one sequence.
+  private func shareSequence(_ parts: [Body]) -> Bool {
+    let drawn = parts.map(\.sequencesDrawn).filter { !$0.isEmpty }
+    let all = Set(drawn.joined())
+    return drawn.count > 1 && (all.contains(nil) || all.count < drawn.joined().count)
   }
 
   /// Whether a `STABLE` function that the session runs reads the statement's snapshot between its rows.
@@ -35,6 +42,20 @@ extension StatementPlan {
     case .utility, .routine: false
     default: slots.contains(where: \.isStableRoutine) && !slots.contains(where: \.isVolatile)
     }
+  }
+}
+
+extension StatementPlan.Body {
+  /// Nil stands for those that its calls name: only the execution knows them.
+  fileprivate var sequencesDrawn: Set<TableID?> {
+    let calls = subqueries.containsCall(where: \.onlyDraws) || source?.containsCall(where: \.onlyDraws) == true
+    var drawn: Set<TableID?> = calls ? [nil] : []
+    guard case .insert(let plan) = self else { return drawn }
+    switch plan.source {
+    case .values(let rows): for id in rows.joined().flatMap(\.sequences) { drawn.insert(id) }
+    case .query(_, let sources): for id in sources.flatMap(\.sequences) { drawn.insert(id) }
+    }
+    return drawn
   }
 }
 

@@ -45,8 +45,10 @@ extension ClusterTests {
       #expect(throws: PostgresError.self) { try reader.execute("SELECT max(v) FROM cursed") }?.sqlState == "40001")
   }
 
-  @Test("A serializable transaction fails where a table that it has read has got a partition")
-  func newPartitionAfterRead() throws {
+  @Test(
+    "A serializable transaction fails where a table that it has read has got a partition",
+    arguments: ["true", "k = 15", "k > 12"])
+  func newPartitionAfterRead(condition: String) throws {
     let cluster = try SharedCluster.running()
     let (first, second) = (try PostgresConnection(cluster.targets[0]), try PostgresConnection(cluster.targets[1]))
     try first.execute(
@@ -55,7 +57,7 @@ extension ClusterTests {
       CREATE TABLE skewed_1 PARTITION OF skewed FOR VALUES FROM (0) TO (10)
       """)
     defer { _ = try? second.execute("DROP TABLE skewed, skewed_sum") }
-    try first.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM skewed")
+    try first.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT count(*) FROM skewed WHERE \(condition)")
     try second.execute("CREATE TABLE skewed_2 PARTITION OF skewed FOR VALUES FROM (10) TO (20)")
     try second.execute("BEGIN ISOLATION LEVEL SERIALIZABLE; TABLE skewed_sum; INSERT INTO skewed VALUES (15); COMMIT")
     let error = #expect(throws: PostgresError.self) { try first.execute("UPDATE skewed_sum SET n = 1; COMMIT") }

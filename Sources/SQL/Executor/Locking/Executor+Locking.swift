@@ -11,7 +11,9 @@ extension Executor {
   /// - Returns: nil where its scan can lock the rows: all of them are wanted, and the order of the locks is free or is the scan's.
   func open(_ plan: SelectPlan, locking: RowLocking) async throws(SQLError) -> (any RowCursor)? {
     guard plan.source.isTable, let table = plan.soleTable else { return nil }
-    if plan.mayStopEarly, !plan.needsBlock, settings.optimizes {
+    // Only the gateway leaves out the rows that the statement or its triggers have changed.
+    let isPlain = !settings.optimizes || beginning.map { transaction?.hasWritten(to: table.id, since: $0) } == true
+    if plan.mayStopEarly, !plan.needsBlock, !isPlain {
       let slice = try Slice(RowLimit(of: plan), evaluation)
       guard slice.limit != 0, let locker = try await TableLocker(plan, of: table, locking, self) else {
         return ListCursor([])
@@ -22,7 +24,7 @@ extension Executor {
     // A list that is too long for the tablets may still reject rows.
     let hasLateCondition = plan.filter?.columnsUsed.contains { $0 >= SubqueryPlan.valueBase } == true
     let needsOrder = !plan.sort.isEmpty && locking.policy.waits ? try !scansInOrder(plan) : false
-    guard plan.mayStopEarly || hasLateCondition || needsOrder || !settings.optimizes else { return nil }
+    guard plan.mayStopEarly || hasLateCondition || needsOrder || isPlain else { return nil }
     var late = plan
     late.locking = nil
     late.lockAtGateway(table, locking)

@@ -115,7 +115,10 @@ final class ChangeOperator: WriteOperator {
         let key = try plan.table.documentKey(for: old)
         let verb = plan.command == .merge ? "updated or deleted" : new == nil ? "deleted" : "updated"
         if run.writer.changedKeys?.hasChanged(key) == true { return try await refuseSecondChange(of: key, verb, run) }
-        let current = try await locks.row(at: key, strength) { await self.keys(ahead: $0, lockedFor: strength, run) }
+        let changesKey = new != nil && run.writer.store?.writes.changesKey(RowChange(old: old, new: new)) == true
+        let current = try await locks.row(at: key, strength, changesKey: changesKey) {
+          await self.keys(ahead: $0, lockedFor: strength, run)
+        }
         lockedAt = run.writer.foreignWriteCount
         if current?.isStill(old) != true {
           if try await isChangedByTrigger(key, now: current, run) { throw .changedByTrigger(verb) }

@@ -22,8 +22,11 @@ final class RowLocks {
   }
 
   /// The newest version of a row, locked; nil if it is gone.
-  /// - Parameter ahead: gives at most so many keys that will be asked for next.
-  func row(at key: [UInt8], _ strength: RowLockStrength, ahead: (Int) async -> [[UInt8]]) async throws(SQLError)
+  /// - Parameters:
+  ///   - changesKey: whether the row will need the strongest lock. Waiting for that with a weaker one could deadlock.
+  ///   - ahead: gives at most so many keys that will be asked for next.
+  func row(at key: [UInt8], _ strength: RowLockStrength, changesKey: Bool, ahead: (Int) async -> [[UInt8]])
+    async throws(SQLError)
     -> LockedRow?
   {
     if lockedAt != writer.foreignWriteCount {
@@ -35,11 +38,18 @@ final class RowLocks {
     }
     if let known = locked.removeValue(forKey: key), known.strength >= strength { return known.row }
     let next = aheadCount == 0 ? [] : await ahead(aheadCount).filter { $0 != key && locked[$0] == nil }
-    counters?.countWrite()
-    let rows = try await store.keyValues.lock(
-      [key] + next, in: store.table, RowLocking(strength: strength, policy: .wait), seeing: .snapshot,
-      since: writer.beginning)
+    if changesKey {
+      let row = try await lock([key], .update)[key]
+      if next.isEmpty { return row }
+    }
+    let rows = try await lock([key] + next, strength)
     for other in next { locked[other] = (strength, rows[other]) }
     return rows[key]
+  }
+
+  private func lock(_ keys: [[UInt8]], _ strength: RowLockStrength) async throws(SQLError) -> [[UInt8]: LockedRow] {
+    counters?.countWrite()
+    return try await store.keyValues.lock(
+      keys, in: store.table, RowLocking(strength: strength, policy: .wait), seeing: .snapshot, since: writer.beginning)
   }
 }

@@ -116,7 +116,12 @@ final class RowOperation {
   /// - Returns: what is to be stored; nil where a trigger skips the row.
   func admit(_ given: RowChange, leave: () async throws(SQLError) -> Void = {}) async throws(SQLError) -> RowChange? {
     var change = given
+    // The values whose domains are tested. A value has to pass before a trigger sees it.
+    var tested = given.old
     if !before.isEmpty || !beforeMoves.isEmpty {
+      if isStored, let new = given.new {
+        try await requireDomains(of: new, besides: exchange(&tested, with: new), areGenerated: false)
+      }
       guard let fired = try await fireBefore(given, leave) else { return nil }
       change = fired
     }
@@ -126,7 +131,10 @@ final class RowOperation {
       if !mayChangePartition, let old = change.old { try requirePartition(of: old, for: new) }
       if !checks.isEmpty { try await require(change.old == nil ? .proposed : .updated, of: new, isWritten: false) }
       try constraints.check(new, replacing: change.old, executor.evaluation)
-      if hasRoutineChecks { try await requireRoutineChecks(of: new, replacing: change.old) }
+      if hasRoutineChecks {
+        try await requireDomains(of: new, besides: tested, areGenerated: true)
+        try await requireRoutineChecks(of: new)
+      }
     }
     change.new = new
     return change
@@ -226,14 +234,16 @@ final class RowOperation {
     return event
   }
 
-  private func requireRoutineChecks(of row: Row, replacing old: Row?) async throws(SQLError) {
-    for (position, column) in table.columns.enumerated() {
-      guard let domain = column.domain, domain.needsSession, old?[position].isIdentical(to: row[position]) != true
-      else {
-        continue
-      }
-      try await executor.require(domain, of: row[position])
+  /// - Parameter areGenerated: whether the generated columns have their values yet.
+  private func requireDomains(of row: Row, besides tested: Row?, areGenerated: Bool) async throws(SQLError) {
+    for (position, column) in table.columns.enumerated() where areGenerated || !column.isGenerated {
+      guard let domain = column.domain, tested?[position].isIdentical(to: row[position]) != true else { continue }
+      try domain.check(row[position], executor.evaluation)
+      if domain.needsSession { try await executor.require(domain, of: row[position]) }
     }
+  }
+
+  private func requireRoutineChecks(of row: Row) async throws(SQLError) {
     for check in table.orderedChecks {
       guard let condition = check.expression.conditionForSession else { continue }
       if case .bool(false) = try await executor.value(ofStored: condition, row) {

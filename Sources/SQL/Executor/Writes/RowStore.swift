@@ -31,6 +31,18 @@ struct RowStore: Sendable {
     } catch { throw explained(error) }
   }
 
+  /// Takes the stronger locks of written rows whose unique keys change. Waiting for them with the weaker ones could deadlock.
+  func lockKeysIfFree(of changes: [RowChange]) async throws(SQLError) -> Bool {
+    let keys = try writes.rekeyed(by: changes)
+    do throws(SQLError) {
+      _ = try await keyValues.lock(keys, in: table, RowLocking(strength: .update, policy: .noWait), seeing: .newest)
+      return true
+    } catch {
+      guard error.state == .lockNotAvailable else { throw error }
+      return false
+    }
+  }
+
   // MARK: Deferrable constraints
 
   /// Judges the provisional entries of rows. Those that are gone since ask for nothing.

@@ -15,6 +15,8 @@ final class RowWriter {
     var joined: ArraySlice<Datum>
     /// Whether the old row is deleted already, on its way to another partition.
     var hasLeft = false
+    /// What the `WHEN` of that delete's triggers has said, by the places of the reactions.
+    var conditions: [Int: Bool] = [:]
 
     /// What is still to be written.
     var unwritten: RowChange? { hasLeft ? change.new.map { RowChange(old: nil, new: $0) } : change }
@@ -43,7 +45,7 @@ final class RowWriter {
   private var held: HeldClaims?
   private var lastWrite: SavepointMark
   private var foreignWrites = 0
-  let isRowByRow: Bool
+  private var writtenCount = 0
 
   private static let windowBytesMax = 4 << 20
 
@@ -61,7 +63,6 @@ final class RowWriter {
     )
     store = table.isStored ? try RowStore(table, keyValues) : nil
     let isRowByRow = statement.isRowByRow || operations.contains(where: \.callsBetweenRows)
-    self.isRowByRow = isRowByRow
     windowRows = isRowByRow ? 1 : executor.limits.queriedBatchRows
     self.holdsClaims = holdsClaims
     standsAlone = output != nil && !isRowByRow && !statement.hasParts && operations.allSatisfy(\.isQuiet)
@@ -91,12 +92,18 @@ final class RowWriter {
     async throws(SQLError)
   {
     guard let old = given.old else { return }
-    var hasLeft = false
+    var (hasLeft, conditions) = (false, [Int: Bool]())
     let admitted = try await operation.admit(given) { () throws(SQLError) in
       try await giveUp(old, lockedAt: lockedAt, as: "deleted")
       try requireUndisturbed()
-      try await send([RowChange(old: old, new: nil)], [.all, .leaving])
+      let delete = RowChange(old: old, new: nil)
+      try await send([delete], [.all, .leaving])
       hasLeft = true
+      for (place, reaction) in operation.reactions.enumerated() where reaction.concerns(delete) {
+        if let event = reaction.triggerEvent(for: delete) {
+          conditions[place] = try await statement.session.holds(event)
+        }
+      }
     }
     guard let admitted else { return }
     if !hasLeft { try await giveUp(old, lockedAt: lockedAt, as: given.new == nil ? "deleted" : "updated") }
@@ -104,7 +111,7 @@ final class RowWriter {
       try changedKeys.note(followed: new, at: try table.documentKey(for: new))
     }
     add(admitted, by: operation, joined: joined)
-    window[window.count - 1].hasLeft = hasLeft
+    (window[window.count - 1].hasLeft, window[window.count - 1].conditions) = (hasLeft, conditions)
     if isFull { try await flush() }
   }
 
@@ -146,11 +153,11 @@ final class RowWriter {
     return nil
   }
 
-  /// Takes rows that the tablets have changed by themselves.
+  /// Takes rows that the tablets have changed by themselves. They have all their locks.
   /// - Parameter mayBeRefused: false where no claim follows from them.
   func adopt(_ changes: [RowChange], of operation: RowOperation, mayBeRefused: Bool) async throws(SQLError) {
     let entries = changes.map { Entry(change: $0, operation: operation, joined: []) }
-    if mayBeRefused { return try await write(entries[...], .following) }
+    if mayBeRefused { return try await write(entries[...], .indexes) }
     try await send(changes, .indexes)
     try await follow(entries[...], areClaimed: true)
   }
@@ -274,6 +281,7 @@ final class RowWriter {
   private func follow(_ entries: ArraySlice<Entry>, areClaimed: Bool) async throws(SQLError) {
     var (returned, count): ([Row], Int) = ([], 0)
     var start = entries.startIndex
+    writtenCount += entries.count
     while start < entries.endIndex {
       let operation = entries[start].operation
       let run = entries[start...].prefix { $0.operation === operation }
@@ -289,10 +297,10 @@ final class RowWriter {
           let reaction = operation.reactions[place]
           guard reaction.concerns(change) else { continue }
           if let unsettled = unsettled[place], !unsettled.contains(index) { continue }
-          if let event = reaction.triggerEvent(for: change),
-            try await !statement.session.holds(event) || reaction.isOnlyCondition
-          {
-            continue
+          if let event = reaction.triggerEvent(for: change) {
+            let holds =
+              if let known = entry.conditions[place] { known } else { try await statement.session.holds(event) }
+            guard holds, !reaction.isOnlyCondition else { continue }
           }
           statement.queue.append(AfterEvent(reaction, change, among: events))
         }
@@ -332,7 +340,9 @@ final class RowWriter {
     for (place, reaction) in operation.reactions.enumerated() {
       guard case .referring(let key) = reaction.kind else { continue }
       let isSteady = standsAlone && (key.referencedTable != table.id || operations.allSatisfy { $0.kind == .insert })
-      guard isSteady || statement.deferred.defers(reaction) else { continue }
+      // The early lock of a deferred key shows: a transaction that deletes the key waits, and then fails in this one's place.
+      let deferred = statement.deferred
+      guard deferred.defers(reaction) ? deferred.isCrowded(with: writtenCount) : isSteady else { continue }
       let concerned = entries.enumerated().compactMap { index, entry -> (index: Int, row: Row)? in
         reaction.concerns(entry.change) ? entry.change.new.map { (index, $0) } : nil
       }

@@ -81,6 +81,9 @@ struct TableWrites: Sendable {
   /// Whether the row gets another key, or another spelling of it.
   func moves(_ change: RowChange) -> Bool { change.old != nil && change.new != nil && !change.keeps(keyPositions) }
 
+  /// Whether an update conflicts with `FOR KEY SHARE`.
+  func changesKey(_ change: RowChange) -> Bool { moves(change) || !change.keeps(referableColumns) }
+
   func takesKey(_ change: RowChange) -> Bool { change.old == nil || moves(change) }
 
   /// Whether an update gives up a key that another row could claim.
@@ -94,11 +97,7 @@ struct TableWrites: Sendable {
   /// The rows that an update or a delete replaces are locked, and no key occurs twice.
   func writes(of changes: [RowChange], _ parts: Parts) throws(SQLError) -> Writes {
     var writes = Writes()
-    if parts.contains(.locks), !referableColumns.isEmpty {
-      for change in changes where change.keeps(keyPositions) && !change.keeps(referableColumns) {
-        if let old = change.old { writes.rekeyed.append(try table.documentKey(for: old)) }
-      }
-    }
+    if parts.contains(.locks) { writes.rekeyed = try rekeyed(by: changes) }
     if parts.contains(.rows) { try addRows(of: changes, areLeaving: parts.contains(.leaving), to: &writes.batch) }
     if parts.contains(.rowClaims) {
       writes.batch.insert(changes.compactMap { takesKey($0) ? $0.new : nil }, into: table)
@@ -123,6 +122,16 @@ struct TableWrites: Sendable {
     }
     writes.batch.append(additions)
     return writes
+  }
+
+  /// The keys of the rows that stay in their places, and get other values in a unique key.
+  func rekeyed(by changes: [RowChange]) throws(SQLError) -> [[UInt8]] {
+    if referableColumns.isEmpty { return [] }
+    var keys: [[UInt8]] = []
+    for change in changes where change.keeps(keyPositions) && !change.keeps(referableColumns) {
+      if let old = change.old { keys.append(try table.documentKey(for: old)) }
+    }
+    return keys
   }
 
   private func addRows(of changes: [RowChange], areLeaving: Bool, to batch: inout WriteBatch) throws(SQLError) {

@@ -27,6 +27,8 @@ package struct BindingRoles: Sendable {
   /// The tables whose policies are being bound, in the present statement or function.
   var enteredPolicies: [TableID] = []
   var isInPolicy = false
+  /// Whether the stored condition judges a row that is written, and so chooses none.
+  var isInRowCheck = false
   fileprivate let verdict = Verdict()
 
   fileprivate final class Verdict: Sendable {

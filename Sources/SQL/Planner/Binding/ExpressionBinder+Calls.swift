@@ -64,7 +64,8 @@ extension ExpressionBinder {
   /// `SubqueryPlan.isInPlace`. A condition's value is otherwise computed when its query opens, so that it can choose a key.
   private func isInPlace(_ source: SlotSource) -> Bool {
     if source.isVolatile { return context.sessionAccess?.readsOwnChanges == true }
-    guard readsChanges(source), !context.roles.isInPolicy else { return false }
+    guard readsChanges(source) else { return false }
+    if context.roles.isInRowCheck || context.roles.isInPolicy { return context.roles.isInRowCheck }
     return followsCall || !position.isInCondition || context.sessionAccess?.directChanges.overlaps(source.reads) == true
   }
 

@@ -23,6 +23,13 @@ extension ExpressionBinder {
       throw SQLError(.datatypeMismatch, "row comparison operator must not return a set", at: syntax.location)
     }
     var (query, whole, outer) = try bindQuery(syntax.query)
+    // The query around it may run for each outer row. The body of a function has to run for each call.
+    if outer.isEmpty, !scopes.outer.isEmpty, query.callsVolatile, context.enteredFunctions.isEmpty,
+      !query.reads(varyingOf: context.commonTables)
+    {
+      if case .exists = syntax.kind, query.limit == nil { query.limit = .constant(.int8(1), .int8) }
+      query = query.keptForStatement
+    }
     query.isSingleRow = isSingleRow
     let kind: SubqueryPlan.Kind
     var type = SQLType.boolean
@@ -180,5 +187,16 @@ extension SubqueryPlan {
   /// Brings what it reads of a group's row to the places of that row.
   package mutating func settle(by grouping: GroupingBinder) {
     if isOverGroups { self = mappingInputs(grouping.settled) }
+  }
+}
+
+extension SelectPlan {
+  /// The same rows, computed where they are first read, and kept until the statement ends.
+  fileprivate var keptForStatement: SelectPlan {
+    let visible = Array(columns.prefix(visibleCount))
+    let table = CommonTable(
+      name: "subquery", columns: visible.map { ScopeColumn(name: $0.name, type: $0.type) }, rows: .query(self),
+      isMaterialized: true)
+    return SelectPlan(allOf: .common(table), visible)
   }
 }

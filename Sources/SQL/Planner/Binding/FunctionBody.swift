@@ -31,8 +31,7 @@ package struct FunctionBody {
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }
     guard statements.count == 1, case .select(let query) = statements[0].syntax else { return true }
     // The query of a function without a value runs to its end, for the effects of all rows.
-    let readsRows = !query.from.isEmpty || query.setOperation != nil || !query.values.isEmpty
-    return query.changesData || function.result.kind == .void && readsRows
+    return query.changesData || function.result.kind == .void
   }
 
   /// Binds a body apart from any call.

@@ -126,14 +126,12 @@ extension StatementBinder {
         try requireLockable(table)
         return plan.lockAtGateway(table, locking)
       }
-      if case .plain = plan.shape, inner.sort.isEmpty, inner.limit == nil, inner.offset == nil, !inner.isVolatile,
-        !inner.isBarrier,
-        inner.innermostLocking == nil, let table = inner.soleTable, let wide = inner.withTableRow
-      {
+      if case .plain = plan.shape, let (wide, table) = inner.lockableFromOutside {
         try requireLockable(table)
         plan.source = .subquery(wide)
         return plan.lockAtGateway(table, at: wide.visibleCount - table.columns.count, locking)
       }
+      plan.filter = .conjunction(inner.taking(plan.filter?.conjuncts ?? []))
       try lock(&inner, locking)
       plan.source = .subquery(inner)
     case .joined, .setOperation, .common:
@@ -174,7 +172,7 @@ extension RowSource {
 extension SelectPlan {
   /// The table of which each of its rows is one.
   package var soleTable: TableDescriptor? {
-    guard case .plain = shape, !isDistinct, distinctOn.isEmpty, windows.isEmpty, sets.isEmpty else { return nil }
+    guard keepsRows else { return nil }
     return switch source {
     case .table(let table, _): table
     case .index(let path), .indexOnly(let path, _): path.table
@@ -193,6 +191,26 @@ extension SelectPlan {
     wide.shape.projection += table.types.enumerated().map { .column($0, $1) }
     wide.showAllColumns()
     return wide
+  }
+
+  /// The same through any number of views, if the query around them may lock that row.
+  fileprivate var lockableFromOutside: (query: SelectPlan, table: TableDescriptor)? {
+    guard sort.isEmpty, limit == nil, offset == nil, !isVolatile, !isBarrier, innermostLocking == nil, keepsRows else {
+      return nil
+    }
+    if let table = soleTable { return withTableRow.map { ($0, table) } }
+    guard case .subquery(let inner) = source, let (below, table) = inner.lockableFromOutside else { return nil }
+    var wide = self
+    wide.source = .subquery(below)
+    let first = below.visibleCount - table.columns.count
+    wide.shape.projection += table.types.enumerated().map { .column(first + $0, $1) }
+    wide.showAllColumns()
+    return (wide, table)
+  }
+
+  /// Whether each of its rows is one of its source.
+  private var keepsRows: Bool {
+    if case .plain = shape { !isDistinct && distinctOn.isEmpty && windows.isEmpty && sets.isEmpty } else { false }
   }
 }
 

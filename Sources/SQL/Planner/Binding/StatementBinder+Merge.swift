@@ -23,6 +23,8 @@ extension StatementBinder {
     written = WrittenRelation()
     let partition = try partition(writtenAs: &syntax.relation)
     syntax.join.left = .relation(syntax.relation)
+    // As in PostgreSQL, the conditions for rows without a match run only where such a row may be inserted.
+    if syntax.clauses.allSatisfy({ $0.isMatched || $0.action == nil }) { syntax.join.kind = .inner }
     (written.partition, writtenPartition, updatedPartition) = (partition, partition, partition)
     defer { (written.partition, writtenPartition, updatedPartition) = (nil, nil, nil) }
     let table = try self.table(syntax.relation)

@@ -12,23 +12,28 @@ package struct ReadScope {
   /// Later parameters get their values while the statement runs.
   private let knownParameterCount: Int
   private var ranges: [KeyRange] = []
+  private var partitioned: [TableDescriptor] = []
   private var commonTables: Set<ObjectIdentifier> = []
 
   /// - Returns: sorted and disjoint ranges.
   package static func keys(
     of statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
   ) -> [KeyRange] {
-    if case .explain(let plan) = statement.body { return keys(of: plan.statement, in: catalog, context) }
-    var scope = ReadScope(catalog: catalog, context: context, knownParameterCount: statement.userParameterCount)
-    for change in statement.changes { scope.add(change) }
-    scope.add(statement.body)
-    return scope.ranges.merged
+    ReadScope(of: statement, in: catalog, context).ranges.merged
   }
 
-  private init(catalog: CatalogSnapshot, context: EvaluationContext, knownParameterCount: Int) {
-    self.catalog = catalog
-    self.context = context
-    self.knownParameterCount = knownParameterCount
+  /// The partitioned tables that it reads, also those of which its conditions exclude every partition.
+  package static func partitionedTables(
+    of statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
+  ) -> [TableDescriptor] {
+    ReadScope(of: statement, in: catalog, context).partitioned
+  }
+
+  private init(of given: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
+    let statement = if case .explain(let plan) = given.body { plan.statement } else { given }
+    (self.catalog, self.context, knownParameterCount) = (catalog, context, statement.userParameterCount)
+    for change in statement.changes { add(change) }
+    add(statement.body)
   }
 
   private mutating func add(_ body: StatementPlan.Body) {
@@ -75,6 +80,7 @@ package struct ReadScope {
       // They may be about other partitions.
       if table.partitioning != nil { for other in path.others { add(table, other, filter: nil) } }
     }
+    if table.partitioning != nil { partitioned.append(table) }
     let numbers = partitions(of: table, keys, filter: filter)
     for relation in [table] + indexes {
       guard let numbers else {

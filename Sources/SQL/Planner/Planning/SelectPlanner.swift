@@ -248,7 +248,10 @@ extension SelectPlan {
     var merged = self
     merged.source = view.source
     // The view has yielded its table's row behind its own columns.
-    for place in joinLocks.indices { merged.joinLocks[place].offset = 0 }
+    for (place, lock) in joinLocks.enumerated() {
+      guard case .column(let first, _) = output[lock.offset] else { return nil }
+      merged.joinLocks[place].offset = first
+    }
     let own = filter.map(overTables)?.conjuncts ?? []
     let admitted = own.compactMap(view.admitted)
     guard admitted.count == own.count else { return nil }

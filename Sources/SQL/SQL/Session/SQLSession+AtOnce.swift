@@ -117,7 +117,7 @@ extension SQLSession {
   /// Whether the statement has a plan that may run at once, and the session may use it now.
   func isReady(_ statement: CachedStatement) -> Bool {
     guard statement.writePlan != nil || statement.leaderQuery?.isComplete == true, readsThePresent,
-      !settings.isHomeRegionOnly, settings.optimizes
+      !settings.isHomeRegionOnly, settings.optimizes, transaction?.lockedNames.isEmpty != false
     else { return false }
     let data = transaction?.data
     return statement.isCurrent(catalog.version, data?.seesOwnCatalog == true ? data?.id : nil, planGeneration)

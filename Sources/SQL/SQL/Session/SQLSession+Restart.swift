@@ -48,6 +48,7 @@ extension SQLSession {
       // What was read before is of an older snapshot.
       execution.executor.commonRows = CommonRows()
       do throws(SQLError) {
+        try await execution.executor.notePartitions(readBy: execution.plan)
         let result = try await carryOut(execution, sink: sink).withFirstRows()
         if data != nil || execution.plan.changesRows && transaction?.data != nil { try await finishStep(result) }
         return result

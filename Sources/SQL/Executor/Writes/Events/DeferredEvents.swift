@@ -36,6 +36,9 @@ package final class DeferredEvents: @unchecked Sendable {
 
   package var isEmpty: Bool { pending.isEmpty }
 
+  /// Whether it should take no check that can be made at once, with so many more to come: its events stay in memory.
+  func isCrowded(with count: Int) -> Bool { pending.count + count > 10_000 }
+
   /// - Parameter names: nil for all.
   package func set(_ names: [DeferrableConstraint]?, isDeferred: Bool) {
     if names == nil { modes = Modes(areAllDeferred: isDeferred) }

@@ -88,9 +88,12 @@ final class EventRunner {
     let (groups, events) = (groups, batch)
     (self.groups, batch) = ([], [])
     for (place, group) in groups.enumerated() {
+      let mark = keyValues.mark()
       do throws(SQLError) { try await run(group) } catch {
         // A check of a later group may fail for an earlier event.
-        if error.state == .foreignKeyViolation, place + 1 < groups.count { try await checkInOrder(events) }
+        guard place + 1 < groups.count, error.state == .foreignKeyViolation || error.refusesClaim else { throw error }
+        if error.refusesClaim { try await keyValues.rollback(to: mark) }
+        try await checkInOrder(events)
         throw error
       }
     }

@@ -86,7 +86,8 @@ final class ForeignKeyActions {
     if candidates?.isEmpty == true { return }
     let (child, transaction) = (action.child, keyValues.base)
     let command = try self.command(for: action)
-    command.writer.beginning = keyValues.mark()
+    let mark = keyValues.mark()
+    command.writer.beginning = mark
     try await command.operation.begin()
     let resume = transaction.suspendStatement()
     defer { resume() }
@@ -101,7 +102,6 @@ final class ForeignKeyActions {
       if let candidates {
         try await run.change(candidates)
       } else {
-        let mark = keyValues.mark()
         for part in try checks.parts(of: action.keys) { try await search(part, through: mark, &run) }
       }
       try await command.writer.flush()
@@ -169,6 +169,8 @@ final class ForeignKeyActions {
     private let gone: [GroupKey: GoneKeys.Key]
     /// Above `READ COMMITTED`: the keys of the rows that it has changed, or that a trigger has kept.
     private var seen: Set<[UInt8]> = []
+    /// Whether the action's statement triggers have written to its table.
+    private let followsWrites: Bool
 
     init(
       _ action: ReferenceAction, _ checks: ForeignKeyChecks, _ operation: RowOperation, _ writer: RowWriter,
@@ -176,6 +178,7 @@ final class ForeignKeyActions {
     ) {
       (self.action, self.checks, self.operation, self.writer) = (action, checks, operation, writer)
       (self.keyValues, self.executor) = (keyValues, executor)
+      followsWrites = keyValues.hasWritten(to: action.child.id, since: writer.beginning)
       gone = Dictionary(action.keys.map { (checks.comparable($0.old), $0) }) { first, _ in first }
     }
 
@@ -197,6 +200,7 @@ final class ForeignKeyActions {
         }
         rest = rest.dropFirst(keys.count)
         let lockedAt = writer.foreignWriteCount
+        if followsWrites { try await requireUnwritten(keys, locking) }
         for key in keys {
           guard let old = rows[key], action.key.applies(to: old, of: action.child),
             let referenced = gone[checks.comparable(action.key.values(in: old))]
@@ -206,6 +210,18 @@ final class ForeignKeyActions {
             RowChange(old: old, new: try await new(old, following: referenced)), by: operation, lockedAt: lockedAt)
         }
         try await Pace.breathe()
+      }
+    }
+
+    /// - Throws: 27000 where a trigger has changed or deleted one of the rows since the action began.
+    private func requireUnwritten(_ keys: [[UInt8]], _ locking: RowLocking) async throws(SQLError) {
+      let rows = try await keyValues.lock(keys, in: action.child, locking, seeing: .snapshot, since: writer.beginning)
+      // A read of the snapshot shows the transaction's own delete, and no other.
+      let missing = keys.filter { rows[$0] == nil }
+      if try await keyValues.present(missing, in: action.child).count < missing.count
+        || rows.values.contains(where: { $0.version == .own })
+      {
+        throw .changedByTrigger(action.deletes ? "deleted" : "updated")
       }
     }
 

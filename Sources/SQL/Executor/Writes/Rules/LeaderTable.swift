@@ -17,6 +17,8 @@ final class LeaderTable: Sendable {
     var columns: [Int]
     /// False where it needs the gateway for any change.
     var isPlain: Bool
+    /// Whether a transaction may put its check off until the commit.
+    var isDeferrable = false
   }
 
   let writes: TableWrites
@@ -60,7 +62,10 @@ final class LeaderTable: Sendable {
         parents.append((reaction, keys))
         let isPlain = catalog.pending[key.referencedTable] == nil
         for relation in keys.areEntries ? [keys.referenced, keys.target] : [keys.target] {
-          dependents.append(Dependent(role: .parent, relation: relation.id, columns: key.columns, isPlain: isPlain))
+          dependents.append(
+            Dependent(
+              role: .parent, relation: relation.id, columns: key.columns, isPlain: isPlain,
+              isDeferrable: key.deferral.isDeferrable))
         }
       case .referenced(let key, let child):
         children.append(reaction)
@@ -80,8 +85,9 @@ final class LeaderTable: Sendable {
   }
 
   /// The relations that a mutation may reach.
+  /// - Parameter isAlone: whether it runs outside of a transaction, and so commits with its checks.
   /// - Returns: nil where it needs the gateway: it moves rows to other keys, or has actions of foreign keys.
-  func uses(of mutation: Mutation) -> [LeaderWrite.Use]? {
+  func uses(of mutation: Mutation, isAlone: Bool) -> [LeaderWrite.Use]? {
     var (inserts, deletes, assigned): (Bool, Bool, [Assignment]) = (false, false, [])
     switch mutation {
     case .insert(_, .update(let assignments, _)): (inserts, assigned) = (true, assignments)
@@ -96,7 +102,7 @@ final class LeaderTable: Sendable {
         inserts && dependent.role != .child || deletes && dependent.role != .parent
           || assigned.contains(where: { dependent.columns.contains($0.column) })
       else { continue }
-      guard dependent.isPlain else { return nil }
+      guard dependent.isPlain, isAlone || !dependent.isDeferrable else { return nil }
       uses.append(LeaderWrite.Use(dependent.relation, writes: dependent.role == .index))
     }
     return uses

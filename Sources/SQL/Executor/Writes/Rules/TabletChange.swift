@@ -99,10 +99,15 @@ final class TabletChange: @unchecked Sendable {
       }
     }
     executor.counters?.countWrite()
+    let mark = store.keyValues.mark()
     let result = try await store.keyValues.base.mutateAlone(mutation, early: early, deadline: executor.deadline)
     guard mutation.wantsChanges else {
       try await output.append([], count: result.affectedCount)
       return true
+    }
+    if mayBeRefused, try await !store.lockKeysIfFree(of: result.changes) {
+      try await store.keyValues.rollback(to: mark)
+      return false
     }
     do throws(SQLError) {
       for start in stride(from: 0, to: result.changes.count, by: Self.rowsPerPart) {

@@ -34,7 +34,7 @@ package struct WholeWrite: Sendable {
     case .change(var mutation):
       guard
         let uses = LeaderTable.of(mutation.table, version: mutation.schemaVersion, in: catalog)?.uses(
-          of: mutation.mutation)
+          of: mutation.mutation, isAlone: isAlone)
       else { return nil }
       if uses.isEmpty { return LeaderWrite(.change(mutation), keySource: keySource) }
       if mutation.wantsChanges { return nil }

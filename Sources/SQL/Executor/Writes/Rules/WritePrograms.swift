@@ -90,7 +90,7 @@ package struct Upsert: WriteProgram {
     let mutation = mutation
     guard rows.count <= LeaderWrite.rowsMax, mutation.isCheap, !mutation.needsCatalog,
       let own = LeaderTable.of(table, version: version, in: catalog), own.hasCheapConstraints || !updates,
-      let uses = own.uses(of: mutation.mutation)
+      let uses = own.uses(of: mutation.mutation, isAlone: isAlone)
     else { return nil }
     let (arbiter, relation) = (try arbiter(in: own), own.writes.table)
     var keys = hasPrimaryKey ? try rows.map { row throws(SQLError) in try relation.documentKey(for: row) } : []
@@ -115,7 +115,7 @@ package struct Upsert: WriteProgram {
   {
     guard let table = LeaderTable.of(table, version: version, in: tablet.catalog) else { throw .needsSteps }
     let keyValues = LocalKeyValues(tablet)
-    var conflicts = try Conflicts(of: rows, by: try arbiter(in: table), watching: Conflicts.waiting)
+    var conflicts = try Conflicts(of: rows, by: try arbiter(in: table), readsRows: true)
     while let next = conflicts.nextLookUp {
       try conflicts.take(try keyValues.lock(next.keys, in: next.relation, next.locking))
     }

@@ -169,6 +169,8 @@ extension StatementBinder {
     let around = subqueries
     subqueries = []
     defer { subqueries = around }
+    var rule = rule
+    for place in rule.choices.indices { rule.choices[place].context.roles.isInRowCheck = true }
     let condition = try bind(rule)
     return RowCheck(subject, condition: condition, subqueries: subqueries ?? [], error: error)
   }

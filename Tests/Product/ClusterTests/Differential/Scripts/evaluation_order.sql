@@ -121,3 +121,52 @@ SELECT *, (SELECT count(*) FROM keyed o WHERE o.id = keyed.id) FROM keyed WHERE 
 SELECT * FROM keyed WHERE id = 2 AND random() < 2 ORDER BY v LIMIT 9 FOR UPDATE -- ordered
 SELECT * FROM (SELECT * FROM keyed WHERE id = 2 ORDER BY v FOR UPDATE) l WHERE v > 0
 SELECT * FROM keyed a JOIN keyed b USING (id) WHERE a.id = 2 AND b.k = 4 ORDER BY a.v FOR UPDATE OF a -- ordered
+-- A subquery that reads no outer column runs once, also inside of one that does
+DELETE FROM calls
+CREATE TABLE three (k int PRIMARY KEY, a int)
+INSERT INTO three SELECT g, g FROM generate_series(1, 3) g
+UPDATE three SET a = (SELECT three.k + (SELECT f('once', 1)))
+SELECT (SELECT count(*) FROM three q WHERE q.k < t.k AND q.a IN (SELECT f('list', k) FROM three)) FROM three t
+SELECT * FROM three t, LATERAL (SELECT t.k, EXISTS (SELECT FROM three WHERE f('exists', k) > 0)) l
+DO $$BEGIN PERFORM (SELECT t.k + (SELECT f('block', 1))) FROM three t; END$$
+CREATE FUNCTION nested(x int) RETURNS int LANGUAGE sql AS $$SELECT (SELECT x + (SELECT f('each call', 1)))$$
+SELECT nested(k) FROM three
+CREATE FUNCTION nested_in_statement() RETURNS void LANGUAGE plpgsql AS $$BEGIN PERFORM (SELECT t.k + (SELECT f('statement', 1))) FROM three t; END$$
+SELECT nested_in_statement() IS NULL
+SELECT made()
+-- The rows that OFFSET skips get their calls, and so do all rows of a function without a value
+SELECT f('skipped ' || k, k) FROM three ORDER BY a DESC OFFSET 1 LIMIT 1
+SELECT f('unsorted', g) FROM generate_series(1, 9) g OFFSET 2 LIMIT 1
+CREATE FUNCTION for_all() RETURNS void LANGUAGE sql AS $$SELECT f('void', generate_series(1, 3))$$
+SELECT for_all() IS NULL
+SELECT made()
+-- A value passes its domain before a trigger sees it
+CREATE DOMAIN counted AS int CHECK (f('domain', VALUE) > 0)
+CREATE DOMAIN above_zero AS int CHECK (VALUE > 0)
+CREATE TABLE repaired (a counted, b above_zero)
+CREATE FUNCTION repair() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM f('trigger', 0); NEW.b := 1; RETURN NEW; END$$
+CREATE TRIGGER repair BEFORE INSERT OR UPDATE ON repaired FOR EACH ROW EXECUTE FUNCTION repair()
+INSERT INTO repaired VALUES (1, -1) -- fails
+INSERT INTO repaired SELECT -k, 1 FROM three -- fails
+INSERT INTO repaired VALUES (1, 2)
+UPDATE repaired SET a = 2
+SELECT made()
+-- Parts of WITH that share a sequence take their numbers in turn
+CREATE SEQUENCE turns
+CREATE TABLE turn_a (x int DEFAULT nextval('turns'))
+CREATE TABLE turn_b (x int, y int)
+WITH w AS (INSERT INTO turn_a VALUES (0), (nextval('turns')) RETURNING x) INSERT INTO turn_b SELECT x, nextval('turns') FROM w RETURNING *
+WITH w AS (INSERT INTO turn_a VALUES (DEFAULT), (DEFAULT) RETURNING x) SELECT x, nextval('turns') FROM w
+-- A statement does not find the rows that its own statement triggers have changed
+CREATE TABLE owner (id int PRIMARY KEY)
+CREATE TABLE owned (id int PRIMARY KEY, owner int REFERENCES owner ON DELETE CASCADE, n int)
+INSERT INTO owner VALUES (1), (2)
+INSERT INTO owned VALUES (1, 1, 0), (2, 2, 0)
+CREATE FUNCTION touch_owned() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN UPDATE owned SET n = n + 1 WHERE id = 1; RETURN NULL; END$$
+CREATE TRIGGER touch BEFORE DELETE ON owned EXECUTE FUNCTION touch_owned()
+CREATE TRIGGER touch BEFORE UPDATE ON owner EXECUTE FUNCTION touch_owned()
+UPDATE owner SET id = id WHERE id = ANY (ARRAY(SELECT id FROM owned ORDER BY id LIMIT 1 FOR SHARE)) RETURNING id
+UPDATE owner SET id = id WHERE id = ANY (ARRAY(SELECT id FROM owned FOR SHARE)) RETURNING id
+DELETE FROM owner WHERE id = 1 -- fails
+DELETE FROM owner WHERE id = 2
+SELECT * FROM owned

@@ -63,6 +63,17 @@ SELECT * FROM parts ORDER BY id
 CREATE FUNCTION longer(a text, b text) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT AS $$ BEGIN RETURN CASE WHEN length(b) > length(a) THEN b ELSE a END; END $$
 CREATE AGGREGATE longest(text) (SFUNC = longer, STYPE = text)
 SELECT longest(body) FROM notes
+-- The check of a row sees the setting that the rows before it have left.
+CREATE TABLE marks (v int)
+ALTER TABLE marks ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY
+CREATE POLICY differs ON marks USING (v <> current_setting('pr.last')::int)
+CREATE FUNCTION remember(x int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN PERFORM set_config('pr.last', x::text, true); RETURN x; END $$
+SET pr.last = 0
+INSERT INTO marks VALUES (4), (5), (4) RETURNING remember(v)
+INSERT INTO marks VALUES (6), (6) RETURNING remember(v) -- fails
+WITH w AS (INSERT INTO marks SELECT 7 FROM generate_series(1, 2) RETURNING v) SELECT remember(v) FROM w -- fails
+-- MERGE looks at rows without a match only if it may insert them.
+MERGE INTO marks m USING (VALUES (0), (1)) s (v) ON m.v = s.v WHEN NOT MATCHED AND 1 / s.v > 0 THEN DO NOTHING
 RESET ROLE
 DROP SCHEMA pr CASCADE
 DROP ROLE pr_ann, pr_owner
