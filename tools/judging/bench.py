@@ -61,6 +61,14 @@ class Observation:
     tables: Counter[Row] = field(default_factory=Counter)
     index_faults: list[str] = field(default_factory=list)
 
+    def rows(self, schema: Schema) -> dict[str, tuple[Values, ...]]:
+        """The tables in the form of a schema's rows."""
+
+        def values(text: str) -> Values:
+            return tuple(None if value == "NULL" else int(value) for value in text.split()[1:-1])
+
+        return {name: tuple(values(text or "") for table, text in self.tables if table == name) for name in schema.rows}
+
 
 def inserts(schema: Schema, tables: Iterable[str], layout: Layout) -> list[str]:
     statements = []

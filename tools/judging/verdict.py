@@ -4,15 +4,14 @@ An outcome that equals PostgreSQL's needs no proof. Any other counts as a differ
 outcome in all its layouts, so that neither the order of rows nor a plan decides it.
 """
 
-import re
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from .bench import Bench, Layout, Observation
+from .meant import RULES, Outcomes
 from .model import Case, Schema
-from .text import render
 
 LAYOUTS = (
     Layout("ascending", "seqscan nestloop material"),
@@ -101,44 +100,20 @@ def differing(one: Facts, other: Facts) -> list[tuple[int, Aspect]]:
 def is_open(case: Case, theirs: Observation) -> bool:
     """Whether PostgreSQL's own outcome shows that another one is as right."""
     for step, result in zip(case.steps, theirs.results, strict=True):
-        if result.answer.state == "40P01" or (step.needs_rows and any(tag.endswith(" 0") for tag in result.answer.tags)):
+        if result.answer.state in ("40P01", "XX000") or (
+            step.needs_rows and any(tag.endswith(" 0") for tag in result.answer.tags)
+        ):
             return True
     return False
 
 
-def meant_reason(case: Case, ours: Observation, theirs: Observation, step: int) -> str | None:
-    """The differences that Differences.md and Roles.md explain."""
-    for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
-        is_refused = other.answer.state == "23505" != mine.answer.state or (
-            "caught" in other.answer.notices and "caught" not in mine.answer.notices and ("log", "23505 0") in theirs.tables
-        )
-        # It takes two rows to exchange a key. The tag of a block or of a query with WITH does not count them.
-        is_of_one_row = own.kind not in ("block", "with") and any(tag.endswith((" 0", " 1")) for tag in mine.answer.tags)
-        if is_refused and not is_of_one_row and re.search(r"(UPDATE \w+ AS t|THEN UPDATE) SET", render(own.text)):
-            return "UPDATE and MERGE judge unique keys when all rows are written, so two rows can exchange theirs"
-        if "freed after the snapshot" in mine.answer.message:
-            return "above READ COMMITTED, a unique value that a row of the snapshot still has gets 40001"
-        if "(USING expression)" in mine.answer.message and not other.answer.state and "DO UPDATE" in render(own.text):
-            return "ON CONFLICT DO UPDATE fails on a hidden row, also where its WHERE would skip that row"
-    if not case.isolation:
-        return None
-    states = [(mine.answer.state, other.answer.state) for mine, other in zip(ours.results, theirs.results, strict=True)]
-    if case.isolation == "SERIALIZABLE" and any("40001" in pair for pair in states):
-        is_other_error = any(other == "40001" and mine == "23505" for mine, other in states)
-        is_lost_update = any("concurrent" in each.answer.message for each in theirs.results) and not any(
-            mine in ("40001", "40P01") for mine, _ in states
-        )
-        if not is_other_error and not is_lost_update:
-            return "SERIALIZABLE checks reads at the commit, so another statement or transaction may get the 40001"
-    first = " ".join(render(own.text) for own in case.steps if own.session == 0)
-    is_replaced = re.search("DELETE.*INSERT", first, re.DOTALL)
-    for mine, other, own in zip(ours.results[: step + 1], theirs.results, case.steps, strict=False):
-        if is_replaced and mine.waited and other.waited and mine.answer.tags != other.answer.tags:
-            return "a row is known by its key, so a statement that has waited takes the new row at a deleted one's key"
-        if other.waited and not mine.waited and re.search("ON CONFLICT.* DO NOTHING", render(own.text)):
-            return "ON CONFLICT DO NOTHING does not wait for an update that leaves the key alone"
-        if mine.waited != other.waited and (other if mine.waited else mine).answer.state == "23505":
-            return "an INSERT of a taken key waits for a locked row, and not for an updated one"
+def meant_reason(schema: Schema, case: Case, ours: Observation, theirs: Observation, step: int, aspect: Aspect) -> str | None:
+    """What explains the step that differs, or one before it."""
+    for number in range(min(step + 1, len(case.steps))):
+        is_order_of_calls = number == step and aspect in (Aspect.CALL_NAMES, Aspect.CALL_ORDER)
+        outcomes = Outcomes(schema, case, ours, theirs, number, is_order_of_calls)
+        if rule := next((rule for rule in RULES if rule(outcomes)), None):
+            return rule.__doc__
     return None
 
 
@@ -180,7 +155,7 @@ class Judge:
             if not suspects:
                 return Judgment(Verdict.AGREES)
         step, aspect = suspects[0]
-        if not is_self_check and (reason := meant_reason(case, ours, theirs, step)):
+        if not is_self_check and (reason := meant_reason(schema, case, ours, theirs, step, aspect)):
             return Judgment(Verdict.MEANT, reason, step)
         return Judgment(Verdict.DIFFERS, kind_of(case, ours, theirs, step, aspect), step, aspect, ours, theirs)
 

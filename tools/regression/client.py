@@ -23,6 +23,7 @@ class Answer:
     tags: list[str] = field(default_factory=list)
     state: str | None = None  # the SQLSTATE of the error
     message: str = ""
+    context: str = field(default="", compare=False)
     timed_out: bool = False
     notices: list[str] = field(default_factory=list, compare=False)
 
@@ -144,7 +145,7 @@ class Session:
                 at = end + 19
         elif kind == b"E":
             error = fields(body)
-            answer.state, answer.message = error[b"C"], error[b"M"]
+            answer.state, answer.message, answer.context = error[b"C"], error[b"M"], error.get(b"W", "")
         elif kind == b"N":
             answer.notices.append(fields(body)[b"M"])
         elif kind == b"G":

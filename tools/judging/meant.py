@@ -1,0 +1,161 @@
+"""The differences that Differences.md and Roles.md explain. Each rule's docstring is its reason, as the summary prints it."""
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+
+from regression.schedule import Result
+
+from .bench import Observation
+from .model import Case, Schema
+from .text import render, words
+
+
+@dataclass(frozen=True)
+class Outcomes:
+    """What one step of a case did on Apus, and on PostgreSQL."""
+
+    schema: Schema
+    case: Case
+    ours: Observation
+    theirs: Observation
+    number: int
+    # Whether the case differs only in the order of this step's calls.
+    is_order_of_calls: bool
+
+    @property
+    def mine(self) -> Result:
+        return self.ours.results[self.number]
+
+    @property
+    def other(self) -> Result:
+        return self.theirs.results[self.number]
+
+    @property
+    def kind(self) -> str:
+        return self.case.steps[self.number].kind
+
+    @property
+    def text(self) -> str:
+        return render(self.case.steps[self.number].text)
+
+    @property
+    def has_unique_index(self) -> bool:
+        return any("UNIQUE" in words(part.text) for part in self.schema.parts)
+
+    def fail_with(self, state: str) -> tuple[bool, bool]:
+        """For both servers. The handler of a block writes its error into the log."""
+        mine, other = (
+            result.answer.state == state or ("caught" in result.answer.notices and ("log", f"{state} 0") in seen.tables)
+            for result, seen in ((self.mine, self.ours), (self.other, self.theirs))
+        )
+        return mine, other
+
+
+def exchanges_keys(step: Outcomes) -> bool:
+    """UPDATE and MERGE judge unique keys when all rows are written, so two rows can exchange theirs"""
+    # The tag of a block or of a query with WITH does not count the rows.
+    is_of_one_row = step.kind not in ("block", "with") and any(tag.endswith((" 0", " 1")) for tag in step.mine.answer.tags)
+    changes = re.search(r"UPDATE \w+ AS t SET|THEN (UPDATE|DELETE)", step.text) is not None
+    return changes and not is_of_one_row and step.fail_with("23505") == (False, True)
+
+
+def follows_moved_row(step: Outcomes) -> bool:
+    """an updated row keeps its place, so the next statement of a block may meet its trigger's write in another order"""
+    mine, other = step.fail_with("27000")
+    return step.kind == "block" and step.text.count(" AS t") > 1 and mine != other
+
+
+def cascades_to_moved_row(step: Outcomes) -> bool:
+    """an updated row keeps its place, also for the action of its table's foreign key to itself"""
+    if not step.is_order_of_calls or all(each.child != each.parent for each in step.schema.references):
+        return False
+    moved = [
+        call
+        for pair in zip(step.mine.answer.notices, step.other.answer.notices, strict=True)
+        if pair[0] != pair[1]
+        for call in pair
+    ]
+    return all(" UPDATE " in call or call.startswith("noisy") for call in moved)
+
+
+def takes_freed_value(step: Outcomes) -> bool:
+    """above READ COMMITTED, a unique value that a row of the snapshot still has gets 40001"""
+    return "freed after the snapshot" in step.mine.answer.message
+
+
+def meets_hidden_row(step: Outcomes) -> bool:
+    """ON CONFLICT DO UPDATE fails on a hidden row, also where its WHERE would skip that row"""
+    return "(USING expression)" in step.mine.answer.message and not step.other.answer.state and "DO UPDATE" in step.text
+
+
+def validates_at_commit(step: Outcomes) -> bool:
+    """SERIALIZABLE checks reads at the commit, so another statement or transaction may get the 40001"""
+    states = [(mine.answer.state, other.answer.state) for mine, other in zip(step.ours.results, step.theirs.results, strict=True)]
+    if step.case.isolation != "SERIALIZABLE" or not any("40001" in pair for pair in states):
+        return False
+    loses_update = any("concurrent" in each.answer.message for each in step.theirs.results) and not any(
+        mine in ("40001", "40P01") for mine, _ in states
+    )
+    return ("23505", "40001") not in states and not loses_update
+
+
+def takes_new_row(step: Outcomes) -> bool:
+    """a row is known by its key, so a statement that has waited takes the new row at a deleted one's key"""
+    session = step.case.steps[step.number].session
+    others = " ".join(render(each.text) for each in step.case.steps if each.session != session)
+    is_replaced = re.search("DELETE.*INSERT", others, re.DOTALL) is not None
+    return is_replaced and step.mine.waited and step.other.waited and step.mine.answer.tags != step.other.answer.tags
+
+
+def locks_before_checks(step: Outcomes) -> bool:
+    """an UPDATE waits for its row before it tests the new values"""
+    return "UPDATE" in step.text and step.mine.waited and not step.other.waited and step.other.answer.state in ("23502", "23514")
+
+
+def shares_changed_key(step: Outcomes) -> bool:
+    """above READ COMMITTED, FOR KEY SHARE minds no change of a unique value"""
+    has_waited = "FOR KEY SHARE" in step.text + step.other.answer.context and step.mine.waited and step.other.waited
+    return has_waited and step.has_unique_index and (step.mine.answer.state, step.other.answer.state) == (None, "40001")
+
+
+def meets_entry_at_once(step: Outcomes) -> bool:
+    """an INSERT of a taken unique value does not wait for an update of other columns"""
+    is_taken = step.mine.answer.state == "23505" or re.search("ON CONFLICT.* DO NOTHING", step.text) is not None
+    return is_taken and step.has_unique_index and step.other.waited and not step.mine.waited
+
+
+def checks_changed_references(step: Outcomes) -> bool:
+    """an UPDATE checks only the references that it changes, also of a row that its transaction has written"""
+    is_cyclic = any(each.child == each.parent for each in step.schema.references)
+    follows_write = step.kind == "block" or any(not each.is_control for each in step.case.steps[: step.number])
+    return is_cyclic and follows_write and "SET id" in step.text and step.fail_with("23503") == (False, True)
+
+
+def misses_partitioned_key(step: Outcomes) -> bool:
+    """a foreign key to a partitioned table gives 23503 for a key that went away during its wait"""
+    is_partitioned = any(each.table.partition_key for each in step.schema.relations)
+    is_check = is_partitioned and step.mine.waited and "FOR KEY SHARE" in step.other.answer.context
+    return is_check and (step.mine.answer.state, step.other.answer.state) == ("23503", "40001")
+
+
+def meets_dangling_row(step: Outcomes) -> bool:
+    """a row is known by its key, so a check may fail for another row that a trigger has left with the same missing key"""
+    return step.fail_with("23503") == (True, False) and not replace(step.schema, rows=step.theirs.rows(step.schema)).is_sound()
+
+
+RULES: tuple[Callable[[Outcomes], bool], ...] = (
+    exchanges_keys,
+    follows_moved_row,
+    cascades_to_moved_row,
+    takes_freed_value,
+    meets_hidden_row,
+    validates_at_commit,
+    takes_new_row,
+    locks_before_checks,
+    shares_changed_key,
+    meets_entry_at_once,
+    checks_changed_references,
+    misses_partitioned_key,
+    meets_dangling_row,
+)
