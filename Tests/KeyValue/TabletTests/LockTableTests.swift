@@ -43,6 +43,15 @@ struct LockTableTests {
     #expect(story.table.isEmpty)
   }
 
+  @Test("on a key alone pass a queue of updates")
+  func passing() {
+    let story = Story()
+    #expect(story.ask(10, [Self.a], .noKeyUpdate))
+    #expect(!story.ask(20, [Self.a], .noKeyUpdate))
+    #expect(story.ask(30, [Self.a], .keyShare))
+    #expect(story.release(1) == [20])
+  }
+
   @Test("go together where they may")
   func sharing() {
     let story = Story()
@@ -282,7 +291,7 @@ struct LockTableTests {
     mutating func ask(_ request: UInt64, _ owner: UInt64, _ key: UInt8, _ strength: RowLockStrength) -> Bool {
       let own = holders[key, default: []].first { $0.owner == owner }
       if let own, own.strength >= strength { return true }
-      let mustQueue = own == nil && !queues[key, default: []].isEmpty
+      let mustQueue = own == nil && queues[key, default: []].contains { $0.2.conflicts(with: strength) }
       guard conflicts(key, owner, strength) || mustQueue else {
         take(key, owner, strength)
         return true

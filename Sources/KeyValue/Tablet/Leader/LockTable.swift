@@ -10,7 +10,8 @@ import Schema
 /// of all of them, or goes back to before the statement that took them.
 ///
 /// Who waits for a key is served in the order of arrival, also where a later one could share the lock with its holders:
-/// so nobody starves. Only an owner that holds the key already goes ahead of those who do not.
+/// so nobody starves. Only an owner that holds the key already goes ahead of those who do not, and a request that conflicts with
+/// none of them: the check of a foreign key passes a queue of updates.
 ///
 /// The table need not know of all locks: of a transaction that has written very many rows, the intents in the store say
 /// which ones it holds. Such locks are given up here (`giveUp`), and are taken up again (`adopt`) before somebody asks for
@@ -153,7 +154,8 @@ package struct LockTable: Sendable {
     if let own = lock.holders.first(where: { $0.owner == owner }), own.strength >= strength { return true }
     let conflicts = lock.holders.contains { $0.owner != owner && $0.strength.conflicts(with: strength) }
     if conflicts { return false }
-    return lock.waiters.isEmpty || lock.holders.contains { $0.owner == owner }
+    return lock.holders.contains { $0.owner == owner }
+      || !lock.waiters.contains { $0.strength.conflicts(with: strength) }
   }
 
   /// Takes key after key until one is not free. Returns whether the request has all of them.
