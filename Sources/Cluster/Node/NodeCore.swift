@@ -26,6 +26,8 @@ package final class NodeCore: Sendable {
   private let reserve: DiskReserve
   private let folderWorker: any BlockingWorker
   let members: ClusterMembers
+  private let verifier: PeerVerifier
+  package var nodeOfFormerCluster: NodeID? { verifier.nodeOfFormerCluster }
   package let runtime: Runtime
   package let clock: HybridClock
   package let log: WriteAheadLog
@@ -151,7 +153,8 @@ package final class NodeCore: Sendable {
     self.catalog = catalog
     let members = ClusterMembers(configuration.members, areRemembered: configuration.hasJoined)
     self.members = members
-    let verifier = PeerVerifier(catalog: catalog, members: members)
+    let verifier = PeerVerifier(catalog: catalog, members: members, runtime: runtime)
+    self.verifier = verifier
     let transport = Transport(
       identity: identity.identity, runtime: runtime, loop: runtime.loops[0], clock: clock,
       settings: configuration.transport,

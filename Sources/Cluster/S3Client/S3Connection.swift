@@ -76,6 +76,8 @@ final class S3Connection {
         result != CURLE_OK
         ? result != CURLE_PEER_FAILED_VERIFICATION && result != CURLE_URL_MALFORMAT
         : [200, 408, 429].contains(response.status) || response.status >= 500 || code == "RequestTimeout"
+      // An error in S3's own words shows that the address is right.
+      if code != nil, !exchange(&hasAnswered, with: true) { schedule = RetrySchedule(hasAnswered: true) }
       guard mayPass, let pause = schedule.pause(after: began.duration(to: .now), using: &random) else {
         throw S3Error(code: code ?? "", description: "\(method) \(base)/\(key): \(response.failure)")
       }

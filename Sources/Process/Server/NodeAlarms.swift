@@ -48,6 +48,11 @@ struct NodeAlarms: Sendable {
     var alarms: [String] = []
     if node.tablets.isDiskStalled { alarms.append("the disk has stalled: \(stall)") }
     if await node.tablets.isDiskFull { alarms.append("the disk is full") }
+    if let other = node.nodeOfFormerCluster {
+      alarms.append(
+        "it is a cluster of its own, but node \(other.rawValue) calls it as a member; start it with join and an empty directory"
+      )
+    }
     let offsets = node.transport.peerStatus().values.compactMap(\.clockOffsetMicroseconds)
     if offsets.contains(where: { $0.magnitude > node.clock.maxSkewMicroseconds }) {
       alarms.append("the clock is \(clock.note)")

@@ -132,6 +132,30 @@ struct MachineTests {
     }
   }
 
+  @Test("A node that has begun a cluster of its own with an empty disk raises an alarm while the others call it")
+  func loneNode() throws {
+    let cluster = try cluster("lone", nodes: 3)
+    let (files, home) = (FileManager.default, cluster.directory.appendingPathComponent("node1"))
+    defer {
+      _ = try? cluster.destroy()
+      try? files.removeItem(at: cluster.directory)
+    }
+    try cluster.start()
+    try cluster.node(1, "stop")
+    let settings = home.appendingPathComponent("apus.yaml")
+    let alone = try String(contentsOf: settings, encoding: .utf8).split(separator: "\n").filter {
+      !$0.hasPrefix("members:")
+    }
+    try files.removeItem(at: home)
+    try files.createDirectory(at: home, withIntermediateDirectories: false)
+    try alone.joined(separator: "\n").write(to: settings, atomically: false, encoding: .utf8)
+    try cluster.node(1, "start")
+    try Wait.until("its status says so", seconds: 60) {
+      let status = try cluster.apus("status", "--check")
+      return status.status == 1 && status.text.contains("it is a cluster of its own")
+    }
+  }
+
   @Test("A full quota is a full disk: the node reads, starts again, and writes when there is room")
   func fullQuota() throws {
     var cluster = try cluster("quota", nodes: 1)
