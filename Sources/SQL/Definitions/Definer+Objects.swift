@@ -122,7 +122,9 @@ extension Definer {
       guard !rename.name.utf8.starts(with: "pg_".utf8) else {
         throw SQLError(SQLState(code: "42939"), "unacceptable schema name \"\(rename.name)\"")
       }
-      guard !rename.name.utf8.contains(0x1f) else { throw SQLError("42602", "invalid schema name \"\(rename.name)\"") }
+      for name in [rename.relation.name, rename.name] where name.utf8.contains(0x1f) {
+        throw SQLError("42602", "invalid schema name \"\(name)\"")
+      }
       // The standard access of a schema follows from its name.
       return try await changes.redefine(schema.id) { ($0.access, $0.name) = (schema.access, rename.name) }
     }

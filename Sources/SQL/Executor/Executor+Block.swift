@@ -85,8 +85,7 @@ extension Executor {
       let mayEnd = plan.limit != nil && !isGrouped && (plan.sort.isEmpty || plan.isSortedBySource)
       // `WHERE pg_try_advisory_lock(id) LIMIT 1` must take no lock behind its row.
       // And a row makes all its calls before the next one makes any.
-      let effects = applied.count(where: \.hasEffects)
-      let interleaves = mayEnd && effects > 0 || first.contains(where: \.hasEffects) && effects > 1
+      let interleaves = first.contains(where: \.hasEffects) && (mayEnd || applied.count(where: \.hasEffects) > 1)
       // A call has to see the rows that its statement has written before it.
       let seesWrites = writing != nil && plan.subqueries.containsCall(where: \.isOrdered)
       if interleaves || seesWrites || applied.contains(where: \.isInPlace) { stages = RowByRowStage(stages) }

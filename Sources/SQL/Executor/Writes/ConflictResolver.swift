@@ -23,6 +23,9 @@ final class ConflictResolver {
   /// Of the rows that were looked up last, those that the transaction has written since the statement began.
   private var ownKeys: Set<[UInt8]> = []
 
+  /// Of an attempt to store many rows at once. Only the first one writes anything.
+  private enum Outcome { case stored, wouldWait, needsOrder }
+
   private static let attemptsMax = 100
 
   init(
@@ -52,13 +55,17 @@ final class ConflictResolver {
   func store(_ rows: [Row]) async throws(SQLError) {
     if rows.count > 1, writer.windowRows > 1, !hasDeferrableKey, !hasParts || update == nil {
       let (mark, lockedAt) = (store.keyValues.mark(), writer.foreignWriteCount)
-      guard let conflicts = try await conflictsIfFree(of: rows) else {
-        // Clients sort their rows to avoid deadlocks. So a row waits only when those before it are stored, and none behind it is locked.
-        try await store.keyValues.rollback(to: mark)
+      let outcome =
+        if let conflicts = try await conflictsIfFree(of: rows) {
+          try await storeTogether(rows, conflicts, lockedAt: lockedAt)
+        } else { Outcome.wouldWait }
+      if outcome == .stored { return }
+      // Clients sort their rows to avoid deadlocks. So a row waits only when those before it are stored, and none behind it is locked.
+      if writer.foreignWriteCount == lockedAt { try await store.keyValues.rollback(to: mark) }
+      if outcome == .wouldWait {
         try await store(Array(rows.prefix(rows.count / 2)))
         return try await store(Array(rows.dropFirst(rows.count / 2)))
       }
-      if try await storeTogether(rows, conflicts, lockedAt: lockedAt) { return }
     }
     for row in rows { try await store(row) }
   }
@@ -101,19 +108,21 @@ final class ConflictResolver {
   }
 
   /// The rule that looks for the conflicts of many rows at once. No function can tell that a row is computed twice.
-  /// - Returns: false, with nothing written, where the order of the rows matters.
-  private func storeTogether(_ rows: [Row], _ found: Conflicts, lockedAt: Int) async throws(SQLError) -> Bool {
-    var conflicts = found
+  private func storeTogether(_ rows: [Row], _ found: Conflicts, lockedAt: Int) async throws(SQLError) -> Outcome {
+    var (conflicts, inserts, holdsLaterRow) = (found, false, false)
     defer { writer.discard() }
     do throws(SQLError) {
       for row in rows {
         switch try conflicts.meet(row) {
-        case .nothing: writer.add(RowChange(old: nil, new: row), by: insert)
+        case .nothing:
+          inserts = true
+          writer.add(RowChange(old: nil, new: row), by: insert)
         case .ignored: continue
         case .row(let key, let old):
+          holdsLaterRow = inserts
           guard let update, let change = try await change(of: old, at: key, meeting: row) else { continue }
           guard let admitted = try await update.operation.admit(change), !store.writes.freesKey(admitted) else {
-            return false
+            return .needsOrder
           }
           conflicts.noteChange(ofRowAt: key)
           writer.add(admitted, by: update.operation)
@@ -121,10 +130,11 @@ final class ConflictResolver {
       }
     } catch {
       guard error.isOfRow else { throw error }
-      return false
+      return .needsOrder
     }
-    guard writer.foreignWriteCount == lockedAt else { return false }
-    return try await writer.attemptFlush() == nil
+    guard writer.foreignWriteCount == lockedAt else { return .needsOrder }
+    guard let refusal = try await writer.attemptFlush(mayWait: !holdsLaterRow) else { return .stored }
+    return refusal.state == .lockNotAvailable ? .wouldWait : .needsOrder
   }
 
   /// - Returns: nil where the condition leaves the row as it is.

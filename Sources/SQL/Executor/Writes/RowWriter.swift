@@ -144,11 +144,12 @@ final class RowWriter {
   }
 
   /// As `flush`, for a caller that has another use for a refused claim.
+  /// - Parameter mayWait: if not, a key that another transaction is writing refuses too, with 55P03.
   /// - Returns: the refusal. None of the rows is written then.
-  func attemptFlush() async throws(SQLError) -> SQLError? {
+  func attemptFlush(mayWait: Bool = true) async throws(SQLError) -> SQLError? {
     let entries = window
     discard()
-    if let refusal = try await attempt(entries.compactMap(\.unwritten), .all) { return refusal }
+    if let refusal = try await attempt(entries.compactMap(\.unwritten), .all, mayWait: mayWait) { return refusal }
     try await follow(entries[...], areClaimed: true)
     return nil
   }
@@ -244,15 +245,22 @@ final class RowWriter {
   }
 
   /// - Returns: the refusal of a claim. Nothing is written then.
-  private func attempt(_ changes: [RowChange], _ parts: RowStore.Parts) async throws(SQLError) -> SQLError? {
+  private func attempt(_ changes: [RowChange], _ parts: RowStore.Parts, mayWait: Bool = true) async throws(SQLError)
+    -> SQLError?
+  {
     guard let keyValues = store?.keyValues else { return nil }
     _ = foreignWriteCount
     let mark = keyValues.mark()
+    // A write has no policy for its locks. The shortest time-out ends its wait before a deadlock is looked for.
+    if !mayWait { keyValues.base.setLockTimeout(milliseconds: 1) }
+    defer {
+      if !mayWait { keyValues.base.setLockTimeout(milliseconds: UInt64(executor.settings.lockTimeoutMilliseconds)) }
+    }
     do throws(SQLError) {
       try await send(changes, parts)
       return nil
     } catch {
-      guard error.refusesClaim else { throw error }
+      guard error.refusesClaim || !mayWait && error.state == .lockNotAvailable else { throw error }
       try await keyValues.rollback(to: mark)
       lastWrite = keyValues.mark()
       return error

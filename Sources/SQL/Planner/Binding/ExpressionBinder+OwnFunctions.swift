@@ -73,7 +73,7 @@ extension ExpressionBinder {
   private mutating func inlined(_ call: OwnCall, withCondition: Bool = false) throws(SQLError) -> Expression? {
     let (function, arguments) = (call.function, call.arguments)
     let scopes = Scopes([FunctionBody.scope(of: function)])
-    guard !function.returnsSet,
+    guard !function.returnsSet, function.result.kind != .void,
       let syntax = try FunctionBody(function).expression(withCondition: withCondition), !syntax.isStar,
       !syntax.hasSubquery,
       !scopes.findAggregate(in: syntax)

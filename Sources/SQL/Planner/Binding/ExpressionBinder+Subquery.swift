@@ -23,6 +23,7 @@ extension ExpressionBinder {
       throw SQLError(.datatypeMismatch, "row comparison operator must not return a set", at: syntax.location)
     }
     var (query, whole, outer) = try bindQuery(syntax.query)
+    if case .exists = syntax.kind { (query, whole) = (query.withoutOutput, whole?.withoutOutput) }
     // The query around it may run for each outer row. The body of a function has to run for each call.
     if outer.isEmpty, !scopes.outer.isEmpty, query.callsVolatile, context.enteredFunctions.isEmpty,
       !query.reads(varyingOf: context.commonTables)
@@ -34,7 +35,7 @@ extension ExpressionBinder {
     let kind: SubqueryPlan.Kind
     var type = SQLType.boolean
     switch syntax.kind {
-    case .exists: (kind, query, whole) = (.exists, query.withoutOutput, whole?.withoutOutput)
+    case .exists: kind = .exists
     case .scalar:
       guard query.visibleCount == 1 else {
         throw SQLError(.syntaxError, "subquery must return only one column", at: syntax.location)

@@ -31,7 +31,16 @@ package struct FunctionBody {
     guard let statements = try? SQLParser.parse(function.body).statements else { return false }
     guard statements.count == 1, case .select(let query) = statements[0].syntax else { return true }
     // The query of a function without a value runs to its end, for the effects of all rows.
-    return query.changesData || function.result.kind == .void
+    let readsRows =
+      !query.from.isEmpty || query.setOperation != nil || !query.values.isEmpty
+      || query.items.contains { callsSetFunction($0.value) }
+    return query.changesData || function.result.kind == .void && readsRows
+  }
+
+  private static func callsSetFunction(_ syntax: ExpressionSyntax) -> Bool {
+    guard case .call(let call) = syntax else { return syntax.children.contains(where: callsSetFunction) }
+    return FunctionCatalog.hasSetFunction(named: call.name.last ?? "")
+      || call.arguments.contains(where: callsSetFunction)
   }
 
   /// Binds a body apart from any call.

@@ -31,7 +31,10 @@ extension StatementBinder {
       }
       // An equal key may be spelled in another way, and `UPDATE OF` fires for any value.
       let column = table.columns[assignment.column]
-      let mayDiffer = column.type.kind.equatesOtherBytes || column.type == .numeric || column.type.kind == .interval
+      let mayDiffer =
+        column.type.kind.equatesOtherBytes || column.type == .numeric
+        || [.interval, .float4, .float8, .jsonb].contains(column.type.kind)
+        || [.array, .record].contains(column.type.representation)
       let isWatched = table.triggers.contains { $0.columns.contains(column.id) }
       if mayDiffer || isWatched { return true }
       // Libraries set all columns. Rows that meet by this key have it in common already.

@@ -12,7 +12,7 @@ package struct ReadScope {
   /// Later parameters get their values while the statement runs.
   private let knownParameterCount: Int
   private var ranges: [KeyRange] = []
-  private var partitioned: [TableDescriptor] = []
+  private var tables: [TableDescriptor] = []
   private var commonTables: Set<ObjectIdentifier> = []
 
   /// - Returns: sorted and disjoint ranges.
@@ -22,11 +22,11 @@ package struct ReadScope {
     ReadScope(of: statement, in: catalog, context).ranges.merged
   }
 
-  /// The partitioned tables that it reads, also those of which its conditions exclude every partition.
-  package static func partitionedTables(
+  /// The tables that it reads, also those of which its conditions exclude every partition.
+  package static func tables(
     of statement: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext
   ) -> [TableDescriptor] {
-    ReadScope(of: statement, in: catalog, context).partitioned
+    ReadScope(of: statement, in: catalog, context).tables
   }
 
   private init(of given: StatementPlan, in catalog: CatalogSnapshot, _ context: EvaluationContext) {
@@ -80,7 +80,7 @@ package struct ReadScope {
       // They may be about other partitions.
       if table.partitioning != nil { for other in path.others { add(table, other, filter: nil) } }
     }
-    if table.partitioning != nil { partitioned.append(table) }
+    tables.append(table)
     let numbers = partitions(of: table, keys, filter: filter)
     for relation in [table] + indexes {
       guard let numbers else {

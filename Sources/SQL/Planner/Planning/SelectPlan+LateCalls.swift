@@ -48,10 +48,6 @@ extension SelectPlan {
     inner.shape.projection = output
     inner.showAllColumns()
     inner.isUnplanned = false
-    // The rows that OFFSET skips get their calls, too.
-    if offset != nil, !hasTies, innermostLocking == nil {
-      (outer.limit, outer.offset, inner.limit, inner.offset) = (limit, offset, nil, nil)
-    }
     outer.source = .subquery(inner)
     return outer
   }

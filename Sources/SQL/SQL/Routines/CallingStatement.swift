@@ -6,4 +6,6 @@ struct CallingStatement {
   var beginning: SavepointMark?
   /// Whether the transaction's snapshot is this statement's. If not, the function gets one of its own.
   var hasSnapshot = false
+  /// The catalog when the statement began.
+  var catalog: CatalogSnapshot?
 }

@@ -22,6 +22,10 @@ final class RoutineFrame {
   /// Of the calling statement, for a function that must not see what that has written.
   var beginning: SavepointMark?
   var snapshot = Snapshot.forEachStatement
+  /// The catalog at the time of a snapshot that its statements share.
+  var catalogOfSnapshot: CatalogSnapshot?
+  /// Gives the calling statement its snapshot back, where the function has had others.
+  var resumeCaller: (@Sendable () -> Void)?
   /// These three by the numbers of the variables.
   var values: [Datum]
   var types: [SQLType]

@@ -32,7 +32,8 @@ extension SQLSession {
         try await executor.all(of: QueryThreadCursor(plan.arguments, executor, on: queryLoop), "A call").first ?? []
     }
     let (yieldsFields, width) = (plan.yieldsFields, execution.plan.columns?.count ?? 0)
-    let caller = CallingStatement(beginning: executor.beginning, hasSnapshot: executor.transaction != nil)
+    let caller = CallingStatement(
+      beginning: executor.beginning, hasSnapshot: executor.transaction != nil, catalog: catalog)
     let rows = try await rows(
       of: plan.call, arguments, from: caller, mayEndTransaction: mayEndTransaction, sink: sink
     ) { result in
@@ -118,6 +119,8 @@ extension SQLSession {
     if function.volatility != .volatile {
       frame.beginning = caller.beginning
       frame.snapshot = caller.hasSnapshot || routines.keepsSnapshot ? .ofCaller : .own
+      frame.catalogOfSnapshot =
+        routines.frames.last?.catalogOfSnapshot ?? (frame.snapshot == .ofCaller ? caller.catalog : nil) ?? catalog
     }
     frame.mayEndTransaction =
       mayEndTransaction && !function.hasOwnContext && function.traits.settings.isEmpty
@@ -160,7 +163,7 @@ extension SQLSession {
   {
     let (outerPlace, outerFunction, outer) = (place, settings.function, transaction)
     let (data, count) = (outer?.data, outer?.statementCount ?? 0)
-    let resume = frame.snapshot == .ofCaller ? nil : data?.suspendStatement()
+    if frame.snapshot != .ofCaller { frame.resumeCaller = data?.suspendStatement() }
     if frame.snapshot == .own { data?.beginStatement() }
     // No statement of the function is the first or the last of its transaction.
     place = StatementPlace(isAlone: false, isLast: false)
@@ -172,7 +175,7 @@ extension SQLSession {
       routines.frames.removeLast()
       (place, settings.function) = (outerPlace, outerFunction)
       if data != nil { outer?.statementCount = count }
-      resume?()
+      frame.resumeCaller?()
     }
     let around = outerPlace.callerOfPart ?? outerFunction
     settings.function = around
@@ -189,6 +192,19 @@ extension SQLSession {
       replaced.append(.init(name: setting.name, value: try settings.exchange(setting.name, for: setting.value)))
     }
     try await Interpreter(frame: frame).run(in: self)
+  }
+
+  /// A function that shares a snapshot takes a newer one for a table whose definition has changed since. A new index or a
+  /// rewritten table has no rows in the older one.
+  func renewSnapshot(of frame: RoutineFrame, for execution: Execution) {
+    let catalog = catalog
+    guard let then = frame.catalogOfSnapshot, then !== catalog, let data = transaction?.data,
+      ReadScope.tables(of: execution.plan, in: catalog, execution.executor.evaluation)
+        .contains(where: { then.tables[$0.id]?.version != $0.version })
+    else { return }
+    if frame.snapshot == .ofCaller { frame.resumeCaller = data.suspendStatement() }
+    (frame.snapshot, frame.beginning, frame.catalogOfSnapshot) = (.own, nil, catalog)
+    data.beginStatement()
   }
 
   /// `COMMIT` and `ROLLBACK` in a procedure.

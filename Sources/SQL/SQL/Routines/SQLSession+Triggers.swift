@@ -46,7 +46,7 @@ extension SQLSession {
     }
     let frame = try self.frame(of: routine, [], sink: sink)
     if function.volatility != .volatile, event.actionOwner == nil, caller.hasSnapshot {
-      (frame.beginning, frame.snapshot) = (caller.beginning, .ofCaller)
+      (frame.beginning, frame.snapshot, frame.catalogOfSnapshot) = (caller.beginning, .ofCaller, caller.catalog)
     }
     let rowType = routine.function.result
     for (place, variable) in TriggerVariable.allCases.enumerated() {

@@ -12,12 +12,28 @@ struct CurrentRow {
   /// Of the key's columns.
   let count: Int
   fileprivate(set) var key: [Datum]?
+  /// Whether the running statement has asked for the key.
+  fileprivate var isNamed = false
+  /// Whether a statement has assigned to the key since the row was fetched.
+  fileprivate var mayHaveMoved = false
+
+  /// Follows a statement that has changed so many rows.
+  /// - Throws: 0A000 where it has named the row, and missed it at its former key.
+  mutating func noteChange(of count: Int, assignsKey: @autoclosure () -> Bool) throws(SQLError) {
+    guard exchange(&isNamed, with: false) else { return }
+    if count == 0, mayHaveMoved {
+      throw .unsupported(
+        "WHERE CURRENT OF a row whose primary key or partition has changed", hint: "Name the row by its new key.")
+    }
+    mayHaveMoved = count > 0 && assignsKey()
+  }
 }
 
 extension Portal {
   /// The rows as the client sees them. The cursor stands on the last of them, or behind its rows where there is none.
   func shown(_ rows: [Row]) -> [Row] {
     guard let hidden = current?.count else { return rows }
+    current?.mayHaveMoved = false
     current?.key = rows.last.map { Array($0.suffix(hidden)) }
     return rows.map { Array($0.dropLast(hidden)) }
   }
@@ -70,6 +86,7 @@ extension SQLSession {
       throw SQLError(state, "cursor \"\(name)\" is not a simply updatable scan of table \"\(shown)\"")
     }
     guard let key = current.key else { throw SQLError(state, "cursor \"\(name)\" is not positioned on a row") }
+    portal.current?.isNamed = true
     return key[place]
   }
 }

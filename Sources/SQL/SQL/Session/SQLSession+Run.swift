@@ -153,7 +153,10 @@ extension SQLSession {
       throw SQLError(.undefinedParameter, "there is no parameter $\(parameters.count + 1)")
     }
     var execution = Execution(plan: plan, statement: statement, executor: executor(parameters: parameters))
-    if let frame = routines.frames.last { execution.executor.beginning = frame.beginning }
+    if let frame = routines.frames.last {
+      renewSnapshot(of: frame, for: execution)
+      execution.executor.beginning = frame.beginning
+    }
     return execution
   }
 

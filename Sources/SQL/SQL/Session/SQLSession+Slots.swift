@@ -15,7 +15,7 @@ extension SQLSession {
   func filled(_ execution: Execution, hasSnapshot: Bool = false, sink: any ResultSink) async throws(SQLError)
     -> Executor
   {
-    let caller = CallingStatement(beginning: execution.executor.beginning, hasSnapshot: hasSnapshot)
+    let caller = CallingStatement(beginning: execution.executor.beginning, hasSnapshot: hasSnapshot, catalog: catalog)
     var parameters = execution.executor.evaluation.parameters
     var executor = execution.executor
     for slot in execution.plan.slots {
@@ -42,7 +42,8 @@ extension SQLSession {
 
   /// Gives an executor what it needs to call functions.
   func attachValues(to executor: inout Executor, sink: any ResultSink) {
-    let caller = CallingStatement(beginning: executor.beginning, hasSnapshot: executor.transaction != nil)
+    let caller = CallingStatement(
+      beginning: executor.beginning, hasSnapshot: executor.transaction != nil, catalog: catalog)
     executor.sessionValue = { [weak self] slot, context async throws(SQLError) in
       guard let self else { throw RunningStatement.Reason.userRequest.error }
       return try await self.value(of: slot, context, from: caller, sink: sink)

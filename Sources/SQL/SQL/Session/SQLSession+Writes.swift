@@ -24,6 +24,11 @@ extension SQLSession {
         plan, executor, declined: declined, isCheap: execution.statement.isCheap, sink: sink)
       (count, rows) = (outcome.affectedCount, outcome.cursor)
     }
+    if case .change(let change) = plan.body {
+      for portal in portals.values where portal.current?.table == change.table.id {
+        try portal.current?.noteChange(of: count, assignsKey: change.table.hasKeyColumn(among: change.assignments))
+      }
+    }
     guard let table = plan.body.changedTable else { return .rows(rows, columns: plan.columns, .select, count: nil) }
     guard let tag = plan.body.tag else { return .command(tag: "MERGE \(count)") }
     transaction?.rowsChanged[table.id, default: RowChanges()].add(count, by: tag)
@@ -50,7 +55,7 @@ extension SQLSession {
   {
     var executor = given
     attachValues(to: &executor, sink: sink)
-    let caller = CallingStatement(beginning: given.beginning, hasSnapshot: given.transaction != nil)
+    let caller = CallingStatement(beginning: given.beginning, hasSnapshot: given.transaction != nil, catalog: catalog)
     executor.writing = WritingStatement(
       SessionOfWrites(session: self, caller: caller, sink: sink, scope: scope), deferred: deferredEvents(sink: sink),
       firesTriggers: !place.isPart, for: executor)

@@ -134,9 +134,9 @@ SELECT nested(k) FROM three
 CREATE FUNCTION nested_in_statement() RETURNS void LANGUAGE plpgsql AS $$BEGIN PERFORM (SELECT t.k + (SELECT f('statement', 1))) FROM three t; END$$
 SELECT nested_in_statement() IS NULL
 SELECT made()
--- The rows that OFFSET skips get their calls, and so do all rows of a function without a value
-SELECT f('skipped ' || k, k) FROM three ORDER BY a DESC OFFSET 1 LIMIT 1
-SELECT f('unsorted', g) FROM generate_series(1, 9) g OFFSET 2 LIMIT 1
+-- EXISTS computes no output, OFFSET keeps the limit, and a function without a value computes all its rows
+SELECT (SELECT EXISTS (SELECT f('unread', 1) FROM three) AND t.k > 0) FROM three t
+SELECT f('first', k) FROM three WHERE f('claim', k) > 0 LIMIT (SELECT 1) OFFSET 0
 CREATE FUNCTION for_all() RETURNS void LANGUAGE sql AS $$SELECT f('void', generate_series(1, 3))$$
 SELECT for_all() IS NULL
 SELECT made()
@@ -170,3 +170,11 @@ UPDATE owner SET id = id WHERE id = ANY (ARRAY(SELECT id FROM owned FOR SHARE)) 
 DELETE FROM owner WHERE id = 1 -- fails
 DELETE FROM owner WHERE id = 2
 SELECT * FROM owned
+-- A STABLE function finds the rows of a table that gets an index during its statement
+CREATE FUNCTION key_of(x int) RETURNS int STABLE LANGUAGE plpgsql AS $$BEGIN RETURN (SELECT k FROM three WHERE a = x); END$$
+CREATE FUNCTION indexing(x int) RETURNS int LANGUAGE plpgsql AS $$BEGIN IF x = 3 THEN CREATE INDEX ON three (a); END IF; RETURN x; END$$
+SELECT key_of(indexing(g)) FROM generate_series(2, 4) g
+-- An upsert stores another spelling of an equal key
+CREATE TABLE spelled (j jsonb, x float8, PRIMARY KEY (j, x))
+INSERT INTO spelled VALUES ('[2.50]', 0)
+INSERT INTO spelled VALUES ('[2.5]', '-0') ON CONFLICT (j, x) DO UPDATE SET j = excluded.j, x = excluded.x RETURNING *
