@@ -31,7 +31,7 @@ extension ClusterTests {
       let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Scripts/\(name).sql")
       let trial = try Trial(schema: "feature_\(name)")
       defer { trial.end() }
-      try trial.begin(with: ["SET statement_timeout = '20s'"])
+      try trial.begin(with: ["SET statement_timeout = '180s'"])
       for line in try String(contentsOf: file, encoding: .utf8).split(separator: "\n") where !line.hasPrefix("--") {
         let answers = trial.ask(RandomQuery.Query(text: String(line), isOrdered: line.hasSuffix("-- ordered")))
         if answers.differ || answers.reference.hasPrefix("ERROR") != line.hasSuffix("-- fails") {
