@@ -46,7 +46,10 @@ extension TabletLeader {
     if let known = transactions[context.id] {
       return context.epoch.map { $0 == known.epoch } ?? true ? known : nil
     }
-    guard context.epoch == nil, tablet.ledger.staged[context.id] == nil, spilling[context.id] == nil else { return nil }
+    // What a late copy of a request spilled would count as committed beside its transaction's decision.
+    guard context.epoch == nil, tablet.ledger.staged[context.id] == nil, tablet.ledger.decisions[context.id] == nil,
+      spilling[context.id] == nil
+    else { return nil }
     return open(context.id, epoch: drawEpoch(), state: .open)
   }
 

@@ -159,8 +159,9 @@ package struct CommittedLogs {
       let left = all.filter { !part.range.contains($0.document.documentKey) }
       if part.isLast, !left.isEmpty { return "transaction \(transaction) leaves intents behind" }
       log.spilled[transaction] = part.isLast ? nil : left
+      // A late copy of its first request may spill again when it is resolved. That is never prepared.
+      let isPrepared = log.prepared[transaction] != nil && log.staged[transaction] != nil
       if part.isLast { log.staged[transaction] = nil }
-      let isPrepared = log.prepared[transaction] != nil
       guard let commitTime else {
         if part.isLast { log.halfDropped.remove(transaction) } else { log.halfDropped.insert(transaction) }
         // What is not prepared says nothing of the transaction: its only statement here may have been taken back. Where the
