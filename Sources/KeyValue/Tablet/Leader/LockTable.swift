@@ -9,9 +9,9 @@ import Schema
 /// after the other, in key order, and waits for the first that somebody else holds. Locks stay until the owner lets go
 /// of all of them, or goes back to before the statement that took them.
 ///
-/// Who waits for a key is served in the order of arrival, also where a later one could share the lock with its holders:
-/// so nobody starves. Only an owner that holds the key already goes ahead of those who do not, and a request that conflicts with
-/// none of them: the check of a foreign key passes a queue of updates.
+/// The table serves the requests for a key in the order of arrival, also where a later one could share the lock with its holders. So
+/// no request starves. A request goes ahead only if its owner holds the key already, or if it conflicts with no holder and no waiting
+/// request: the check of a foreign key passes a queue of updates.
 ///
 /// The table need not know of all locks: of a transaction that has written very many rows, the intents in the store say
 /// which ones it holds. Such locks are given up here (`giveUp`), and are taken up again (`adopt`) before somebody asks for
