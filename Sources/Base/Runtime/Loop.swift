@@ -8,8 +8,15 @@ package protocol Loop: SerialExecutor, TaskExecutor {
   /// Runs `body` on this loop once, no earlier than `nanoseconds` from now.
   @discardableResult
   func schedule(after nanoseconds: UInt64, _ body: @escaping @Sendable () -> Void) -> any ScheduledWork
+  /// How long work that comes once in a period waits for its next time, in nanoseconds. A real loop has all such work come at
+  /// the same instants (`Beat`).
+  func delay(every period: UInt64) -> UInt64
   /// Whether the caller runs on this loop.
   var isCurrent: Bool { get }
+}
+
+extension Loop {
+  package func delay(every period: UInt64) -> UInt64 { period }
 }
 
 /// A timer that has not fired yet.

@@ -65,7 +65,7 @@ extension BackupService {
         running?.task.cancel()
         running = own.map { schedule in (schedule, runtime.spawn { await self.follow(schedule) }) }
       }
-    } while await runtime.sleep(nanoseconds: Self.lookNanoseconds)
+    } while await runtime.sleep(nanoseconds: runtime.loops[0].delay(every: Self.lookNanoseconds))
     running?.task.cancel()
   }
 

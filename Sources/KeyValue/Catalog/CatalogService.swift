@@ -295,7 +295,7 @@ package actor CatalogService {
   /// still ask them for its outcome.
   /// - Parameter isDrained: asks a tablet's leader.
   package func startSweeping(isDrained: @escaping @Sendable (TabletID) async -> Bool) {
-    loop.schedule(after: Self.sweepInterval) { [weak self] in
+    loop.schedule(after: loop.delay(every: Self.sweepInterval)) { [weak self] in
       guard let self else { return }
       self.loop.spawn {
         await self.sweep(isDrained)

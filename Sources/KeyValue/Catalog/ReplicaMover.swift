@@ -88,8 +88,8 @@ package actor ReplicaMover {
       guard let self else { return }
       self.loop.spawn {
         let hasChanged = await self.look()
-        await self.scheduleLook(
-          after: hasChanged ? self.settings.busyIntervalNanoseconds : self.settings.intervalNanoseconds)
+        let usual = self.loop.delay(every: self.settings.intervalNanoseconds)
+        await self.scheduleLook(after: hasChanged ? self.settings.busyIntervalNanoseconds : usual)
       }
     }
   }

@@ -57,7 +57,7 @@ actor Trash {
   private func sweepSoon() {
     guard mayHaveStores, !isSweeping else { return }
     isSweeping = true
-    loop.schedule(after: Self.sweepInterval) { [weak self] in
+    loop.schedule(after: loop.delay(every: Self.sweepInterval)) { [weak self] in
       guard let self else { return }
       self.loop.spawn { await self.sweep() }
     }

@@ -76,7 +76,7 @@ extension Gateway {
         router.catalog.extendLease(to: asked + CatalogLease.duration)
         // Others may have been given what this node's sessions had locked.
         if wasCutOff { for transaction in transactions.all { router.loop.spawn { await transaction.reviseLocks() } } }
-        await router.loop.sleep(nanoseconds: CatalogLease.renewal)
+        await router.loop.sleep(nanoseconds: router.loop.delay(every: CatalogLease.renewal))
       } catch {
         await router.loop.sleep(nanoseconds: 20_000_000)
       }

@@ -46,6 +46,7 @@ package final class NIOLoop: Loop, @unchecked Sendable {
   private var turnEnds: [any TurnEndObserver] = []
   private let actorJobs = ActorJobs()
   private var timers = TimerQueue()
+  private let beat = Beat(phase: .random(in: 0..<1_000_000_000))
   private var armed: (deadline: UInt64, callback: NIOScheduledCallback)?
   private let inbox = Mutex(Inbox())
   private var watch = StandstillWatch()
@@ -182,6 +183,10 @@ extension NIOLoop: NIOScheduledCallbackHandler {
     let timer = LoopTimer(deadline: overflow ? UInt64(Int64.max) : min(deadline, UInt64(Int64.max)), body)
     if eventLoop.inEventLoop { insert(timer) } else { execute { self.insert(timer) } }
     return timer
+  }
+
+  package func delay(every period: UInt64) -> UInt64 {
+    beat.delay(every: period, now: NIODeadline.now().uptimeNanoseconds)
   }
 
   private func insert(_ timer: LoopTimer) {

@@ -106,7 +106,7 @@ package actor TabletHost {
 
   private func scheduleTick() {
     if isStopped { return }
-    loop.schedule(after: environment.settings.tickNanoseconds) { [weak self] in
+    loop.schedule(after: loop.delay(every: environment.settings.tickNanoseconds)) { [weak self] in
       self?.assumeIsolated { host in
         host.tick()
         host.scheduleTick()
