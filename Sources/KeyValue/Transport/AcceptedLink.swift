@@ -104,6 +104,10 @@ final class AcceptedLink: @unchecked Sendable {
     if let objection = core.objection(to: introduction, stream.proof, expecting: nil) {
       return refuse(because: objection, Array(objection.utf8.prefix(512)))
     }
+    if core.isFenced {
+      let reason = "the clock of node \(core.identity.node.rawValue) runs too fast or too slow"
+      return refuse(because: reason, Array(reason.utf8))
+    }
     let heard = core.folders.heard(peer, introduction.progress)
     if heard > introduction.progress {
       var known = core.introduction(to: peer.node)
@@ -126,11 +130,13 @@ final class AcceptedLink: @unchecked Sendable {
     case .post:
       guard core.admit(frame.time, from: node, meter) else { return }
       core.handlers.post(frame.selector)?.deliver(from: node, frame.payload)
+      repeatByChance(frame, from: node)
     case .request:
       guard core.admit(frame.time, from: node, meter) else {
         return respond(frame.id, .refused, Array("the clock of \(node) is too far ahead".utf8))
       }
       run(frame, from: node)
+      repeatByChance(frame, from: node)
     case .cancel:
       running.removeValue(forKey: frame.id)?.cancel()
     case .ping:
@@ -139,6 +145,26 @@ final class AcceptedLink: @unchecked Sendable {
       stream.send(Frame(kind: .pong, id: frame.id, time: core.clock.now(), argument: wall))
     case .hello, .join, .welcome, .refusal, .pong, .response:
       stream.close(because: "a \(frame.kind) on a connection that \(node) dialed")
+    }
+  }
+
+  /// Delivers a copy later, as if a retry over another connection had overtaken it. Its answer is lost.
+  private func repeatByChance(_ frame: Frame, from node: NodeID) {
+    guard core.settings.repeatsOneIn > 0, core.runtime.random.below(core.settings.repeatsOneIn) == 0 else { return }
+    let random = core.runtime.random
+    core.loop.schedule(after: random.below(8_000_000_000 >> random.below(16))) { [core] in
+      guard frame.kind == .request else {
+        core.handlers.post(frame.selector)?.deliver(from: node, frame.payload)
+        return
+      }
+      core.runtime.faults.probe("a request is repeated")
+      let left = min(frame.argument, 60_000_000_000)
+      let context = RequestContext(deadlineNanoseconds: core.now + left)
+      let timeout = core.loop.schedule(after: left) { context.cancel() }
+      core.handlers.request(frame.selector)?.run(from: node, frame.payload, context: context) { _ in
+        timeout.cancel()
+        context.finish()
+      }
     }
   }
 

@@ -39,6 +39,7 @@ final class PeerLink: @unchecked Sendable {
   /// When the oldest ping was sent that has no answer, and how long the last answer took.
   private var unansweredSince: UInt64?
   private var lastRoundTrip: UInt64 = 0
+  private(set) var clockRate = ClockRateMeter()
 
   private var calls: [UInt64: OutgoingCall] = [:]
   private var nextCallID: UInt64 = 1
@@ -112,6 +113,7 @@ final class PeerLink: @unchecked Sendable {
   private func lost(_ reason: String) {
     let wasReady: FrameStream? = if case .ready(let stream) = phase { stream } else { nil }
     phase = .away(retry: nil)
+    clockRate = ClockRateMeter()
     meter.update { status in
       status.lastError = reason
       if wasReady != nil { status.disconnected(at: core.now) }
@@ -302,6 +304,7 @@ final class PeerLink: @unchecked Sendable {
     guard pong.id <= now, now - pong.id < 3_600_000_000_000 else { return }
     let roundTrip = now - pong.id
     (lastRoundTrip, unansweredSince) = (roundTrip, nil)
+    clockRate.add(sent: pong.id, received: now, peerMicroseconds: pong.argument)
     let wall = Int64(clamping: core.runtime.clock.wallMicroseconds())
     // The peer looked at its clock about half a round trip ago.
     let offset = Int64(clamping: pong.argument)
@@ -318,6 +321,7 @@ final class PeerLink: @unchecked Sendable {
   // MARK: Posts
 
   func post(_ payload: [UInt8], channel: UInt8) {
+    if core.isFenced { return meter.update { $0.postsDropped += 1 } }
     switch phase {
     case .away, .stopped: meter.update { $0.postsDropped += 1 }
     case .dialing, .greeting: queue(payload, channel)
@@ -360,6 +364,7 @@ final class PeerLink: @unchecked Sendable {
     guard calls.count + waitingCalls.count < core.settings.callsInFlightMax else {
       return call.finish(.failure(.overloaded))
     }
+    if core.isFenced { return call.finish(.failure(.unreachable(node))) }
     switch phase {
     case .away, .stopped: return call.finish(.failure(.unreachable(node)))
     case .dialing where isSilent: return call.finish(.failure(.unreachable(node)))

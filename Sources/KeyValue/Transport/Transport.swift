@@ -102,7 +102,8 @@ package final class Transport: @unchecked Sendable {
   }
 
   private func scheduleTick() {
-    core.loop.schedule(after: core.settings.pingIntervalNanoseconds) { [weak self] in self?.tick() }
+    let delay = core.loop.delay(every: core.settings.pingIntervalNanoseconds)
+    core.loop.schedule(after: delay) { [weak self] in self?.tick() }
   }
 
   private func tick() {
@@ -111,9 +112,21 @@ package final class Transport: @unchecked Sendable {
     // A tick that comes much too late means that this process stood still, and heard nothing for that reason.
     let stoodStill = now - lastTickNanoseconds > core.settings.pingIntervalNanoseconds / 2 * 3
     lastTickNanoseconds = now
+    reviewClockRate()
     for (_, link) in links.sorted(by: { $0.key < $1.key }) { link.tick(now: now, forgiveSilence: stoodStill) }
     for (_, link) in accepted.sorted(by: { $0.key < $1.key }) { link.tick(now: now, forgiveSilence: stoodStill) }
     scheduleTick()
+  }
+
+  /// A slow clock would stretch this node's leases, and a fast one would cut its promises short.
+  private func reviewClockRate() {
+    let isOff = 2 * links.values.count(where: \.clockRate.ratesDiffer) > links.count + 1
+    guard isOff != core.isFenced else { return }
+    core.isFenced = isOff
+    guard isOff else { return core.logger.notice("the clock runs at the other nodes' rate again") }
+    core.runtime.faults.probe("a node is fenced for the rate of its clock")
+    core.logger.critical("the clock runs over 2 % faster or slower than the other nodes': this node serves nothing")
+    for (_, link) in accepted.sorted(by: { $0.key < $1.key }) { link.close(because: "the clock's rate is off") }
   }
 
   private func onLoop(_ body: @escaping @Sendable () -> Void) async {
@@ -209,6 +222,9 @@ package final class Transport: @unchecked Sendable {
   // MARK: Peers
 
   package var versions: NodeVersions { core.versions() }
+
+  /// Whether this node talks to no other, since its clock runs too fast or too slow.
+  package var isFenced: Bool { core.isFenced }
 
   package func peerStatus() -> [NodeID: PeerStatus] { core.statuses }
 

@@ -26,6 +26,7 @@ final class TransportCore: @unchecked Sendable {
   let joins = Mutex(Joins())
   private let observers = Mutex<[@Sendable (NodeID, PeerChange) -> Void]>([])
   private let meters = Mutex<[NodeID: PeerMeter]>([:])
+  private let fenced = Atomic(false)
   private var limiter = LogLimiter()
   var introduced: (AcceptedLink, NodeIdentity) -> Void = { _, _ in }
 
@@ -57,6 +58,12 @@ final class TransportCore: @unchecked Sendable {
   }
 
   // MARK: Who may talk
+
+  /// Whether this node's clock runs at another rate than most nodes' clocks. It then sends only pings, and accepts no node.
+  var isFenced: Bool {
+    get { fenced.load(ordering: .relaxed) }
+    set { fenced.store(newValue, ordering: .relaxed) }
+  }
 
   /// Why the node must not be talked to; nil if it may.
   /// - Parameter expected: who was dialed; nil for an accepted connection.

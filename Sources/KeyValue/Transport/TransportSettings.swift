@@ -33,6 +33,8 @@ package struct TransportSettings: Sendable {
   package var strangersMax = 64
   /// How long what is sent to a node waits first: a local cluster imitates distances with it.
   package var delaysNanoseconds: [NodeID: UInt64] = [:]
+  /// For simulations: one in so many posts and requests of peers is delivered a second time; 0 for none.
+  package var repeatsOneIn: UInt64 = 0
 
   package init() {}
 }

@@ -54,7 +54,7 @@ struct NodeAlarms: Sendable {
       )
     }
     let offsets = node.transport.peerStatus().values.compactMap(\.clockOffsetMicroseconds)
-    if offsets.contains(where: { $0.magnitude > node.clock.maxSkewMicroseconds }) {
+    if node.transport.isFenced || offsets.contains(where: { $0.magnitude > node.clock.maxSkewMicroseconds }) {
       alarms.append("the clock is \(clock.note)")
     }
     alarms += security.alarms(now: Int64(node.runtime.clock.wallMicroseconds() / 1_000_000))
@@ -67,6 +67,9 @@ struct NodeAlarms: Sendable {
 
   /// A node whose clock is far from most others' hears them not, or is not heard by them.
   var clock: (isOK: Bool, note: String) {
+    if node.transport.isFenced {
+      return (false, "over 2 % faster or slower than the others, so the node serves nothing")
+    }
     let (lag, allowed) = (node.clock.wallLagMicroseconds, Int64(clamping: node.clock.maxSkewMicroseconds))
     let offsets = node.transport.peerStatus().compactMapValues(\.clockOffsetMicroseconds).sorted { $0.key < $1.key }
     let apart = offsets.filter { $0.value.magnitude > allowed.magnitude }

@@ -39,6 +39,8 @@ package final class SimulatedCluster {
   package var tuneTablets: (inout TabletSettings) -> Void = { _ in }
   /// The longest frame that the transport takes, in bytes.
   package var payloadBytesMax = TransportSettings().payloadBytesMax
+  /// One in so many messages between nodes is delivered twice; 0 for none.
+  package var repeatsOneIn: UInt64 = 0
 
   /// What tests have nodes log. `APUS_SIMULATION_LOG=debug` shows what led to a failure.
   package static let standardLogLevel =
@@ -94,6 +96,7 @@ package final class SimulatedCluster {
     configuration.tablets.logTailBytes = 4 << 10
     configuration.tablets.flushTicks = 1
     configuration.transport.payloadBytesMax = payloadBytesMax
+    configuration.transport.repeatsOneIn = repeatsOneIn
     if seed % 7 == 0 {
       (configuration.tablets.frameBytesMax, configuration.tablets.answerBytes) = (512, 1)
       (configuration.tablets.raft.maxAppendBytes, configuration.tablets.raft.maxInflightBytes) = (512, 2_048)

@@ -23,6 +23,8 @@ package struct SimulationRun {
     package var families: [FaultPlan.Family]?
     /// Whether backups and branches are made beside the workload, and compared with it.
     package var backsUp = false
+    /// One in so many messages between nodes is delivered twice; 0 for none.
+    package var repeatsOneIn: UInt64 = 0
     /// What nodes log, to standard error; nothing at `critical`.
     package var logLevel = Logger.Level.critical
 
@@ -76,6 +78,7 @@ package struct SimulationRun {
     var world = SimulatedWorld.Settings()
     world.perturbs = random.oneIn(2)
     let cluster = SimulatedCluster(seed: seed, size: settings.nodes, world: world, logLevel: settings.logLevel)
+    cluster.repeatsOneIn = settings.repeatsOneIn
     cluster.loops = { node in
       var random = SeededRandom(seed: seed &* 1_009 &+ UInt64(node))
       return settings.loops ?? 1 + Int(random.next() % 3)
