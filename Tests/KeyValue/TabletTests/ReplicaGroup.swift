@@ -139,6 +139,9 @@ final class ReplicaGroup {
       id = TransactionID(start: group.clock.now(), client: 1, gateway: NodeID(1))
       snapshot = hasSnapshot ? id.start : nil
     }
+
+    /// Another transaction as it was before its first statement.
+    init(rewinding other: Transaction) { (id, snapshot) = (other.id, other.snapshot) }
   }
 
   private func epoch(of transaction: Transaction) -> UInt64? {
@@ -221,9 +224,9 @@ final class ReplicaGroup {
     return ask { replicas[replica].begin(request, token: $0) }
   }
 
-  func commit(_ transaction: Transaction, at replica: Int = 0) -> RequestToken {
+  func commit(_ transaction: Transaction, with participants: [TabletID] = [], at replica: Int = 0) -> RequestToken {
     let commit = CommitStep(
-      id: Self.id(of: RequestToken(number + 1)), floor: 0, lastKept: .max, participants: [], after: .zero)
+      id: Self.id(of: RequestToken(number + 1)), floor: 0, lastKept: .max, participants: participants, after: .zero)
     return step(.commit(commit), of: transaction, at: replica)
   }
 

@@ -163,6 +163,16 @@ struct ReplicaStoryTests {
     #expect(group[last] == "3")
   }
 
+  @Test("refuses a late copy of a transaction's first request beside its decision, also at the next leader")
+  func lateFirstRequest() throws {
+    let first = try group.increase(1, in: a)
+    #expect(group.result(group.commit(a, with: [TabletID(2_000)])) == "done")
+    #expect(group.result(try group.increase(1, in: .init(rewinding: a), retrying: first)) == "40001")
+    let next = group.replace(leader: 0)
+    #expect(group.result(try group.increase(1, in: .init(rewinding: a), at: next, retrying: first)) == "40001")
+    #expect(group.result(try group.increase(1, at: next)) == "2")
+  }
+
   @Test("has no statement wait for a row outside of its snapshot, also while that time is not safe yet")
   func unseenRow() throws {
     _ = group.write(.insert(rows: [[.int8(3), .int8(0)]], onConflict: .fail), in: a)

@@ -145,12 +145,15 @@ struct DataFolderTests {
     try ClusterWatch(cluster).settle()
   }
 
-  @Test("A new cluster begins although nodes crash and links break during its first start", arguments: Seed.numbers(12))
+  @Test(
+    "A new cluster begins although nodes crash or join, and links break during its first start",
+    arguments: Seed.numbers(20))
   func foundingUnderFaults(seed: UInt64) throws {
-    let cluster = SimulatedCluster(seed: seed)
+    let cluster = SimulatedCluster(seed: seed, size: seed % 5 == 0 ? 5 : 3)
     let watch = ClusterWatch(cluster)
     let plan = FaultPlan(
-      families: [.crash, .blackout, .partition, .oneWay, .reset], intervalNanoseconds: 5_000_000 << (seed % 6))
+      families: [.crash, .blackout, .partition, .oneWay, .reset] + (seed % 4 == 1 ? [] : [.join, .pause, .slowDisk]),
+      intervalNanoseconds: 5_000_000 << (seed % 6))
     var nemesis = Nemesis(plan: plan, seed: seed, now: 0)
     for node in cluster.members { cluster.launch(node) }
     for _ in 0..<400 {
@@ -159,9 +162,12 @@ struct DataFolderTests {
       nemesis.step(cluster)
     }
     try nemesis.healAll(cluster)
+    try cluster.awaitChanges()
     try watch.settle()
     try OpenSession(on: 1, of: cluster).run("CREATE TABLE t AS SELECT 1")
-    #expect(try OpenSession(on: 3, of: cluster).run("SELECT count(*) FROM t") == "1", "SEED=\(seed)")
+    for node in cluster.members {
+      #expect(try OpenSession(on: node, of: cluster).run("SELECT count(*) FROM t") == "1", "SEED=\(seed)")
+    }
   }
 
   @Test("Workloads stay correct while a node loses data")

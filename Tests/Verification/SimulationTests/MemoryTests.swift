@@ -1,7 +1,7 @@
 import Node
+import Runtime
 import Schema
 import Simulation
-import TestSupport
 import Testing
 import Values
 
@@ -28,10 +28,21 @@ struct MemoryTests {
     }
   }
 
-  @Test("Idle tablets take no more memory or log as time goes by")
+  @Test("After many elections at once the cluster commits, and its idle tablets take no more memory or log for an hour")
   func idleTablets() throws {
-    let (cluster, _) = try SimulatedCluster.withTable(seed: 1)
-    try OpenSession(on: 1, of: cluster).run("INSERT INTO t VALUES (1, 1)")
+    let (cluster, watch) = try SimulatedCluster.withTable(seed: 1)
+    try cluster.run(on: 1) { core in
+      _ = try await core.gateway.change(.createTable(Pairs.table("u", tablets: 4), ifNotExists: false), deadline: nil)
+    }
+    for round in 1...6 {
+      // All replicas campaign, and hear each other again at the same instant.
+      cluster.world.network.partition(cluster.members.map { [$0] })
+      cluster.world.advance(nanoseconds: 2_000_000_000 + UInt64(round) * 330_000_000)
+      cluster.world.network.heal()
+      try watch.settle(limitNanoseconds: 10_000_000_000)
+      try OpenSession(on: round % 3 + 1, of: cluster).run(
+        "INSERT INTO u SELECT 9 * \(round) + generate_series(1, 9), 0")
+    }
     func bytes() throws -> [Int] {
       try cluster.members.map { node in
         try cluster.run(on: node) { core in
@@ -42,8 +53,8 @@ struct MemoryTests {
     }
     cluster.advance(seconds: 60)
     let before = try bytes()
-    // An hour with `SEED_FACTOR=6`.
-    for _ in 0..<Seed.factor { cluster.advance(seconds: 600) }
+    cluster.advance(seconds: 3_600)
     #expect(zip(try bytes(), before).allSatisfy { $0 <= $1 + (8 << 10) }, "\(before)")
+    #expect(try OpenSession(on: 1, of: cluster).run("SELECT count(*) FROM u") == "54")
   }
 }
